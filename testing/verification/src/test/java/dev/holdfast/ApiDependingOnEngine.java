@@ -2,7 +2,10 @@ package dev.holdfast;
 
 import dev.holdfast.engine.fixture.EngineDependingOnStore;
 
-/** Breaks a rule of the architecture on purpose; ArchitectureTest sees that it is found. */
+/**
+ * Deliberately violates an architecture rule, so that ArchitectureTest can verify that the rule
+ * fails.
+ */
 public final class ApiDependingOnEngine {
   EngineDependingOnStore engine;
 }

@@ -124,7 +124,7 @@ public final class Bench implements Callable<Integer> {
               + " and nowhere with --quick or --micro.")
   private @Nullable Path out;
 
-  @SuppressWarnings("UnusedVariable") // The annotation alone does the work.
+  @SuppressWarnings("UnusedVariable") // Used only by picocli.
   @Option(names = "--help", usageHelp = true, description = "Show this.")
   private boolean help;
 
@@ -135,19 +135,19 @@ public final class Bench implements Callable<Integer> {
   }
 
   /**
-   * Measures.
+   * Runs the benchmarks and exits.
    *
-   * @param arguments as {@code --help} tells
+   * @param arguments see {@code --help}
    */
   public static void main(String[] arguments) {
     System.exit(run(arguments));
   }
 
   /**
-   * Measures, and prints the result on standard output and progress on standard error.
+   * Runs the benchmarks, printing results on standard output and progress on standard error.
    *
-   * @param arguments as {@code --help} tells
-   * @return 0; 1 if a contestant failed, or the run did; 64 if the arguments are wrong
+   * @param arguments see {@code --help}
+   * @return 0 on success; 1 if a contestant or case failed; 64 if the arguments are invalid
    */
   static int run(String... arguments) {
     return new CommandLine(new Bench(List.of(arguments)))
@@ -229,7 +229,7 @@ public final class Bench implements Callable<Integer> {
     return duration;
   }
 
-  /** Lets picocli show the message of a reader alone. */
+  /** Adapts a parser so that picocli prints only its error message. */
   private static <T> CommandLine.ITypeConverter<T> converter(Function<String, T> parser) {
     return text -> {
       try {

@@ -120,11 +120,9 @@ public enum BenchCase {
   }
 
   /**
-   * Finds one by its name.
+   * Returns the case with the given command-line name.
    *
-   * @param id the name
-   * @return the one
-   * @throws IllegalArgumentException if none has that name
+   * @throws IllegalArgumentException if there is none
    */
   public static BenchCase of(String id) {
     return Arrays.stream(values())

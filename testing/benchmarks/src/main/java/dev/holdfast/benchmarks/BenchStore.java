@@ -1,6 +1,6 @@
 package dev.holdfast.benchmarks;
 
-/** What keeps the locks of a case. */
+/** The lock store that a case runs on. */
 public enum BenchStore {
 
   /** One redis-server without persistence. */

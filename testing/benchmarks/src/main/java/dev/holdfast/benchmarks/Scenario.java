@@ -2,10 +2,10 @@ package dev.holdfast.benchmarks;
 
 import dev.holdfast.benchmarks.contestant.Primitive;
 
-/** What the clients of a case do, whatever the store. */
+/** The workload of a case, independent of the store. */
 public sealed interface Scenario {
 
-  /** A few words for tables. */
+  /** A short description for tables. */
   String title();
 
   /**

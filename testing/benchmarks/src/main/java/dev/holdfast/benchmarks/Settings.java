@@ -7,20 +7,20 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * How to measure.
+ * The configuration of a benchmark run.
  *
- * @param cases which cases, in this order
- * @param contestants who takes part; empty for those of the case
- * @param slice how long one turn takes
- * @param rounds how many turns each has
- * @param warmUp how long each runs before it is measured; empty for until its JIT compiler is idle
+ * @param cases the cases, in running order
+ * @param contestants the selected contestants; empty for each case's defaults
+ * @param slice how long each contestant runs per round
+ * @param rounds the number of rounds
+ * @param warmUp the warm-up time per contestant; empty to run until its JIT compiler is idle
  * @param locks how many locks are held in the many-locks case
  * @param sweepWait how long that case waits for their keys to be deleted
  * @param recoveryTtl the session TTL of a holder that is killed
- * @param jvmsMax the most processes that a contestant has in a case
- * @param redis the server program
- * @param jvmOptions further options for the measured processes
- * @param details whether to say where the time goes
+ * @param jvmsMax the maximum number of processes per contestant in a case
+ * @param redis the redis-server executable
+ * @param jvmOptions additional options for the measured processes
+ * @param details whether to report a breakdown of CPU time
  */
 public record Settings(
     List<BenchCase> cases,
@@ -44,10 +44,7 @@ public record Settings(
   }
 
   /**
-   * Who takes part in a case.
-   *
-   * @param benchCase the case
-   * @return those asked for whom the case suits, or those of the case
+   * Returns the selected contestants that support the case, or its defaults if none were selected.
    */
   public List<ContestantKind> contestantsOf(BenchCase benchCase) {
     if (contestants.isEmpty()) {
@@ -56,11 +53,7 @@ public record Settings(
     return contestants.stream().filter(kind -> kind.supports(benchCase)).distinct().toList();
   }
 
-  /**
-   * The servers that the cases need, except ZooKeeper, which runs from the class path.
-   *
-   * @return programs
-   */
+  /** The server executables that the cases need. ZooKeeper runs from the class path instead. */
   public List<String> programs() {
     return cases.stream()
         .map(BenchCase::store)

@@ -17,7 +17,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Runs the cases one after another, and saves the results after each. For one thread. */
+/** Runs the cases in sequence, and saves the results after each. Not thread-safe. */
 final class Suite {
 
   private final Settings settings;
@@ -96,7 +96,7 @@ final class Suite {
         Files.createDirectories(parent);
       }
       Files.write(out, report);
-      // Nothing belongs beside a device such as /dev/null.
+      // Do not create files next to a device such as /dev/null.
       if (Files.isRegularFile(out)) {
         String stem = out.toString().replaceFirst("\\.txt$", "");
         Files.write(Path.of(stem + ".md"), summary.markdown());

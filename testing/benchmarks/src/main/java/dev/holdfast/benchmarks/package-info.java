@@ -1,4 +1,4 @@
-/** Measurements beside other lock libraries. */
+/** Benchmarks that compare Holdfast with other lock libraries. */
 @NullMarked
 package dev.holdfast.benchmarks;
 

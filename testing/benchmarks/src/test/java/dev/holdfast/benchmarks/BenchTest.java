@@ -14,7 +14,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The benchmarks run, whatever their figures. */
+/** Smoke tests: the benchmarks run to completion. Their figures are not checked. */
 @Tag("slow")
 @Timeout(300)
 class BenchTest {
@@ -116,7 +116,7 @@ class BenchTest {
     return Files.readAllLines(file);
   }
 
-  /** The rows of the table whose head begins with the word. */
+  /** The rows of the table whose header starts with the given text. */
   private static List<String> rows(List<String> report, String header) {
     return report.stream()
         .dropWhile(line -> !line.strip().startsWith(header))

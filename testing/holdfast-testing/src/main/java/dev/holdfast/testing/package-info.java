@@ -1,4 +1,4 @@
-/** Tools of our own tests: servers, faults, child processes, checkers. */
+/** Test fixtures: real servers, fault injection, child processes and history checkers. */
 @NullMarked
 package dev.holdfast.testing;
 

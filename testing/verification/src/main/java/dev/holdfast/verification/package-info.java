@@ -1,4 +1,4 @@
-/** Checks over all modules. */
+/** Cross-module verification. */
 @NullMarked
 package dev.holdfast.verification;
 

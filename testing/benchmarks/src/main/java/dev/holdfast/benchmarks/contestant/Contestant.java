@@ -1,14 +1,9 @@
 package dev.holdfast.benchmarks.contestant;
 
-/** A client of some lock library, connected to one server. */
+/** A lock library under test, connected to one server. */
 public interface Contestant extends AutoCloseable {
 
-  /**
-   * Gives the lock of a name, for one thread's use.
-   *
-   * @param name the name, the same for all who are to exclude each other
-   * @return the lock
-   */
+  /** Returns the lock with the given name, for use by one thread. */
   BenchLock lock(String name);
 
   /** Returns the read lock of a read-write lock. */
@@ -16,7 +11,7 @@ public interface Contestant extends AutoCloseable {
     throw new UnsupportedOperationException("This contestant has no read lock");
   }
 
-  /** Creates a semaphore, of which each cycle takes one permit. */
+  /** Creates a semaphore, of which each cycle acquires one permit. */
   default BenchLock semaphore(String name, int permits) {
     throw new UnsupportedOperationException("This contestant has no semaphore");
   }

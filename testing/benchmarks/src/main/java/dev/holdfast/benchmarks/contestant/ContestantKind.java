@@ -6,13 +6,13 @@ import dev.holdfast.benchmarks.Scenario;
 import java.util.Arrays;
 import java.util.stream.Collectors;
 
-/** Who can take part. */
+/** The lock implementations that can be measured. */
 public enum ContestantKind {
 
-  /** The least that a Redis lock can cost: two commands, no waiting, no renewal, no token. */
+  /** The baseline cost of a Redis lock: two commands, without waiting, renewal or tokens. */
   RAW("raw", "raw commands"),
 
-  /** Redisson's usual lock. */
+  /** Redisson's default lock. */
   REDISSON("redisson", "Redisson"),
 
   /** Redisson's fair lock. */
@@ -21,25 +21,25 @@ public enum ContestantKind {
   /** Spring Integration's lock, waiting by pub/sub. */
   SPRING("spring", "Spring Integration"),
 
-  /** The lock of etcd's own server, as the Java client gives it. */
+  /** etcd's server-side lock service, called through jetcd. */
   JETCD("jetcd", "jetcd"),
 
   /** Curator's InterProcessMutex. */
   CURATOR("curator", "Curator"),
 
-  /** Ours, as a {@code java.util.concurrent.locks.Lock}. */
+  /** Holdfast, as a {@code java.util.concurrent.locks.Lock}. */
   HOLDFAST("holdfast", "Holdfast"),
 
-  /** Ours, strictly first come, first served over all clients. */
+  /** Holdfast, with strict FIFO order across all clients. */
   HOLDFAST_FAIR("holdfast-fair", "Holdfast fair()"),
 
-  /** Ours in the format that other programs share, in one Redis. */
+  /** Holdfast, in the plain key format on a single Redis. */
   HOLDFAST_PLAIN("holdfast-plain", "Holdfast redis-plain://"),
 
-  /** Ours with a client for each thread, so that none is handed a lock inside its client. */
+  /** Holdfast, with one client per thread, which rules out local handoffs. */
   HOLDFAST_SESSIONS("holdfast-sessions", "Holdfast, a session for each thread"),
 
-  /** Ours in the handle style. */
+  /** Holdfast, through {@code acquire()} and {@code Lease.close()}. */
   HOLDFAST_LEASE("holdfast-lease", "Holdfast acquire(), close()");
 
   private final String id;
@@ -50,30 +50,17 @@ public enum ContestantKind {
     this.title = title;
   }
 
-  /**
-   * Its name on the command line and in tables.
-   *
-   * @return a short word
-   */
+  /** Its name on the command line and in the text report. */
   public String id() {
     return id;
   }
 
-  /**
-   * Its name in the published table and chart.
-   *
-   * @return a few words
-   */
+  /** Its name in the published table and chart. */
   public String title() {
     return title;
   }
 
-  /**
-   * Whether it can take part in a case.
-   *
-   * @param benchCase the case
-   * @return false if it can't wait, or keeps its locks elsewhere
-   */
+  /** Whether it supports the case's store, primitive and contention. */
   public boolean supports(BenchCase benchCase) {
     if (!(benchCase.scenario() instanceof Scenario.Cycles cycles)) {
       return this == HOLDFAST;
@@ -103,10 +90,9 @@ public enum ContestantKind {
   }
 
   /**
-   * Connects it.
+   * Creates a client, which the caller must close.
    *
    * @param uri the server's address, such as {@code redis://host:port}
-   * @return the client, to be closed by the caller
    */
   public Contestant connect(String uri) {
     return switch (this) {
@@ -124,17 +110,15 @@ public enum ContestantKind {
     };
   }
 
-  /** One server alone. */
+  /** The {@code redis-plain} address of the first server in the URI. */
   private static String firstNodeAsPlain(String uri) {
     return "redis-plain" + uri.substring(uri.indexOf("://")).split(",", 2)[0];
   }
 
   /**
-   * Finds one by its name.
+   * Returns the contestant with the given command-line name.
    *
-   * @param id the name
-   * @return the one
-   * @throws IllegalArgumentException if nobody has that name
+   * @throws IllegalArgumentException if there is none
    */
   public static ContestantKind of(String id) {
     return Arrays.stream(values())

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 /** Holdfast with its defaults. */
 public final class HoldfastContestant implements Contestant {
 
-  /** A smoke run may share the machine with many others; it matters for the start alone. */
+  /** A smoke run may share a busy machine. This affects only connecting, not the measurements. */
   private static final String LONG_CONNECT_TIMEOUT = "?connectTimeout=60s";
 
   private final String uri;
@@ -30,7 +30,7 @@ public final class HoldfastContestant implements Contestant {
 
   /** Adds the options that every benchmark client needs to a server's address. */
   public static String address(String uri) {
-    // Fresh servers have no vote otherwise.
+    // Without longestTtl, newly started Redlock nodes would not count towards the quorum.
     return uri + LONG_CONNECT_TIMEOUT + (uri.startsWith("redlock") ? "&longestTtl=0s" : "");
   }
 
@@ -42,7 +42,7 @@ public final class HoldfastContestant implements Contestant {
     return new HoldfastContestant(uri, false, lock -> new JdkLockAdapter(lock.fair()));
   }
 
-  /** With a client for each lock that is asked for. */
+  /** Creates a separate client for each lock. */
   static Contestant sessions(String uri) {
     return new HoldfastContestant(uri, true, JdkLockAdapter::new);
   }

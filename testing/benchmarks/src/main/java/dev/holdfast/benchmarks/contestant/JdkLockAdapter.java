@@ -2,11 +2,11 @@ package dev.holdfast.benchmarks.contestant;
 
 import java.util.concurrent.locks.Lock;
 
-/** Any library's lock that is a {@link Lock}. */
+/** Adapts any library's {@link Lock} to {@link BenchLock}. */
 record JdkLockAdapter(Lock lock) implements BenchLock {
 
   @Override
-  @SuppressWarnings("LockNotBeforeTry") // The other half is release().
+  @SuppressWarnings("LockNotBeforeTry") // release() unlocks.
   public void acquire() {
     lock.lock();
   }

@@ -12,8 +12,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 
 /**
- * The lock that etcd's server has, called through jetcd. It belongs to a lease, so that each thread
- * needs one of its own to be excluded by the others; leases are renewed, as in a real program.
+ * etcd's server-side lock, called through jetcd. Its owner is a lease, so each thread needs its own
+ * lease for mutual exclusion. The leases are renewed, as in a real application.
  */
 final class JetcdContestant implements Contestant {
 
@@ -42,9 +42,9 @@ final class JetcdContestant implements Contestant {
       return future.get();
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw new IllegalStateException("Interrupted while etcd was asked", e);
+      throw new IllegalStateException("Interrupted while waiting for etcd", e);
     } catch (ExecutionException e) {
-      throw new IllegalStateException("etcd has refused a call", e);
+      throw new IllegalStateException("An etcd call failed", e);
     }
   }
 
@@ -76,7 +76,7 @@ final class JetcdContestant implements Contestant {
     }
   }
 
-  /** Renewals go on by themselves. */
+  /** Ignores keep-alive responses; jetcd renews the lease regardless. */
   private static final class IgnoringObserver implements StreamObserver<LeaseKeepAliveResponse> {
 
     @Override

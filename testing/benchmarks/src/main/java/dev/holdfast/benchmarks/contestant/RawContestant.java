@@ -8,9 +8,9 @@ import io.lettuce.core.api.sync.RedisCommands;
 import java.util.UUID;
 
 /**
- * The two commands that the Redis documentation gives for a lock on one server, sent synchronously
- * over one connection that all threads share. It can't wait, so it takes no part where names are
- * contended.
+ * The two commands that the Redis documentation recommends for a single-server lock, sent
+ * synchronously over one connection that all threads share. It cannot wait, so it is excluded from
+ * contended cases.
  */
 final class RawContestant implements Contestant {
 
@@ -39,7 +39,9 @@ final class RawContestant implements Contestant {
     client.shutdown();
   }
 
-  /** Values are unique per acquisition, as they must be, without the price of a random number. */
+  /**
+   * Values are unique per acquisition, as required, without the cost of a random number each time.
+   */
   private final class RawLock implements BenchLock {
 
     private final String[] keys;

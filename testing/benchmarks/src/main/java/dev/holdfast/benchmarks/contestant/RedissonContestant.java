@@ -7,7 +7,7 @@ import org.redisson.api.RSemaphore;
 import org.redisson.api.RedissonClient;
 import org.redisson.config.Config;
 
-/** Redisson as it comes, without lease time, so that its watchdog renews. */
+/** Redisson with its defaults and no lease time, so that its watchdog renews locks. */
 final class RedissonContestant implements Contestant {
 
   private final RedissonClient client;

@@ -6,7 +6,7 @@ import org.springframework.integration.redis.util.RedisLockRegistry;
 import org.springframework.integration.redis.util.RedisLockRegistry.RedisLockType;
 import org.springframework.scheduling.concurrent.ThreadPoolTaskScheduler;
 
-/** Spring Integration's registry in its quicker way of waiting, with a scheduler that renews. */
+/** Spring Integration's Redis lock registry in its faster pub/sub mode, with renewal enabled. */
 final class SpringContestant implements Contestant {
 
   private final LettuceConnectionFactory connections;

@@ -1,4 +1,4 @@
-/** The lock libraries that are measured, each behind the same two calls. */
+/** Adapters that give all measured lock libraries the same acquire and release interface. */
 @NullMarked
 package dev.holdfast.benchmarks.contestant;
 

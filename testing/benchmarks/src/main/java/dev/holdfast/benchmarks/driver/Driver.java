@@ -18,7 +18,7 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The measured process. It executes each line of its standard input and answers {@code done},
+ * The measured process. It executes each line of its standard input and replies {@code done},
  * followed by the result if there is one:
  *
  * <pre>
@@ -31,11 +31,11 @@ import org.jspecify.annotations.Nullable;
  * connect URI           connect a {@link HoldingClient}
  * hold PREFIX COUNT     acquire that many locks; the result is the heap's growth in bytes
  * close                 close the holder; the result is the time that took in nanoseconds
- * (end of input)        close and end
+ * (end of input)        close and exit
  * </pre>
  *
- * <p>What goes wrong is answered with {@code failed} and the messages on the same line, and the
- * process ends. Nothing else is written to standard output.
+ * <p>On an error it replies {@code failed}, with the exception messages on the same line, and
+ * exits. Nothing else is written to standard output.
  */
 public final class Driver {
 
@@ -52,7 +52,7 @@ public final class Driver {
    */
   public static void main(String[] arguments) {
 
-    // Answers go to the real standard output; whatever a library prints must not get between.
+    // Only replies go to the real standard output, so that library output cannot corrupt them.
     PrintStream replies = System.out;
     System.setOut(System.err);
     int code = 0;
@@ -64,7 +64,7 @@ public final class Driver {
       code = 1;
     }
     replies.flush();
-    // Some libraries leave threads behind that would keep the process.
+    // Some libraries leave non-daemon threads running.
     System.exit(code);
   }
 

@@ -7,7 +7,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
 
-/** A client that holds locks until it is closed or killed. For one thread. */
+/** A client that holds locks until it is closed or killed. Not thread-safe. */
 final class HoldingClient {
 
   private static final int IN_FLIGHT_MAX = 256;

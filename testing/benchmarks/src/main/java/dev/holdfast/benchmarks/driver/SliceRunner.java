@@ -12,16 +12,16 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 
-/** Runs slices, one after the other, with fresh threads on the same locks. */
+/** Runs a workload for one time slice at a time, with new threads on the same locks. */
 final class SliceRunner {
 
   private static final String WORKER_GROUP = "worker";
 
   /**
-   * What a slice gave.
+   * The outcome of one slice.
    *
-   * @param result the figures
-   * @param holds per thread; empty if they were not wanted
+   * @param result the measurements
+   * @param holds one log per thread; empty if holds were not logged
    */
   record Outcome(SliceResult result, List<HoldLog> holds) {}
 

@@ -8,11 +8,11 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * What a thread has used since it was started.
+ * The resources that a thread has used since it started.
  *
- * @param group a name for all threads of its kind
+ * @param group the thread's name without numbers, which the threads of one pool share
  * @param cpuNanos CPU time
- * @param allocatedBytes heap
+ * @param allocatedBytes allocated heap
  */
 record ThreadUsage(String group, long cpuNanos, long allocatedBytes) {
 
@@ -27,7 +27,7 @@ record ThreadUsage(String group, long cpuNanos, long allocatedBytes) {
         THREADS.getThreadAllocatedBytes(Thread.currentThread().getId()));
   }
 
-  /** All Java threads that live now, by id. */
+  /** The usage of all live Java threads, by thread id. */
   static Map<Long, ThreadUsage> ofLiveThreads() {
     Map<Long, ThreadUsage> usages = new HashMap<>();
     for (ThreadInfo thread : THREADS.getThreadInfo(THREADS.getAllThreadIds())) {
@@ -47,7 +47,9 @@ record ThreadUsage(String group, long cpuNanos, long allocatedBytes) {
     return SYSTEM.getProcessCpuTime();
   }
 
-  /** Threads that differ by numbers only are of one kind. Blanks would break the protocol. */
+  /**
+   * Strips numbers from a thread name, and replaces characters that would break the reply format.
+   */
   private static String groupOf(String name) {
     return name.replaceAll("[-_@:]*[0-9]+", "").replaceAll("[\\s=]+", "-");
   }

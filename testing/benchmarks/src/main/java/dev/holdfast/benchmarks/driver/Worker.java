@@ -7,8 +7,8 @@ import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One thread's share of a slice. Its fields belong to that thread until it has ended, and then to
- * the one that joined it.
+ * Runs one thread's cycles during a slice. Its fields are confined to that thread, and are read
+ * only after joining it.
  */
 final class Worker implements Runnable {
 
@@ -53,7 +53,9 @@ final class Worker implements Runnable {
     }
   }
 
-  /** On a busy machine the slice may be over before it has begun; one cycle is done even then. */
+  /**
+   * Runs at least one cycle, even if a busy machine starts the thread after the slice has ended.
+   */
   private void runCycles() throws Exception {
     long begin = System.nanoTime();
     do {

@@ -4,13 +4,13 @@ import dev.holdfast.benchmarks.contestant.Primitive;
 import java.util.UUID;
 
 /**
- * What the threads of a process do.
+ * The workload of one process.
  *
- * @param primitive what they acquire
- * @param threads how many there are
- * @param key the key of all, or {@code -} if each has its own
- * @param holdNanos how long a lock is held; 0 for not at all
- * @param pauseNanos how long a thread stays away after its release; 0 for not at all
+ * @param primitive the primitive that its threads acquire
+ * @param threads the number of threads
+ * @param key the key that all threads share, or {@code -} for one key per thread
+ * @param holdNanos how long each lock is held; may be 0
+ * @param pauseNanos the pause after each release; may be 0
  */
 record Workload(Primitive primitive, int threads, String key, long holdNanos, long pauseNanos) {
 
@@ -20,7 +20,7 @@ record Workload(Primitive primitive, int threads, String key, long holdNanos, lo
     }
   }
 
-  /** The same without holding and without pauses: as many cycles as possible. */
+  /** The same workload without holding or pausing, for the highest cycle rate. */
   Workload withoutDelays() {
     return new Workload(primitive, threads, key, 0, 0);
   }

@@ -1,4 +1,6 @@
-/** The measured process: threads that lock and unlock for a slice of time, told when by lines. */
+/**
+ * The measured process, whose threads acquire and release locks on commands from standard input.
+ */
 @NullMarked
 package dev.holdfast.benchmarks.driver;
 

@@ -1,19 +1,14 @@
 package dev.holdfast.benchmarks.measure;
 
 /**
- * What a server says of one of its commands.
+ * A server's statistics for one command.
  *
- * @param calls how often it ran, in scripts or not
- * @param micros how long it ran in all; for a script with all that it called
+ * @param calls the number of executions, including those inside scripts
+ * @param micros the total execution time; for a script, including the commands that it called
  */
 public record CommandStats(long calls, long micros) {
 
-  /**
-   * Adds another use.
-   *
-   * @param other the other one
-   * @return the sum
-   */
+  /** Returns the sum of both statistics. */
   public CommandStats plus(CommandStats other) {
     return new CommandStats(calls + other.calls, micros + other.micros);
   }

@@ -4,11 +4,10 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * How long the lock was on its way from one process to another.
+ * Measures the latency of lock handoffs between processes.
  *
- * <p>The holds of all threads are put into one order; wherever the next hold belongs to another
- * process, the lock has travelled. Should two holds overlap, the lock did not do its work, and that
- * is counted too.
+ * <p>The holds of all threads are merged in time order. Consecutive holds in different processes
+ * are a handoff. Overlapping holds violate mutual exclusion, and are counted too.
  */
 public final class Handoffs {
 
@@ -19,7 +18,7 @@ public final class Handoffs {
   /**
    * Adds the holds of one slice.
    *
-   * @param processes per process, per thread
+   * @param processes for each process, the logs of its threads
    */
   public void add(List<List<HoldLog>> processes) {
     List<Cursor> cursors = new ArrayList<>();
@@ -45,11 +44,7 @@ public final class Handoffs {
     }
   }
 
-  /**
-   * Adds all that another one has found.
-   *
-   * @param other unchanged
-   */
+  /** Adds the measurements of another instance. */
   public void add(Handoffs other) {
     fromBegin.add(other.fromBegin);
     fromEnd.add(other.fromEnd);
@@ -78,35 +73,25 @@ public final class Handoffs {
     return earliest;
   }
 
-  /**
-   * Times from the beginning of a release in one process to the entry in another.
-   *
-   * @return the durations
-   */
+  /** The times from the start of a release in one process to the acquisition in another. */
   public Histogram fromReleaseBegin() {
     return fromBegin;
   }
 
   /**
-   * Times from the end of a release in one process to the entry in another. A lock that is handed
-   * on may have been entered before the one who releases knows of it; that counts as 0.
-   *
-   * @return the durations
+   * The times from the end of a release in one process to the acquisition in another. The next
+   * holder may acquire before the release call returns, which counts as 0.
    */
   public Histogram fromReleaseEnd() {
     return fromEnd;
   }
 
-  /**
-   * How often somebody entered before the holder before had begun to release.
-   *
-   * @return 0 for a lock that excludes
-   */
+  /** How often a lock was acquired before the previous holder began to release it. Must be 0. */
   public long overlaps() {
     return overlaps;
   }
 
-  /** The next hold of one thread. */
+  /** Points to the next hold of one thread. */
   private static final class Cursor {
 
     private final int process;

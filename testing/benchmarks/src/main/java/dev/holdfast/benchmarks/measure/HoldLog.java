@@ -12,8 +12,8 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * When one thread held the lock, in order of time. Monotonic times of one machine can be compared
- * between its processes.
+ * The times at which one thread held the lock, in order. They come from the monotonic clock, which
+ * all processes of one machine share.
  */
 public final class HoldLog {
 
@@ -24,11 +24,11 @@ public final class HoldLog {
   private int size;
 
   /**
-   * Adds a hold, later than those before.
+   * Appends a hold.
    *
-   * @param acquired when the acquiring call had returned
-   * @param releaseBegin when the releasing call began
-   * @param releaseEnd when it had returned
+   * @param acquired when the acquire call returned
+   * @param releaseBegin when the release call began
+   * @param releaseEnd when the release call returned
    */
   public void add(long acquired, long releaseBegin, long releaseEnd) {
     if ((size + 1) * FIELDS > times.length) {
@@ -56,13 +56,7 @@ public final class HoldLog {
     return times[index * FIELDS + 2];
   }
 
-  /**
-   * Writes the holds of all threads of a process.
-   *
-   * @param holds one per thread
-   * @param file is created or replaced
-   * @throws IOException if that fails
-   */
+  /** Writes the logs of all threads of a process, replacing the file if it exists. */
   public static void write(List<HoldLog> holds, Path file) throws IOException {
     try (DataOutputStream out =
         new DataOutputStream(new BufferedOutputStream(Files.newOutputStream(file)))) {
@@ -76,13 +70,7 @@ public final class HoldLog {
     }
   }
 
-  /**
-   * Reads what {@link #write} wrote.
-   *
-   * @param file the file
-   * @return one per thread
-   * @throws IOException if that fails
-   */
+  /** Reads the logs that {@link #write} wrote, one per thread. */
   public static List<HoldLog> read(Path file) throws IOException {
     try (DataInputStream in =
         new DataInputStream(new BufferedInputStream(Files.newInputStream(file)))) {

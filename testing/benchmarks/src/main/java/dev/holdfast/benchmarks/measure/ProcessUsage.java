@@ -4,11 +4,11 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * What a process used in one slice.
+ * The resources that a process used in one slice.
  *
  * @param cpuNanos CPU time of the whole process
- * @param cpuNanosByGroup CPU time of the Java threads, by a name for those of one kind; compiler
- *     and collector are in the whole only
+ * @param cpuNanosByGroup CPU time of the Java threads by thread group, excluding the JIT compiler
+ *     and garbage collector
  * @param allocatedBytes heap that the Java threads allocated
  * @param jitNanos how long the JIT compilers were busy
  */

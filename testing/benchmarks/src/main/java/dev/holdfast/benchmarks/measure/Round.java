@@ -1,38 +1,25 @@
 package dev.holdfast.benchmarks.measure;
 
 /**
- * One turn of one contestant.
+ * The measurements of one contestant in one round.
  *
- * @param clients what its processes did
- * @param server what its server used for it
- * @param handoffs how the lock travelled between processes; empty where that is not looked at
+ * @param clients the combined result of its processes
+ * @param server the server's resource usage during that time
+ * @param handoffs the handoffs between processes; empty in cases with one process
  */
 public record Round(SliceResult clients, ServerUsage server, Handoffs handoffs) {
 
-  /**
-   * CPU time of the server.
-   *
-   * @return microseconds per cycle
-   */
+  /** The server's CPU time in microseconds per cycle. */
   public double serverMicrosPerCycle() {
     return (double) server.cpuMicros() / clients.cycles();
   }
 
-  /**
-   * CPU time of the processes.
-   *
-   * @return microseconds per cycle
-   */
+  /** The clients' CPU time in microseconds per cycle. */
   public double clientMicrosPerCycle() {
     return clients.usage().cpuNanos() / 1e3 / clients.cycles();
   }
 
-  /**
-   * Puts another turn of the same contestant behind this one.
-   *
-   * @param other the other one
-   * @return both together
-   */
+  /** Returns the total of this round and another round of the same contestant. */
   public Round plus(Round other) {
     Handoffs all = new Handoffs();
     all.add(handoffs);

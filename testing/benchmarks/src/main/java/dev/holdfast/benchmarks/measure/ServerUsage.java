@@ -4,14 +4,14 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * What a server process has used.
+ * The resources that a server process has used.
  *
  * @param cpuMicros user and system time
- * @param commands what it ran, by the lower-case name of the command
+ * @param commands the statistics by lower-case command name
  */
 public record ServerUsage(long cpuMicros, Map<String, CommandStats> commands) {
 
-  /** Nothing yet. */
+  /** Zero usage. */
   public static final ServerUsage NONE = new ServerUsage(0, Map.of());
 
   private static final CommandStats NO_CALLS = new CommandStats(0, 0);
@@ -21,12 +21,7 @@ public record ServerUsage(long cpuMicros, Map<String, CommandStats> commands) {
     commands = Map.copyOf(commands);
   }
 
-  /**
-   * Adds another use.
-   *
-   * @param other the other one
-   * @return the sum
-   */
+  /** Returns the sum of both usages. */
   public ServerUsage plus(ServerUsage other) {
     Map<String, CommandStats> sum = new TreeMap<>(commands);
     other.commands.forEach((name, stats) -> sum.merge(name, stats, CommandStats::plus));
@@ -34,10 +29,8 @@ public record ServerUsage(long cpuMicros, Map<String, CommandStats> commands) {
   }
 
   /**
-   * What was used since an earlier look.
-   *
-   * @param earlier the earlier look at the same server
-   * @return the difference, without commands that did not run
+   * Returns the usage since an earlier sample of the same server, omitting commands that did not
+   * run.
    */
   public ServerUsage since(ServerUsage earlier) {
     Map<String, CommandStats> difference = new TreeMap<>();

@@ -5,14 +5,14 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * What one process did in one slice.
+ * The measurements of one process in one time slice.
  *
- * @param cycles acquisitions that were released again
- * @param elapsedNanos from the agreed start to the end of the last cycle
- * @param acquire durations of the acquiring call
- * @param release durations of the releasing call
- * @param cycle durations of both together with what lies between
- * @param usage what the process used meanwhile
+ * @param cycles the number of completed acquire and release pairs
+ * @param elapsedNanos the time from the scheduled start to the end of the last cycle
+ * @param acquire the latencies of acquire calls
+ * @param release the latencies of release calls
+ * @param cycle the durations of whole cycles, including the hold
+ * @param usage the process's resource usage
  */
 public record SliceResult(
     long cycles,
@@ -25,11 +25,9 @@ public record SliceResult(
   private static final String CPU_PREFIX = "cpu.";
 
   /**
-   * The sum of what two processes did in the same slice, or one process in two slices.
+   * Combines the results of two processes in the same slice, or of one process in two slices.
    *
-   * @param other the other one
-   * @param sameSlice whether they ran at the same time, so that times do not add up
-   * @return a new one
+   * @param sameSlice whether they ran concurrently, so that their elapsed times are not added
    */
   public SliceResult plus(SliceResult other, boolean sameSlice) {
     long elapsed =
@@ -43,11 +41,7 @@ public record SliceResult(
         usage.plus(other.usage));
   }
 
-  /**
-   * Throughput.
-   *
-   * @return cycles per second
-   */
+  /** The throughput in cycles per second. */
   public double cyclesPerSecond() {
     return cycles * 1e9 / elapsedNanos;
   }
@@ -57,11 +51,7 @@ public record SliceResult(
     return (double) usage.jitNanos() / elapsedNanos;
   }
 
-  /**
-   * One line that {@link #decode} reads.
-   *
-   * @return fields with blanks between
-   */
+  /** Formats the result as one line of space-separated {@code key=value} fields. */
   public String encode() {
     Map<String, String> fields = new LinkedHashMap<>();
     fields.put("cycles", Long.toString(cycles));
@@ -80,12 +70,7 @@ public record SliceResult(
     return line.substring(1);
   }
 
-  /**
-   * Reads what {@link #encode} wrote.
-   *
-   * @param line the text
-   * @return a new one
-   */
+  /** Parses the output of {@link #encode}. */
   public static SliceResult decode(String line) {
     Map<String, String> fields = new LinkedHashMap<>();
     Map<String, Long> cpu = new TreeMap<>();
@@ -116,7 +101,7 @@ public record SliceResult(
   private static String text(Map<String, String> fields, String key) {
     String value = fields.get(key);
     if (value == null) {
-      throw new IllegalArgumentException("No field '" + key + "' in the answer of a process");
+      throw new IllegalArgumentException("No field '" + key + "' in the reply of a process");
     }
     return value;
   }

@@ -1,4 +1,4 @@
-/** What is measured in one slice, and how it travels and adds up. */
+/** The measurements of a slice, with their encoding and aggregation. */
 @NullMarked
 package dev.holdfast.benchmarks.measure;
 

@@ -11,7 +11,7 @@ import java.util.ArrayList;
 import java.util.DoubleSummaryStatistics;
 import java.util.List;
 
-/** The figures of one case as text. */
+/** Formats the results of one case as text. */
 public final class CaseReport {
 
   private static final List<String> HEADER =
@@ -36,22 +36,16 @@ public final class CaseReport {
   private final BenchCase benchCase;
   private final List<ContestantResult> results;
 
-  /**
-   * A report.
-   *
-   * @param benchCase the case
-   * @param results what the contestants did
-   */
+  /** Creates a report from one result per contestant. */
   public CaseReport(BenchCase benchCase, List<ContestantResult> results) {
     this.benchCase = benchCase;
     this.results = List.copyOf(results);
   }
 
   /**
-   * Writes it.
+   * Returns the report's lines.
    *
-   * @param details whether to say where the time goes
-   * @return lines
+   * @param details whether to include a breakdown of CPU time
    */
   public List<String> lines(boolean details) {
     List<String> lines = new ArrayList<>();

@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeSet;
 
-/** Where the time of one contestant goes, on the server and in its processes. */
+/** Formats one contestant's CPU time by server command and by client thread. */
 final class CpuBreakdown {
 
   private CpuBreakdown() {}
@@ -26,7 +26,7 @@ final class CpuBreakdown {
     return lines;
   }
 
-  /** What scripts call is part of the script's own time, so the times of a column do not add up. */
+  /** A script's time includes the commands that it calls, so the rows do not sum to the total. */
   private static Table commands(ContestantResult result, Round total) {
     double cycles = total.clients().cycles();
     Table table = new Table();

@@ -22,7 +22,10 @@ import org.apache.zookeeper.Version;
 import org.redisson.api.RedissonClient;
 import org.springframework.integration.redis.util.RedisLockRegistry;
 
-/** What figures depend on: the machine, the programs, the time, and how to get them again. */
+/**
+ * Formats the report's header: the command, time, machine and software versions needed to reproduce
+ * a run.
+ */
 public final class Environment {
 
   private static final DateTimeFormatter MINUTES =
@@ -33,12 +36,10 @@ public final class Environment {
   private Environment() {}
 
   /**
-   * Writes it.
+   * Returns the header's lines.
    *
-   * @param command what was called
-   * @param settings how the run measures
-   * @return lines
-   * @throws IOException if a server program can't be asked for its version
+   * @param command the command line of this run
+   * @throws IOException if a server executable cannot be run to query its version
    */
   public static List<String> lines(String command, Settings settings) throws IOException {
     List<String> lines = new ArrayList<>();
@@ -106,7 +107,7 @@ public final class Environment {
     }
   }
 
-  /** The first line that the program says of itself. */
+  /** The first line of the program's {@code --version} output. */
   private static String version(String program) throws IOException {
     Process process = new ProcessBuilder(program, "--version").start();
     try (var output = process.getInputStream()) {
@@ -122,7 +123,7 @@ public final class Environment {
     return jar.find() ? jar.group(1) : "unknown";
   }
 
-  /** The script that starts us knows the commit; classes do not. */
+  /** The commit is passed in by {@code dev/bench}, because the classes do not record it. */
   private static String holdfast() {
     return Optional.ofNullable(System.getProperty("holdfast.commit"))
         .orElseGet(() -> version(LockClient.class));

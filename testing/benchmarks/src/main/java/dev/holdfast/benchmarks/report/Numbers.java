@@ -4,7 +4,7 @@ import java.math.BigDecimal;
 import java.time.Duration;
 import java.util.Locale;
 
-/** Numbers with three significant digits, more where there is no fraction. */
+/** Formats numbers with three significant digits, or as integers from 100 upwards. */
 final class Numbers {
 
   private Numbers() {}

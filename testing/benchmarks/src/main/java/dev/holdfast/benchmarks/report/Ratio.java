@@ -13,8 +13,8 @@ import java.util.stream.IntStream;
  * A measured comparison.
  *
  * @param ours Holdfast's median cycles per second
- * @param peer the peer's
- * @param spread of the ratios within each round, so that drift between rounds cancels out
+ * @param peer the peer's median cycles per second
+ * @param spread the distribution of the per-round ratios, in which drift between rounds cancels out
  */
 record Ratio(BenchCase benchCase, Comparison comparison, double ours, double peer, Spread spread) {
 

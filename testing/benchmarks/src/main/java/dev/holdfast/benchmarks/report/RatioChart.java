@@ -4,7 +4,7 @@ import java.util.List;
 
 /**
  * Draws ratios as bars from 1 on a logarithmic axis. The chart has its own background, because an
- * embedded image cannot tell whether the page around it is light or dark.
+ * embedded image cannot detect whether the page around it is light or dark.
  */
 final class RatioChart {
 

@@ -3,7 +3,7 @@ package dev.holdfast.benchmarks.report;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Rows of text under each other: the first column to the left, the others to the right. */
+/** A text table whose first column is left-aligned and whose other columns are right-aligned. */
 final class Table {
 
   private static final String GAP = "  ";

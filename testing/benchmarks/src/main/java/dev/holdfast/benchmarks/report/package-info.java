@@ -1,4 +1,4 @@
-/** Figures as text: tables, ratios beside their targets, and where they were measured. */
+/** Formats benchmark results as text, Markdown tables and a chart. */
 @NullMarked
 package dev.holdfast.benchmarks.report;
 

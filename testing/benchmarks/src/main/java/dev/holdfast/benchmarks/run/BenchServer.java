@@ -7,10 +7,12 @@ import java.io.IOException;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** The server that keeps the locks of all contestants, and what it has used. For one thread. */
+/**
+ * The lock store that all contestants of a case share, with its usage statistics. Not thread-safe.
+ */
 interface BenchServer extends AutoCloseable {
 
-  /** Starts a server of a kind. */
+  /** Starts a server for the given store. */
   static BenchServer start(BenchStore store, Settings settings) {
     return switch (store) {
       case REDIS -> new RedisBenchServer(settings.redis());
@@ -23,11 +25,11 @@ interface BenchServer extends AutoCloseable {
   /** Its address for clients. */
   String uri();
 
-  /** What it has used since its start. */
+  /** Its resource usage since it started. */
   ServerUsage usage();
 
   /**
-   * Begins to count what clients send, by default from {@link #usage}. It may slow the server down.
+   * Starts counting client commands, by default from {@link #usage}. This may slow the server down.
    */
   default CommandCounter countCommands() throws IOException {
     ServerUsage before = usage();
@@ -50,7 +52,7 @@ interface BenchServer extends AutoCloseable {
   /** Counts the commands that clients send. */
   interface CommandCounter extends AutoCloseable {
 
-    /** Ends the counting; gives the numbers by the names of the commands. */
+    /** Stops counting, and returns the counts by command name. */
     Map<String, Long> finish() throws InterruptedException;
 
     @Override

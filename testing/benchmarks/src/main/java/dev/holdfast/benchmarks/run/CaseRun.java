@@ -17,11 +17,11 @@ import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
 /**
- * Measures the contestants of one case beside each other.
+ * Measures all contestants of one case.
  *
- * <p>All are started and warmed up first. Then they take turns, and every round begins with another
- * one, so that whatever else the machine does meets all alike. One who fails is out, and the others
- * go on.
+ * <p>All are started and warmed up first. They then run one at a time, in an order that rotates
+ * each round, so that background load affects them equally. A contestant that fails is dropped, and
+ * the others continue.
  */
 public final class CaseRun {
 
@@ -43,7 +43,7 @@ public final class CaseRun {
    * @param benchCase the case
    * @param cycles its scenario
    * @param testbed provides the server and the processes
-   * @param progress is told what goes on, a line each time
+   * @param progress receives progress messages, one line each
    */
   public CaseRun(
       BenchCase benchCase, Scenario.Cycles cycles, Testbed testbed, Consumer<String> progress) {
@@ -55,9 +55,9 @@ public final class CaseRun {
   }
 
   /**
-   * Measures. To be called once.
+   * Runs the case. Call it only once.
    *
-   * @return one result per contestant, in the order in which they were given
+   * @return one result per contestant, in the configured order
    * @throws IOException if files or servers fail
    * @throws InterruptedException if the caller is interrupted
    */

@@ -7,12 +7,12 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * What one contestant did in one case.
+ * The result of one contestant in one case.
  *
- * @param kind who
- * @param rounds its turns, one at least unless it failed
- * @param sentPerCycle commands from clients, by name
- * @param failure why it could not go on
+ * @param kind the contestant
+ * @param rounds its measurements; at least one unless it failed
+ * @param sentPerCycle the number of client commands per cycle, by name
+ * @param failure the error message, if it failed
  */
 public record ContestantResult(
     ContestantKind kind,
@@ -40,14 +40,13 @@ public record ContestantResult(
   }
 
   /**
-   * All its turns together.
+   * Returns the sum of all its rounds.
    *
-   * @return the sum
-   * @throws IllegalStateException if it failed
+   * @throws IllegalStateException if it has none
    */
   public Round total() {
     return rounds.stream()
         .reduce(Round::plus)
-        .orElseThrow(() -> new IllegalStateException(kind + " has no turns"));
+        .orElseThrow(() -> new IllegalStateException(kind + " has no rounds"));
   }
 }

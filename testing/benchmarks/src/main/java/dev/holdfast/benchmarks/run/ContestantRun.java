@@ -21,10 +21,13 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 
-/** One contestant in one case. For one thread. */
+/** Drives the processes of one contestant in one case. Not thread-safe. */
 final class ContestantRun {
 
-  /** A slice ends when every thread has had its last lock, which may take a lost message's time. */
+  /**
+   * A slice ends when every thread has finished its last cycle, which a lost notification can
+   * delay.
+   */
   private static final Duration DRAIN_WAIT_MAX = Duration.ofSeconds(45);
 
   private static final Duration START_DELAY = Duration.ofMillis(30);
@@ -75,9 +78,9 @@ final class ContestantRun {
 
   /**
    * Runs cycles without holding or pausing, for the given time or else until the JIT compilers are
-   * idle. It runs in steps because the start and end of a turn also trigger compilation.
+   * idle. It runs in steps because the start and end of a slice also trigger compilation.
    *
-   * @return the steps
+   * @return the result of each step
    */
   List<SliceResult> warmUp(Optional<Duration> fixed) throws IOException, InterruptedException {
     Duration left =
@@ -93,7 +96,9 @@ final class ContestantRun {
     return steps;
   }
 
-  /** Lets all processes run at the same time, and adds up what they and the server did. */
+  /**
+   * Runs all processes concurrently for one slice, and sums their results and the server's usage.
+   */
   Round runSlice(Duration length) throws IOException, InterruptedException {
     return runSlice("run", length);
   }
@@ -134,7 +139,7 @@ final class ContestantRun {
     return folder.resolve(kind.id() + "-" + jvm + ".holds");
   }
 
-  /** Commands that clients send per cycle, by name, seen in a turn that is not measured. */
+  /** Counts the client commands per cycle by name, in an extra slice that is not timed. */
   Map<String, Double> sentPerCycle(Duration length) throws IOException, InterruptedException {
     try (BenchServer.CommandCounter counter = server.countCommands()) {
       Round round = runSlice(length);

@@ -1,6 +1,6 @@
 package dev.holdfast.benchmarks.run;
 
-/** A contestant could not go on; the message says why. */
+/** A contestant's process failed, so its measurement cannot continue. */
 final class DriverFailedException extends RuntimeException {
 
   DriverFailedException(String message) {

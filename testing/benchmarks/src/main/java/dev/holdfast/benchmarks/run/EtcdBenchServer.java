@@ -9,7 +9,7 @@ import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** An etcd of one member. Its own counters tell all that is asked here; it does not time calls. */
+/** A single-member etcd. Usage comes from its metrics, which count calls but do not time them. */
 final class EtcdBenchServer implements BenchServer {
 
   /** Messages that clients have sent, those of streams included. */

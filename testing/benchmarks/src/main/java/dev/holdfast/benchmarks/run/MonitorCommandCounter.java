@@ -17,19 +17,22 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Counts the commands that clients send, by MONITOR: the server's own counters do not tell them
- * from those that scripts call. It slows the server down, so nothing is measured meanwhile.
+ * Counts the commands that clients send, using MONITOR, because the server's statistics also
+ * include commands called by scripts. MONITOR slows the server down, so nothing is timed meanwhile.
  */
 final class MonitorCommandCounter implements BenchServer.CommandCounter {
 
-  /** Time, database and client; what a script calls has the client {@code lua}. */
+  /**
+   * Matches the time, database, client and command. Commands called by scripts have the client
+   * {@code lua}.
+   */
   private static final Pattern LINE =
       Pattern.compile("\\+[0-9.]+ \\[[0-9]+ (?<client>[^]]+)\\] \"(?<command>[^\"]*)\".*");
 
   /** Sent by the benchmark itself, and by the idle connections of other contestants. */
   private static final Set<String> IGNORED = Set.of("info", "ping");
 
-  /** A text whose sight in a command ends the counting. */
+  /** Counting stops at the first command that contains this text. */
   private static final String END_MARKER = "end-of-the-counted-turn";
 
   private static final Duration END_WAIT_MAX = Duration.ofSeconds(30);
@@ -38,7 +41,7 @@ final class MonitorCommandCounter implements BenchServer.CommandCounter {
   private final RawRedis control;
   private final Thread reader;
 
-  /** Belongs to the reader until it has ended. */
+  /** Confined to the reader thread until that has ended. */
   private final Map<String, Long> sent = new TreeMap<>();
 
   private MonitorCommandCounter(Socket socket, BufferedReader lines, RawRedis control) {
@@ -48,7 +51,7 @@ final class MonitorCommandCounter implements BenchServer.CommandCounter {
     this.reader.setDaemon(true);
   }
 
-  /** Begins to count; the other connection is used to end it. */
+  /** Starts counting. The control connection is used to send the end marker. */
   static MonitorCommandCounter open(RedisServer server, RawRedis control) throws IOException {
     Socket socket = new Socket(server.host(), server.port());
     OutputStream out = socket.getOutputStream();
@@ -60,7 +63,7 @@ final class MonitorCommandCounter implements BenchServer.CommandCounter {
     String reply = lines.readLine();
     if (!"+OK".equals(reply)) {
       socket.close();
-      throw new IOException("MONITOR was answered with " + reply);
+      throw new IOException("Unexpected reply to MONITOR: " + reply);
     }
     MonitorCommandCounter counter = new MonitorCommandCounter(socket, lines, control);
     counter.reader.start();
@@ -81,7 +84,7 @@ final class MonitorCommandCounter implements BenchServer.CommandCounter {
         }
       }
     } catch (IOException e) {
-      // Closed before the end was seen, because the turn has failed.
+      // Closed before the end marker, because the slice failed.
     }
   }
 
@@ -91,7 +94,7 @@ final class MonitorCommandCounter implements BenchServer.CommandCounter {
     reader.join(END_WAIT_MAX.toMillis());
     if (reader.isAlive()) {
       throw new DriverFailedException(
-          "MONITOR has not shown all within " + END_WAIT_MAX.toSeconds() + "s");
+          "MONITOR did not reach the end marker within " + END_WAIT_MAX.toSeconds() + "s");
     }
     return Map.copyOf(sent);
   }

@@ -11,12 +11,12 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 
-/** A redis-server. */
+/** A single redis-server. */
 final class RedisBenchServer implements BenchServer {
 
   private static final String STAT_PREFIX = "cmdstat_";
 
-  /** What only the measuring itself sends. */
+  /** Commands that only the benchmark harness sends. */
   private static final Set<String> OWN_COMMANDS = Set.of("info", "monitor");
 
   private final RedisServer server;
@@ -61,13 +61,13 @@ final class RedisBenchServer implements BenchServer {
     server.close();
   }
 
-  /** From {@code calls=3,usec=5,usec_per_call=1.67} the number of a field. */
+  /** Extracts one field from a value such as {@code calls=3,usec=5,usec_per_call=1.67}. */
   private static long number(String value, String field) {
     for (String part : value.split(",", -1)) {
       if (part.startsWith(field + "=")) {
         return Long.parseLong(part.substring(field.length() + 1));
       }
     }
-    throw new IllegalArgumentException("No '" + field + "' in the server's answer: " + value);
+    throw new IllegalArgumentException("No '" + field + "' in the server's reply: " + value);
   }
 }

@@ -12,12 +12,12 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** The server and client JVMs of the current store, kept warm between cases. For one thread. */
+/** The server and client JVMs of the current store, kept warm between cases. Not thread-safe. */
 public final class Testbed implements AutoCloseable {
 
   /**
-   * The options of every JVM that runs cycles. A compiler thread that ended would take its share of
-   * the JIT time with it.
+   * The options of every JVM that runs cycles. Compiler threads must not exit, because their share
+   * of the JIT time would be lost.
    */
   public static final List<String> COMMON_OPTIONS =
       List.of("-Xms128m", "-Xmx512m", "-XX:-UseDynamicNumberOfCompilerThreads");

@@ -1,4 +1,4 @@
-/** Servers and measured processes of one case, taking turns. */
+/** Runs benchmark cases: starts the servers and measured processes, and schedules the rounds. */
 @NullMarked
 package dev.holdfast.benchmarks.run;
 

@@ -87,7 +87,7 @@ class HandoffsTest {
 
   @Test
   void holdsOfAllThreads_areMergedInTimeOrder() throws IOException {
-    // a1 b1 a2 b2: the lock travels three times.
+    // The order is a1 b1 a2 b2, which has three handoffs.
     Handoffs result = new Handoffs();
     result.add(
         List.of(

@@ -3,19 +3,22 @@ package dev.holdfast.testing.history;
 import java.util.Optional;
 
 /**
- * A time in which a store may have given locks to others under their holders, as its clock was
- * stepped: what clients believe about leases from before proves nothing then. Tokens rise from
- * grant to grant all the same.
+ * A period in which the store may have expired leases early because its clock was stepped. Holders
+ * can wrongly consider their leases valid during it, so exclusion is not checked. Tokens must still
+ * increase from grant to grant.
  *
- * @param fromNanos a moment before it began, see {@link HistoryLog}
- * @param untilNanos when every client knows at the latest whether it holds
+ * @param fromNanos a time just before the step, on the clock of {@link HistoryLog}
+ * @param untilNanos the deadline by which every client must have detected a loss
  */
 public record ClockStepWindow(long fromNanos, long untilNanos) {
 
-  /** What a client hands on to its own threads has these bits of the token above zero. */
+  /**
+   * The token bits that count local handoffs. A lease that was handed off may stem from a grant
+   * before the step.
+   */
   private static final long LOCAL_HANDOFF_MASK = 1_023;
 
-  /** What a lease still proves. */
+  /** Returns the part of a lease that can still be checked, if any. */
   Optional<ObservedLease> checkablePartOf(ObservedLease lease) {
     if (lease.requestNanos() > untilNanos || lease.lastValidNanos() < fromNanos) {
       return Optional.of(lease);

@@ -3,21 +3,24 @@ package dev.holdfast.testing.history;
 import java.util.Optional;
 
 /**
- * The session of a client was ended by somebody else, by force. Others may have its locks from then
- * on, and the client can't know of it at once: until it does, what it believes proves nothing.
+ * A session that was terminated externally. Other clients can acquire its locks immediately, but
+ * its own client detects the loss only later, so its leases are not checked in between.
  *
- * @param client name of its process
- * @param endNanos a moment before the end, see {@link HistoryLog}
- * @param detectionDeadlineNanos when the client has to know of it at the latest
+ * @param client the name of the session's process
+ * @param endNanos a time just before the termination, on the clock of {@link HistoryLog}
+ * @param detectionDeadlineNanos the deadline by which the client must have detected it
  */
 public record ForcedSessionEnd(String client, long endNanos, long detectionDeadlineNanos) {
 
-  /** Whether a lease from before is believed in for too long. */
+  /** Whether a lease from before the termination was still reported as held after the deadline. */
   boolean isDetectedTooLateBy(ObservedLease lease) {
     return lease.enterNanos() < endNanos && lease.lastValidNanos() > detectionDeadlineNanos;
   }
 
-  /** What a lease of the client still proves; nothing if it may be one of the dead session. */
+  /**
+   * Returns the part of one of the client's leases that can still be checked; empty if it may have
+   * been issued by the terminated session.
+   */
   Optional<ObservedLease> checkablePartOf(ObservedLease lease) {
     if (lease.lastValidNanos() <= endNanos || lease.enterNanos() > detectionDeadlineNanos) {
       return Optional.of(lease);

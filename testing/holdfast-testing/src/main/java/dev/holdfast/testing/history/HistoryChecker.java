@@ -21,9 +21,10 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Judges the logs of all processes of a run. It knows nothing of the library or a store, only what
- * the processes have seen, and reports nothing that a correct lock can bring about: see {@link
- * ObservedLease} for what counts as a valid lease and {@link Violation.Rule} for the rules.
+ * Checks the logs of all processes of a run. It is independent of the library and the store, uses
+ * only the processes' observations, and reports no violation that a correct lock could produce.
+ * {@link ObservedLease} defines when a lease counts as valid, and {@link Violation.Rule} lists the
+ * rules.
  */
 public final class HistoryChecker {
 
@@ -48,22 +49,20 @@ public final class HistoryChecker {
   /**
    * Checks a run.
    *
-   * @param folder the folder with the logs of all processes
-   * @param killed names of the processes that the run has killed; they may stop anywhere
-   * @return what was found
+   * @param folder contains the logs of all processes
+   * @param killed the names of the killed processes, whose logs may end at any point
    */
   public static HistoryReport check(Path folder, Set<String> killed) {
     return check(folder, killed, List.of(), List.of());
   }
 
   /**
-   * Checks a run in which more was done to the store than a lock can live with.
+   * Checks a run that included faults under which no lock can guarantee exclusion.
    *
-   * @param folder the folder with the logs of all processes
-   * @param killed names of the processes that the run has killed; they may stop anywhere
-   * @param forcedEnds the sessions that were ended by force
-   * @param clockSteps when locks may have been given to others under their holders
-   * @return what was found
+   * @param folder contains the logs of all processes
+   * @param killed the names of the killed processes, whose logs may end at any point
+   * @param forcedEnds the sessions that were terminated externally
+   * @param clockSteps the periods in which leases may have expired early
    */
   public static HistoryReport check(
       Path folder,
@@ -195,7 +194,7 @@ public final class HistoryChecker {
     }
   }
 
-  /** What a lease proves in spite of all force. */
+  /** Removes the parts of a lease that forced session ends and clock steps exempt from checking. */
   private Optional<ObservedLease> checkablePartOf(String client, ObservedLease lease) {
     Optional<ObservedLease> checkable = Optional.of(lease);
     for (ForcedSessionEnd end : forcedEnds) {

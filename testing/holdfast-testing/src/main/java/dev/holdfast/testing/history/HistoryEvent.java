@@ -1,15 +1,15 @@
 package dev.holdfast.testing.history;
 
 /**
- * One line of a history.
+ * One line of a history log.
  *
- * @param source log and line number, for reports; the log is named after its process
- * @param nanos moment on the monotonic clock of the machine, see {@link HistoryLog}
- * @param kind what happened
- * @param thread the thread
- * @param lock name of the lock
- * @param request number of the request within the client
- * @param token fencing token, 0 where there is none, or {@link HistoryLog#UNKNOWN_TOKEN}
+ * @param source the log name and line number, for reports; a log is named after its process
+ * @param nanos the time on the machine's monotonic clock, see {@link HistoryLog}
+ * @param kind the event type
+ * @param thread the thread name
+ * @param lock the lock name
+ * @param request the request's number within the client
+ * @param token the fencing token, 0 if there is none, or {@link HistoryLog#UNKNOWN_TOKEN}
  * @param detail depends on the kind; may be empty
  */
 public record HistoryEvent(
@@ -22,37 +22,39 @@ public record HistoryEvent(
     long token,
     String detail) {
 
-  /** What happened. */
+  /** The event type. */
   public enum Kind {
 
-    /** A thread is about to ask for the lock; the detail is a {@link RequestSpec}. */
+    /** A thread is about to request the lock; the detail is a {@link RequestSpec}. */
     REQUEST,
 
-    /** The request has ended, in one of the ways of {@link Outcome}. */
+    /** The request has completed; the detail is an {@link Outcome}. */
     OUTCOME,
 
-    /** The thread has got a lease; the moment is after the call has returned. */
+    /** The thread has acquired a lease. Timestamped after the call returned. */
     ENTER,
 
-    /** The lease says that it is held; the moment is before the question. */
+    /** The lease reported that it is held. Timestamped before the check. */
     HELD,
 
-    /** A piece of work has ended; the detail is the deadline that the lease reported before it. */
+    /**
+     * A unit of work has finished; the detail is the deadline that the lease reported before it.
+     */
     WORKED,
 
-    /** The lease says that it is lost. */
+    /** The lease reported that it is lost. */
     LOST,
 
     /**
-     * The lease was given back; the moment is before the call, the detail an {@link ReleaseStatus}.
+     * The lease was released. Timestamped before the call; the detail is a {@link ReleaseStatus}.
      */
     LEAVE,
 
-    /** The process has ended in an orderly way; nothing follows. */
+    /** The process has exited normally. This is the last event. */
     END
   }
 
-  /** How a request ended. */
+  /** The result of a request. */
   public enum Outcome {
     GRANTED,
     NOT_IN_TIME,
@@ -64,16 +66,16 @@ public record HistoryEvent(
     FAILED
   }
 
-  /** How a release ended. */
+  /** The result of a release. */
   public enum ReleaseStatus {
 
-    /** The store has confirmed it: the lease was held until then. */
+    /** The store confirmed the release, so the lease was held until then. */
     RELEASED,
 
-    /** The lease was lost before. */
+    /** The lease had already been lost. */
     LOST,
 
-    /** Nobody knows. */
+    /** The release was not confirmed. */
     UNKNOWN
   }
 }

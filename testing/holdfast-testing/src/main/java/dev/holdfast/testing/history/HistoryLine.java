@@ -6,8 +6,8 @@ import java.nio.charset.StandardCharsets;
 import java.util.Optional;
 
 /**
- * The text form of an event: words with a space between them, names escaped, a full stop as the
- * last word. A line without that was torn when its process was killed.
+ * The text format of an event: space-separated, escaped fields, terminated by a period. A line
+ * without the terminator was truncated when its process was killed.
  */
 final class HistoryLine {
 
@@ -27,7 +27,7 @@ final class HistoryLine {
             escape(event.detail()));
   }
 
-  /** Reads a line; empty if it is none. */
+  /** Parses a line; empty if it is malformed. */
   static Optional<HistoryEvent> parse(String source, String line) {
     String[] fields = line.split(" ", -1);
     if (fields.length != FIELD_COUNT || !fields[FIELD_COUNT - 1].equals(".")) {
@@ -61,7 +61,10 @@ final class HistoryLine {
     }
   }
 
-  /** An empty text becomes a minus, so that words can be counted; a minus is escaped by hand. */
+  /**
+   * An empty string is written as a hyphen to keep the field count fixed, so real hyphens are
+   * escaped too.
+   */
   private static String escape(String text) {
     return text.isEmpty()
         ? "-"

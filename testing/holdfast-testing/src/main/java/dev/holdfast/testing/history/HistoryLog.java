@@ -15,32 +15,31 @@ import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BooleanSupplier;
 
 /**
- * Writes down what one process sees of its locks, for {@link HistoryChecker}.
+ * Records one process's lock events for {@link HistoryChecker}.
  *
- * <p>Moments are {@link System#nanoTime()}. On Linux that is the clock CLOCK_MONOTONIC, which is
- * one clock for all processes of a machine (a test compares two JVMs), so that moments of different
- * logs can be compared. It runs on while a process is stopped.
+ * <p>Timestamps come from {@link System#nanoTime()}. On Linux that is CLOCK_MONOTONIC, which all
+ * processes of a machine share (a test compares two JVMs), so timestamps of different logs are
+ * comparable. The clock keeps running while a process is stopped.
  *
- * <p>Each event is one write to the file, which the system keeps even when the process is killed in
- * the next moment; a line that is cut off is ignored by the checker.
+ * <p>Each event is a single write to the file, which the operating system keeps even if the process
+ * is killed right afterwards. The checker ignores a truncated last line.
  *
  * <pre>{@code
  * long request = log.request(name);
- * Lease lease = lock.acquire();               // or log.outcome(…) of another kind
+ * Lease lease = lock.acquire();               // on failure, call log.outcome(...)
  * log.granted(name, request, lease.fencingToken());
  * while (log.isHeld(name, request, lease.fencingToken(), lease::isHeld) && more()) work();
  * long releaseNanos = log.now();
  * lease.close();
- * log.leave(name, request, lease.fencingToken(), releaseNanos, ReleaseStatus.RELEASED);
+ * log.released(name, request, lease.fencingToken(), releaseNanos, ReleaseStatus.RELEASED);
  * }</pre>
  *
- * <p>Safe for use by many threads.
+ * <p>Thread-safe.
  */
 public final class HistoryLog implements AutoCloseable {
 
   /**
-   * In place of a token where there is none, as for permits. Such a lease is checked for exclusion,
-   * not for its token.
+   * Placeholder for leases without a token, such as permits. They are checked only for exclusion.
    */
   public static final long UNKNOWN_TOKEN = -1;
 
@@ -49,7 +48,7 @@ public final class HistoryLog implements AutoCloseable {
   private final OutputStream out;
   private final AtomicLong requests = new AtomicLong();
 
-  /** So that lines do not mix. Held during a write to a file of this machine. */
+  /** Keeps lines from interleaving. Held during a write to a local file. */
   private final ReentrantLock lock = new ReentrantLock();
 
   private HistoryLog(OutputStream out) {
@@ -57,11 +56,10 @@ public final class HistoryLog implements AutoCloseable {
   }
 
   /**
-   * Begins a log.
+   * Creates a log file.
    *
-   * @param folder an existing folder, the same for all processes of a run
-   * @param client name of this process, unlike that of any other in the run; names the file
-   * @return the log
+   * @param folder an existing folder that all processes of the run share
+   * @param client the process name, unique within the run; also the file name
    */
   public static HistoryLog create(Path folder, String client) {
     Path file = folder.resolve(client + SUFFIX);
@@ -73,21 +71,16 @@ public final class HistoryLog implements AutoCloseable {
     }
   }
 
-  /**
-   * The present moment.
-   *
-   * @return nanoseconds of the common clock
-   */
+  /** Returns the current time on the shared clock, in nanoseconds. */
   public long now() {
     return System.nanoTime();
   }
 
   /**
-   * Says that the calling thread is about to ask for a lock. Exactly one {@link #granted} or {@link
-   * #outcome} must follow.
+   * Records that the calling thread is about to request a lock. Exactly one {@link #granted} or
+   * {@link #outcome} must follow.
    *
-   * @param name name of the lock
-   * @return the number of the request, for all that follows
+   * @return the request number, to pass to the other methods
    */
   public long request(String name) {
     return request(name, RequestSpec.of(Primitive.LOCK));
@@ -100,24 +93,15 @@ public final class HistoryLog implements AutoCloseable {
     return request;
   }
 
-  /**
-   * Says that a request ended without a lease.
-   *
-   * @param name name of the lock
-   * @param request number of the request
-   * @param outcome how; for a grant call {@link #granted}
-   */
+  /** Records that a request ended without a lease. For a grant, call {@link #granted}. */
   public void outcome(String name, long request, Outcome outcome) {
     write(now(), Kind.OUTCOME, name, request, 0, outcome.name());
   }
 
   /**
-   * Says that a request ended with a lease. To be called when the call that gave it has returned,
-   * and at once.
+   * Records that a request was granted. Call it immediately after the acquire call has returned.
    *
-   * @param name name of the lock
-   * @param request number of the request
-   * @param token fencing token of the lease, or {@link #UNKNOWN_TOKEN}
+   * @param token the lease's fencing token, or {@link #UNKNOWN_TOKEN}
    */
   public void granted(String name, long request, long token) {
     long nanos = now();
@@ -125,15 +109,7 @@ public final class HistoryLog implements AutoCloseable {
     write(nanos, Kind.ENTER, name, request, token, "");
   }
 
-  /**
-   * Asks a lease whether it is held, and writes down the answer.
-   *
-   * @param name name of the lock
-   * @param request number of the request
-   * @param token fencing token of the lease
-   * @param isHeld the question
-   * @return its answer
-   */
+  /** Checks whether a lease is held, and records and returns the result. */
   public boolean isHeld(String name, long request, long token, BooleanSupplier isHeld) {
     long nanos = now();
     boolean held = isHeld.getAsBoolean();
@@ -144,23 +120,16 @@ public final class HistoryLog implements AutoCloseable {
   /**
    * Records that the calling thread has been working under a lease until now.
    *
-   * @param name name of the lock
-   * @param request number of the request
-   * @param token fencing token of the lease
-   * @param deadlineNanos {@link #now} before the work, plus the validity that remained after that
+   * @param deadlineNanos {@link #now} before the work, plus the remaining validity read after that
    */
   public void worked(String name, long request, long token, long deadlineNanos) {
     write(now(), Kind.WORKED, name, request, token, Long.toString(deadlineNanos));
   }
 
   /**
-   * Says how the release of a lease ended.
+   * Records the result of a release.
    *
-   * @param name name of the lock
-   * @param request number of the request
-   * @param token fencing token of the lease
    * @param releaseNanos {@link #now} before the release was called
-   * @param outcome how it ended
    */
   public void released(
       String name, long request, long token, long releaseNanos, ReleaseStatus outcome) {
@@ -181,7 +150,7 @@ public final class HistoryLog implements AutoCloseable {
     }
   }
 
-  /** Says that the process ends in an orderly way, all its requests ended, and closes the file. */
+  /** Records a normal exit, after all requests have completed, and closes the file. */
   @Override
   public void close() {
     write(now(), Kind.END, "", 0, 0, "");

@@ -6,18 +6,18 @@ import java.util.Map;
 import java.util.stream.Collectors;
 
 /**
- * What the checker found. The numbers are there so that a test can see that something was checked
- * at all.
+ * The result of a history check. The counts let a test verify that the check was not vacuous.
  *
- * @param violations broken rules, empty if all is well
- * @param requests how many requests there were
- * @param outcomes how they ended; those of killed processes may be missing
- * @param checked leases that were seen held, or released with success, after they were got
+ * @param violations the violated rules; empty if the history is correct
+ * @param requests the number of requests
+ * @param outcomes their outcomes; those of killed processes may be missing
+ * @param checked leases that were observed as held, or released successfully, after their
+ *     acquisition
  * @param shared read leases and permits that legally began while others were valid
  * @param exempt leases that a {@link ClockStepWindow} or {@link ForcedSessionEnd} exempts, wholly
  *     or in part
- * @param workIntervals how many intervals of work were checked
- * @param workOverlaps how often work began during conflicting work, including work that had outrun
+ * @param workIntervals the number of work intervals checked
+ * @param workOverlaps how often work began during conflicting work, including work that outlasted
  *     its lease, which only a guard can make harmless
  */
 public record HistoryReport(
@@ -46,7 +46,7 @@ public record HistoryReport(
   }
 
   /**
-   * Fails if any rule is broken, naming the lines of the logs.
+   * Fails if any rule is violated, citing the log lines.
    *
    * @return this
    * @throws AssertionError if there are violations

@@ -4,21 +4,21 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * A lease as its process has seen it.
+ * A lease as its process observed it.
  *
- * <p>It was certainly valid from {@code enterNanos} to {@code lastValidNanos}: at the latter moment
- * it was still to be asked whether it is held, or to be released, and the answer was yes. What lies
- * behind that moment proves nothing, since the process may have been stopped there.
+ * <p>It was certainly valid from {@code enterNanos} to {@code lastValidNanos}, the time just before
+ * its last successful validity check or release. Nothing is known about later times, because the
+ * process may have been paused.
  *
- * @param lock name of the lock
- * @param spec what was acquired
- * @param token fencing token, or {@link HistoryLog#UNKNOWN_TOKEN}
- * @param requestNanos before it was asked for
- * @param enterNanos after it was got
- * @param enterSource the line that says so
- * @param lastValidNanos last moment at which it was certainly valid
- * @param lastValidSource the line that says so
- * @param confirmed whether there was such a moment; if not, nothing is known of the validity
+ * @param lock the lock name
+ * @param spec the kind of access
+ * @param token the fencing token, or {@link HistoryLog#UNKNOWN_TOKEN}
+ * @param requestNanos a time before it was requested
+ * @param enterNanos a time after it was acquired
+ * @param enterSource the log line of {@code enterNanos}
+ * @param lastValidNanos the last time at which it was certainly valid
+ * @param lastValidSource the log line of {@code lastValidNanos}
+ * @param confirmed whether any check or release succeeded; if not, its validity is unknown
  */
 record ObservedLease(
     String lock,
@@ -46,7 +46,7 @@ record ObservedLease(
     return token != HistoryLog.UNKNOWN_TOKEN;
   }
 
-  /** The same, of which nothing is known after a moment. */
+  /** Returns a copy whose known validity ends at the given time at the latest. */
   ObservedLease truncatedAt(long nanos) {
     return new ObservedLease(
         lock,
@@ -60,7 +60,7 @@ record ObservedLease(
         confirmed);
   }
 
-  /** The same, of which nobody knows whether it was ever valid. */
+  /** Returns a copy that is not known to have been valid at any time. */
   ObservedLease asUnconfirmed() {
     return new ObservedLease(
         lock,

@@ -1,20 +1,21 @@
 package dev.holdfast.testing.history;
 
 /**
- * What a request asks for. Each member of a multi-lock is logged as a request of its own.
+ * The kind of access that a request needs. Each member of a multi-lock is logged as a separate
+ * request.
  *
  * @param primitive the API that is used
- * @param permits how many permits it takes; 0 for a lock
- * @param capacity how many permits the semaphore has; 0 for a lock
+ * @param permits the number of permits requested; 0 for a lock
+ * @param capacity the semaphore's total permits; 0 for a lock
  */
 public record RequestSpec(Primitive primitive, int permits, int capacity) {
 
-  /** Returns the claim of a lock. */
+  /** Returns the specification of a lock request. */
   public static RequestSpec of(Primitive primitive) {
     return new RequestSpec(primitive, 0, 0);
   }
 
-  /** Parses {@link #toString}; an empty text is an exclusive lock. */
+  /** Parses {@link #toString}; an empty string means an exclusive lock. */
   static RequestSpec parse(String text) {
     if (text.isEmpty()) {
       return of(Primitive.LOCK);
@@ -22,7 +23,7 @@ public record RequestSpec(Primitive primitive, int permits, int capacity) {
     String[] parts = text.split("\\.", -1);
     Primitive primitive = Primitive.valueOf(parts[0]);
     if (parts.length != (primitive == Primitive.SEMAPHORE ? 3 : 1)) {
-      throw new IllegalArgumentException("Not a claim: " + text);
+      throw new IllegalArgumentException("Invalid request specification: " + text);
     }
     return parts.length == 1
         ? of(primitive)

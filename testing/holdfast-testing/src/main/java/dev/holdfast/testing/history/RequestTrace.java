@@ -9,12 +9,12 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What is known of one request: gathered from its events in the order of its log, and checked on
- * the way.
+ * The state of one request, built from its events in log order. Each event is validated against
+ * these sequences:
  *
  * <pre>
- *   REQUEST -> OUTCOME(not granted)
- *   REQUEST -> OUTCOME(GRANTED) -> ENTER -> (HELD | WORKED)* -> (LOST)* -> LEAVE?
+ *  REQUEST -> OUTCOME(not granted)
+ *  REQUEST -> OUTCOME(GRANTED) -> ENTER -> (HELD | WORKED)* -> (LOST)* -> LEAVE?
  * </pre>
  */
 final class RequestTrace {
@@ -111,7 +111,7 @@ final class RequestTrace {
     }
   }
 
-  /** Called when the log is at its end. A killed process owes nothing. */
+  /** Called at the end of the log. The requests of a killed process may be incomplete. */
   void finish(boolean killed) {
     if (killed) {
       return;
@@ -127,7 +127,7 @@ final class RequestTrace {
     return Optional.ofNullable(outcome);
   }
 
-  /** The lease that came of the request, if one did. */
+  /** The resulting lease, if the request was granted. */
   Optional<ObservedLease> lease() {
     return intervalTo(lastValid);
   }
@@ -137,7 +137,7 @@ final class RequestTrace {
     return intervalTo(worked).filter(ObservedLease::confirmed);
   }
 
-  /** The part of the work that lay within the validity which the lease had reported. */
+  /** The part of the work that was within the validity that the lease had reported. */
   Optional<ObservedLease> coveredWork() {
     return work().map(work -> work.truncatedAt(coveredNanos));
   }

@@ -8,7 +8,7 @@ import java.util.Map;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** The rules that the tokens of one lock, of all processes together, must keep to. */
+/** Checks the fencing tokens of one lock across all processes. */
 final class TokenRules {
 
   private final String lock;
@@ -42,7 +42,7 @@ final class TokenRules {
 
   /**
    * Two confirmed leases that do not overlap were granted in the order in which they were entered,
-   * so their tokens rise in that order.
+   * so their tokens must increase in that order.
    */
   private void checkIncreasingInEntryOrder() {
     HighestTokens highest = new HighestTokens();
@@ -53,8 +53,8 @@ final class TokenRules {
   }
 
   /**
-   * This one needs no confirmation: a lease that was asked for after another one had been got was
-   * granted later, whether that one was still valid or not.
+   * Applies to unconfirmed leases too: a lease that was requested after another had been acquired
+   * was granted later, whether or not the other was still valid.
    */
   private void checkIncreasingAfterEarlierGrants() {
     List<ObservedLease> byEnter =

@@ -1,26 +1,26 @@
 package dev.holdfast.testing.history;
 
 /**
- * Something in a history that must not be.
+ * A rule violation in a history.
  *
- * @param rule which rule is broken
- * @param message what happened, with the lines of the logs that show it
+ * @param rule the violated rule
+ * @param message a description that cites the log lines
  */
 public record Violation(Rule rule, String message) {
 
-  /** What a history must keep to. */
+  /** The rules that a history must satisfy. */
   public enum Rule {
 
-    /** A log has a line, other than a torn last one, that is no event. */
+    /** Every log line is a valid event, except possibly a truncated last one. */
     READABLE,
 
-    /** A process that was not killed has ended its log. */
+    /** The log of a process that was not killed has an end event. */
     LOG_COMPLETE,
 
     /** A request ends with exactly one outcome, unless its process was killed. */
     ONE_OUTCOME,
 
-    /** The events of a request follow each other as {@link HistoryLog} says. */
+    /** The events of a request are in the order that {@link HistoryLog} specifies. */
     ORDER,
 
     /** A lease that was seen lost is never seen held or released afterwards. */
@@ -47,7 +47,7 @@ public record Violation(Rule rule, String message) {
     /** A later lease of a lock has a higher token, unless both are read leases. */
     TOKEN_RISING,
 
-    /** Whose session was ended by force knows of it in time. */
+    /** A client whose session was terminated externally detects that before the deadline. */
     FORCE_KNOWN
   }
 

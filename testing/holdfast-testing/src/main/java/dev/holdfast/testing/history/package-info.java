@@ -1,4 +1,6 @@
-/** An oracle that knows nothing of the library: logs of what clients saw, and their check. */
+/**
+ * A test oracle that is independent of the library: logs of client observations, and their checker.
+ */
 @NullMarked
 package dev.holdfast.testing.history;
 

@@ -9,7 +9,7 @@ import java.util.Map;
 import java.util.stream.Stream;
 
 /**
- * Runs a main class in a JVM of its own, with our class path.
+ * Runs a main class in a separate JVM with this JVM's class path.
  *
  * <pre>{@code
  * try (LineProcess worker = ChildJvm.of(Worker.class, uri).start()) {
@@ -53,34 +53,18 @@ public final class ChildJvm {
     this.arguments = arguments;
   }
 
-  /**
-   * Begins to describe a JVM.
-   *
-   * @param main class with a main method
-   * @param arguments for that method
-   * @return a builder
-   */
+  /** Returns a builder for a JVM that runs the given main class. */
   public static ChildJvm of(Class<?> main, String... arguments) {
     return new ChildJvm(main, List.of(arguments));
   }
 
-  /**
-   * Chooses another JVM than ours.
-   *
-   * @param javaHome its home, with {@code bin/java} in it
-   * @return this
-   */
+  /** Uses another JVM, whose home folder contains {@code bin/java}. */
   public ChildJvm home(Path javaHome) {
     home = javaHome;
     return this;
   }
 
-  /**
-   * Adds options of the JVM.
-   *
-   * @param jvmOptions such as {@code -Xmx64m}
-   * @return this
-   */
+  /** Adds JVM options, such as {@code -Xmx64m}. */
   public ChildJvm options(String... jvmOptions) {
     options.addAll(List.of(jvmOptions));
     return this;
@@ -92,23 +76,13 @@ public final class ChildJvm {
     return this;
   }
 
-  /**
-   * Adds a variable to the inherited environment.
-   *
-   * @param name its name
-   * @param value its value
-   * @return this
-   */
+  /** Adds a variable to the inherited environment. */
   public ChildJvm environment(String name, String value) {
     environment.put(name, value);
     return this;
   }
 
-  /**
-   * Starts the JVM. It dies with ours.
-   *
-   * @return the running process
-   */
+  /** Starts the JVM. It is killed when this JVM exits. */
   public LineProcess start() {
     List<String> command = new ArrayList<>();
     command.add(home.resolve(Path.of("bin", "java")).toString());

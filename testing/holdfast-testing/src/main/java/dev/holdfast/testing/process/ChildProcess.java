@@ -5,9 +5,9 @@ import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A child process that can be paused, continued and killed. It dies with this JVM.
+ * A child process that can be paused, resumed and killed. It is killed when this JVM exits.
  *
- * <p>{@link ServerProcess} and {@link LineProcess} are built on it. Safe for use by many threads.
+ * <p>{@link ServerProcess} and {@link LineProcess} are built on it. Thread-safe.
  */
 public final class ChildProcess {
 
@@ -16,7 +16,7 @@ public final class ChildProcess {
   private final String name;
 
   /**
-   * Signals go through its handle: the process itself closes its streams when it is told to end.
+   * Signals are sent through its handle, because {@link Process#destroy} also closes the streams.
    */
   private final Process process;
 
@@ -29,42 +29,28 @@ public final class ChildProcess {
    * Starts a process.
    *
    * @param name used in messages
-   * @param builder command, folder, environment and redirections
-   * @return the running process
-   * @throws IOException if the command can't be started
+   * @throws IOException if the command cannot be started
    */
   public static ChildProcess start(String name, ProcessBuilder builder) throws IOException {
     return new ChildProcess(name, Spawner.start(builder));
   }
 
-  /** The process as Java knows it, for its streams. */
+  /** The underlying process, for access to its streams. */
   Process process() {
     return process;
   }
 
-  /**
-   * Name for messages.
-   *
-   * @return the name with the pid
-   */
+  /** The name and pid, for messages. */
   public String name() {
     return name + " (pid " + process.pid() + ")";
   }
 
-  /**
-   * The process id.
-   *
-   * @return the id, also after the end
-   */
+  /** The process id, which remains available after exit. */
   public long pid() {
     return process.pid();
   }
 
-  /**
-   * Whether the process has not ended; a paused one is alive.
-   *
-   * @return true until the end
-   */
+  /** Whether the process has not exited; a paused process is alive. */
   public boolean isAlive() {
     return process.isAlive();
   }
@@ -74,39 +60,32 @@ public final class ChildProcess {
     Signals.stop(pid());
   }
 
-  /** Lets a paused process go on (SIGCONT). */
+  /** Resumes a paused process (SIGCONT). */
   public void resume() {
     Signals.resume(pid());
   }
 
-  /**
-   * Sends any signal.
-   *
-   * @param signal name without SIG, such as TERM
-   */
+  /** Sends a signal, named without the SIG prefix, such as {@code TERM}. */
   public void signal(String signal) {
     Signals.send(pid(), signal);
   }
 
-  /**
-   * Kills the process (SIGKILL), paused or not, and waits for its end. No effect on an ended one.
-   */
+  /** Kills the process (SIGKILL), paused or not, and waits for it to exit. Idempotent. */
   public void kill() {
     process.toHandle().destroyForcibly();
     awaitExit(EXIT_TIMEOUT);
   }
 
-  /** Asks the process to end (SIGTERM), and does not wait for it. No effect on an ended one. */
+  /** Sends SIGTERM without waiting. Has no effect if the process has exited. */
   public void terminate() {
     process.toHandle().destroy();
   }
 
   /**
-   * Waits for the end.
+   * Waits for the process to exit.
    *
-   * @param timeout how long at most
-   * @return the exit code; 128 + n for a process that died of signal n
-   * @throws AssertionError if the process is still alive then, or the caller is interrupted
+   * @return the exit code; 128 + n if it was killed by signal n
+   * @throws AssertionError on timeout or interruption
    */
   public int awaitExit(Duration timeout) {
     try {
@@ -116,7 +95,7 @@ public final class ChildProcess {
       return process.exitValue();
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw new AssertionError("Interrupted while waiting for the end of " + name(), e);
+      throw new AssertionError("Interrupted while waiting for the exit of " + name(), e);
     }
   }
 }

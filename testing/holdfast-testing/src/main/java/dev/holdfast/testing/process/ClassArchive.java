@@ -76,7 +76,7 @@ public final class ClassArchive {
     return folder.resolve("archive");
   }
 
-  /** The classes of the present archive. */
+  /** The classes of the current archive. */
   private Path archivedList() {
     return folder.resolve("archived");
   }
@@ -92,7 +92,7 @@ public final class ClassArchive {
       return;
     }
     Files.write(merged(build), merge(lists), StandardCharsets.ISO_8859_1);
-    // Less growth does not repay a build.
+    // Smaller growth is not worth a rebuild.
     if (Files.size(merged(build)) > archivedList().toFile().length() * 1.05) {
       dump(merged(build), jars, folder.resolve("partial-" + build));
     }
@@ -138,7 +138,7 @@ public final class ClassArchive {
         Spawner.start(dump).onExit().thenAccept(ended -> publish(ended, merged, partial));
   }
 
-  /** After a failed build the children go on as before. */
+  /** If the build failed, children keep using the previous archive, if any. */
   private void publish(Process dump, Path merged, Path partial) {
     try {
       if (dump.exitValue() == 0) {

@@ -10,14 +10,14 @@ import java.util.Optional;
 import java.util.function.Predicate;
 
 /**
- * A child process that is talked to in lines: a {@link ChildJvm}, or any command.
+ * A child process with line-based input and output: a {@link ChildJvm}, or any command.
  *
- * <p>Waiting for a line that never comes fails with all that the process has written. Safe for use
- * by many threads.
+ * <p>When an expected line does not arrive, the error includes the process's recent output.
+ * Thread-safe.
  */
 public final class LineProcess implements AutoCloseable {
 
-  /** For what was written before the end to be read after it. */
+  /** How long to keep reading buffered output after the process has exited. */
   private static final Duration DRAIN_TIMEOUT = Duration.ofSeconds(2);
 
   private static final int LINES_SHOWN = 60;
@@ -38,8 +38,7 @@ public final class LineProcess implements AutoCloseable {
    * Starts a process.
    *
    * @param name used in messages
-   * @param builder command, folder and environment; its three streams are ours
-   * @return the running process
+   * @param builder must not redirect the standard streams
    */
   public static LineProcess start(String name, ProcessBuilder builder) {
     try {
@@ -53,10 +52,9 @@ public final class LineProcess implements AutoCloseable {
   }
 
   /**
-   * Writes a line to the standard input of the process.
+   * Writes a line, followed by a newline, to the process's standard input.
    *
-   * @param line without its end
-   * @throws UncheckedIOException if the process no longer reads
+   * @throws UncheckedIOException if the process has closed its input
    */
   public void send(String line) {
     try {
@@ -77,24 +75,18 @@ public final class LineProcess implements AutoCloseable {
   }
 
   /**
-   * Waits for a line on standard output, passing over those before it.
+   * Waits for a matching line on standard output, skipping earlier lines.
    *
-   * @param filter which line
-   * @param timeout how long at most
-   * @return the line
-   * @throws AssertionError if it does not come in time, or the output ends
+   * @throws AssertionError on timeout, or if the output ends
    */
   public String await(Predicate<String> filter, Duration timeout) {
     return await(out, filter, timeout, "a line on standard output");
   }
 
   /**
-   * Waits for a line on standard output that begins with a text.
+   * Waits for a line on standard output that starts with a prefix, and returns the whole line.
    *
-   * @param prefix the text
-   * @param timeout how long at most
-   * @return the whole line
-   * @throws AssertionError if it does not come in time, or the output ends
+   * @throws AssertionError on timeout, or if the output ends
    */
   public String await(String prefix, Duration timeout) {
     return await(
@@ -102,12 +94,9 @@ public final class LineProcess implements AutoCloseable {
   }
 
   /**
-   * Waits for a line on standard error, passing over those before it.
+   * Waits for a matching line on standard error, skipping earlier lines.
    *
-   * @param filter which line
-   * @param timeout how long at most
-   * @return the line
-   * @throws AssertionError if it does not come in time, or the output ends
+   * @throws AssertionError on timeout, or if the output ends
    */
   public String awaitError(Predicate<String> filter, Duration timeout) {
     return await(err, filter, timeout, "a line on standard error");
@@ -120,7 +109,12 @@ public final class LineProcess implements AutoCloseable {
       return line.orElseThrow(
           () ->
               new AssertionError(
-                  "Waited in vain for " + timeout + " for " + description + ". " + describe()));
+                  "Timed out after waiting "
+                      + timeout
+                      + " for "
+                      + description
+                      + ". "
+                      + describe()));
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new AssertionError("Interrupted while waiting for " + description, e);
@@ -128,11 +122,10 @@ public final class LineProcess implements AutoCloseable {
   }
 
   /**
-   * Waits for the end of the process, and for what it has written.
+   * Waits for the process to exit, and reads its remaining output.
    *
-   * @param timeout how long at most
-   * @return the exit code; 128 + n for a process that died of signal n
-   * @throws AssertionError if it is still alive then
+   * @return the exit code; 128 + n if it was killed by signal n
+   * @throws AssertionError on timeout
    */
   public int awaitExit(Duration timeout) {
     try {
@@ -142,35 +135,23 @@ public final class LineProcess implements AutoCloseable {
       return code;
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw new AssertionError("Interrupted while waiting for the end of " + child.name(), e);
+      throw new AssertionError("Interrupted while waiting for the exit of " + child.name(), e);
     } catch (AssertionError e) {
       throw new AssertionError(e.getMessage() + ". " + describe(), e);
     }
   }
 
-  /**
-   * Standard output so far.
-   *
-   * @return its lines
-   */
+  /** The lines of standard output so far. */
   public List<String> lines() {
     return out.lines();
   }
 
-  /**
-   * Standard error so far.
-   *
-   * @return its lines
-   */
+  /** The lines of standard error so far. */
   public List<String> errorLines() {
     return err.lines();
   }
 
-  /**
-   * The process, for its id and any signal.
-   *
-   * @return the process
-   */
+  /** The underlying process, for its pid and other signals. */
   public ChildProcess child() {
     return child;
   }
@@ -180,17 +161,17 @@ public final class LineProcess implements AutoCloseable {
     child.pause();
   }
 
-  /** Lets a paused process go on (SIGCONT). */
+  /** Resumes a paused process (SIGCONT). */
   public void resume() {
     child.resume();
   }
 
-  /** Kills the process (SIGKILL) and waits for its end. */
+  /** Kills the process (SIGKILL) and waits for it to exit. */
   public void kill() {
     child.kill();
   }
 
-  /** Asks the process to end (SIGTERM). */
+  /** Sends SIGTERM. */
   public void terminate() {
     child.terminate();
   }

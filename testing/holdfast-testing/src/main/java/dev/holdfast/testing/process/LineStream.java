@@ -13,13 +13,10 @@ import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Predicate;
 
-/**
- * The lines that a process writes to one of its streams, read by a thread of its own and kept. Safe
- * for use by many threads.
- */
+/** Collects the lines of one output stream of a process, on a dedicated thread. Thread-safe. */
 final class LineStream {
 
-  /** Far more than any test writes; a process that goes mad does not take our heap. */
+  /** Far more than any test writes, but keeps a runaway process from exhausting the heap. */
   private static final int LINES_MAX = 1_000_000;
 
   private final ReentrantLock lock = new ReentrantLock();
@@ -79,8 +76,8 @@ final class LineStream {
   }
 
   /**
-   * Waits for a line that was not awaited before, and passes over those in front of it. Empty if
-   * the stream ends or the time is over without it; then nothing is passed over.
+   * Waits for a matching line that was not consumed yet, and consumes it and all earlier lines. On
+   * timeout or end of stream, returns empty and consumes nothing.
    */
   Optional<String> await(Predicate<String> filter, Duration timeout) throws InterruptedException {
     long deadline = System.nanoTime() + timeout.toNanos();
@@ -116,7 +113,7 @@ final class LineStream {
   }
 
   /**
-   * Waits for the end of the stream. Somebody else may hold it open after the process has ended.
+   * Waits for the end of the stream. Another process may keep it open after the child has exited.
    */
   void awaitEnd(Duration timeout) throws InterruptedException {
     thread.join(timeout.toMillis());

@@ -2,16 +2,14 @@ package dev.holdfast.testing.process;
 
 import java.util.List;
 
-/** Looks at the threads of this JVM. */
+/** Lists the threads of this JVM. */
 public final class LiveThreads {
 
   private LiveThreads() {}
 
   /**
-   * The live threads whose names begin with a text.
-   *
-   * @param prefix such as {@code holdfast-}
-   * @return their names, sorted
+   * Returns the sorted names of the live threads that start with a prefix, such as {@code
+   * holdfast-}.
    */
   public static List<String> named(String prefix) {
     return Thread.getAllStackTraces().keySet().stream()

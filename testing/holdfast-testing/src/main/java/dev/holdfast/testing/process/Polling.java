@@ -5,7 +5,7 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
-/** Waits for things outside of this JVM, which can only be asked again and again. */
+/** Waits for conditions outside this JVM, which can only be polled. */
 public final class Polling {
 
   private static final long INTERVAL_NANOS_MIN = 2_000_000;
@@ -16,10 +16,9 @@ public final class Polling {
   /**
    * Waits until the condition is true.
    *
-   * @param timeout how long at most
-   * @param condition polled by the calling thread, every 2 ms at first and every 100 ms at last
-   * @param description names the awaited thing in the error, with all that helps to understand it
-   * @throws AssertionError if the time is over
+   * @param condition polled on the calling thread, at intervals that grow from 2 ms to 100 ms
+   * @param description describes the condition in the error message, with any diagnostic details
+   * @throws AssertionError on timeout
    */
   public static void until(
       Duration timeout, BooleanSupplier condition, Supplier<String> description) {
@@ -27,9 +26,10 @@ public final class Polling {
     while (!condition.getAsBoolean()) {
       long waited = System.nanoTime() - start;
       if (waited > timeout.toNanos()) {
-        throw new AssertionError("Waited in vain for " + timeout + " for " + description.get());
+        throw new AssertionError(
+            "Timed out after waiting " + timeout + " for " + description.get());
       }
-      // Many conditions open connections, so fast polling would starve what they wait for.
+      // Many conditions open connections, so fast polling would starve the server under test.
       LockSupport.parkNanos(Math.min(INTERVAL_NANOS_MIN + waited / 8, INTERVAL_NANOS_MAX));
       if (Thread.currentThread().isInterrupted()) {
         throw new AssertionError("Interrupted while waiting for " + description.get());

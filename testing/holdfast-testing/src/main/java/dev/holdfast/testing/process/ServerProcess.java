@@ -9,24 +9,23 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * A server as a child process, whatever it serves: started in a folder, awaited until it answers,
- * its output kept in a file of that folder and shown when something fails.
+ * Any server as a child process. It runs in a given folder and writes its output to a log file
+ * there, which failure messages include.
  *
- * <p>One object stands for one run; a restarted server is a new one with the same folder.
+ * <p>An instance represents one run; a restart creates a new instance with the same folder.
  */
 public final class ServerProcess implements AutoCloseable {
 
   private static final int LOG_LINES_SHOWN = 40;
 
-  /** Whether a server answers. */
+  /** A readiness probe. */
   @FunctionalInterface
   public interface ReadyCheck {
 
     /**
-     * Asks the server.
+     * Returns whether the server is ready.
      *
-     * @return whether it is ready
-     * @throws IOException if it can't be reached, which counts as not ready
+     * @throws IOException if it is unreachable, which counts as not ready
      */
     boolean isReady() throws IOException;
   }
@@ -40,13 +39,11 @@ public final class ServerProcess implements AutoCloseable {
   }
 
   /**
-   * Starts a server.
+   * Starts a server without waiting until it is ready.
    *
-   * @param name name of the process in messages, and of its log file
-   * @param command program and arguments
-   * @param folder its working folder; the log file is in it and grows over restarts
-   * @return the started server, which may not be ready yet
-   * @throws IOException if the command can't be started
+   * @param name used in messages and as the name of the log file
+   * @param folder the working directory; the log file in it is appended to across restarts
+   * @throws IOException if the command cannot be started
    */
   public static ServerProcess start(String name, List<String> command, Path folder)
       throws IOException {
@@ -60,18 +57,16 @@ public final class ServerProcess implements AutoCloseable {
   }
 
   /**
-   * Waits until the server is ready or has ended, whichever is first.
+   * Polls until the server is ready or has exited.
    *
-   * @param timeout how long at most
-   * @param check asked again and again
-   * @return whether it is ready; false if the process has ended
-   * @throws AssertionError if neither has happened in time; shows the log
+   * @return true if it is ready; false if it has exited
+   * @throws AssertionError on timeout; the message includes the log
    */
   public boolean awaitReady(Duration timeout, ReadyCheck check) {
     Polling.until(
         timeout,
         () -> !child.isAlive() || passes(check),
-        () -> child.name() + " to answer. Its log:\n" + logTail());
+        () -> child.name() + " to become ready. Its log:\n" + logTail());
     return child.isAlive();
   }
 
@@ -83,20 +78,12 @@ public final class ServerProcess implements AutoCloseable {
     }
   }
 
-  /**
-   * The process, to pause, resume, signal or kill.
-   *
-   * @return the process
-   */
+  /** The underlying process, to pause, resume, signal or kill. */
   public ChildProcess child() {
     return child;
   }
 
-  /**
-   * The end of what the server has written.
-   *
-   * @return its last lines
-   */
+  /** The last lines of the server's log. */
   public String logTail() {
     try {
       List<String> lines = Files.readAllLines(log, StandardCharsets.ISO_8859_1);

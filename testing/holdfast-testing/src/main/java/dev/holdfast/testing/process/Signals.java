@@ -8,14 +8,17 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Duration;
 
-/** Sends signals to processes, and waits until a stop has come into force. */
+/** Sends signals to processes, and waits until a SIGSTOP has taken effect. */
 final class Signals {
 
   private static final Duration STOP_TIMEOUT = Duration.ofSeconds(60);
 
   private Signals() {}
 
-  /** Sends a signal, named without SIG. The shell's own kill needs no package to be installed. */
+  /**
+   * Sends a signal, named without the SIG prefix. Uses the shell's built-in kill, so that no
+   * package is required.
+   */
   static void send(long pid, String signal) {
     try {
       Process kill =
@@ -37,7 +40,7 @@ final class Signals {
   }
 
   /**
-   * Stops a process and returns when none of its threads runs any more. The system only marks the
+   * Stops a process and waits until all its threads have stopped. The signal only marks the
    * threads; each stops when it next leaves the kernel.
    */
   static void stop(long pid) {
@@ -45,7 +48,7 @@ final class Signals {
     Polling.until(STOP_TIMEOUT, () -> isStopped(pid), () -> "process " + pid + " to stop");
   }
 
-  /** Lets a stopped process go on. */
+  /** Resumes a stopped process. */
   static void resume(long pid) {
     send(pid, "CONT");
   }
@@ -64,7 +67,10 @@ final class Signals {
     }
   }
 
-  /** The state letter stands behind the name, which is in brackets and may contain anything. */
+  /**
+   * The state letter follows the thread name, which is in parentheses and may contain any
+   * character.
+   */
   private static char state(Path stat) throws IOException {
     try {
       String line = Files.readString(stat, StandardCharsets.ISO_8859_1);

@@ -11,11 +11,11 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 
 /**
- * Starts child processes that do not outlive this JVM, however it ends.
+ * Starts child processes that never outlive this JVM.
  *
- * <p>An orderly exit kills them by a shutdown hook. For a JVM that is killed itself there is {@code
- * setpriv --pdeathsig}, where the system has it. Linux sends that signal when the <em>thread</em>
- * that started the child ends, so all children are started by one thread that never does.
+ * <p>On a normal exit, a shutdown hook kills them. If this JVM is killed, {@code setpriv
+ * --pdeathsig} does, where it is available. Linux sends that signal when the <em>thread</em> that
+ * started the child exits, so all children are started by one thread that never exits.
  */
 final class Spawner {
 
@@ -27,7 +27,7 @@ final class Spawner {
             return thread;
           });
 
-  /** Children that the shutdown hook has to kill. Ended ones leave it at the next start. */
+  /** The children that the shutdown hook kills. Exited ones are removed at the next start. */
   private static final Set<Process> CHILDREN = ConcurrentHashMap.newKeySet();
 
   private static final List<String> PARENT_DEATH_PREFIX = parentDeathPrefix();
@@ -40,7 +40,9 @@ final class Spawner {
 
   private Spawner() {}
 
-  /** Starts the command of the builder; the pid of the process is that of the command itself. */
+  /**
+   * Starts the builder's command. The wrapper execs it, so the pid is that of the command itself.
+   */
   static Process start(ProcessBuilder builder) throws IOException {
     List<String> command = new ArrayList<>(PARENT_DEATH_PREFIX);
     command.addAll(builder.command());

@@ -1,4 +1,4 @@
-/** Real child processes: started, paused, killed, listened to. */
+/** Starts, pauses and kills real child processes, and reads their output. */
 @NullMarked
 package dev.holdfast.testing.process;
 

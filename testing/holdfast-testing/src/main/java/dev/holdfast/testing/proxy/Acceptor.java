@@ -10,8 +10,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The port that clients connect to. It can be closed, so that the system refuses them, and opened
- * again. Guarded by the caller.
+ * The proxy's listening socket. It can be closed, so that connections are refused, and reopened.
+ * Not thread-safe.
  */
 final class Acceptor {
 
@@ -30,7 +30,7 @@ final class Acceptor {
     this.onClient = onClient;
   }
 
-  /** Listens on a free port; begins to accept with {@link #start}. */
+  /** Binds a free port; {@link #start} begins to accept connections. */
   static Acceptor onFreePort(Consumer<Socket> onClient) throws IOException {
     for (int attempt = 1; ; attempt++) {
       try {
@@ -60,7 +60,7 @@ final class Acceptor {
       try {
         onClient.accept(accepting.accept());
       } catch (IOException e) {
-        // The socket was closed, which is how this thread is ended.
+        // Closing the socket is how this thread is stopped.
         return;
       }
     }

@@ -1,15 +1,15 @@
 package dev.holdfast.testing.proxy;
 
 /**
- * What becomes of a connection after one of its messages was dropped. It can't go on as if nothing
- * had happened: TCP never loses a message and delivers the next one, and a client would take the
- * answer to its next request for the answer to the dropped one.
+ * The state of a connection after one of its messages was dropped. It cannot continue normally: TCP
+ * never loses one message and delivers the next, and a client would match later replies to the
+ * wrong requests.
  */
 public enum AfterDrop {
 
-  /** Nothing more arrives in that direction, and the connection stays open: a dead peer. */
+  /** The connection stays open but delivers nothing more in that direction, as with a dead peer. */
   SILENCE,
 
-  /** Both ends see the connection closed at once. */
+  /** The connection is closed immediately at both ends. */
   CUT
 }

@@ -10,7 +10,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
-/** The armed traps of a proxy. Safe for use by many threads. */
+/** The armed traps of a proxy. Thread-safe. */
 final class ArmedTraps {
 
   private static final Set<FaultTrap.Action> REQUEST_ACTIONS =
@@ -45,7 +45,7 @@ final class ArmedTraps {
   }
 
   HeldRequest heldBy(FaultTrap trap) {
-    return Objects.requireNonNull(held.get(trap), "not a trap that holds");
+    return Objects.requireNonNull(held.get(trap), "the trap has no held request");
   }
 
   Optional<FaultTrap> onRequest(ProxiedRequest request) {
@@ -60,7 +60,9 @@ final class ArmedTraps {
     return findDue(Set.of(FaultTrap.Action.DROP_PUSH), null);
   }
 
-  /** Every trap counts every message that it matches; the first one whose turn it is strikes. */
+  /**
+   * Each trap counts every message that it matches. Only the first trap that is due is triggered.
+   */
   private Optional<FaultTrap> findDue(
       Set<FaultTrap.Action> actions, @Nullable ProxiedRequest request) {
     lock.lock();
@@ -80,7 +82,7 @@ final class ArmedTraps {
     }
   }
 
-  /** Takes away what has not struck yet. */
+  /** Removes all traps that have not been triggered. */
   void disarm() {
     lock.lock();
     try {
@@ -90,7 +92,7 @@ final class ArmedTraps {
     }
   }
 
-  /** Lets no thread wait for a decision any more. */
+  /** Discards all held requests, which unblocks their writer threads. */
   void discardHeld() {
     held.values().forEach(HeldRequest::discard);
   }

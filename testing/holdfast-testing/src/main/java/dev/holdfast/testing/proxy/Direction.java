@@ -1,6 +1,6 @@
 package dev.holdfast.testing.proxy;
 
-/** One of the two ways through a proxy. */
+/** A direction of traffic through a proxy. */
 public enum Direction {
 
   /** From the client to the server: requests. */

@@ -6,16 +6,16 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A fault that waits for its message and strikes once.
+ * A one-shot fault that is triggered by a matching message.
  *
  * <pre>
- *   armed --message matches--> sprung
- *   armed --disarm--> disarmed        (sprung --disarm--> no effect)
+ *  armed --message matches--> triggered
+ *  armed --disarm--> disarmed        (triggered --disarm--> no effect)
  * </pre>
  */
 public final class FaultTrap {
 
-  /** What a trap does. */
+  /** The fault that a trap injects. */
   enum Action {
     DROP_REQUEST,
     DROP_REPLY,
@@ -48,13 +48,14 @@ public final class FaultTrap {
   }
 
   /**
-   * Counts a message. Called with the lock of {@link ArmedTraps}. Returns whether it is the one.
+   * Counts a message and returns whether the trap is due. Called with the lock of {@link
+   * ArmedTraps} held.
    */
   boolean countMessage(@Nullable ProxiedRequest request) {
     if (request != null && !matcher.filter().test(request)) {
       return false;
     }
-    // Below zero when another trap struck at the message that was this one's turn.
+    // Negative if another trap was triggered by the message on which this one was due.
     remaining--;
     return remaining <= 0;
   }
@@ -63,25 +64,20 @@ public final class FaultTrap {
     triggered.countDown();
   }
 
-  /**
-   * Whether the fault has struck.
-   *
-   * @return true from then on
-   */
+  /** Whether the fault has been injected. */
   public boolean isTriggered() {
     return triggered.getCount() == 0;
   }
 
   /**
-   * Waits until the fault has struck.
+   * Waits until the fault has been injected.
    *
-   * @param timeout how long at most
-   * @throws AssertionError if its message did not come
+   * @throws AssertionError on timeout
    */
   public void awaitTriggered(Duration timeout) {
     try {
       if (!triggered.await(timeout.toMillis(), TimeUnit.MILLISECONDS)) {
-        throw new AssertionError("Waited in vain for " + timeout + " for " + this);
+        throw new AssertionError("Timed out after waiting " + timeout + " for " + this);
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

@@ -4,9 +4,9 @@ import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
 
 /**
- * A request that the proxy keeps back, with all that follows it on its connection, until it is told
- * what to do with it. The connection to the server stays open meanwhile, even when the client's is
- * gone: so a command of an old connection arrives late.
+ * A request that the proxy holds back, with all later data on its connection, until the test
+ * releases or discards it. The connection to the server stays open even if the client disconnects,
+ * which simulates a late command from an old connection.
  */
 public final class HeldRequest {
 
@@ -23,27 +23,29 @@ public final class HeldRequest {
   }
 
   /**
-   * Waits until the request has come.
+   * Waits until the proxy has received the request.
    *
-   * @param timeout how long at most
-   * @throws AssertionError if it did not come
+   * @throws AssertionError on timeout
    */
   public void awaitIntercepted(Duration timeout) {
     trap.awaitTriggered(timeout);
   }
 
-  /** Sends the request, and what follows it, to the server. */
+  /** Forwards the request, and the data after it, to the server. */
   public void release() {
     decided.countDown();
   }
 
-  /** Throws the request away, with all that follows it on its connection. */
+  /** Discards the request and all later data on its connection. */
   public void discard() {
     discarded = true;
     decided.countDown();
   }
 
-  /** Waits for the decision. Runs on the writing thread of the connection. */
+  /**
+   * Waits for the test's decision; false if the request was discarded. Runs on the connection's
+   * writer thread.
+   */
   boolean awaitRelease() throws InterruptedException {
     decided.await();
     return !discarded;

@@ -4,21 +4,18 @@ import java.util.Locale;
 import java.util.function.Predicate;
 
 /**
- * Which message a fault is meant for: the n-th from now on that a filter accepts, over all
- * connections of the proxy. A reply is matched by the request that it answers.
+ * Selects the target of a fault: the n-th message from now that passes a filter, counted over all
+ * connections of the proxy. A reply is matched by its request.
  *
  * @param nth 1 for the next one
- * @param filter which requests count
- * @param description for messages
+ * @param filter selects the requests that count
+ * @param description used in error messages
  */
 public record MessageMatcher(int nth, Predicate<ProxiedRequest> filter, String description) {
 
   /**
-   * Creates a match.
+   * Validates the position.
    *
-   * @param nth 1 for the next one
-   * @param filter which requests count
-   * @param description for messages
    * @throws IllegalArgumentException if nth is below 1
    */
   public MessageMatcher {
@@ -27,42 +24,23 @@ public record MessageMatcher(int nth, Predicate<ProxiedRequest> filter, String d
     }
   }
 
-  /**
-   * The very next message.
-   *
-   * @return the match
-   */
+  /** Matches the next message. */
   public static MessageMatcher next() {
     return new MessageMatcher(1, request -> true, "any request");
   }
 
-  /**
-   * The next request of a name.
-   *
-   * @param name such as {@code EVALSHA}, in any case
-   * @return the match
-   */
+  /** Matches the next request with a command name, such as {@code EVALSHA}. Case-insensitive. */
   public static MessageMatcher command(String name) {
     String upper = name.toUpperCase(Locale.ROOT);
     return new MessageMatcher(1, request -> request.name().equals(upper), upper);
   }
 
-  /**
-   * The next request in which a text occurs.
-   *
-   * @param text such as the digest of a script or a key
-   * @return the match
-   */
+  /** Matches the next request that contains a string, such as a script digest or a key. */
   public static MessageMatcher containing(String text) {
     return new MessageMatcher(1, request -> request.contains(text), "a request with " + text);
   }
 
-  /**
-   * The n-th of those that this match accepts.
-   *
-   * @param n 1 for the next one
-   * @return the new match
-   */
+  /** Returns a matcher for the n-th message that passes this filter; 1 is the next. */
   public MessageMatcher nth(int n) {
     return new MessageMatcher(n, filter, description);
   }

@@ -5,7 +5,7 @@ import java.util.EnumMap;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
-/** The present state of the simulated network. Safe for use by many threads. */
+/** The current state of the simulated network. Thread-safe. */
 final class NetworkConditions {
 
   /** State of one direction; immutable and replaced as a whole. */
@@ -47,7 +47,7 @@ final class NetworkConditions {
     this.bytesPerSecond = bytesPerSecond;
   }
 
-  /** How long the link needs to send that many bytes; zero without a limit. */
+  /** The time that the link needs to transmit that many bytes; zero without a limit. */
   long transmissionNanos(int bytes) {
     long limit = bytesPerSecond;
     return limit == 0 ? 0 : TimeUnit.SECONDS.toNanos(bytes) / limit;

@@ -3,16 +3,18 @@ package dev.holdfast.testing.proxy;
 import dev.holdfast.testing.resp.RespFrame;
 import org.jspecify.annotations.Nullable;
 
-/** What travels through a lane: a message, or bytes of a protocol that the proxy does not know. */
+/**
+ * The unit that a {@link PacketRelay} forwards: a Redis message, or raw bytes of another protocol.
+ */
 final class Packet {
 
-  /** What a packet is. */
+  /** The packet type. */
   enum Kind {
     REQUEST,
     REPLY,
     PUSH,
     BYTES,
-    /** The sender has closed its side; travels in order with the rest. */
+    /** The sender has closed its side. Forwarded in order with the other packets. */
     END
   }
 
@@ -44,10 +46,10 @@ final class Packet {
     return bytes;
   }
 
-  /** The message; only of a packet that is one. */
+  /** The parsed message; fails for raw bytes and the end of stream. */
   RespFrame frame() {
     if (frame == null) {
-      throw new IllegalStateException("A packet of kind " + kind + " is no message");
+      throw new IllegalStateException("A packet of kind " + kind + " is not a message");
     }
     return frame;
   }

@@ -7,14 +7,14 @@ import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BooleanSupplier;
 
 /**
- * Packets on their way, each with the moment at which it is due at the other end.
+ * Packets in flight, each with the time at which it is due for delivery.
  *
- * <p>One thread puts, one takes; any thread may wake, clear and close. Packets leave in the order
- * of their due times and, where those are equal, of their arrival.
+ * <p>One thread produces and one consumes; any thread may wake, clear or close the queue. Packets
+ * are delivered by due time, and in FIFO order if their due times are equal.
  */
 final class PacketQueue {
 
-  /** Then the reader waits, and the sender's socket fills up as on a real network. */
+  /** At this size the reader blocks, and the sender's socket buffer fills as on a real network. */
   private static final int PACKETS_MAX = 100_000;
 
   private record Entry(Packet packet, long dueNanos, long sequence) {}
@@ -37,7 +37,7 @@ final class PacketQueue {
   /**
    * Creates a queue.
    *
-   * @param open whether packets may leave now; asked again after {@link #wake}
+   * @param open whether packets may be delivered now; evaluated again after {@link #wake}
    */
   PacketQueue(BooleanSupplier open) {
     this.open = open;
@@ -59,7 +59,9 @@ final class PacketQueue {
     }
   }
 
-  /** Waits for the next packet to be due. Gives the last packet for ever once it is closed. */
+  /**
+   * Waits until the next packet is due. Once the queue is closed, always returns the end of stream.
+   */
   Packet take() throws InterruptedException {
     lock.lock();
     try {
@@ -92,7 +94,7 @@ final class PacketQueue {
     }
   }
 
-  /** Loses all that is on its way, except the news that the sender has closed its side. */
+  /** Drops all packets in flight except the end of stream. */
   void clear() {
     lock.lock();
     try {

@@ -6,12 +6,12 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One direction of one connection: a thread that reads packets and stamps each with the time at
- * which it is due, a queue, and a thread that hands them on when that time has come.
+ * One direction of one connection. A reader thread queues each packet with its due time, and a
+ * writer thread forwards it at that time.
  */
 final class PacketRelay {
 
-  /** Where packets come from. */
+  /** Supplies packets. */
   @FunctionalInterface
   interface Source {
 
@@ -19,15 +19,18 @@ final class PacketRelay {
     @Nullable Packet next() throws IOException;
   }
 
-  /** Where packets go. */
+  /** Consumes packets. */
   @FunctionalInterface
   interface Sink {
 
-    /** Deals with a packet, the last one included. */
+    /** Handles a packet, including the end-of-stream marker. */
     void accept(Packet packet) throws InterruptedException;
   }
 
-  /** A limited link delivers raw bytes in pieces of this size, so that they arrive steadily. */
+  /**
+   * A bandwidth-limited link delivers raw bytes in segments of this size, so that they arrive
+   * steadily.
+   */
   private static final int SEGMENT_BYTES = 1460;
 
   private final Direction direction;
@@ -35,8 +38,8 @@ final class PacketRelay {
   private final TrafficCounters traffic;
   private final PacketQueue queue;
 
-  // Used by the reading thread alone. Later packets never overtake earlier ones of their kind, even
-  // when the delay has become shorter between them.
+  // Confined to the reader thread. Packets never overtake earlier ones of their kind, even if the
+  // delay has been reduced in between.
   private long lastDueNanos = System.nanoTime();
   private long lastPushDueNanos = lastDueNanos;
   private long linkFreeNanos = lastDueNanos;
@@ -48,7 +51,10 @@ final class PacketRelay {
     this.queue = new PacketQueue(() -> bypass.getAsBoolean() || conditions.isOpen(direction));
   }
 
-  /** Body of the reading thread. Returns why the stream has ended, or null at its orderly end. */
+  /**
+   * Runs on the reader thread. Returns the exception that ended the stream, or null at a normal
+   * end.
+   */
   @Nullable IOException readAll(Source source) throws InterruptedException {
     try {
       Packet packet = source.next();
@@ -76,12 +82,12 @@ final class PacketRelay {
     }
   }
 
-  /** Puts the end of the stream behind all that was read. Called by the reading thread. */
+  /** Queues the end of stream after all packets read so far. Called by the reader thread. */
   void enqueueEndOfStream() throws InterruptedException {
     queue.put(Packet.END_OF_STREAM, later(dueNanos(Packet.END_OF_STREAM), lastPushDueNanos));
   }
 
-  /** Body of the writing thread. */
+  /** Runs on the writer thread. */
   void writeAll(Sink sink) throws InterruptedException {
     Packet packet;
     do {

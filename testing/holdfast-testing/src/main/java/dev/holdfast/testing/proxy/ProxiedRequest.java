@@ -6,17 +6,12 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * A request as the proxy sees it.
+ * A Redis command that passes through the proxy.
  *
- * @param words its name and arguments, read as UTF-8; at least one
+ * @param words the command name and arguments, decoded as UTF-8; not empty
  */
 public record ProxiedRequest(List<String> words) {
 
-  /**
-   * Creates a request.
-   *
-   * @param words name and arguments
-   */
   public ProxiedRequest {
     words = List.copyOf(words);
   }
@@ -29,21 +24,14 @@ public record ProxiedRequest(List<String> words) {
     return new ProxiedRequest(words.isEmpty() ? List.of("") : words);
   }
 
-  /**
-   * The command.
-   *
-   * @return its name in upper case, such as {@code EVALSHA}
-   */
+  /** The command name in upper case, such as {@code EVALSHA}. */
   public String name() {
     return words.get(0).toUpperCase(Locale.ROOT);
   }
 
   /**
-   * Whether a text occurs in the name or in an argument, such as the digest of a script, a key or a
-   * request id.
-   *
-   * @param text the text
-   * @return whether it is there, case included
+   * Whether the name or an argument contains a string, such as a script digest, a key or a request
+   * id. Case-sensitive.
    */
   public boolean contains(String text) {
     return words.stream().anyMatch(word -> word.contains(text));

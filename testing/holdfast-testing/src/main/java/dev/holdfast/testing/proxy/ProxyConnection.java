@@ -13,10 +13,11 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One connection through the proxy: a socket on each side and a lane in each direction.
+ * One connection through the proxy: a socket on each side and a {@link PacketRelay} in each
+ * direction.
  *
- * <p>The client's end travels to the server in order, behind the packets that were read before it;
- * so a request that is held or delayed still arrives after its client has gone.
+ * <p>The client's end of stream is forwarded in order, after the packets that preceded it. A held
+ * or delayed request therefore still reaches the server after its client has disconnected.
  */
 final class ProxyConnection {
 
@@ -29,8 +30,8 @@ final class ProxyConnection {
   private final ProxyState state;
   private final ReplyCorrelator replies = new ReplyCorrelator();
 
-  // Taken before any thread starts: a closed socket gives no streams, and a connection may be cut
-  // while some of its threads have not begun.
+  // Obtained before any thread starts: a closed socket has no streams, and a connection may be cut
+  // before all its threads have started.
   private final PacketRelay.Source fromClient;
   private final PacketRelay.Source fromServer;
   private final PacketRelay.Sink serverSink;
@@ -41,18 +42,20 @@ final class ProxyConnection {
   private final List<Thread> threads;
   private final CountDownLatch activeWriters = new CountDownLatch(2);
 
-  /** The connection is being torn down: nothing holds its packets back any more. */
+  /** The connection is being torn down, so black holes no longer hold back its packets. */
   private volatile boolean cut;
 
-  /** The client's side is closed and the server is not told, until the latch is down. */
+  /**
+   * The client socket is closed, but the server socket stays open until {@code orphanEnded} opens.
+   */
   private volatile boolean orphaned;
 
   private final CountDownLatch orphanEnded = new CountDownLatch(1);
 
-  /** Nothing gets through any more in either direction, and nobody is told. */
+  /** All further traffic is silently discarded, in both directions. */
   private volatile boolean discarding;
 
-  /** The thread that writes to the server waits for a decision about a request. */
+  /** The thread that writes to the server is blocked on a {@link HeldRequest}. */
   private volatile boolean holdingRequest;
 
   ProxyConnection(long number, Socket client, Socket server, ProxyState state) throws IOException {
@@ -75,7 +78,7 @@ final class ProxyConnection {
             .toList();
   }
 
-  /** The work of a thread. Nobody interrupts it; the waits declare it. */
+  /** A thread body. It is never interrupted, but its blocking calls declare the exception. */
   @FunctionalInterface
   private interface Task {
     void run() throws InterruptedException;
@@ -120,7 +123,7 @@ final class ProxyConnection {
     toClient.enqueueEndOfStream();
   }
 
-  /** A connection that breaks is a daily event; only bytes that we can't read are a problem. */
+  /** Broken connections are expected; only unparsable data is an error. */
   private void reportIfCorrupt(@Nullable IOException failure) {
     if (failure instanceof StreamCorruptedException) {
       state.firstError(failure);
@@ -167,7 +170,7 @@ final class ProxyConnection {
 
   private void writeClient() throws InterruptedException {
     toClient.writeAll(clientSink);
-    // The server has closed, so nothing can come of what the client still sends.
+    // The server has closed the connection, so further client data has no effect.
     closeQuietly(client);
     toServer.clear();
     writerEnded();
@@ -185,8 +188,8 @@ final class ProxyConnection {
   }
 
   /**
-   * Closes the client's side now, and lets the server see the end behind what it has been sent.
-   * What is on its way is lost, unless a request of this connection is held.
+   * Closes the client socket now; the server sees the end of stream after the data already sent to
+   * it. Data in flight is lost, unless a request of this connection is held.
    */
   void cut(boolean reset) {
     cut = true;
@@ -199,7 +202,7 @@ final class ProxyConnection {
     wake();
   }
 
-  /** Closes the client's side and lets the server believe that it is still there. */
+  /** Closes the client socket and leaves the server socket open. */
   void cutClientSide() {
     orphaned = true;
     closeClient(false);
@@ -211,12 +214,12 @@ final class ProxyConnection {
         client.setSoLinger(true, 0);
       }
     } catch (IOException e) {
-      // It is closed already.
+      // Already closed.
     }
     closeQuietly(client);
   }
 
-  /** Lets nothing more through, and stays open. */
+  /** Discards all further traffic without closing the connection. */
   void discardTraffic() {
     discarding = true;
   }
@@ -225,7 +228,7 @@ final class ProxyConnection {
     return discarding;
   }
 
-  /** Whether its client has subscribed to a channel over it. */
+  /** Whether the client has subscribed to a channel on this connection. */
   boolean hasSubscribed() {
     return replies.hasSubscribed();
   }
@@ -235,7 +238,7 @@ final class ProxyConnection {
     toClient.wake();
   }
 
-  /** Ends everything at once. */
+  /** Closes both sockets and both relays immediately. */
   void close() {
     orphanEnded.countDown();
     closeQuietly(client);
@@ -244,22 +247,22 @@ final class ProxyConnection {
     toClient.close();
   }
 
-  /** Whether a side is still open. */
+  /** Whether either side is still open. */
   boolean isOpen() {
     return activeWriters.getCount() > 0;
   }
 
-  /** Whether its threads have ended too. */
+  /** Whether all its threads have terminated. */
   boolean isTerminated() {
     return threads.stream().noneMatch(Thread::isAlive);
   }
 
-  /** Waits until all threads have ended; after {@link #close}. */
+  /** Waits for all threads to terminate. Call {@link #close} first. */
   void join() throws InterruptedException {
     for (Thread thread : threads) {
       thread.join(JOIN_TIMEOUT_MILLIS);
       if (thread.isAlive()) {
-        throw new IllegalStateException("Thread " + thread.getName() + " does not end");
+        throw new IllegalStateException("Thread " + thread.getName() + " did not terminate");
       }
     }
   }
@@ -268,7 +271,7 @@ final class ProxyConnection {
     try {
       socket.close();
     } catch (IOException e) {
-      // Nothing is lost with a socket that we do not want any more.
+      // The socket is no longer needed.
     }
   }
 }

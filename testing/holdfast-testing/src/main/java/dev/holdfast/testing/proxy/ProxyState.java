@@ -5,7 +5,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
-/** What all connections of a proxy share. Safe for use by many threads. */
+/** The state that all connections of a proxy share. Thread-safe. */
 final class ProxyState {
 
   private final boolean framed;
@@ -36,7 +36,7 @@ final class ProxyState {
     return rewriter.apply(reply);
   }
 
-  /** Whether the proxy reads messages of the Redis protocol, or just bytes. */
+  /** Whether the proxy parses the Redis protocol or forwards raw bytes. */
   boolean framed() {
     return framed;
   }
@@ -53,7 +53,7 @@ final class ProxyState {
     return traffic;
   }
 
-  /** Keeps the first problem of the proxy itself, for whoever closes it. */
+  /** Records the proxy's first internal error, which {@link TcpProxy#close} throws. */
   void firstError(IOException error) {
     firstError.compareAndSet(null, error);
   }

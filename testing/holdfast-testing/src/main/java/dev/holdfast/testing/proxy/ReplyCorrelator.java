@@ -10,14 +10,14 @@ import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Knows which request of a connection a reply belongs to, and which messages of a server are no
- * replies.
+ * Correlates the replies on a connection with their requests, and distinguishes replies from
+ * pushes.
  *
- * <p>A server answers in order, with one exception: a subscription is confirmed once for each
- * channel, in protocol version 3 by messages of the type of pushes. Published messages in version 2
- * look like replies and are told apart by their first word on a connection that has subscribed.
+ * <p>A server sends one reply per request, in order, with one exception: a subscription is
+ * confirmed once per channel, in RESP3 by push-type messages. In RESP2, published messages look
+ * like replies; on a subscribed connection they are recognized by their first element.
  *
- * <p>Used by both lanes of a connection.
+ * <p>Shared by both directions of a connection.
  */
 final class ReplyCorrelator {
 
@@ -28,7 +28,8 @@ final class ReplyCorrelator {
           "subscribe", "psubscribe", "ssubscribe", "unsubscribe", "punsubscribe", "sunsubscribe");
 
   /**
-   * A request without its answer. How many confirmations an unsubscription of all gets, is open.
+   * A request that awaits its reply. For an unsubscribe from all channels, the number of
+   * confirmations is unknown.
    */
   private static final class PendingRequest {
     final ProxiedRequest request;
@@ -50,7 +51,7 @@ final class ReplyCorrelator {
   private final Queue<PendingRequest> pending = new ArrayDeque<>();
   private boolean subscribed;
 
-  /** Notes a request that is about to be sent to the server. */
+  /** Records a request that is about to be sent to the server. */
   void expect(ProxiedRequest request) {
     lock.lock();
     try {
@@ -72,7 +73,7 @@ final class ReplyCorrelator {
     }
   }
 
-  /** Whether a message of the server is a push, and not the answer to a request. */
+  /** Whether a server message is a push rather than a reply. */
   boolean isPush(RespFrame frame) {
     if (frame.type() == '>') {
       return !CONFIRMATION_TYPES.contains(firstElement(frame));
@@ -85,7 +86,7 @@ final class ReplyCorrelator {
     }
   }
 
-  /** Takes note of a reply. Returns the request that it answers, if there is one. */
+  /** Records a reply, and returns its request if there is one. */
   Optional<ProxiedRequest> correlate(RespFrame reply) {
     boolean confirmation =
         (reply.type() == '>' || reply.type() == '*')

@@ -2,7 +2,7 @@ package dev.holdfast.testing.proxy;
 
 import java.util.Optional;
 
-/** Hands replies and pushes on to the client, or drops them as a trap says. One thread. */
+/** Forwards replies and pushes to the client, unless a trap drops them. Confined to one thread. */
 final class ReplySink implements PacketRelay.Sink {
 
   private final ProxyConnection connection;
@@ -10,7 +10,7 @@ final class ReplySink implements PacketRelay.Sink {
   private final ReplyCorrelator replies;
   private final SocketWriter client;
 
-  /** A reply was lost: nothing behind it arrives either. */
+  /** Set once a reply has been dropped; all later messages are dropped too. */
   private boolean silent;
 
   ReplySink(
@@ -49,7 +49,7 @@ final class ReplySink implements PacketRelay.Sink {
     trap.get().markTriggered();
   }
 
-  /** A push stands for itself: without it, the stream is still in step. */
+  /** Dropping a push does not desynchronize requests and replies, so the connection continues. */
   private void forwardPush(Packet packet) {
     state.traffic().countPush();
     if (silent || connection.isDiscarding()) {

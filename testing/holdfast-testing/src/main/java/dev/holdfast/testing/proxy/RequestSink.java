@@ -2,7 +2,9 @@ package dev.holdfast.testing.proxy;
 
 import java.util.Optional;
 
-/** Hands requests on to the server, or does to them what a trap says. One thread. */
+/**
+ * Forwards requests to the server, or applies the fault of a matching trap. Confined to one thread.
+ */
 final class RequestSink implements PacketRelay.Sink {
 
   private final ProxyConnection connection;
@@ -10,7 +12,7 @@ final class RequestSink implements PacketRelay.Sink {
   private final ReplyCorrelator replies;
   private final SocketWriter server;
 
-  /** A message was lost: nothing behind it arrives either. */
+  /** Set once a request has been dropped; all later requests are dropped too. */
   private boolean silent;
 
   RequestSink(
@@ -49,7 +51,8 @@ final class RequestSink implements PacketRelay.Sink {
     switch (trap.action()) {
       case HOLD_REQUEST -> hold(trap, request, packet);
       case CUT_AFTER_REQUEST -> {
-        // No answer gets through, however quick, and the client notices only when this is sent.
+        // Discard first, so that even a fast reply is lost; cut last, so that the client notices
+        // only after the request was sent.
         connection.discardTraffic();
         send(request, packet);
         connection.cut(false);

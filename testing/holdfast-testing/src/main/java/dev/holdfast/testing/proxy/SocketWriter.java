@@ -4,7 +4,7 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.net.Socket;
 
-/** The writing end of a socket. Once it has failed, all that follows is swallowed. */
+/** Writes to a socket. After the first failure, all further data is discarded. */
 final class SocketWriter {
 
   private final Socket socket;
@@ -27,7 +27,7 @@ final class SocketWriter {
     }
   }
 
-  /** Tells the other end that nothing more will come. */
+  /** Signals the end of stream to the peer. */
   void shutdownOutput() {
     try {
       socket.shutdownOutput();

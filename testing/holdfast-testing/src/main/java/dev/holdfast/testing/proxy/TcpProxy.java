@@ -13,16 +13,16 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.UnaryOperator;
 
 /**
- * A network between clients and one server, which fails on command.
+ * A fault-injecting TCP proxy between clients and one server.
  *
- * <p>It reads the Redis protocol, so that faults can be aimed at single requests, replies and
- * pushes; {@link #ofBytes} makes one for TLS or another protocol, where only the faults of the
- * whole network are to be had. Settings hold for present and future connections, on both of its
- * sides it is plain TCP, and what it holds back is delivered later in order, as a network does.
+ * <p>It parses the Redis protocol, so that faults can target individual requests, replies and
+ * pushes. {@link #ofBytes} creates a proxy for TLS or other protocols, which supports only
+ * network-level faults. Settings apply to current and future connections. Both sides use plain TCP,
+ * and data that is held back is later delivered in order.
  *
- * <p>What a process can't imitate: while bytes are black-holed, the kernel still acknowledges them.
+ * <p>One limitation of a user-space proxy: the kernel still acknowledges black-holed bytes.
  *
- * <p>The methods may be called from any thread, one at a time.
+ * <p>Methods may be called from any thread, but not concurrently.
  */
 public final class TcpProxy implements AutoCloseable {
 
@@ -44,24 +44,12 @@ public final class TcpProxy implements AutoCloseable {
     this.acceptor = Acceptor.onFreePort(this::connect);
   }
 
-  /**
-   * Starts a proxy to a Redis server.
-   *
-   * @param host the server's address
-   * @param port its port
-   * @return the proxy, letting everything through
-   */
+  /** Starts a proxy to a Redis server, initially without faults. */
   public static TcpProxy to(String host, int port) {
     return start(host, port, true);
   }
 
-  /**
-   * Starts a proxy that knows no messages.
-   *
-   * @param host the server's address
-   * @param port its port
-   * @return the proxy, letting everything through
-   */
+  /** Starts a proxy that forwards raw bytes, initially without faults. */
   public static TcpProxy ofBytes(String host, int port) {
     return start(host, port, false);
   }
@@ -76,7 +64,9 @@ public final class TcpProxy implements AutoCloseable {
     }
   }
 
-  /** Runs on the accepting thread. Without a server the client sees its connection reset. */
+  /**
+   * Runs on the acceptor thread. If the server is unreachable, the client's connection is reset.
+   */
   private void connect(Socket client) {
     long deadline = System.nanoTime() + serverStartTimeout.toNanos();
     while (!tryConnect(client)) {
@@ -113,32 +103,24 @@ public final class TcpProxy implements AutoCloseable {
     try (socket) {
       socket.setSoLinger(true, 0);
     } catch (IOException e) {
-      // It is out of use; there is nobody to tell.
+      // The socket is no longer needed.
     }
   }
 
-  /**
-   * The address that clients connect to.
-   *
-   * @return an IPv4 address
-   */
+  /** The IPv4 address that clients connect to. */
   public String host() {
     return HOST;
   }
 
-  /**
-   * The port that clients connect to.
-   *
-   * @return the port, also while connections are refused
-   */
+  /** The port that clients connect to; it stays the same while connections are refused. */
   public int port() {
     return acceptor.port();
   }
 
   /**
-   * Edits every reply from now on; {@link #restore} does not undo this.
+   * Rewrites every reply from now on; {@link #restore} does not undo this.
    *
-   * @param rewriter maps one whole reply to another; called by the threads of all connections
+   * @param rewriter maps one complete reply to another; called by the threads of all connections
    */
   public void rewriteReplies(UnaryOperator<byte[]> rewriter) {
     requireFramed();
@@ -146,7 +128,7 @@ public final class TcpProxy implements AutoCloseable {
   }
 
   /**
-   * Edits what a proxy {@link #ofBytes} reads, in both directions.
+   * Rewrites the data that an {@link #ofBytes} proxy reads, in both directions.
    *
    * @param rewriter maps the bytes of one read; called by the threads of all connections
    */
@@ -158,28 +140,27 @@ public final class TcpProxy implements AutoCloseable {
    * Waits for a server that is not listening yet, for clients that retry a refused connection but
    * not a reset one.
    *
-   * @param timeout per connection
+   * @param timeout applies per connection
    */
   public void awaitServer(Duration timeout) {
     serverStartTimeout = timeout;
   }
 
-  // Faults of the whole network.
+  // Network-level faults.
 
   /**
-   * Makes every packet of one direction take longer; the throughput stays.
+   * Adds latency in one direction without reducing throughput.
    *
-   * @param direction which way
-   * @param delay zero for none; packets on their way keep theirs
+   * @param delay zero for none; packets in flight keep their previous delay
    */
   public void delay(Direction direction, Duration delay) {
     state.conditions().delay(direction, delay);
   }
 
   /**
-   * Makes pushes take longer, so that replies overtake them.
+   * Delays pushes, so that replies overtake them.
    *
-   * @param delay added to that of the direction
+   * @param delay added to the direction's delay
    */
   public void delayPushes(Duration delay) {
     requireFramed();
@@ -198,22 +179,18 @@ public final class TcpProxy implements AutoCloseable {
     state.conditions().limitBandwidth(bytesPerSecond);
   }
 
-  /** Lets nothing through in either direction, and nobody is told. */
+  /** Silently holds back all traffic in both directions. */
   public void blackHole() {
     blackHole(Direction.TO_SERVER);
     blackHole(Direction.TO_CLIENT);
   }
 
-  /**
-   * Lets nothing through in one direction.
-   *
-   * @param direction which way
-   */
+  /** Silently holds back all traffic in one direction. */
   public void blackHole(Direction direction) {
     state.conditions().setOpen(direction, false);
   }
 
-  /** Ends black holes: what was swallowed arrives now. */
+  /** Ends black holes and delivers the data that they held back. */
   public void heal() {
     for (Direction direction : Direction.values()) {
       state.conditions().setOpen(direction, true);
@@ -221,29 +198,29 @@ public final class TcpProxy implements AutoCloseable {
     connections.forEach(ProxyConnection::wake);
   }
 
-  /** Closes all connections. What is on its way is lost, except behind a held request. */
+  /** Closes all connections. Data in flight is lost, unless it follows a held request. */
   public void cut() {
     connections.forEach(connection -> connection.cut(false));
   }
 
-  /** Like {@link #cut}, but the clients see a reset instead of an orderly end. */
+  /** Like {@link #cut}, but clients see a reset instead of a normal close. */
   public void reset() {
     connections.forEach(connection -> connection.cut(true));
   }
 
   /**
-   * Closes the clients' side of all connections, while the server believes that its clients are
-   * still there, until {@link #cut} or {@link #close}.
+   * Closes the client side of all connections. The server side stays open until {@link #cut} or
+   * {@link #close}.
    */
   public void cutClientSide() {
     connections.forEach(ProxyConnection::cutClientSide);
   }
 
   /**
-   * Lets nothing more through on the present connections over which a client has subscribed, and
-   * nobody is told. Others, and new ones, are not affected; {@link #heal} does not bring them back.
+   * Silently discards all further traffic on the current connections that have a subscription.
+   * Other and new connections are unaffected, and {@link #heal} does not undo this.
    *
-   * @return how many they are
+   * @return the number of affected connections
    */
   public int blackHoleSubscribers() {
     requireFramed();
@@ -256,7 +233,7 @@ public final class TcpProxy implements AutoCloseable {
     return subscribers.size();
   }
 
-  /** Refuses new connections, as a host does on which nothing listens. Present ones live on. */
+  /** Refuses new connections, like a host with no listener. Existing connections are unaffected. */
   public void refuse() {
     try {
       acceptor.close();
@@ -268,8 +245,8 @@ public final class TcpProxy implements AutoCloseable {
   }
 
   /**
-   * Lets everything through again: no delays, no bandwidth limit, no black hole, no refusal, no
-   * trap that has not struck. Held requests stay held, and cut connections cut.
+   * Removes all delays, bandwidth limits, black holes and untriggered traps, and accepts
+   * connections again. Held requests stay held, and cut connections stay closed.
    */
   public void restore() {
     state.conditions().clear();
@@ -282,56 +259,29 @@ public final class TcpProxy implements AutoCloseable {
     }
   }
 
-  // Faults aimed at single messages.
+  // Faults that target individual messages.
 
-  /**
-   * Drops a request, which never reaches the server.
-   *
-   * @param matcher which one
-   * @param after what becomes of its connection
-   * @return the armed trap
-   */
+  /** Drops a request before it reaches the server, and returns the armed trap. */
   public FaultTrap dropRequest(MessageMatcher matcher, AfterDrop after) {
     return arm(FaultTrap.Action.DROP_REQUEST, matcher, after);
   }
 
-  /**
-   * Drops a reply: the server has done it, and the client does not know.
-   *
-   * @param matcher the request that it answers
-   * @param after what becomes of its connection
-   * @return the armed trap
-   */
+  /** Drops the reply to a request that the server has executed, and returns the armed trap. */
   public FaultTrap dropReply(MessageMatcher matcher, AfterDrop after) {
     return arm(FaultTrap.Action.DROP_REPLY, matcher, after);
   }
 
-  /**
-   * Drops the n-th push from now on; everything else flows on.
-   *
-   * @param n 1 for the next one
-   * @return the armed trap
-   */
+  /** Drops the n-th push from now, where 1 is the next. Other traffic is unaffected. */
   public FaultTrap dropPush(int n) {
     return arm(FaultTrap.Action.DROP_PUSH, MessageMatcher.next().nth(n), AfterDrop.SILENCE);
   }
 
-  /**
-   * Cuts a connection as soon as a request has been passed to the server, before the answer.
-   *
-   * @param matcher which one
-   * @return the armed trap
-   */
+  /** Cuts a connection after forwarding a request to the server, before its reply is delivered. */
   public FaultTrap cutAfter(MessageMatcher matcher) {
     return arm(FaultTrap.Action.CUT_AFTER_REQUEST, matcher, AfterDrop.CUT);
   }
 
-  /**
-   * Holds a request back until told otherwise.
-   *
-   * @param matcher which one
-   * @return the handle to release it with
-   */
+  /** Holds back a request until the test releases or discards it. */
   public HeldRequest hold(MessageMatcher matcher) {
     requireFramed();
     return state.traps().armHold(matcher);
@@ -344,80 +294,56 @@ public final class TcpProxy implements AutoCloseable {
 
   private void requireFramed() {
     if (!state.framed()) {
-      throw new IllegalStateException("This proxy knows bytes, not messages");
+      throw new IllegalStateException("This proxy forwards raw bytes and cannot target messages");
     }
   }
 
-  // What has been seen.
+  // Traffic counters.
 
   /**
-   * Requests that came, dropped and held ones included.
-   *
-   * @return upper-case name to number
+   * The number of requests received, including dropped and held ones, by upper-case command name.
    */
   public Map<String, Long> requests() {
     return state.traffic().requests();
   }
 
-  /**
-   * Requests of one name that came.
-   *
-   * @param name in upper case
-   * @return how many
-   */
+  /** The number of requests received with an upper-case command name. */
   public long requests(String name) {
     return requests().getOrDefault(name, 0L);
   }
 
-  /**
-   * Replies that came, dropped ones included.
-   *
-   * @return how many
-   */
+  /** The number of replies received, including dropped ones. */
   public long replies() {
     return state.traffic().replies();
   }
 
   /**
-   * Pushes that came, dropped ones included; confirmations of subscriptions are replies.
-   *
-   * @return how many
+   * The number of pushes received, including dropped ones. Subscription confirmations count as
+   * replies.
    */
   public long pushes() {
     return state.traffic().pushes();
   }
 
-  /**
-   * Bytes received from both sides, including those not delivered.
-   *
-   * @return how many
-   */
+  /** The number of bytes received from both sides, including undelivered ones. */
   public long bytes() {
     return state.traffic().bytes();
   }
 
-  /**
-   * Connections that clients have made so far.
-   *
-   * @return how many
-   */
+  /** The total number of client connections so far. */
   public long connectionsAccepted() {
     return state.traffic().connections();
   }
 
-  /**
-   * Connections of which a side is still open.
-   *
-   * @return how many
-   */
+  /** The number of connections with at least one open side. */
   public long connectionsOpen() {
     return connections.stream().filter(ProxyConnection::isOpen).count();
   }
 
   /**
-   * Closes all connections and ends all threads.
+   * Closes all connections and stops all threads.
    *
-   * @throws IllegalStateException if bytes came that are no Redis protocol
+   * @throws IllegalStateException if the proxy received data that is not valid Redis protocol
    */
   @Override
   public void close() {
@@ -434,7 +360,8 @@ public final class TcpProxy implements AutoCloseable {
     }
     IOException error = state.firstError();
     if (error != null) {
-      throw new IllegalStateException("The proxy met bytes that are no Redis protocol", error);
+      throw new IllegalStateException(
+          "The proxy received data that is not valid Redis protocol", error);
     }
   }
 }

@@ -6,7 +6,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
 
-/** Counts what has come to the proxy. Safe for use by many threads. */
+/** Counts the traffic that a proxy has received. Thread-safe. */
 final class TrafficCounters {
 
   private final Map<String, LongAdder> requests = new ConcurrentHashMap<>();

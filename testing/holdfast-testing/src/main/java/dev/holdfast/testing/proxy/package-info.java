@@ -1,4 +1,4 @@
-/** A network that can be made to fail in chosen ways. */
+/** A TCP proxy that injects network faults. */
 @NullMarked
 package dev.holdfast.testing.proxy;
 

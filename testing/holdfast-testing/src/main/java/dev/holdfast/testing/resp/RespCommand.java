@@ -3,17 +3,12 @@ package dev.holdfast.testing.resp;
 import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
 
-/** Writes commands as a client does. */
+/** Encodes Redis commands. */
 public final class RespCommand {
 
   private RespCommand() {}
 
-  /**
-   * The bytes of a command.
-   *
-   * @param words its name and arguments, sent as UTF-8
-   * @return the message
-   */
+  /** Encodes a command name and its arguments as a RESP array of UTF-8 strings. */
   public static byte[] encode(String... words) {
     ByteArrayOutputStream out = new ByteArrayOutputStream();
     out.writeBytes(ascii("*" + words.length + "\r\n"));

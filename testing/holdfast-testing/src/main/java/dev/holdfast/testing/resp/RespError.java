@@ -1,17 +1,13 @@
 package dev.holdfast.testing.resp;
 
 /**
- * An error that a server answered.
+ * An error reply.
  *
- * @param message the text, beginning with its code
+ * @param message the text, which starts with the error code
  */
 public record RespError(String message) {
 
-  /**
-   * The code, such as {@code NOSCRIPT}.
-   *
-   * @return the first word of the message
-   */
+  /** The first word of the message, such as {@code NOSCRIPT}. */
   public String code() {
     int space = message.indexOf(' ');
     return space < 0 ? message : message.substring(0, space);

@@ -4,9 +4,9 @@ import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One complete message of the Redis protocol, as it came over the wire.
+ * One complete Redis protocol message, as received.
  *
- * <p>A class and not a record, since its array would be compared by identity.
+ * <p>Not a record, because its array would be compared by identity.
  */
 public final class RespFrame {
 
@@ -18,30 +18,20 @@ public final class RespFrame {
     this.type = type;
   }
 
-  /**
-   * The bytes of the message, shared and not to be changed.
-   *
-   * @return the bytes
-   */
+  /** The raw bytes. The array is shared and must not be modified. */
   public byte[] bytes() {
     return bytes;
   }
 
   /**
-   * The type of the message.
-   *
-   * @return its first byte, such as {@code *}; of a message with attributes, that of the message
-   *     behind them
+   * The type byte, such as {@code *}. For a message with attributes, the type of the element that
+   * follows them.
    */
   public char type() {
     return type;
   }
 
-  /**
-   * The message as a Java value, as {@link RespParser} gives it.
-   *
-   * @return the value, or null
-   */
+  /** The message as a Java value, or null; see {@link RespParser}. */
   public @Nullable Object value() {
     return RespParser.parse(bytes);
   }

@@ -9,29 +9,21 @@ import java.io.StreamCorruptedException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Cuts a byte stream into messages of the Redis protocol, versions 2 and 3, in either direction.
+ * Splits a byte stream into RESP2 or RESP3 messages, in either direction.
  *
- * <p>It keeps the bytes as they are and looks only at lengths. For one thread.
+ * <p>It preserves the bytes and parses only lengths. Not thread-safe.
  */
 public final class RespFramer {
 
   private final InputStream in;
   private final ByteArrayOutputStream frame = new ByteArrayOutputStream();
 
-  /**
-   * Creates a framer.
-   *
-   * @param in the stream; read by the framer alone from now on
-   */
+  /** Creates a framer, which must be the stream's only reader. */
   public RespFramer(InputStream in) {
     this.in = new BufferedInputStream(in, 1 << 16);
   }
 
-  /**
-   * Waits until the next message begins, or the stream ends, and takes nothing.
-   *
-   * @throws IOException if the stream fails
-   */
+  /** Blocks until the next message starts or the stream ends, without consuming anything. */
   public void awaitData() throws IOException {
     in.mark(1);
     if (in.read() >= 0) {
@@ -40,11 +32,11 @@ public final class RespFramer {
   }
 
   /**
-   * Reads the next message. Blocks until it is complete.
+   * Reads the next message, blocking until it is complete.
    *
-   * @return the message, or null if the stream has ended between two messages
-   * @throws EOFException if the stream ends inside of a message
-   * @throws IOException if the stream fails, or what comes is no Redis protocol
+   * @return the message, or null if the stream ended between two messages
+   * @throws EOFException if the stream ends within a message
+   * @throws IOException if the stream fails or the data is not valid Redis protocol
    */
   public @Nullable RespFrame next() throws IOException {
     frame.reset();
@@ -70,9 +62,9 @@ public final class RespFramer {
       }
       default -> {
         if (!outermost) {
-          throw new StreamCorruptedException("No type of the Redis protocol: byte " + first);
+          throw new StreamCorruptedException("Invalid RESP type: byte " + first);
         }
-        // A command as one plain line, which servers accept from people with telnet.
+        // An inline command, as typed into telnet.
         copyLine();
       }
     }
@@ -86,12 +78,12 @@ public final class RespFramer {
   }
 
   private void copyBulk(long length) throws IOException {
-    // A length of -1 is the null of protocol version 2 and has no bytes behind it.
+    // A length of -1 is the RESP2 null, which has no payload.
     if (length >= 0) {
       int size = Math.toIntExact(length) + 2;
       byte[] bytes = in.readNBytes(size);
       if (bytes.length < size) {
-        throw new EOFException("The stream ended inside of a string");
+        throw new EOFException("The stream ended within a string");
       }
       frame.write(bytes, 0, size);
     }
@@ -102,7 +94,7 @@ public final class RespFramer {
     try {
       return Long.parseLong(line);
     } catch (NumberFormatException e) {
-      throw (IOException) new StreamCorruptedException("No length: " + line).initCause(e);
+      throw (IOException) new StreamCorruptedException("Invalid length: " + line).initCause(e);
     }
   }
 
@@ -120,7 +112,7 @@ public final class RespFramer {
   private int readByte() throws IOException {
     int next = in.read();
     if (next < 0) {
-      throw new EOFException("The stream ended inside of a message");
+      throw new EOFException("The stream ended within a message");
     }
     return next;
   }

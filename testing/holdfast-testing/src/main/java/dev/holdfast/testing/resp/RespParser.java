@@ -9,11 +9,11 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Turns the bytes of one message into Java values.
+ * Parses one message into Java values.
  *
- * <p>Strings of all kinds become {@link String} (read as UTF-8), integers {@link Long}, big ones
- * and verbatim text {@link String}, doubles {@link Double}, booleans {@link Boolean}, errors {@link
- * RespError}, arrays, sets and pushes {@link List}, maps {@link Map}, nulls null.
+ * <p>All string types, verbatim text and big integers become {@link String} (decoded as UTF-8),
+ * integers {@link Long}, doubles {@link Double}, booleans {@link Boolean}, errors {@link
+ * RespError}, arrays, sets and pushes {@link List}, maps {@link Map}, and nulls null.
  */
 public final class RespParser {
 
@@ -26,12 +26,7 @@ public final class RespParser {
     this.bytes = bytes;
   }
 
-  /**
-   * Parses one message.
-   *
-   * @param bytes a complete message
-   * @return its value, or null
-   */
+  /** Parses one complete message and returns its value, which may be null. */
   public static @Nullable Object parse(byte[] bytes) {
     return new RespParser(bytes).element();
   }

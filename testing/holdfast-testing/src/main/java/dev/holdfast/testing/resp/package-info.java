@@ -1,4 +1,4 @@
-/** The Redis protocol as bytes: frames, values and commands. */
+/** Framing, parsing and encoding of the Redis protocol (RESP). */
 @NullMarked
 package dev.holdfast.testing.resp;
 

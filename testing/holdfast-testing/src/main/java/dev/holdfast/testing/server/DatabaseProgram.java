@@ -8,9 +8,9 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * Database servers, and how each is started in an empty folder.
+ * The supported database servers, and how to start each in an empty folder.
  *
- * <p>Nothing is kept after a test, so none of them waits for its disk.
+ * <p>Test data is disposable, so all of them run without fsync.
  */
 public enum DatabaseProgram {
   /** PostgreSQL. */
@@ -58,7 +58,7 @@ public enum DatabaseProgram {
     }
   },
 
-  /** MariaDB, without its tables of users and rights: whoever connects may do everything. */
+  /** MariaDB without grant tables, so every connection has all privileges. */
   MARIADB("mariadb-server-core", "ready for connections", "KILL") {
     @Override
     List<String> initCommand(Path data) {
@@ -179,24 +179,24 @@ public enum DatabaseProgram {
     return true;
   }
 
-  /** The command that makes the data folder; empty if the server does. */
+  /** The command that initializes the data folder; empty if the server does that itself. */
   abstract List<String> initCommand(Path data);
 
   abstract List<String> command(Path data, int port);
 
   abstract String jdbcUrl(int port);
 
-  /** What the server writes to its log when it can be used. */
+  /** The log message that shows that the server is ready. */
   String readyMessage() {
     return readyMessage;
   }
 
-  /** What ends the server at once, and leaves nothing outside of its folder. */
+  /** The signal that stops the server immediately and leaves nothing outside its folder. */
   String stopSignal() {
     return stopSignal;
   }
 
-  /** Debian keeps the programs of PostgreSQL out of the path, and MariaDB's out of a user's. */
+  /** On Debian, PostgreSQL's programs are not on the PATH, and MariaDB's are only on root's. */
   String findExecutable(String program) {
     Stream<Path> path =
         Stream.of(System.getenv("PATH").split(":", -1)).map(Path::of).map(Path::toAbsolutePath);

@@ -11,10 +11,10 @@ import java.util.List;
 import java.util.function.Function;
 
 /**
- * A real database server on a free port of the loopback interface, with a folder of its own.
+ * A real database server on a free loopback port, with its own folder.
  *
- * <p>It dies with this JVM. Its start takes seconds, so tests share one and take tables of their
- * own.
+ * <p>It is killed when this JVM exits. Startup takes seconds, so tests share one server and use
+ * separate tables.
  */
 public final class DatabaseServer implements AutoCloseable {
 
@@ -48,12 +48,7 @@ public final class DatabaseServer implements AutoCloseable {
     this.process = launch();
   }
 
-  /**
-   * Starts a server with an empty database.
-   *
-   * @param program which one
-   * @return the running server
-   */
+  /** Starts a server with an empty database. */
   public static DatabaseServer start(DatabaseProgram program) {
     return start(program, program::initCommand);
   }
@@ -126,7 +121,10 @@ public final class DatabaseServer implements AutoCloseable {
         name, program.runsUnprivileged() ? UnprivilegedUser.command(command) : command, folder);
   }
 
-  /** Somebody may take the port after we had looked at it: then the server ends; try another. */
+  /**
+   * Another process may bind the port after it was chosen. The server then exits, and is retried on
+   * another port.
+   */
   private void awaitStart() throws IOException {
     for (int attempt = 1; !isReady(); attempt++) {
       if (attempt == BIND_ATTEMPTS_MAX) {
@@ -142,11 +140,7 @@ public final class DatabaseServer implements AutoCloseable {
         READY_TIMEOUT, () -> process.logTail().contains(program.readyMessage()));
   }
 
-  /**
-   * The address for JDBC, with a user that may do everything.
-   *
-   * @return the URL
-   */
+  /** The JDBC URL, for a user with all privileges. */
   public String jdbcUrl() {
     return program.jdbcUrl(port);
   }
@@ -155,23 +149,19 @@ public final class DatabaseServer implements AutoCloseable {
     return folder;
   }
 
-  /**
-   * The end of the log.
-   *
-   * @return its last lines
-   */
+  /** The last lines of the server's log. */
   public String logTail() {
     return process.logTail();
   }
 
-  /** Ends the server and deletes its folder. */
+  /** Stops the server and deletes its folder. */
   @Override
   public void close() {
     if (process.child().isAlive()) {
       try {
         process.child().signal(program.stopSignal());
       } catch (IllegalStateException gone) {
-        // At JVM exit another shutdown hook may have ended it first; the wait below confirms that.
+        // At JVM exit another shutdown hook may have killed it first; the wait below confirms that.
       }
       process.child().awaitExit(EXIT_TIMEOUT);
     }

@@ -6,7 +6,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 
-/** A cluster of three real etcd processes. It dies with this JVM. */
+/** A cluster of three real etcd processes, which are killed when this JVM exits. */
 public final class EtcdCluster implements AutoCloseable {
 
   private static final int MEMBERS = 3;
@@ -15,11 +15,7 @@ public final class EtcdCluster implements AutoCloseable {
 
   private EtcdCluster() {}
 
-  /**
-   * Starts a cluster and waits until it has a leader.
-   *
-   * @return the running cluster
-   */
+  /** Starts a cluster and waits until it has a leader. */
   public static EtcdCluster start() {
     EtcdCluster cluster = new EtcdCluster();
     try {
@@ -41,7 +37,7 @@ public final class EtcdCluster implements AutoCloseable {
       peerPorts.add(Ports.free());
       names.add("m" + i + "=" + EtcdServer.peerUrl(peerPorts.get(i)));
     }
-    // A token of its own: a member of another cluster that has had these ports is refused.
+    // A unique token rejects members of another cluster that used these ports before.
     List<String> options =
         List.of(
             "--initial-cluster",
@@ -60,20 +56,15 @@ public final class EtcdCluster implements AutoCloseable {
     }
   }
 
-  /**
-   * The members.
-   *
-   * @return all three, running or not
-   */
+  /** All three members, running or not. */
   public List<EtcdServer> members() {
     return List.copyOf(members);
   }
 
   /**
-   * The member that leads, asked of those that answer.
+   * Returns the reachable member that reports itself as the leader.
    *
-   * @return the leader
-   * @throws IllegalStateException if there is none at the moment
+   * @throws IllegalStateException if there is currently none
    */
   public EtcdServer leader() {
     for (EtcdServer member : members) {
@@ -82,17 +73,13 @@ public final class EtcdCluster implements AutoCloseable {
           return member;
         }
       } catch (UncheckedIOException unreachable) {
-        // Then it is none that one could use.
+        // An unreachable member is not a usable leader.
       }
     }
     throw new IllegalStateException("The cluster has no leader at the moment");
   }
 
-  /**
-   * The address as a URI that names all members.
-   *
-   * @return {@code etcd://…}
-   */
+  /** The {@code etcd://} address that lists all members. */
   public String uri() {
     return "etcd://" + String.join(",", members.stream().map(EtcdServer::hostAndPort).toList());
   }

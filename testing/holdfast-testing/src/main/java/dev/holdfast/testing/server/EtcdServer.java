@@ -11,13 +11,13 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A real etcd on free ports of the loopback interface, with a folder of its own: alone, or one
- * member of an {@link EtcdCluster}.
+ * A real etcd process on free loopback ports, with its own folder: standalone, or a member of an
+ * {@link EtcdCluster}.
  *
- * <p>The binary is the one in the system property {@code holdfast.test.etcd}, or else in the
- * environment variable {@code HOLDFAST_TEST_ETCD}, or else {@code etcd} on the path.
+ * <p>The binary comes from the system property {@code holdfast.test.etcd}, the environment variable
+ * {@code HOLDFAST_TEST_ETCD}, or {@code etcd} on the PATH, in that order.
  *
- * <p>It dies with this JVM. Calls that start, stop or restart it belong to one thread at a time.
+ * <p>It is killed when this JVM exits. Only one thread at a time may start, stop or restart it.
  */
 public final class EtcdServer implements AutoCloseable {
 
@@ -61,20 +61,15 @@ public final class EtcdServer implements AutoCloseable {
     return TmpfsFolder.create(FOLDER_PREFIX);
   }
 
-  /**
-   * Starts an etcd of one member.
-   *
-   * @return the running server
-   */
+  /** Starts a single-member etcd. */
   public static EtcdServer start() {
     return start(null);
   }
 
   /**
-   * Starts an etcd of one member.
+   * Starts a single-member etcd.
    *
-   * @param certificates if not null, it speaks TLS and wants certificates of its clients
-   * @return the running server
+   * @param certificates if not null, the server uses TLS and requires client certificates
    */
   public static EtcdServer start(@Nullable TestCertificates certificates) {
     try {
@@ -84,12 +79,7 @@ public final class EtcdServer implements AutoCloseable {
     }
   }
 
-  /**
-   * Starts an etcd of one member with additional flags.
-   *
-   * @param flags such as {@code --max-txn-ops=16}
-   * @return the running server
-   */
+  /** Starts a single-member etcd with additional flags, such as {@code --max-txn-ops=16}. */
   public static EtcdServer startWith(String... flags) {
     try {
       return start(createFolder(), null, flags);
@@ -98,11 +88,7 @@ public final class EtcdServer implements AutoCloseable {
     }
   }
 
-  /**
-   * Starts an etcd of one member that waits for the disk at each write, as in operation.
-   *
-   * @return the running server
-   */
+  /** Starts a single-member etcd that syncs each write to disk, as in production. */
   public static EtcdServer startOnDisk() {
     try {
       return start(Files.createTempDirectory(FOLDER_PREFIX), null);
@@ -124,7 +110,10 @@ public final class EtcdServer implements AutoCloseable {
     }
   }
 
-  /** Somebody may take a port after we had looked at it: try others. All else is an error. */
+  /**
+   * Retries on other ports if another process has bound one since it was chosen. Any other failure
+   * is an error.
+   */
   private void awaitFirstStart() throws IOException {
     for (int attempt = 1; !awaitReady(); attempt++) {
       if (attempt == BIND_ATTEMPTS_MAX || !process.logTail().contains("address already in use")) {
@@ -185,38 +174,22 @@ public final class EtcdServer implements AutoCloseable {
     }
   }
 
-  /**
-   * Host and port for clients, which stay the same over restarts.
-   *
-   * @return as an address has them
-   */
+  /** The client endpoint as {@code host:port}; it stays the same across restarts. */
   public String hostAndPort() {
     return HOST + ":" + port;
   }
 
-  /**
-   * The port for clients.
-   *
-   * @return the port
-   */
+  /** The client port. */
   public int port() {
     return port;
   }
 
-  /**
-   * The address as a URI.
-   *
-   * @return {@code etcd://…} or {@code etcds://…}
-   */
+  /** The {@code etcd://} or {@code etcds://} address. */
   public String uri() {
     return (certificates == null ? "etcd://" : "etcds://") + hostAndPort();
   }
 
-  /**
-   * The server seen past the library.
-   *
-   * @return without login
-   */
+  /** Returns an unauthenticated client that bypasses the library. */
   public RawEtcd raw() {
     try {
       return new RawEtcd(
@@ -227,12 +200,12 @@ public final class EtcdServer implements AutoCloseable {
     }
   }
 
-  /** Stops the process where it is (SIGSTOP); connections stay open and nothing is answered. */
+  /** Pauses the process (SIGSTOP); connections stay open but receive no responses. */
   public void pause() {
     process.child().pause();
   }
 
-  /** Lets a paused server go on (SIGCONT). */
+  /** Resumes a paused server (SIGCONT). */
   public void resume() {
     process.child().resume();
   }
@@ -242,16 +215,12 @@ public final class EtcdServer implements AutoCloseable {
     process.child().kill();
   }
 
-  /**
-   * Adds an address for clients, from the next restart on.
-   *
-   * @param hostAndPort on the loopback interface
-   */
+  /** Adds a client endpoint on the loopback interface, effective from the next restart. */
   public void alsoListenOn(String hostAndPort) {
     extraClientUrls += "," + scheme() + "://" + hostAndPort;
   }
 
-  /** Starts a killed server again, on the same ports and with its data. Does not wait. */
+  /** Restarts a killed server with the same ports and data. Does not wait until it is ready. */
   public void restart() {
     try {
       process = launch();
@@ -260,11 +229,7 @@ public final class EtcdServer implements AutoCloseable {
     }
   }
 
-  /**
-   * The end of the log.
-   *
-   * @return its last lines
-   */
+  /** The last lines of the server's log. */
   public String logTail() {
     return process.logTail();
   }

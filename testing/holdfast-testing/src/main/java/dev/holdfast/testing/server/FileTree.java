@@ -8,7 +8,7 @@ import java.nio.file.SimpleFileVisitor;
 import java.nio.file.attribute.BasicFileAttributes;
 import org.jspecify.annotations.Nullable;
 
-/** Deletes folders of servers with all that is in them. */
+/** Deletes server folders recursively. */
 final class FileTree {
 
   private FileTree() {}

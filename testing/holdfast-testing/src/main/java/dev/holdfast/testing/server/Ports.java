@@ -12,14 +12,14 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ThreadLocalRandom;
 
 /**
- * Free ports of the loopback interface.
+ * Allocates free loopback ports.
  *
- * <p>They are taken from below the range that the system uses for outgoing connections. A port of
- * that range could be lost to any client while its server is down between two runs, and a client
- * that keeps calling such a port can even end up connected to itself.
+ * <p>Ports come from below the ephemeral range. An ephemeral port could be assigned to any client
+ * while its server is restarting, and a client that keeps reconnecting to one can even connect to
+ * itself.
  *
- * <p>No port is handed out twice, even by another JVM, because its user may not be listening: a
- * server may be down, and a ZooKeeper member binds its quorum port only when it becomes the leader.
+ * <p>No port is allocated twice, even across JVMs, because its owner may not be listening: a server
+ * may be down, and a ZooKeeper member binds its quorum port only when it becomes the leader.
  */
 public final class Ports {
 
@@ -29,16 +29,14 @@ public final class Ports {
   private static final int EPHEMERAL_START_DEFAULT = 32_768;
   private static final int ATTEMPTS_MAX = 200;
 
-  // The UDP port of the same number marks a port as taken until this JVM exits.
+  // Binding the UDP port of the same number reserves a port until this JVM exits.
   private static final Queue<DatagramSocket> RESERVED = new ConcurrentLinkedQueue<>();
 
   private Ports() {}
 
   /**
-   * Picks a port that nobody listens on now. An unrelated program may still take it before the
+   * Returns a port that is currently unused. An unrelated program may still bind it before the
    * caller does.
-   *
-   * @return the port
    */
   public static int free() {
     int limit = Math.min(LIMIT, ephemeralRangeStart());

@@ -21,8 +21,8 @@ import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An etcd seen past the library, over its JSON gateway: for tests that look at what is stored or do
- * what somebody else would.
+ * A client for etcd's JSON gateway that bypasses the library, for tests that inspect stored data or
+ * act as an external party.
  */
 public final class RawEtcd {
 
@@ -32,7 +32,7 @@ public final class RawEtcd {
   private final String baseUrl;
   private final HttpClient http;
 
-  /** Connects to nothing yet. */
+  /** Does not connect. */
   RawEtcd(String baseUrl, @Nullable SSLContext tls) {
     this.baseUrl = baseUrl;
     HttpClient.Builder builder =
@@ -41,7 +41,7 @@ public final class RawEtcd {
   }
 
   /**
-   * A key as it is stored.
+   * A stored key-value pair.
    *
    * @param key the key
    * @param value its value
@@ -51,23 +51,18 @@ public final class RawEtcd {
   public record StoredKey(String key, String value, long createRevision, long lease) {}
 
   /**
-   * Calls the server.
+   * Sends a request and returns the response body.
    *
-   * @param path behind {@code /v3/}, such as {@code kv/range}
-   * @param json the request
-   * @return the answer
-   * @throws UncheckedIOException if there is none, or an error
+   * @param path relative to {@code /v3/}, such as {@code kv/range}
+   * @throws UncheckedIOException if there is no response, or an error response
    */
   public String call(String path, String json) {
     return send(post(path, json));
   }
 
   /**
-   * Calls the server as {@code root}, after {@link #enableAuth}.
-   *
-   * @param password the password of {@code root}
-   * @param path behind {@code /v3/}
-   * @param json the request
+   * Like {@link #call}, authenticated as {@code root} with the password given to {@link
+   * #enableAuth}.
    */
   public void callAsRoot(String password, String path, String json) {
     String login =
@@ -80,21 +75,12 @@ public final class RawEtcd {
         .POST(HttpRequest.BodyPublishers.ofString(json));
   }
 
-  /**
-   * Reads what the server counts.
-   *
-   * @param metric the full name of a counter, with labels if it has any
-   * @return its value; 0 if it does not appear
-   */
+  /** Reads one metric by its full name, including any labels; 0 if it is absent. */
   public long metric(String metric) {
     return metrics().getOrDefault(metric, 0.0).longValue();
   }
 
-  /**
-   * Reads all that the server counts.
-   *
-   * @return values by the full names, with labels
-   */
+  /** Reads all metrics, keyed by their full names, including labels. */
   public Map<String, Double> metrics() {
     String page = send(HttpRequest.newBuilder(URI.create(baseUrl + "/metrics")).GET());
     Map<String, Double> metrics = new HashMap<>();
@@ -113,7 +99,8 @@ public final class RawEtcd {
       HttpResponse<String> response =
           http.send(request.timeout(TIMEOUT).build(), BodyHandlers.ofString());
       if (response.statusCode() != 200) {
-        throw new IOException("etcd answers " + response.statusCode() + ": " + response.body());
+        throw new IOException(
+            "etcd responded with " + response.statusCode() + ": " + response.body());
       }
       return response.body();
     } catch (IOException e) {
@@ -124,12 +111,7 @@ public final class RawEtcd {
     }
   }
 
-  /**
-   * The keys that begin with a prefix.
-   *
-   * @param prefix the prefix, of ASCII characters; empty for all keys
-   * @return what is stored
-   */
+  /** Returns the keys with an ASCII prefix; an empty prefix matches all keys. */
   public List<StoredKey> keys(String prefix) {
     String response = call("kv/range", range(prefix));
     List<StoredKey> keys = new ArrayList<>();
@@ -146,11 +128,7 @@ public final class RawEtcd {
     return keys;
   }
 
-  /**
-   * Deletes the keys that begin with a prefix.
-   *
-   * @param prefix the prefix, of ASCII characters
-   */
+  /** Deletes the keys with an ASCII prefix. */
   public void delete(String prefix) {
     call("kv/deleterange", range(prefix));
   }
@@ -158,9 +136,7 @@ public final class RawEtcd {
   /**
    * Writes a key.
    *
-   * @param key the key
-   * @param value the value
-   * @param lease the lease that it is to hang on; 0 for none
+   * @param lease the lease to attach it to; 0 for none
    */
   public void put(String key, String value, long lease) {
     call(
@@ -169,11 +145,7 @@ public final class RawEtcd {
             .formatted(toBase64(key), toBase64(value), lease));
   }
 
-  /**
-   * Ends a lease, and with it what hangs on it, if it has not ended before.
-   *
-   * @param lease the lease
-   */
+  /** Revokes a lease, which deletes its keys. Has no effect if the lease no longer exists. */
   public void revoke(long lease) {
     try {
       call("lease/revoke", "{\"ID\":\"" + lease + "\"}");
@@ -184,27 +156,20 @@ public final class RawEtcd {
     }
   }
 
-  /** Forgets the history up to now. */
+  /** Compacts the history up to the current revision. */
   public void compact() {
     String revision = field(call("kv/range", range("/")), "revision");
     call("kv/compaction", "{\"revision\":\"" + revision + "\",\"physical\":true}");
   }
 
-  /**
-   * Lets another member lead; to be called on the one that leads.
-   *
-   * @param member the other one's id as text
-   */
+  /** Transfers leadership to the member with the given id. Must be called on the leader. */
   public void moveLeader(String member) {
     call("maintenance/transfer-leadership", "{\"targetID\":\"" + member + "\"}");
   }
 
   /**
-   * Makes a user who may read and write the keys that begin with a prefix, and no others.
-   *
-   * @param user the name, also of the role
-   * @param password the password
-   * @param prefix the prefix, of ASCII characters
+   * Creates a user and a role of the same name that can read and write only the keys with an ASCII
+   * prefix.
    */
   public void addUser(String user, String password, String prefix) {
     call("auth/role/add", "{\"name\":\"" + user + "\"}");
@@ -216,11 +181,7 @@ public final class RawEtcd {
     call("auth/user/grant", "{\"user\":\"%s\",\"role\":\"%s\"}".formatted(user, user));
   }
 
-  /**
-   * Makes a user with all rights and lets nobody else in from then on.
-   *
-   * @param password the password of the user {@code root}
-   */
+  /** Creates the {@code root} user with the given password and enables authentication. */
   public void enableAuth(String password) {
     call("auth/user/add", "{\"name\":\"root\",\"password\":\"" + password + "\"}");
     call("auth/role/add", "{\"name\":\"root\"}");
@@ -228,21 +189,13 @@ public final class RawEtcd {
     call("auth/enable", "{}");
   }
 
-  /**
-   * The member that leads.
-   *
-   * @return its id as text; {@code 0} if there is none
-   */
+  /** The leader's member id; {@code 0} if there is no leader. */
   public String leader() {
     String leader = field(call("maintenance/status", "{}"), "leader");
     return leader.isEmpty() ? "0" : leader;
   }
 
-  /**
-   * This member.
-   *
-   * @return its id as text
-   */
+  /** This member's id. */
   public String member() {
     return field(call("maintenance/status", "{}"), "member_id");
   }
@@ -268,7 +221,7 @@ public final class RawEtcd {
     return text.isEmpty() ? 0 : Long.parseLong(text);
   }
 
-  /** A field of a flat object; numbers come as texts. */
+  /** Extracts a field of a flat JSON object; numbers are returned as strings. */
   private static String field(String json, String name) {
     Matcher found =
         Pattern.compile(String.format(Locale.ROOT, "\"%s\":\"?([^\",}]*)", name)).matcher(json);

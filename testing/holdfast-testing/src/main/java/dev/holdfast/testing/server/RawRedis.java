@@ -20,11 +20,9 @@ import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One plain connection to a Redis, for a look at the server that owes nothing to any client
- * library.
+ * A minimal Redis client, for inspecting a server independently of any client library.
  *
- * <p>Blocking, one command after the other, for one thread at a time. A broken connection stays
- * broken: open another one.
+ * <p>Blocking and not thread-safe. It does not reconnect: after a failure, open a new connection.
  */
 public final class RawRedis implements AutoCloseable {
 
@@ -33,7 +31,7 @@ public final class RawRedis implements AutoCloseable {
   private final Socket socket;
   private final RespFramer framer;
 
-  /** Pushes that came while an answer was awaited. */
+  /** Pushes that arrived while waiting for a reply. */
   private final Queue<List<?>> pushes = new ArrayDeque<>();
 
   private RawRedis(Socket socket) throws IOException {
@@ -42,25 +40,18 @@ public final class RawRedis implements AutoCloseable {
   }
 
   /**
-   * Connects, without any command.
+   * Connects without sending a command. The connection uses RESP2 until {@code HELLO 3} is sent.
    *
-   * @param host name or address
-   * @param port its port
-   * @return the connection, in protocol version 2 until {@code HELLO 3} is sent
-   * @throws IOException if nobody answers there
+   * @throws IOException if the connection fails
    */
   public static RawRedis connect(String host, int port) throws IOException {
     return connect(host, port, null);
   }
 
   /**
-   * Connects, over TLS if a context is given.
+   * Connects, over TLS unless the context is null.
    *
-   * @param host name or address
-   * @param port its port
-   * @param tls keys and trusted certificates, or null for a plain connection
-   * @return the connection
-   * @throws IOException if nobody answers there, or no secure connection comes about
+   * @throws IOException if the connection or the handshake fails
    */
   public static RawRedis connect(String host, int port, @Nullable SSLContext tls)
       throws IOException {
@@ -77,11 +68,11 @@ public final class RawRedis implements AutoCloseable {
   }
 
   /**
-   * Sends a command and awaits its answer, up to 30 s.
+   * Sends a command and waits up to 30 s for its reply.
    *
-   * @param words name and arguments
-   * @return the answer: String, Long, List, Map, Double, Boolean or null
-   * @throws RedisErrorException if the server answers with an error
+   * @param words the command name and arguments
+   * @return a String, Long, List, Map, Double, Boolean or null
+   * @throws RedisErrorException if the server replies with an error
    * @throws UncheckedIOException if the connection fails
    */
   public @Nullable Object command(String... words) {
@@ -89,11 +80,7 @@ public final class RawRedis implements AutoCloseable {
     return receive();
   }
 
-  /**
-   * Sends a command and does not await the answer, which {@link #receive} gives.
-   *
-   * @param words name and arguments
-   */
+  /** Sends a command without waiting; {@link #receive} returns its reply. */
   public void send(String... words) {
     try {
       socket.getOutputStream().write(RespCommand.encode(words));
@@ -104,10 +91,10 @@ public final class RawRedis implements AutoCloseable {
   }
 
   /**
-   * Awaits the next answer, up to 30 s. Pushes that come before it are kept for {@link #awaitPush}.
+   * Waits up to 30 s for the next reply. Pushes that precede it are buffered for {@link
+   * #awaitPush}.
    *
-   * @return the answer
-   * @throws RedisErrorException if it is an error
+   * @throws RedisErrorException if the reply is an error
    */
   public @Nullable Object receive() {
     try {
@@ -120,16 +107,15 @@ public final class RawRedis implements AutoCloseable {
         }
       }
     } catch (IOException e) {
-      throw new UncheckedIOException("No answer", e);
+      throw new UncheckedIOException("No reply", e);
     }
   }
 
   /**
-   * Gives the next push message (protocol version 3), waiting for it if there is none yet. The
-   * confirmation of a subscription is a push too.
+   * Returns the next RESP3 push, waiting if necessary. Subscription confirmations are pushes too.
    *
-   * @param timeout how long to wait, at least a millisecond
-   * @return the message, or empty if none came
+   * @param timeout rounded up to at least a millisecond
+   * @return the message, or empty on timeout
    */
   public Optional<List<?>> awaitPush(Duration timeout) {
     @Nullable List<?> buffered = pushes.poll();
@@ -144,13 +130,16 @@ public final class RawRedis implements AutoCloseable {
       if (frame.value() instanceof List<?> push && frame.type() == '>') {
         return Optional.of(push);
       }
-      throw new IllegalStateException("An answer came instead of a push message: " + frame);
+      throw new IllegalStateException("Expected a push message but received a reply: " + frame);
     } catch (IOException e) {
       throw new UncheckedIOException("No push message", e);
     }
   }
 
-  /** Only the wait for the first byte is short, so that no message is cut in two by a time-out. */
+  /**
+   * The short timeout applies only to the first byte, so that it cannot interrupt a partly read
+   * message.
+   */
   private boolean awaitData(Duration timeout) throws IOException {
     socket.setSoTimeout((int) Math.max(1, timeout.toMillis()));
     try {
@@ -179,22 +168,17 @@ public final class RawRedis implements AutoCloseable {
     return value;
   }
 
-  /**
-   * A section of {@code INFO}.
-   *
-   * @param section its name, such as {@code server}
-   * @return field to value
-   */
+  /** Returns the fields of an {@code INFO} section, such as {@code server}. */
   public Map<String, String> info(String section) {
     return RedisInfo.parse(String.valueOf(command("INFO", section)));
   }
 
   /**
-   * How often each command ran since the server started or {@link #resetStats}. Commands that
-   * scripts call are counted too; {@code INFO} itself and the like as well.
+   * Returns how often each command ran since startup or {@link #resetStats}, including commands
+   * called by scripts and {@code INFO} itself.
    *
-   * @return lower-case name to number of calls; a sub-command as {@code client|setname} on servers
-   *     that count them apart
+   * @return calls by lower-case name; subcommands appear as {@code client|setname} on servers that
+   *     count them separately
    */
   public Map<String, Long> commandStats() {
     return RedisInfo.calls(info("commandstats"));
@@ -205,11 +189,7 @@ public final class RawRedis implements AutoCloseable {
     command("CONFIG", "RESETSTAT");
   }
 
-  /**
-   * CPU time that the server process has used since its start, its children left out.
-   *
-   * @return user and system time in microseconds
-   */
+  /** The user and system CPU time of the server process since startup, excluding its children. */
   public long usedCpuMicros() {
     return RedisInfo.cpuMicros(info("cpu"));
   }

@@ -9,7 +9,7 @@ import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
-/** Three primaries that share the keys, each with a replica, on free ports of the loopback. */
+/** A Redis Cluster on free loopback ports: three primaries, by default with one replica each. */
 public final class RedisCluster implements AutoCloseable {
 
   private static final String HOSTNAME = "localhost";
@@ -24,7 +24,7 @@ public final class RedisCluster implements AutoCloseable {
     this.builder = builder;
   }
 
-  /** Collects options; {@link #start} ends it. */
+  /** Configures and starts a cluster. */
   public static final class Builder {
 
     private Consumer<RedisServerOptions.Builder> servers = server -> {};
@@ -35,10 +35,9 @@ public final class RedisCluster implements AutoCloseable {
     private Builder() {}
 
     /**
-     * Says more about each server than that it is of {@link RedisVersion#DISTRIBUTION}.
+     * Customizes every server. The default version is {@link RedisVersion#DISTRIBUTION}.
      *
-     * @param options told to each of them, such as {@code server -> server.password("secret")}
-     * @return this
+     * @param options for example {@code server -> server.password("secret")}
      */
     public Builder servers(Consumer<RedisServerOptions.Builder> options) {
       this.servers = servers.andThen(options);
@@ -46,9 +45,7 @@ public final class RedisCluster implements AutoCloseable {
     }
 
     /**
-     * Lets all servers be known as {@code localhost} instead of by their address. From Redis 7 on.
-     *
-     * @return this
+     * Makes the servers announce {@code localhost} instead of their IP address. Requires Redis 7.
      */
     public Builder announceHostnames() {
       this.announceHostnames = true;
@@ -56,32 +53,22 @@ public final class RedisCluster implements AutoCloseable {
     }
 
     /**
-     * How long a server is silent before the others take it for dead. Default: 5 s.
+     * Sets how long a server may be unresponsive before it is considered failed. Default: 5 s.
      *
-     * @param timeout a second or more, else a busy machine looks dead
-     * @return this
+     * @param timeout at least a second, or a busy machine causes false failovers
      */
     public Builder nodeTimeout(Duration timeout) {
       this.nodeTimeout = timeout;
       return this;
     }
 
-    /**
-     * How many replicas each primary has. Default: 1.
-     *
-     * @param perPrimary how many
-     * @return this
-     */
+    /** Sets the number of replicas per primary. Default: 1. */
     public Builder replicas(int perPrimary) {
       this.replicas = perPrimary;
       return this;
     }
 
-    /**
-     * Starts everything and waits until all slots are served and all replicas in sync.
-     *
-     * @return the running Cluster
-     */
+    /** Starts the servers, and waits until all slots are served and all replicas are in sync. */
     public RedisCluster start() {
       RedisCluster cluster = new RedisCluster(this);
       try {
@@ -94,11 +81,6 @@ public final class RedisCluster implements AutoCloseable {
     }
   }
 
-  /**
-   * Begins to describe a Cluster.
-   *
-   * @return a builder
-   */
   public static Builder builder() {
     return new Builder();
   }
@@ -168,7 +150,7 @@ public final class RedisCluster implements AutoCloseable {
     Polling.until(READY_TIMEOUT, this::isHealthy, this::describeState);
   }
 
-  /** Whether {@link #awaitHealthy} would return at once. */
+  /** Whether {@link #awaitHealthy} would return immediately. */
   public boolean isHealthy() {
     return servers.stream().allMatch(server -> knowsAllNodes(server) && seesReplicas(server));
   }
@@ -202,21 +184,12 @@ public final class RedisCluster implements AutoCloseable {
     }
   }
 
-  /**
-   * The id by which the others know a server.
-   *
-   * @param server one of the Cluster
-   * @return its id
-   */
+  /** Returns a server's cluster node id. */
   public static String id(RedisServer server) {
     return run(server, "CLUSTER", "MYID");
   }
 
-  /**
-   * The address for clients.
-   *
-   * @return {@code redis-cluster://} or {@code rediss-cluster://} with three of the servers
-   */
+  /** The {@code redis-cluster://} or {@code rediss-cluster://} address, with three seed servers. */
   public String uri() {
     String hosts =
         servers.stream()
@@ -228,20 +201,12 @@ public final class RedisCluster implements AutoCloseable {
     return servers.get(0).uri("-cluster", hosts);
   }
 
-  /**
-   * All servers.
-   *
-   * @return primaries and replicas, in no order
-   */
+  /** All primaries and replicas, in no particular order. */
   public List<RedisServer> servers() {
     return List.copyOf(servers);
   }
 
-  /**
-   * The primaries that keep slots, as a living server sees them.
-   *
-   * @return those that live
-   */
+  /** The running servers that report themselves as primaries. */
   public List<RedisServer> primaries() {
     return servers.stream()
         .filter(RedisServer::isAlive)
@@ -249,12 +214,7 @@ public final class RedisCluster implements AutoCloseable {
         .toList();
   }
 
-  /**
-   * The primary of a key's slot, as it says itself.
-   *
-   * @param key the key
-   * @return the server, or empty while none serves the slot
-   */
+  /** The running primary that serves a key's slot; empty while there is none. */
   public Optional<RedisServer> primaryOf(String key) {
     return servers.stream()
         .filter(RedisServer::isAlive)
@@ -271,12 +231,7 @@ public final class RedisCluster implements AutoCloseable {
     }
   }
 
-  /**
-   * The replicas of a server.
-   *
-   * @param primary the server
-   * @return those that live
-   */
+  /** The running replicas of a primary. */
   public List<RedisServer> replicasOf(RedisServer primary) {
     String port = Integer.toString(primary.port());
     return servers.stream()
@@ -290,11 +245,7 @@ public final class RedisCluster implements AutoCloseable {
         .toList();
   }
 
-  /**
-   * Makes a replica the primary by agreement, and waits until it is.
-   *
-   * @param replica the replica
-   */
+  /** Promotes a replica by manual failover, and waits until it is the primary. */
   public void failOverTo(RedisServer replica) {
     run(replica, "CLUSTER", "FAILOVER");
     Polling.until(
@@ -302,18 +253,15 @@ public final class RedisCluster implements AutoCloseable {
   }
 
   /**
-   * Describes a move of a slot from one server to another.
+   * Prepares, but does not begin, the migration of a slot between two primaries.
    *
-   * @param key any key of the slot
-   * @param from its primary
-   * @param to another primary
-   * @return the move, not begun
+   * @param key any key in the slot
    */
   public SlotMigration slotMigration(String key, RedisServer from, RedisServer to) {
     return new SlotMigration(this, key, from, to);
   }
 
-  /** Kills everything. */
+  /** Kills all servers. */
   @Override
   public void close() {
     servers.forEach(RedisServer::close);

@@ -2,7 +2,7 @@ package dev.holdfast.testing.server;
 
 import dev.holdfast.testing.resp.RespError;
 
-/** An error that a server answered to a command. */
+/** An error reply to a Redis command. */
 public final class RedisErrorException extends RuntimeException {
 
   private final transient RespError error;
@@ -12,11 +12,7 @@ public final class RedisErrorException extends RuntimeException {
     this.error = error;
   }
 
-  /**
-   * The code, such as {@code NOSCRIPT}.
-   *
-   * @return the first word of the error
-   */
+  /** The first word of the error, such as {@code NOSCRIPT}. */
   public String code() {
     return error.code();
   }

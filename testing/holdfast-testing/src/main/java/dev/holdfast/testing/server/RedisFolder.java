@@ -9,10 +9,10 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** The folder of one server: its configuration, its data, its log. */
+/** The folder that holds one server's configuration, data and log. */
 final class RedisFolder {
 
-  /** A user beside those of the test, so that we get in whatever the test does to them. */
+  /** An extra user, so that the harness can connect however a test restricts the other users. */
   static final String HARNESS_USER = "testing";
 
   static final String HARNESS_PASSWORD = "testing-only";
@@ -33,7 +33,7 @@ final class RedisFolder {
     return folder;
   }
 
-  /** Writes the files that say how to serve, and gives the path of the first. */
+  /** Writes the configuration and any ACL file, and returns the path of the configuration. */
   Path writeConfig(RedisServerOptions options, int port) throws IOException {
     List<String> lines = new ArrayList<>();
     lines.add("bind 127.0.0.1");
@@ -42,7 +42,7 @@ final class RedisFolder {
       lines.add("save \"\"");
       lines.add("appendonly no");
       if (options.password != null) {
-        // A primary needs it too, for the time when it is a replica.
+        // A primary needs this too, in case it becomes a replica.
         lines.add("masterauth " + options.password);
       }
     }
@@ -80,7 +80,7 @@ final class RedisFolder {
         .toList();
   }
 
-  /** Forgets all that the server has stored. */
+  /** Deletes the server's persisted data. */
   void deleteData() throws IOException {
     FileTree.delete(folder.resolve("data"));
     Files.createDirectory(folder.resolve("data"));

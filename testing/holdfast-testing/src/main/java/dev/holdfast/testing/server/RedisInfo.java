@@ -4,7 +4,7 @@ import java.math.BigDecimal;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
-/** Reads the text that {@code INFO} answers. */
+/** Parses the output of {@code INFO}. */
 final class RedisInfo {
 
   private static final String STAT_PREFIX = "cmdstat_";

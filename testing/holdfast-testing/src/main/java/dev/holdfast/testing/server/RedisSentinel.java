@@ -12,13 +12,10 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A primary with two replicas, watched by three sentinels, all on free ports of the loopback
- * interface.
- */
+/** A primary with two replicas, monitored by three sentinels, all on free loopback ports. */
 public final class RedisSentinel implements AutoCloseable {
 
-  /** The name by which the sentinels know the primary. */
+  /** The name under which the sentinels monitor the primary. */
   public static final String MASTER = "main";
 
   private static final String HOSTNAME = "localhost";
@@ -34,7 +31,7 @@ public final class RedisSentinel implements AutoCloseable {
     this.builder = builder;
   }
 
-  /** Collects options; {@link #start} ends it. */
+  /** Configures and starts a group. */
   public static final class Builder {
 
     private Consumer<RedisServerOptions.Builder> servers = server -> {};
@@ -45,43 +42,32 @@ public final class RedisSentinel implements AutoCloseable {
     private Builder() {}
 
     /**
-     * Says more about each server than that it is of {@link RedisVersion#DISTRIBUTION}. Version and
-     * certificates are also those of the sentinels.
+     * Customizes every server. The default version is {@link RedisVersion#DISTRIBUTION}. The
+     * version and certificates also apply to the sentinels.
      *
-     * @param options told to each of them, such as {@code server -> server.password("secret")}
-     * @return this
+     * @param options for example {@code server -> server.password("secret")}
      */
     public Builder servers(Consumer<RedisServerOptions.Builder> options) {
       this.servers = servers.andThen(options);
       return this;
     }
 
-    /**
-     * Sets the password of the sentinels' default user.
-     *
-     * @param password without spaces
-     * @return this
-     */
+    /** Sets the password of the sentinels' default user, which must not contain spaces. */
     public Builder sentinelPassword(String password) {
       this.sentinelPassword = password;
       return this;
     }
 
-    /**
-     * Lets servers and sentinels be known as {@code localhost} instead of by their address.
-     *
-     * @return this
-     */
+    /** Makes servers and sentinels announce {@code localhost} instead of their IP address. */
     public Builder announceHostnames() {
       this.announceHostnames = true;
       return this;
     }
 
     /**
-     * How long a server is silent before sentinels take it for dead. Default: 1 s.
+     * Sets how long a server may be unresponsive before sentinels consider it down. Default: 1 s.
      *
-     * @param timeout a second or more, else a busy machine looks dead
-     * @return this
+     * @param timeout at least a second, or a busy machine causes false failovers
      */
     public Builder downAfter(Duration timeout) {
       this.downAfter = timeout;
@@ -89,9 +75,8 @@ public final class RedisSentinel implements AutoCloseable {
     }
 
     /**
-     * Starts everything and waits until the sentinels know each other and the replicas.
-     *
-     * @return the running group
+     * Starts all processes, and waits until the sentinels have discovered each other and the
+     * replicas.
      */
     public RedisSentinel start() {
       RedisSentinel group = new RedisSentinel(this);
@@ -105,11 +90,6 @@ public final class RedisSentinel implements AutoCloseable {
     }
   }
 
-  /**
-   * Begins to describe a group.
-   *
-   * @return a builder
-   */
   public static Builder builder() {
     return new Builder();
   }
@@ -127,12 +107,15 @@ public final class RedisSentinel implements AutoCloseable {
     awaitHealthy();
   }
 
-  /** Lets a sentinel look at its servers more often than every ten seconds, if it knows how to. */
+  /**
+   * Makes a sentinel poll its servers more often than every ten seconds, if its version supports
+   * that.
+   */
   private static void shortenInfoPeriod(RedisServer sentinel) {
     try (RawRedis raw = sentinel.raw()) {
       raw.command("SENTINEL", "DEBUG", "info-period", "500");
     } catch (RedisErrorException tooOld) {
-      // Redis 6.2 takes its time.
+      // Redis 6.2 keeps the default period.
     }
   }
 
@@ -183,7 +166,7 @@ public final class RedisSentinel implements AutoCloseable {
     Polling.until(READY_TIMEOUT, this::isHealthy, this::describeState);
   }
 
-  /** Whether {@link #awaitHealthy} would return at once. */
+  /** Whether {@link #awaitHealthy} would return immediately. */
   public boolean isHealthy() {
     List<Map<String, String>> views = sentinels.stream().map(RedisSentinel::primaryInfo).toList();
     boolean known =
@@ -226,10 +209,8 @@ public final class RedisSentinel implements AutoCloseable {
   }
 
   /**
-   * The address for clients.
-   *
-   * @return {@code redis-sentinel://} or {@code rediss-sentinel://}, with the password of the
-   *     servers, and without that of the sentinels
+   * The {@code redis-sentinel://} or {@code rediss-sentinel://} address. It includes the servers'
+   * password but not the sentinels'.
    */
   public String uri() {
     String hosts =
@@ -239,11 +220,7 @@ public final class RedisSentinel implements AutoCloseable {
     return servers.get(0).uri("-sentinel", hosts + "/" + MASTER);
   }
 
-  /**
-   * The primary, as a living sentinel names it.
-   *
-   * @return the server
-   */
+  /** The current primary, according to a running sentinel. */
   public RedisServer primary() {
     RedisServer running = sentinels.stream().filter(RedisServer::isAlive).findFirst().orElseThrow();
     try (RawRedis raw = running.raw()) {
@@ -255,39 +232,22 @@ public final class RedisSentinel implements AutoCloseable {
     }
   }
 
-  /**
-   * All servers that keep data.
-   *
-   * @return the primary and its replicas, in no order
-   */
+  /** The primary and its replicas, in no particular order. */
   public List<RedisServer> servers() {
     return List.copyOf(servers);
   }
 
-  /**
-   * The replicas of the present primary.
-   *
-   * @return the other servers
-   */
+  /** All servers except the current primary. */
   public List<RedisServer> replicas() {
     RedisServer primary = primary();
     return servers.stream().filter(server -> server != primary).toList();
   }
 
-  /**
-   * The sentinels.
-   *
-   * @return all of them
-   */
   public List<RedisServer> sentinels() {
     return List.copyOf(sentinels);
   }
 
-  /**
-   * Lets the sentinels make another server the primary, and waits until they name it.
-   *
-   * @return the new primary
-   */
+  /** Triggers a failover, waits until the sentinels report the new primary, and returns it. */
   public RedisServer failOver() {
     RedisServer previous = primary();
     try (RawRedis raw = sentinels.get(0).raw()) {
@@ -296,7 +256,10 @@ public final class RedisSentinel implements AutoCloseable {
     return awaitNewPrimary(previous);
   }
 
-  /** False while the sentinel waits to hear from a replica again, one that was paused say. */
+  /**
+   * Returns false while the sentinel has no eligible replica, for example just after one was
+   * paused.
+   */
   private static boolean tryStartFailover(RawRedis sentinel) {
     try {
       sentinel.command("SENTINEL", "FAILOVER", MASTER);
@@ -309,19 +272,14 @@ public final class RedisSentinel implements AutoCloseable {
     }
   }
 
-  /**
-   * Waits until the sentinels name another primary.
-   *
-   * @param previous the former one
-   * @return the new one
-   */
+  /** Waits until the sentinels report a primary other than the previous one, and returns it. */
   public RedisServer awaitNewPrimary(RedisServer previous) {
     Supplier<String> description = () -> "another primary: " + describeState();
     Polling.until(READY_TIMEOUT, () -> primary() != previous, description);
     return primary();
   }
 
-  /** Kills everything. */
+  /** Kills all sentinels and servers. */
   @Override
   public void close() {
     sentinels.forEach(RedisServer::close);

@@ -13,9 +13,9 @@ import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A real redis-server on a free port of the loopback interface, with a folder of its own.
+ * A real redis-server on a free loopback port, with its own folder.
  *
- * <p>It dies with this JVM. Calls that start, stop or restart it belong to one thread at a time.
+ * <p>It is killed when this JVM exits. Only one thread at a time may start, stop or restart it.
  */
 public final class RedisServer implements AutoCloseable {
 
@@ -38,35 +38,21 @@ public final class RedisServer implements AutoCloseable {
     this.process = launch();
   }
 
-  /**
-   * Starts a Redis 6.2 with defaults: no password, no persistence.
-   *
-   * @return the running server
-   */
+  /** Starts Redis 6.2 without a password or persistence. */
   public static RedisServer start() {
     return builder().start();
   }
 
-  /**
-   * Starts a server of some version with defaults.
-   *
-   * @param version which one
-   * @return the running server
-   */
+  /** Starts the given version without a password or persistence. */
   public static RedisServer start(RedisVersion version) {
     return builder().version(version).start();
   }
 
-  /**
-   * Begins to describe a server.
-   *
-   * @return a builder
-   */
   public static RedisServerOptions.Builder builder() {
     return new RedisServerOptions.Builder();
   }
 
-  /** Begins to describe a sentinel of the same version, with the same certificates. */
+  /** Returns a builder for a sentinel with this server's version and certificates. */
   RedisServerOptions.Builder sentinelBuilder() {
     return new RedisServerOptions.Builder().sentinelFor(options);
   }
@@ -91,7 +77,8 @@ public final class RedisServer implements AutoCloseable {
   }
 
   /**
-   * Somebody may take the port after we had looked at it: try another one. All else is an error.
+   * Retries on another port if another process has bound this one since it was chosen. Any other
+   * failure is an error.
    */
   private void awaitFirstStart() throws IOException {
     for (int attempt = 1; !awaitReady(); attempt++) {
@@ -119,7 +106,7 @@ public final class RedisServer implements AutoCloseable {
     return process.awaitReady(READY_TIMEOUT, this::respondsWithOwnPid);
   }
 
-  /** The pid tells our server from another one that got the port first. */
+  /** The pid distinguishes this server from another one that bound the port first. */
   private boolean respondsWithOwnPid() throws IOException {
     try (RawRedis redis = connect()) {
       redis.command("PING");
@@ -130,55 +117,37 @@ public final class RedisServer implements AutoCloseable {
     }
   }
 
-  /**
-   * The address to connect to.
-   *
-   * @return an IPv4 address
-   */
+  /** The IPv4 address to connect to. */
   public String host() {
     return HOST;
   }
 
-  /**
-   * The port, which stays the same over restarts.
-   *
-   * @return the port
-   */
+  /** The port, which stays the same across restarts. */
   public int port() {
     return port;
   }
 
   /**
-   * The address as a URI.
-   *
-   * @return {@code redis://} or {@code rediss://}, with the password of the default user if it has
-   *     one
+   * The {@code redis://} or {@code rediss://} address, with the default user's password if it has
+   * one.
    */
   public String uri() {
     return uri("", HOST + ":" + port);
   }
 
-  /** The address of several servers that are reached in the way in which this one is. */
+  /** The address of a multi-server topology with this server's TLS setting and password. */
   String uri(String topology, String hosts) {
     String scheme = options.certificates == null ? "redis" : "rediss";
     String login = password().map(secret -> ":" + secret + "@").orElse("");
     return scheme + topology + "://" + login + hosts;
   }
 
-  /**
-   * The password of the default user.
-   *
-   * @return the password, or empty
-   */
+  /** The default user's password, if any. */
   public Optional<String> password() {
     return Optional.ofNullable(options.password);
   }
 
-  /**
-   * Opens a connection of the tests' own, logged in with all rights.
-   *
-   * @return the connection, to be closed by the caller
-   */
+  /** Opens a direct connection with all permissions, which the caller closes. */
   public RawRedis raw() {
     try {
       return connect();
@@ -203,11 +172,7 @@ public final class RedisServer implements AutoCloseable {
     }
   }
 
-  /**
-   * Waits until replicas follow this server and have its data.
-   *
-   * @param count how many
-   */
+  /** Waits until the given number of replicas are connected and in sync. */
   public void awaitReplicas(int count) {
     Polling.until(READY_TIMEOUT, () -> replicas() == count, () -> count + " replicas");
   }
@@ -221,34 +186,34 @@ public final class RedisServer implements AutoCloseable {
     }
   }
 
-  /** Stops the process where it is (SIGSTOP); connections stay open and nothing is answered. */
+  /** Pauses the process (SIGSTOP); connections stay open but receive no replies. */
   public void pause() {
     process.child().pause();
   }
 
-  /** Lets a paused server go on (SIGCONT). */
+  /** Resumes a paused server (SIGCONT). */
   public void resume() {
     process.child().resume();
   }
 
   /**
-   * Steps the wall clock of the server while it runs. It stays stepped over restarts.
+   * Steps the running server's wall clock. The offset persists across restarts.
    *
-   * @param offset how far ahead; negative to set it back
+   * @param offset negative to set the clock back
    */
   public void stepClock(Duration offset) {
     if (clock == null) {
-      throw new IllegalStateException("The server was started without a clock of its own");
+      throw new IllegalStateException("The server was started without a steppable clock");
     }
     clock.step(offset);
   }
 
-  /** Kills the server (SIGKILL). What it had not written to its disk is lost. */
+  /** Kills the server (SIGKILL). Data that was not persisted is lost. */
   public void kill() {
     process.child().kill();
   }
 
-  /** Ends the server in an orderly way, keeping its data, and waits for its end. */
+  /** Shuts the server down gracefully, saving its data, and waits for it to exit. */
   public void shutDown() {
     try (RawRedis redis = raw()) {
       // SAVE writes the data even where no automatic saving is configured.
@@ -258,8 +223,8 @@ public final class RedisServer implements AutoCloseable {
   }
 
   /**
-   * Starts the server again on the same port with the data that it had; after {@link #kill}, with
-   * what is on its disk. A running server is shut down before.
+   * Restarts the server on the same port with its data; after {@link #kill}, with the persisted
+   * data. A running server is shut down first.
    */
   public void restartWithData() {
     if (process.child().isAlive()) {
@@ -268,7 +233,7 @@ public final class RedisServer implements AutoCloseable {
     relaunch();
   }
 
-  /** Starts the server again on the same port with no data. A running server is killed before. */
+  /** Restarts the server on the same port without data. A running server is killed first. */
   public void restartWithoutData() {
     kill();
     try {
@@ -290,20 +255,12 @@ public final class RedisServer implements AutoCloseable {
     }
   }
 
-  /**
-   * Whether the process runs; a paused one does.
-   *
-   * @return true until it is killed or stopped
-   */
+  /** Whether the process has not exited; a paused server is alive. */
   public boolean isAlive() {
     return process.child().isAlive();
   }
 
-  /**
-   * The end of the log.
-   *
-   * @return its last lines
-   */
+  /** The last lines of the server's log. */
   public String logTail() {
     return process.logTail();
   }

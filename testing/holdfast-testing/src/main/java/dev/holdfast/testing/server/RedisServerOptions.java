@@ -8,7 +8,7 @@ import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** How a {@link RedisServer} is to be started. */
+/** The startup options of a {@link RedisServer}. */
 public final class RedisServerOptions {
 
   final Path executable;
@@ -31,7 +31,7 @@ public final class RedisServerOptions {
     this.configLines = List.copyOf(builder.configLines);
   }
 
-  /** Collects options; {@link #start} ends it. */
+  /** Configures and starts a server. */
   public static final class Builder {
 
     private RedisVersion version = RedisVersion.EMBEDDED_6_2;
@@ -46,90 +46,55 @@ public final class RedisServerOptions {
 
     Builder() {}
 
-    /**
-     * Chooses the server. Default: {@link RedisVersion#EMBEDDED_6_2}.
-     *
-     * @param version the server
-     * @return this
-     */
+    /** Selects the server version. Default: {@link RedisVersion#EMBEDDED_6_2}. */
     public Builder version(RedisVersion version) {
       this.version = version;
       return this;
     }
 
-    /**
-     * Chooses any executable instead of a version, such as a Valkey.
-     *
-     * @param executable path of the server program
-     * @return this
-     */
+    /** Uses a specific executable, such as Valkey's, instead of a version. */
     public Builder executable(Path executable) {
       this.executable = executable;
       return this;
     }
 
-    /**
-     * Sets the password of the default user.
-     *
-     * @param password without spaces
-     * @return this
-     */
+    /** Sets the default user's password, which must not contain spaces. */
     public Builder password(String password) {
       this.password = password;
       return this;
     }
 
     /**
-     * Adds a user, or redefines the user {@code default}, in an ACL file of the server.
+     * Adds a user to the server's ACL file, or redefines the user {@code default}.
      *
-     * @param name its name
-     * @param rules as in an ACL file, such as {@code on >secret ~* &* +@all}
-     * @return this
+     * @param rules in ACL file syntax, such as {@code on >secret ~* &* +@all}
      */
     public Builder user(String name, String rules) {
       users.put(name, rules);
       return this;
     }
 
-    /**
-     * Serves TLS only.
-     *
-     * @param certificates those of the server
-     * @return this
-     */
+    /** Accepts only TLS connections. */
     public Builder tls(TestCertificates certificates) {
       this.certificates = certificates;
       return this;
     }
 
-    /**
-     * Serves TLS only, and demands a certificate of clients.
-     *
-     * @param certificates those of the server
-     * @return this
-     */
+    /** Accepts only TLS connections with a client certificate. */
     public Builder tlsWithClientCertificates(TestCertificates certificates) {
       this.clientCertificates = true;
       return tls(certificates);
     }
 
     /**
-     * Adds a line to the configuration file, behind our own, so that it wins.
-     *
-     * @param line such as {@code appendonly yes}
-     * @return this
+     * Appends a configuration line, such as {@code appendonly yes}, which overrides the defaults.
      */
     public Builder config(String line) {
       configLines.add(line);
       return this;
     }
 
-    /**
-     * Makes it a replica.
-     *
-     * @param primary the server to follow
-     * @return this
-     */
+    /** Makes the server a replica of another. */
     public Builder replicaOf(RedisServer primary) {
       config("replicaof " + primary.host() + " " + primary.port());
       primary.password().ifPresent(secret -> config("masterauth " + secret));
@@ -137,17 +102,15 @@ public final class RedisServerOptions {
     }
 
     /**
-     * Gives it a wall clock of its own: {@link RedisServer#stepClock}. For the embedded version,
-     * and where {@link SteppableClock#assumeAvailable} finds what is needed.
-     *
-     * @return this
+     * Enables {@link RedisServer#stepClock}. Requires the embedded version and libfaketime; see
+     * {@link SteppableClock#assumeAvailable}.
      */
     public Builder steppableClock() {
       steppableClock = true;
       return this;
     }
 
-    /** Makes it a sentinel, which keeps no data, and is reached in the way of a server. */
+    /** Configures a sentinel with the same executable and TLS settings as a server. */
     Builder sentinelFor(RedisServerOptions server) {
       sentinel = true;
       executable = server.executable;
@@ -156,11 +119,7 @@ public final class RedisServerOptions {
       return this;
     }
 
-    /**
-     * Starts the server and waits until it answers.
-     *
-     * @return the running server
-     */
+    /** Starts the server and waits until it responds. */
     public RedisServer start() {
       return RedisServer.start(new RedisServerOptions(this));
     }

@@ -11,20 +11,16 @@ import org.junit.jupiter.api.Assumptions;
 /** The servers that the tests run against. */
 public enum RedisVersion {
 
-  /** Redis 6.2, the oldest that is supported, out of a jar. */
+  /** Redis 6.2, the oldest supported version, extracted from a jar. */
   EMBEDDED_6_2,
 
   /**
-   * The {@code redis-server} on the PATH, as the distribution has it (7.0 on Debian 12). The
-   * variable {@code HOLDFAST_TEST_REDIS_SERVER} names a program to use instead.
+   * The distribution's {@code redis-server} on the PATH (7.0 on Debian 12). The environment
+   * variable {@code HOLDFAST_TEST_REDIS_SERVER} overrides it.
    */
   DISTRIBUTION;
 
-  /**
-   * Whether this server can be started here.
-   *
-   * @return the executable, or empty
-   */
+  /** The server's executable; empty if it is not installed. */
   public Optional<Path> executable() {
     return switch (this) {
       case EMBEDDED_6_2 -> Optional.of(RedisBinary.locate());
@@ -33,7 +29,7 @@ public enum RedisVersion {
   }
 
   /**
-   * Skips the running test, with a message that says what to install, if this server is missing.
+   * Skips the running test, with installation instructions, if this server is missing.
    *
    * @return this
    */

@@ -4,7 +4,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/** A slot of a {@link RedisCluster} on its way from one primary to another, in steps. */
+/** A step-by-step migration of a {@link RedisCluster} slot from one primary to another. */
 public final class SlotMigration {
 
   private final RedisCluster cluster;
@@ -20,7 +20,8 @@ public final class SlotMigration {
   }
 
   /**
-   * Begins: keys that are not there any more are looked for at the target.
+   * Begins the migration. From now on, the source redirects requests for missing keys to the
+   * target.
    *
    * @return this
    */
@@ -30,11 +31,7 @@ public final class SlotMigration {
     return this;
   }
 
-  /**
-   * Moves some keys.
-   *
-   * @param keys keys of the slot
-   */
+  /** Migrates some keys of the slot. */
   public void migrateKeys(String... keys) {
     List<String> words =
         new ArrayList<>(
@@ -45,7 +42,7 @@ public final class SlotMigration {
     RedisCluster.run(from, words.toArray(String[]::new));
   }
 
-  /** Moves all keys which are left, and tells everybody where the slot is. */
+  /** Migrates the remaining keys, and assigns the slot to the target on all primaries. */
   public void complete() {
     try (RawRedis raw = from.raw()) {
       List<?> remaining =
@@ -56,7 +53,7 @@ public final class SlotMigration {
       }
     }
     List<RedisServer> primaries = new ArrayList<>(cluster.primaries());
-    // The target first: it has to know before the source sends anybody there.
+    // The target must own the slot before the source redirects clients to it.
     primaries.remove(to);
     primaries.add(0, to);
     String slot = slot();
@@ -66,10 +63,10 @@ public final class SlotMigration {
   }
 
   /**
-   * Lets a server forget that a slot is being moved, if it is.
+   * Clears a slot's migration state, if any, on one server.
    *
-   * @param server source or target
-   * @param key any key of the slot
+   * @param server the source or the target
+   * @param key any key in the slot
    */
   public static void abandon(RedisServer server, String key) {
     RedisCluster.run(server, "CLUSTER", "SETSLOT", slot(server, key), "STABLE");

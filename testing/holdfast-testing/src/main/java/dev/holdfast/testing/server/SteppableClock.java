@@ -14,12 +14,12 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Assumptions;
 
 /**
- * The wall clock of one server, which can be stepped while the server runs. Its monotonic clock
- * stays as it is.
+ * A server's wall clock that can be stepped while the server runs. Its monotonic clock is
+ * unaffected.
  *
- * <p>By libfaketime, which looks into a file whenever the server asks for the time. Servers whose
- * allocator asks before the library is ready don't start with it, such as the redis-server of
- * Debian; the embedded one does.
+ * <p>Uses libfaketime, which rereads an offset file whenever the server reads the time. A server
+ * whose allocator reads the time before the library is initialized, such as Debian's redis-server,
+ * cannot start with it. The embedded server can.
  */
 public final class SteppableClock {
 
@@ -33,19 +33,13 @@ public final class SteppableClock {
     write();
   }
 
-  /**
-   * Skips the running test, with a message that says what to install, if there is no such clock.
-   */
+  /** Skips the running test, with installation instructions, if libfaketime is missing. */
   public static void assumeAvailable() {
     Assumptions.assumeTrue(
         isAvailable(), "skipped: no libfaketime (on Debian: apt-get install libfaketime)");
   }
 
-  /**
-   * Whether there is such a clock.
-   *
-   * @return true if a server can have one here
-   */
+  /** Whether libfaketime is installed. */
   public static boolean isAvailable() {
     return library().isPresent();
   }
@@ -60,10 +54,10 @@ public final class SteppableClock {
     return folders.stream().map(path -> path.resolve(LIBRARY)).filter(Files::exists).findFirst();
   }
 
-  /** The command of a server that is to have this clock. */
+  /** Wraps a server's command so that it uses this clock. */
   List<String> wrap(List<String> command) {
     Path library =
-        library().orElseThrow(() -> new IllegalStateException("No libfaketime: see above"));
+        library().orElseThrow(() -> new IllegalStateException("libfaketime is not installed"));
     List<String> wrapped =
         new ArrayList<>(
             List.of(
@@ -76,7 +70,7 @@ public final class SteppableClock {
     return wrapped;
   }
 
-  /** Steps it; a negative step sets it back. */
+  /** Steps the clock; a negative delta sets it back. */
   void step(Duration delta) {
     offset = offset.plus(delta);
     try {
@@ -86,7 +80,7 @@ public final class SteppableClock {
     }
   }
 
-  /** In one go, because the server may look at any moment. */
+  /** Replaces the file atomically, because the server may read it at any time. */
   private void write() throws IOException {
     Path next = file.resolveSibling("clock.next");
     Files.writeString(next, String.format(Locale.ROOT, "%+.3f", offset.toMillis() / 1_000.0));

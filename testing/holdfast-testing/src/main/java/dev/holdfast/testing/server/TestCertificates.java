@@ -19,8 +19,8 @@ import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManagerFactory;
 
 /**
- * Certificates for one test: an authority, a server and a client, made with {@code openssl}, valid
- * for a day. All files are PEM.
+ * A CA, a server and a client certificate for one test, created with {@code openssl} and valid for
+ * a day. All files are PEM.
  */
 public final class TestCertificates {
 
@@ -33,10 +33,9 @@ public final class TestCertificates {
   }
 
   /**
-   * Makes certificates for a server on this machine.
+   * Creates certificates for a server on localhost.
    *
    * @param folder an existing folder for the files, such as a {@code @TempDir}
-   * @return the certificates
    * @throws IOException if openssl is missing or fails
    */
   public static TestCertificates create(Path folder) throws IOException {
@@ -44,11 +43,10 @@ public final class TestCertificates {
   }
 
   /**
-   * Makes certificates for a server with other names, to see that clients refuse it.
+   * Creates certificates for a server with other names, to test host name verification.
    *
    * @param folder an existing folder for the files
-   * @param serverNames subject alternative names as openssl takes them, such as {@code DNS:other}
-   * @return the certificates
+   * @param serverNames subject alternative names in openssl syntax, such as {@code DNS:other}
    * @throws IOException if openssl is missing or fails
    */
   public static TestCertificates create(Path folder, String serverNames) throws IOException {
@@ -59,57 +57,29 @@ public final class TestCertificates {
     return certificates;
   }
 
-  /**
-   * The certificate of the authority.
-   *
-   * @return path of a PEM file
-   */
   public Path caCertificate() {
     return folder.resolve("ca.crt");
   }
 
-  /**
-   * The certificate of the server.
-   *
-   * @return path of a PEM file
-   */
   public Path serverCertificate() {
     return folder.resolve("server.crt");
   }
 
-  /**
-   * The key of the server.
-   *
-   * @return path of a PEM file (PKCS 8, not encrypted)
-   */
+  /** The server's private key, as unencrypted PKCS #8. */
   public Path serverKey() {
     return folder.resolve("server.key");
   }
 
-  /**
-   * The certificate of the client.
-   *
-   * @return path of a PEM file
-   */
   public Path clientCertificate() {
     return folder.resolve("client.crt");
   }
 
-  /**
-   * The key of the client.
-   *
-   * @return path of a PEM file (PKCS 8, not encrypted)
-   */
+  /** The client's private key, as unencrypted PKCS #8. */
   public Path clientKey() {
     return folder.resolve("client.key");
   }
 
-  /**
-   * A context that trusts the authority and shows the certificate of the client.
-   *
-   * @return a new context
-   * @throws IOException if the files can't be read
-   */
+  /** Creates a context that trusts the CA and presents the client certificate. */
   public SSLContext clientContext() throws IOException {
     try {
       SSLContext context = SSLContext.getInstance("TLS");
@@ -120,12 +90,7 @@ public final class TestCertificates {
     }
   }
 
-  /**
-   * The certificate of the client with its key.
-   *
-   * @return a new factory
-   * @throws IOException if the files can't be read
-   */
+  /** Creates key managers for the client certificate and its key. */
   public KeyManagerFactory clientKeyManagers() throws IOException {
     try {
       // PKCS12 would spend 20,000 hash rounds on the key, for every connection.
@@ -142,12 +107,7 @@ public final class TestCertificates {
     }
   }
 
-  /**
-   * Trust in the authority.
-   *
-   * @return a new factory
-   * @throws IOException if the file can't be read
-   */
+  /** Creates trust managers that trust the CA. */
   public TrustManagerFactory trustManagers() throws IOException {
     try {
       KeyStore trusted = KeyStore.getInstance("PKCS12");
@@ -197,7 +157,7 @@ public final class TestCertificates {
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw new IOException("Interrupted while making certificates", e);
+      throw new IOException("Interrupted while creating certificates", e);
     }
   }
 

@@ -5,10 +5,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /**
- * Folders for the data of servers that need not survive the machine.
+ * Creates folders for disposable server data.
  *
- * <p>In memory where there is room: etcd waits for the disk at each write and a sentinel at each
- * change of its mind, and on a busy disk that can take longer than any time-out.
+ * <p>Uses tmpfs if it has enough space. etcd syncs on every write and a sentinel on every state
+ * change, which on a busy disk can exceed any timeout.
  */
 final class TmpfsFolder {
 

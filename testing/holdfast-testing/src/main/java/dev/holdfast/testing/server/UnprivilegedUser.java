@@ -7,9 +7,10 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Runs programs that refuse to run as root, for tests that root has started.
+ * Runs programs that refuse to run as root when the tests do run as root.
  *
- * <p>The user is the one that owns nothing, so what the program needs must be given to it.
+ * <p>The user {@code nobody} owns no files, so the program's folders must be passed to {@link
+ * #chown}.
  */
 final class UnprivilegedUser {
 
@@ -22,7 +23,7 @@ final class UnprivilegedUser {
     return Files.getAttribute(Path.of("/proc/self"), "unix:uid").equals(0);
   }
 
-  /** Makes the user the owner of a folder. No effect unless we are root. */
+  /** Makes the user the owner of a folder. Has no effect unless this JVM runs as root. */
   static void chown(Path folder) throws IOException {
     if (isRoot()) {
       Files.setOwner(
@@ -32,9 +33,9 @@ final class UnprivilegedUser {
   }
 
   /**
-   * The command as that user; the command itself unless we are root.
+   * Wraps a command to run as the user; returns it unchanged unless this JVM runs as root.
    *
-   * <p>A change of the user unties a process from its parent, so it is tied again.
+   * <p>Changing the user clears the parent-death signal, so it is set again.
    */
   static List<String> command(List<String> command) throws IOException {
     if (!isRoot()) {

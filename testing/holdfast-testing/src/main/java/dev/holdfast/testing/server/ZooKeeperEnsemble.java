@@ -17,7 +17,7 @@ public final class ZooKeeperEnsemble implements AutoCloseable {
 
   private static final int SIZE = 3;
 
-  /** How one member reaches another. */
+  /** The proxies through which one member connects to another. */
   private record PeerLink(int from, int to, TcpProxy quorum, TcpProxy election) {
     Stream<TcpProxy> proxies() {
       return Stream.of(quorum, election);

@@ -17,7 +17,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Each kind of violation is planted and must be found, and nothing else. */
+/** Plants each kind of violation, and checks that exactly that violation is reported. */
 class HistoryCheckerTest {
 
   private static final String LEASE_OF_A =

@@ -35,7 +35,7 @@ class ChildJvmTest {
 
       assertThatThrownBy(() -> child.await("echo one", SHORT))
           .isInstanceOf(AssertionError.class)
-          .hasMessageContaining("Waited in vain")
+          .hasMessageContaining("Timed out after waiting")
           .hasMessageContaining("is alive");
     }
   }
@@ -50,8 +50,8 @@ class ChildJvmTest {
       assertThatThrownBy(() -> child.await("echo", Duration.ofHours(1)))
           .isInstanceOf(AssertionError.class)
           .hasMessageContaining("is dead")
-          .hasMessageContaining("as you wish");
-      assertThat(child.awaitError(line -> line.contains("as you wish"), LONG)).isNotNull();
+          .hasMessageContaining("requested failure");
+      assertThat(child.awaitError(line -> line.contains("requested failure"), LONG)).isNotNull();
     }
   }
 
@@ -104,7 +104,7 @@ class ChildJvmTest {
     }
   }
 
-  /** A process whose parent has not asked for its end yet is dead all the same. */
+  /** A zombie that has not been reaped yet counts as dead. */
   private static boolean isRunning(ProcessHandle process) {
     return process.isAlive() && process.info().command().isPresent();
   }

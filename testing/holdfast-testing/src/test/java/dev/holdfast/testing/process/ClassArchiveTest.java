@@ -23,7 +23,7 @@ class ClassArchiveTest {
 
   @TempDir Path folder;
 
-  /** Lives in a folder of the class path. With an argument, it loads many classes from a jar. */
+  /** Loaded from a class path folder. With an argument, it also loads many classes from a jar. */
   public static final class Main {
     public static void main(String[] arguments) {
       if (arguments.length > 0) {
@@ -49,7 +49,7 @@ class ClassArchiveTest {
         .noneMatch(option -> option.contains("SharedArchiveFile"));
   }
 
-  /** From a new object, as in another test JVM of the module. */
+  /** Uses a new instance each time, as another test JVM of the module would. */
   private List<String> nextOptions() {
     return new ClassArchive(folder, CLASS_PATH).nextOptions();
   }

@@ -5,17 +5,15 @@ import java.io.IOException;
 import java.io.InputStreamReader;
 import java.nio.charset.StandardCharsets;
 
-/** A child for the tests: answers lines, tells the time, starts a grandchild, or ends as told. */
+/**
+ * A child process for tests. Depending on the input line, it echoes it, prints the time, starts a
+ * grandchild, or exits.
+ */
 public final class EchoMain {
 
   private EchoMain() {}
 
-  /**
-   * Answers until the input ends.
-   *
-   * @param args printed first
-   * @throws IOException if the input fails
-   */
+  /** Prints the arguments, then executes commands until standard input ends. */
   public static void main(String[] args) throws IOException {
     System.out.println("ready " + String.join(",", args));
     BufferedReader in =
@@ -25,7 +23,7 @@ public final class EchoMain {
       switch (line) {
         case "nanos" -> System.out.println("nanos " + System.nanoTime());
         case "exit" -> System.exit(7);
-        case "fail" -> throw new IllegalStateException("as you wish");
+        case "fail" -> throw new IllegalStateException("requested failure");
         case "child" -> {
           LineProcess child = ChildJvm.of(EchoMain.class).start();
           System.out.println("child " + child.child().pid());

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** The faults aimed at single messages. */
+/** Tests the faults that target individual messages. */
 class MessageFaultsTest {
 
   private static final Duration SHORT = Duration.ofMillis(200);

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** The faults of the whole network. */
+/** Tests the network-level faults. */
 class TcpProxyTest {
 
   private static final Duration SHORT = Duration.ofMillis(200);
@@ -250,7 +250,7 @@ class TcpProxyTest {
       redis.command("PING");
       other.kill();
       assertThatThrownBy(redis::receive).isInstanceOf(UncheckedIOException.class);
-      // The reset may be there before the client has seen that it is connected.
+      // The reset may arrive before the client's connect call returns.
       assertThatThrownBy(
               () -> {
                 try (RawRedis next = RawRedis.connect(toOther.host(), toOther.port())) {

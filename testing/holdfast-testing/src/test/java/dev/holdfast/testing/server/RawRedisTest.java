@@ -57,7 +57,7 @@ class RawRedisTest {
       redis.send("SUBSCRIBE", "news");
       assertThat(redis.awaitPush(LONG)).contains(List.of("subscribe", "news", 1L));
       publisher.command("PUBLISH", "news", "hello");
-      assertThat(redis.command("ECHO", "still an answer")).isEqualTo("still an answer");
+      assertThat(redis.command("ECHO", "still a reply")).isEqualTo("still a reply");
       assertThat(redis.awaitPush(LONG)).contains(List.of("message", "news", "hello"));
     }
   }

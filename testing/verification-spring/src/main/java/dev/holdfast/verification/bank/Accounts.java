@@ -12,13 +12,16 @@ final class Accounts {
 
   /**
    * The first of three accounts for a stalled transfer and its successor. No other traffic touches
-   * them, so the result of an aimed fault does not depend on chance.
+   * them, so the result of a targeted fault does not depend on chance.
    */
   static int stalled(int index) {
     return SHARED + 3 * index;
   }
 
-  /** The first of two accounts that only one instance uses, so no other's fault may block them. */
+  /**
+   * The first of two accounts that only one instance uses, so no fault of another instance may
+   * block them.
+   */
   static int privateTo(int instance) {
     return FIRST_PRIVATE + 2 * instance;
   }

@@ -86,7 +86,7 @@ final class BankOptions {
   @Option(
       names = "--stalled",
       paramLabel = "N",
-      description = "Transactions that each aimed fault hits. Default: ${DEFAULT-VALUE}.")
+      description = "Transactions that each targeted fault hits. Default: ${DEFAULT-VALUE}.")
   int stalled = 2;
 
   @Option(
@@ -107,7 +107,7 @@ final class BankOptions {
   @Option(names = "--help", usageHelp = true, description = "Show this.")
   boolean help;
 
-  /** The upper limits keep a correct service within the time that the checks wait. */
+  /** The upper limits ensure that a correct service stays within the timeouts of the checks. */
   void validate() {
     require("--ttl", ttl, Duration.ofMillis(500), Duration.ofSeconds(20));
     require("--pace", pace, Duration.ofMillis(1), Duration.ofSeconds(1));

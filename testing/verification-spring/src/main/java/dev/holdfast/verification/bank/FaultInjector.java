@@ -14,13 +14,13 @@ import java.util.stream.Stream;
 /**
  * Injects one fault at a time, and checks what the healthy instances do while it lasts.
  *
- * <p>An aimed fault first stalls transfers of its victim at a breakpoint. Once the victim's session
- * has had time to expire, a healthy instance gets a <i>successor</i> for each of them: a transfer
- * from the same account.
+ * <p>A targeted fault first stalls transfers of its victim at a breakpoint. Once the victim's
+ * session has had time to expire, a healthy instance gets a <i>successor</i> for each of them: a
+ * transfer from the same account.
  */
 final class FaultInjector {
 
-  /** What must become of the successors before the fault ends. */
+  /** The required outcome of the successors before the fault ends. */
   private enum Expectation {
     COMMIT,
     RESPONSE,
@@ -28,7 +28,7 @@ final class FaultInjector {
     NONE
   }
 
-  /** How many transfers count as serving. */
+  /** An instance counts as serving once it has acknowledged this many transfers. */
   private static final int MIN_SERVED = 3;
 
   private final BankOptions options;
@@ -67,7 +67,7 @@ final class FaultInjector {
     Poll.sleep(expiry);
     List<Call> successors =
         runSuccessors(successorInstance, stalled.size(), expectation(fault), description);
-    // Counted from here, when the successors occupy whatever they are going to occupy.
+    // Counted from here, when the successors hold all the locks and connections that they will use.
     for (Instance instance : healthy) {
       requireServing(
           () -> load.privateAcknowledged(instance),
@@ -133,7 +133,10 @@ final class FaultInjector {
     return client.transfer(victim, payer, payer + 1, 10, breakpoint);
   }
 
-  /** Has another payee, so that a lost update changes the total and later ones add to the error. */
+  /**
+   * Uses a different payee, so that a lost update changes the total and later ones add to the
+   * error.
+   */
   private Call successor(Instance successorInstance, int index) {
     int payer = Accounts.stalled(index);
     return client.transfer(successorInstance, payer, payer + 2, 1, Breakpoint.NONE);

@@ -3,7 +3,7 @@ package dev.holdfast.verification.bank;
 import java.time.Duration;
 import java.util.function.BooleanSupplier;
 
-/** Bounded waits whose expiry is a finding rather than an error. */
+/** Bounded waits that report a timeout through their result instead of throwing. */
 final class Poll {
 
   /** Far longer than a correct service needs, even on a busy machine. */

@@ -123,26 +123,21 @@ public final class Chaos implements Callable<Integer> {
   @Option(names = "--keep-logs", description = "Keep the logs of a successful run too.")
   private boolean keepLogs;
 
-  @SuppressWarnings("UnusedVariable") // The annotation alone does the work.
+  @SuppressWarnings("UnusedVariable") // Picocli reads the annotation.
   @Option(names = "--help", usageHelp = true, description = "Show this.")
   private boolean help;
 
   private Chaos() {}
 
-  /**
-   * Runs.
-   *
-   * @param arguments as {@code --help} tells
-   */
+  /** Runs with the arguments that {@code --help} describes, and exits. */
   public static void main(String[] arguments) {
     System.exit(run(arguments));
   }
 
   /**
-   * Runs, and prints the result on standard output and progress on standard error.
+   * Runs a chaos test. Prints the result to standard output and progress to standard error.
    *
-   * @param arguments as {@code --help} tells
-   * @return 0; 1 if a fault was found; 64 if the arguments are wrong
+   * @return 0 on success, 1 if a check failed, 64 for invalid arguments
    */
   public static int run(String... arguments) {
     return new CommandLine(new Chaos())

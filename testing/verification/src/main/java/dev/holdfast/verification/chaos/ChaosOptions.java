@@ -7,17 +7,17 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * How a run goes.
+ * The configuration of a chaos run.
  *
- * @param duration how long the workers work at least
- * @param seed of what happens to them, and of what they do
- * @param ttl TTL of their sessions
- * @param store what keeps the locks
- * @param processes how many worker processes
- * @param threads how many threads each
- * @param names how many locks
- * @param plantedBug the planted fault
- * @param pace mean idle time of a thread between two requests
+ * @param duration the minimum duration of the workload
+ * @param seed seeds the faults and the workers' operations
+ * @param ttl the session TTL
+ * @param store the store under test
+ * @param processes the number of worker processes
+ * @param threads the number of threads per process
+ * @param names the number of locks
+ * @param plantedBug the deliberate bug, if any
+ * @param pace a thread's mean idle time between two requests
  */
 public record ChaosOptions(
     Duration duration,
@@ -30,7 +30,7 @@ public record ChaosOptions(
     PlantedBug plantedBug,
     Duration pace) {
 
-  /** What the workers acquire. */
+  /** The primitives that the workers acquire. */
   List<Primitive> primitives() {
     return Stream.of(Primitive.values()).filter(plantedBug::uses).filter(this::supports).toList();
   }
@@ -45,7 +45,7 @@ public record ChaosOptions(
 
   /** Whether the run injects a fault, provided that it applies to the store. */
   boolean injects(FaultKind kind) {
-    // Only another process can overtake a stopped one.
+    // Only another process can acquire the lock of a paused one.
     if (kind == FaultKind.AIMED_PAUSE && processes == 1) {
       return false;
     }

@@ -18,14 +18,14 @@ import java.util.stream.Collectors;
 /**
  * The result of a run.
  *
- * @param options how it was configured
- * @param elapsed from the first fault to the recovery from the last
- * @param history what the checker found in the logs
- * @param workerStats what the workers counted; for killed ones, up to shortly before the kill
- * @param injected how often each possible fault was completed
+ * @param options the configuration
+ * @param elapsed the time from the first fault to the recovery from the last
+ * @param history the result of the history check
+ * @param workerStats the workers' counters; for killed workers, as last reported
+ * @param injected how often each applicable fault was completed
  * @param writes the guarded writes of all locks
- * @param leftovers keys in the store that should not be there
- * @param problems whatever else must not happen
+ * @param leftovers keys that should have been removed from the store
+ * @param problems all other errors
  */
 record ChaosReport(
     ChaosOptions options,
@@ -46,7 +46,7 @@ record ChaosReport(
    */
   record Writes(long accepted, long rejected, long lost) {}
 
-  /** Everything that is wrong; empty if the run has passed. */
+  /** All failed checks; empty if the run passed. */
   List<String> failures() {
     List<String> failures = new ArrayList<>();
     history.violations().forEach(violation -> failures.add(violation.toString()));
@@ -80,7 +80,7 @@ record ChaosReport(
     return missing;
   }
 
-  /** The figures of the run. The last three lines are a Markdown table. */
+  /** The run's statistics. The last three lines are a Markdown table. */
   List<String> lines() {
     Map<FaultKind, Long> survived = new EnumMap<>(FaultKind.class);
     injected.keySet().stream()
@@ -138,7 +138,7 @@ record ChaosReport(
     return sum(counts, any -> true) + (parts.isEmpty() ? "" : ": " + String.join(", ", parts));
   }
 
-  /** A constant as the command line and the report spell it. */
+  /** Formats a constant for the command line and the report. */
   static String label(Enum<?> constant) {
     return constant.name().toLowerCase(Locale.ROOT).replace('_', '-');
   }

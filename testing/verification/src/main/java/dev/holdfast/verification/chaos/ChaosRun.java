@@ -25,27 +25,30 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
 /**
- * Lets worker processes fight for a few locks while they are killed and paused and their networks
- * fail, and then judges what they have written down.
+ * Runs worker processes that contend for a few locks under kills, pauses and network faults, and
+ * then checks their logs.
  *
- * <p>The seed decides what is drawn. The run is not repeated exactly by it, since real processes
- * run at their own pace.
+ * <p>The seed determines the random choices. It does not reproduce a run exactly, because the
+ * timing of real processes varies.
  */
 final class ChaosRun {
 
   private static final long TICK_NANOS = TimeUnit.MILLISECONDS.toNanos(25);
   private static final long PROGRESS_NANOS = TimeUnit.SECONDS.toNanos(5);
 
-  /** For a process that is gone to leave the queue: its TTL and a slow machine. */
+  /**
+   * Added to the TTL when waiting for a dead process to leave the queue, to allow for a slow
+   * machine.
+   */
   private static final Duration ACQUIRE_TIMEOUT_SLACK = Duration.ofSeconds(10);
 
   /** How long a run may exceed its duration to complete the required faults and leases. */
   private static final Duration OVERTIME_MAX = Duration.ofMinutes(4);
 
-  /** Leases of each primitive that each worker has to work under before the run may end. */
+  /** The critical sections that each worker must complete per primitive before the run may end. */
   private static final int LEASES_MIN = 3;
 
-  /** The same with a planted fault, which needs enough chances to show. */
+  /** The same minimum with a planted bug, which needs enough opportunities to show up. */
   private static final int PLANTED_LEASES_MIN = 30;
 
   private final List<WorkerSlot> slots = new ArrayList<>();
@@ -57,9 +60,8 @@ final class ChaosRun {
   /**
    * Prepares a run.
    *
-   * @param options how it goes
    * @param folder an empty folder for the logs
-   * @param progress gets a line from time to time
+   * @param progress receives periodic progress messages
    */
   ChaosRun(ChaosOptions options, Path folder, Consumer<String> progress) {
     this.options = options;
@@ -67,11 +69,7 @@ final class ChaosRun {
     this.progress = progress;
   }
 
-  /**
-   * Runs and judges.
-   *
-   * @return what came of it
-   */
+  /** Executes the run and checks its results. */
   ChaosReport run() throws IOException {
     try (StoreServers servers = options.store().start(options.ttl());
         RedisServer counterServer = RedisServer.start(RedisVersion.EMBEDDED_6_2);
@@ -211,7 +209,10 @@ final class ChaosRun {
         accepted - locks.stream().mapToLong(counter::value).sum());
   }
 
-  /** Each lock can be had again, and then nothing is left but the constant keys. */
+  /**
+   * Checks that each lock can be acquired again, and returns any keys that then remain apart from
+   * the permanent ones.
+   */
   private List<String> leftovers(StoreServers servers) {
     Duration timeout = options.ttl().plus(ACQUIRE_TIMEOUT_SLACK);
     try (LockClient client = connect(servers)) {

@@ -4,11 +4,12 @@ import dev.holdfast.testing.server.RedisVersion;
 import java.time.Duration;
 
 /**
- * The stores of {@code --store}. A new one needs a constant here and a {@link StoreServers} class.
+ * The values of {@code --store}. A new store needs a constant here and a {@link StoreServers}
+ * implementation.
  */
 public enum ChaosStore {
 
-  /** The oldest Redis that is supported, out of a jar. */
+  /** The oldest supported Redis, extracted from a jar. */
   REDIS_6_2("redis-6.2", 2),
 
   /** The {@code redis-server} in PATH. */
@@ -29,7 +30,7 @@ public enum ChaosStore {
   /** Three ZooKeeper servers, run from the Maven artifact. */
   ZOOKEEPER("zookeeper", 5),
 
-  /** Five Redis of the oldest version, independent of each other. */
+  /** Five independent Redis 6.2 servers. */
   REDLOCK("redlock", 2);
 
   private final String flag;
@@ -40,11 +41,7 @@ public enum ChaosStore {
     this.ttl = Duration.ofSeconds(ttlSeconds);
   }
 
-  /**
-   * The TTL of a usual run: long enough to live through what happens to the servers.
-   *
-   * @return some seconds
-   */
+  /** The default session TTL, long enough to survive the store's server faults. */
   public Duration ttl() {
     return ttl;
   }
@@ -54,7 +51,7 @@ public enum ChaosStore {
     return this != REDIS_PLAIN && this != REDLOCK;
   }
 
-  /** Starts the servers for sessions of a TTL. */
+  /** Starts the servers for the given session TTL. */
   StoreServers start(Duration sessionTtl) {
     return switch (this) {
       case REDIS_6_2 -> new RedisServers(RedisVersion.EMBEDDED_6_2, "redis");

@@ -86,7 +86,7 @@ final class ClusterServers implements StoreServers {
         SlotMigration migration = cluster.slotMigration(shard.sessions(), primary, target);
         String record = shard.lock(new ResourceId(ResourceKind.LOCK, params.lock())).record();
         String first = params.pick(List.of(shard.sessions(), record));
-        // Sometimes longer than a TTL, so that leases depend on renewals during the move.
+        // Sometimes longer than a TTL, so that leases depend on renewals during the migration.
         fault.applyFor(
             params.duration().multipliedBy(3),
             () -> migration.begin().migrateKeys(first),

@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/** Three members of an etcd cluster, of which one at a time may be down. */
+/** A three-member etcd cluster, of which one member at a time may be down. */
 final class EtcdServers implements StoreServers {
 
   private static final String SESSIONS = "hf/session/";

@@ -5,69 +5,74 @@ import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
 
-/** What is done to the workers, their networks and the servers, in that order. */
+/**
+ * The faults of workers, of their networks and of the servers, in that order. The report prints
+ * their names.
+ */
 enum FaultKind {
-  /** A process is killed, and another one started in its place. */
+  /** A process is killed and replaced. */
   KILL(1),
   /** A process gets SIGTERM while it works under a lease, and is replaced when it has exited. */
   TERM(2),
-  /** A process is stopped between its check and its write, until another holder has written. */
+  /**
+   * A process is paused between its validity check and its write, until another holder has written.
+   */
   AIMED_PAUSE(6),
-  /** A process is stopped for longer than its TTL, and then goes on. */
+  /** A process is paused for longer than its TTL. */
   LONG_PAUSE(3),
-  /** A process is stopped for less than its TTL. */
+  /** A process is paused for less than its TTL. */
   SHORT_PAUSE(2),
   /** The connections of a process are closed. */
   CUT(3),
   /** The connections of a process are reset. */
   RESET(3),
-  /** The process sees its connections closed, the server does not. */
+  /** A process's connections are closed on the client side only. */
   HALF_CUT(2),
-  /** Nothing passes in either direction, for up to two TTLs. */
+  /** All traffic is held back, for up to two TTLs. */
   BLACK_HOLE(3),
-  /** Requests pass, answers and messages don't. */
+  /** Requests are delivered, but replies and pushes are held back. */
   DEAF_CLIENT(2),
-  /** Everything takes longer. */
+  /** Latency is added in both directions. */
   DELAY(2),
-  /** No new connection, and the present ones are cut. */
+  /** Existing connections are closed and new ones are refused. */
   REFUSE(2),
-  /** A process can't reach one of several servers. */
+  /** A process cannot reach one of several servers. */
   ONE_WAY(3),
-  /** Messages take longer than answers. */
+  /** Pushes are delayed, so that replies overtake them. */
   LATE_PUSHES(2),
-  /** A request is lost, and its connection with it. */
+  /** A request is dropped and its connection closed. */
   DROP_REQUEST(3),
-  /** An answer is lost, and its connection with it. */
+  /** A reply is dropped and its connection closed. */
   DROP_REPLY(4),
-  /** An answer is lost, and the connection is silent from then on. */
+  /** A reply is dropped, and its connection stays open but delivers nothing more. */
   SILENCE(2),
-  /** A message is lost, and the connection goes on; cut a moment later. */
+  /** A push is dropped. The connection continues, and is closed shortly afterwards. */
   DROP_PUSH(5),
-  /** The server is stopped for a moment; of several mostly the one that leads. */
+  /** A server is paused briefly; in a cluster, usually the leader. */
   SERVER_PAUSE(2),
-  /** The server is restarted with its data; of several mostly the one that leads. */
+  /** A server is restarted with its data; in a cluster, usually the leader. */
   SERVER_RESTART(1),
   /** A server is cut off from the other servers, but not from its clients. */
   SERVER_PARTITION(3),
   /** One of several servers is restarted without its data. */
   SERVER_LOSS(2),
-  /** The clocks of one or more servers are stepped, and later set right. */
+  /** The clocks of one or more servers are stepped, and later restored. */
   CLOCK_STEP(3),
-  /** Another member of the cluster leads. */
+  /** Leadership is transferred to another member. */
   LEADER_MOVE(2),
-  /** The store forgets its history. */
+  /** The store's revision history is compacted. */
   COMPACTION(2),
-  /** Somebody ends the session of a process by force. */
+  /** A process's session is revoked externally. */
   REVOCATION(2),
   /** A primary is killed, and restarted once a replica has been promoted. */
   CRASH_FAILOVER(4),
-  /** A primary is stopped, and resumed once a replica has been promoted. */
+  /** A primary is paused, and resumed once a replica has been promoted. */
   FREEZE_FAILOVER(3),
   /** The leader is cut off from the other servers until they have elected another. */
   PARTITION_FAILOVER(3),
   /** An operator promotes the replica of a healthy primary. */
   MANUAL_FAILOVER(2),
-  /** The slot of a lock moves to another primary, with its keys split between both for a time. */
+  /** A lock's slot migrates to another primary, with its keys temporarily split between the two. */
   SLOT_MOVE(5);
 
   /** Faults of workers and their networks, which apply to every store. */
@@ -75,14 +80,14 @@ enum FaultKind {
     return EnumSet.range(KILL, REFUSE);
   }
 
-  /** The faults of single Redis messages, and some more. */
+  /** The faults of individual Redis messages, plus the given ones. */
   static Set<FaultKind> messageFaultsAnd(FaultKind... more) {
     Set<FaultKind> all = EnumSet.range(LATE_PUSHES, DROP_PUSH);
     Collections.addAll(all, more);
     return all;
   }
 
-  /** Whether {@link StoreServers#plan} is responsible for it. */
+  /** Whether {@link StoreServers#plan} implements it. */
   boolean isServerFault() {
     return compareTo(SERVER_PAUSE) >= 0;
   }
@@ -95,7 +100,7 @@ enum FaultKind {
     return isFailover() || this == SLOT_MOVE;
   }
 
-  /** Whether it makes a lock unavailable to everybody for about a TTL. */
+  /** Whether it makes a lock unavailable to all workers for about a TTL. */
   boolean isBlocking() {
     return this == TERM || this == AIMED_PAUSE || changesTopology();
   }
@@ -111,7 +116,7 @@ enum FaultKind {
     this.weight = weight;
   }
 
-  /** Lots to draw from: of what finds more faults there are more. */
+  /** Repeats each kind by its weight. Kinds that expose more bugs have higher weights. */
   static List<FaultKind> weighted(Set<FaultKind> kinds) {
     return kinds.stream().flatMap(kind -> Collections.nCopies(kind.weight, kind).stream()).toList();
   }

@@ -5,12 +5,12 @@ import java.util.List;
 import java.util.Random;
 
 /**
- * The random choices for one fault.
+ * The randomly chosen parameters of one fault.
  *
- * @param kind its kind
- * @param slot the worker that it concerns, if it concerns one
- * @param lock the lock that it concerns, if it concerns one
- * @param duration a duration of up to half a TTL
+ * @param kind the kind of fault
+ * @param slot the target worker, if the fault has one
+ * @param lock the target lock, if the fault has one
+ * @param duration up to half a TTL
  * @param random for further choices
  */
 record FaultParameters(

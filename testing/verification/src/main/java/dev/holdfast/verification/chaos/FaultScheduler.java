@@ -16,13 +16,16 @@ import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
 
-/** Draws faults and drives them to their end. For one thread, which keeps calling {@link #tick}. */
+/**
+ * Chooses random faults and drives them to completion. Confined to one thread, which calls {@link
+ * #tick} periodically.
+ */
 final class FaultScheduler {
 
   /** Leases between two blocking faults, so that these cannot crowd out the work. */
   private static final int COOLDOWN_LEASES = 20;
 
-  /** A fault in progress; {@code usesBreakpoint} if it uses the worker's breakpoint. */
+  /** A fault in progress. */
   private record ActiveFault(FaultParameters params, boolean usesBreakpoint, FaultSequence fault) {}
 
   private final List<WorkerSlot> slots;
@@ -63,7 +66,7 @@ final class FaultScheduler {
     return killed;
   }
 
-  /** How often each possible fault was completed; misses do not count. */
+  /** How often each applicable fault was completed; skipped ones do not count. */
   Map<FaultKind, Long> completed() {
     return completed;
   }
@@ -100,12 +103,12 @@ final class FaultScheduler {
     }
   }
 
-  /** Begins the first fault in the shuffled lots that is possible now. */
+  /** Starts the first fault in the shuffled pending list that is currently possible. */
   void startNext() {
     startFirstPossible(pending).ifPresentOrElse(pending::remove, this::refillIfStuck);
   }
 
-  /** Begins a required fault that is neither completed nor in progress. */
+  /** Starts a required fault that is neither completed nor in progress. */
   void startMissing() {
     List<FaultKind> candidates = new ArrayList<>(missingRequired());
     active.forEach(running -> candidates.remove(running.params().kind()));
@@ -118,7 +121,7 @@ final class FaultScheduler {
     }
   }
 
-  /** Adds the kinds that have run out; those that wait for their turn do not pile up. */
+  /** Adds only the kinds that have run out, so that postponed kinds do not accumulate. */
   private void refill() {
     List<FaultKind> more = new ArrayList<>(FaultKind.weighted(applicable));
     more.removeAll(pending);
@@ -127,7 +130,8 @@ final class FaultScheduler {
   }
 
   private Optional<FaultKind> startFirstPossible(List<FaultKind> candidates) {
-    // Usually a free worker; sometimes any, so that a paused or partitioned one is killed too.
+    // Usually an unaffected worker; sometimes any, so that paused or partitioned ones are killed
+    // too.
     List<WorkerSlot> unaffected = slots.stream().filter(this::isUnaffected).toList();
     List<WorkerSlot> eligible =
         unaffected.size() <= slots.size() / 2 || random.nextInt(4) == 0 ? slots : unaffected;
@@ -213,7 +217,7 @@ final class FaultScheduler {
       default -> {
         if (kind.isServerFault()) {
           servers.plan(params, fault);
-          // The holder works on while its rivals reach the new primary.
+          // The holder keeps working while the other workers reach the new primary.
           fault.delay(usesBreakpoint ? ttl.dividedBy(2) : Duration.ZERO);
         } else {
           NetworkFaults.start(params, fault);

@@ -12,13 +12,13 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A fault as a sequence of steps. Waiting steps are polled, so one thread can drive several faults
- * at once. For that thread only.
+ * at once. Confined to that thread.
  */
 final class FaultSequence {
 
   private static final Duration TIMEOUT = Duration.ofMinutes(2);
 
-  /** Something that must happen did not. */
+  /** A required condition did not become true in time. */
   static final class StepTimeoutException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
@@ -51,12 +51,12 @@ final class FaultSequence {
     return this;
   }
 
-  /** Begins something, and undoes it after a time. */
+  /** Applies an action, and undoes it after the duration. */
   FaultSequence applyFor(Duration duration, Runnable begin, Runnable undo) {
     return run(begin).delay(duration).run(undo);
   }
 
-  /** Waits for something that must happen; if it does not, the run fails. */
+  /** Waits for a required condition; a timeout fails the run. */
   FaultSequence await(String description, BooleanSupplier condition) {
     steps.add(
         elapsed -> {
@@ -75,7 +75,7 @@ final class FaultSequence {
     return this;
   }
 
-  /** Waits for something that may not happen; then the fault has missed, and ends there. */
+  /** Waits for an optional condition; a timeout skips the rest of the fault. */
   FaultSequence awaitOrSkip(Duration timeout, BooleanSupplier condition) {
     steps.add(
         elapsed -> {
@@ -86,13 +86,13 @@ final class FaultSequence {
     return this;
   }
 
-  /** Adds an action that runs last, also after a miss. */
+  /** Adds an action that runs last, even if the fault is skipped. */
   FaultSequence cleanup(Runnable action) {
     cleanups.add(action);
     return this;
   }
 
-  /** Runs the steps that are due; returns true once, when the fault is over. */
+  /** Runs the steps that are due; returns true once, when the fault has finished. */
   boolean advance() {
     while (!steps.isEmpty()
         && steps.getFirst().isDone(Duration.ofNanos(System.nanoTime() - stepStartNanos))) {
@@ -110,7 +110,10 @@ final class FaultSequence {
     return skipped;
   }
 
-  /** Evaluates a condition on servers that may be starting or electing; an error means no. */
+  /**
+   * Evaluates a condition on servers that may be starting or electing a leader; an error counts as
+   * false.
+   */
   static boolean evaluate(BooleanSupplier condition) {
     try {
       return condition.getAsBoolean();

@@ -9,7 +9,7 @@ import java.time.Duration;
 import java.util.Random;
 import java.util.function.Consumer;
 
-/** Faults of one worker's connections, and of single Redis messages on them. */
+/** Injects faults into one worker's connections, or into individual Redis messages on them. */
 final class NetworkFaults {
 
   private static final int TARGET_WINDOW_MESSAGES = 8;
@@ -17,7 +17,7 @@ final class NetworkFaults {
 
   private NetworkFaults() {}
 
-  /** Begins the fault, and adds the steps that end it. */
+  /** Starts the fault, and adds the steps that end it. */
   static void start(FaultParameters params, FaultSequence fault) {
     ProxyNetwork network = params.slot().network();
     Random random = params.random();

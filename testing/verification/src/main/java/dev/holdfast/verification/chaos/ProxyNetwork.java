@@ -13,9 +13,9 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * A network of one worker's own: a proxy for each server. For one thread.
+ * One worker's private network: a proxy for each server. Not thread-safe.
  *
- * @param proxies the proxies, by the port of their server
+ * @param proxies the proxies, keyed by their server's port
  */
 public record ProxyNetwork(Map<Integer, TcpProxy> proxies) implements AutoCloseable {
 
@@ -27,7 +27,7 @@ public record ProxyNetwork(Map<Integer, TcpProxy> proxies) implements AutoClosea
     proxies = Map.copyOf(proxies);
   }
 
-  /** For servers of any protocol. */
+  /** Creates proxies that forward raw bytes, for servers of any protocol. */
   public static ProxyNetwork ofBytes(Stream<Integer> ports) {
     return new ProxyNetwork(
         ports.collect(Collectors.toMap(port -> port, port -> TcpProxy.ofBytes("127.0.0.1", port))));
@@ -70,7 +70,7 @@ public record ProxyNetwork(Map<Integer, TcpProxy> proxies) implements AutoClosea
     return used.isEmpty() ? List.copyOf(proxies.values()) : used;
   }
 
-  /** Does the same to all ways. */
+  /** Applies an action to every proxy. */
   public void forEach(Consumer<TcpProxy> action) {
     proxies.values().forEach(action);
   }

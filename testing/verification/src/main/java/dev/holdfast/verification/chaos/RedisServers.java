@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
 
-/** One Redis, with the native layout or plain locks. */
+/** A single Redis server, with the native layout or plain locks. */
 final class RedisServers implements StoreServers {
 
   private final RedisServer server;
@@ -70,7 +70,7 @@ final class RedisServers implements StoreServers {
     }
   }
 
-  /** Kills or freezes a primary until it has been replaced, and then brings it back. */
+  /** Kills or pauses a primary until it has been replaced, and then restores it. */
   static void failOver(
       FaultParameters params, FaultSequence fault, RedisServer primary, BooleanSupplier replaced) {
     if (params.kind() == FaultKind.FREEZE_FAILOVER) {

@@ -15,8 +15,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Five independent Redis for Redlock. They are paused, restarted with their data and without, and
- * their clocks are stepped, if the machine has what is needed for that.
+ * Five independent Redis servers for Redlock. They are paused and restarted with or without their
+ * data, and their clocks are stepped if libfaketime is installed.
  */
 final class RedlockServers implements StoreServers {
 
@@ -29,7 +29,7 @@ final class RedlockServers implements StoreServers {
   private final Duration ttl;
   private final List<ClockStepWindow> clockSteps = new ArrayList<>();
 
-  /** When nodes have lost their data. */
+  /** The times of recent data losses. */
   private final Deque<Long> dataLossNanos = new ArrayDeque<>();
 
   RedlockServers(Duration ttl) {
@@ -90,8 +90,8 @@ final class RedlockServers implements StoreServers {
   }
 
   /**
-   * Tokens rise over leases that share a node which has kept its data. So fewer nodes than a quorum
-   * may forget before the others have told them the numbers, which happens with the next leases.
+   * Tokens increase only if consecutive leases share a node that kept its data. So fewer nodes than
+   * a quorum may lose their data until later leases have restored their token counters.
    */
   private boolean tryReserveDataLoss() {
     long now = System.nanoTime();
@@ -103,7 +103,7 @@ final class RedlockServers implements StoreServers {
     return true;
   }
 
-  /** Steps the clocks of one to all nodes, and sets them right in the end, which is a step too. */
+  /** Steps the clocks of at least one node, and later restores them, which is also a step. */
   private void stepClocks(FaultParameters params, FaultSequence fault) {
     Random random = params.random();
     Duration offset = params.pick(List.of(HOUR, HOUR.negated(), ttl, ttl.negated()));
@@ -116,7 +116,7 @@ final class RedlockServers implements StoreServers {
         () -> stepClocks(stepped, offset.negated()));
   }
 
-  /** A step forward ends keys under their holders, who find out with their next renewal. */
+  /** A forward step expires held keys early; their holders detect that at the next renewal. */
   private void stepClocks(List<RedisServer> stepped, Duration offset) {
     long before = System.nanoTime();
     stepped.forEach(node -> node.stepClock(offset));
@@ -130,7 +130,7 @@ final class RedlockServers implements StoreServers {
     return List.copyOf(clockSteps);
   }
 
-  /** What killed processes have left lasts for their TTL, and nobody may have asked since. */
+  /** The keys of killed processes remain until their TTL expires, so this polls for two TTLs. */
   @Override
   public List<String> leftovers() {
     long startNanos = System.nanoTime();

@@ -5,16 +5,16 @@ import dev.holdfast.testing.history.ForcedSessionEnd;
 import java.util.List;
 import java.util.Set;
 
-/** The servers that keep the locks of a run, and what can be done to them. For one thread. */
+/** The servers of the store under test, and their faults. Not thread-safe. */
 interface StoreServers extends AutoCloseable {
 
-  /** Makes a network for one worker. */
+  /** Creates a proxy network for one worker. */
   ProxyNetwork createNetwork();
 
-  /** The address for a client that is to see no faults of a network. */
+  /** The direct address, which bypasses the proxies. */
   String uri();
 
-  /** What every address needs beside the usual, beginning with {@code &}. */
+  /** Store-specific address options, each starting with {@code &}. */
   default String addressOptions() {
     return "";
   }
@@ -35,17 +35,17 @@ interface StoreServers extends AutoCloseable {
     return false;
   }
 
-  /** The sessions that were ended by force. */
+  /** The sessions that were terminated externally. */
   default List<ForcedSessionEnd> forcedSessionEnds() {
     return List.of();
   }
 
-  /** When locks may have been given to others under their holders. */
+  /** The periods in which a clock step may have expired leases early. */
   default List<ClockStepWindow> clockStepWindows() {
     return List.of();
   }
 
-  /** What is kept for locks although nobody has or wants one. */
+  /** The lock keys that remain although no lock is held or requested. */
   List<String> leftovers();
 
   @Override

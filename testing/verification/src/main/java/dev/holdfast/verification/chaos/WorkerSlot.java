@@ -18,8 +18,8 @@ import java.util.Optional;
 import java.util.function.BooleanSupplier;
 
 /**
- * The place of one worker process, with a network of its own. When the process is killed another
- * one takes its place, under another name. For one thread.
+ * Runs one worker process at a time, on its own proxy network. A killed process is replaced by a
+ * new one with a different name. Not thread-safe.
  */
 final class WorkerSlot implements AutoCloseable {
 
@@ -82,7 +82,7 @@ final class WorkerSlot implements AutoCloseable {
         .start();
   }
 
-  /** The name of the present process. */
+  /** The name of the current process. */
   String name() {
     return "p" + number + "-" + generation;
   }
@@ -95,17 +95,17 @@ final class WorkerSlot implements AutoCloseable {
     worker.await("ready", READY_TIMEOUT);
   }
 
-  /** Whether the present process has printed a line. */
+  /** Whether the current process has printed the given line. */
   boolean hasPrinted(String line) {
     return worker.lines().contains(line);
   }
 
-  /** Whether the present process has got past its startup and worked under a lease. */
+  /** Whether the current process has finished starting and has worked under a lease. */
   boolean isWarm() {
     return currentProcessStats().leases() > 0;
   }
 
-  /** Sets a breakpoint; the result says whether a thread has reached it. */
+  /** Sets a breakpoint; the returned supplier reports whether a thread has reached it. */
   BooleanSupplier setBreakpoint(Breakpoint.Location location, String lock, FaultKind kind) {
     int id = ++breakpoints;
     worker.send("break " + id + " " + location + " " + lock + " " + kind);
@@ -146,7 +146,7 @@ final class WorkerSlot implements AutoCloseable {
     }
   }
 
-  /** Kills the process and starts the next one; returns the name of the dead one. */
+  /** Kills the process and starts a replacement; returns the name of the killed process. */
   String killAndReplace() {
     String dead = name();
     if (hasExited()) {
@@ -164,13 +164,12 @@ final class WorkerSlot implements AutoCloseable {
     worker = launch();
   }
 
-  /** Tells the process to end in order. */
+  /** Requests a graceful exit by closing the process's input. */
   void requestExit() {
     resume();
     worker.closeInput();
   }
 
-  /** Waits for the orderly end. */
   void awaitNormalExit() {
     awaitExit(0);
   }
@@ -201,7 +200,7 @@ final class WorkerSlot implements AutoCloseable {
     }
   }
 
-  /** What the present process has counted. */
+  /** The counters that the current process last reported. */
   private Snapshot currentProcessStats() {
     List<String> lines = worker.lines();
     Optional<String> last = Optional.empty();
@@ -212,12 +211,12 @@ final class WorkerSlot implements AutoCloseable {
         .orElse(Snapshot.ZERO);
   }
 
-  /** What all processes of this place have counted, while one is alive. */
+  /** The sum of the counters of this slot's processes, while one is running. */
   Snapshot stats() {
     return exitedStats.plus(currentProcessStats());
   }
 
-  /** The same when the last one has ended. */
+  /** The sum of the counters after the last process has exited. */
   Snapshot finalStats() {
     return exitedStats;
   }

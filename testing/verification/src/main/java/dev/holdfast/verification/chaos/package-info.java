@@ -1,4 +1,7 @@
-/** Real processes under kills, pauses and broken networks, judged by an independent checker. */
+/**
+ * Runs real processes under kills, pauses and network faults, and verifies their history with an
+ * independent checker.
+ */
 @NullMarked
 package dev.holdfast.verification.chaos;
 

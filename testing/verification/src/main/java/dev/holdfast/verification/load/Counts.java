@@ -5,9 +5,9 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
- * Named numbers, which a child process sends as one line.
+ * Named counts, which a child process sends as one line.
  *
- * @param values by names without spaces
+ * @param values keyed by names without spaces
  */
 public record Counts(Map<String, Long> values) {
 

@@ -3,7 +3,7 @@ package dev.holdfast.verification.load;
 import dev.holdfast.verification.chaos.ProxyNetwork;
 import java.util.List;
 
-/** The running servers of a store, and what they report. For one thread. */
+/** The running servers of a store, and their statistics. Not thread-safe. */
 public interface Deployment extends AutoCloseable {
 
   /** The address without proxies. It has no options. */
@@ -12,7 +12,7 @@ public interface Deployment extends AutoCloseable {
   /** Starts a proxy for each server. The caller closes them. */
   ProxyNetwork createNetwork();
 
-  /** The commands that the servers have executed, including those inside of scripts. */
+  /** The number of commands that the servers have executed, including those within scripts. */
   long commands();
 
   /** Reads the keys directly from the servers. */

@@ -3,7 +3,7 @@ package dev.holdfast.verification.load;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
-/** Counts events by name. Safe for use by many threads. */
+/** Counts events by name. Thread-safe. */
 public final class EventCounters {
 
   private final Map<String, Long> values = new ConcurrentHashMap<>();

@@ -13,7 +13,7 @@ public enum LoadStore {
   REDISSON(
       () -> RedisDeployment.independent("redis", 1), "layout=redisson", Features.FAIR, 1_200, 60),
   PLAIN(() -> RedisDeployment.independent("redis-plain", 1), "", Features.LOCKS, 2_000, 60),
-  // With the default of longestTtl, new servers would have no vote for a minute.
+  // With the default longestTtl, newly started servers could not vote for a minute.
   REDLOCK(
       () -> RedisDeployment.independent("redlock", 3), "longestTtl=0s", Features.LOCKS, 1_200, 40),
   ETCD(EtcdDeployment::new, "", Features.ALL, 2_000, 300),

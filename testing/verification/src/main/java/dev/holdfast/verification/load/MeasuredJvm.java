@@ -19,7 +19,7 @@ import javax.management.ObjectName;
 
 /**
  * A child JVM with a small heap that executes commands and reports its heap and threads. It exits
- * when the heap is full. For one thread.
+ * when the heap is full. Not thread-safe.
  */
 public final class MeasuredJvm implements AutoCloseable {
 

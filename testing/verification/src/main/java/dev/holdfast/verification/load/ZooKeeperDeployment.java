@@ -17,7 +17,7 @@ final class ZooKeeperDeployment implements Deployment {
   private final ZooKeeperNode server =
       ZooKeeperNode.start("-Dznode.container.maxPerMinute=1000000");
 
-  /** The requests of {@link #keys}, which {@link #commands} leaves out. */
+  /** The number of requests sent by {@link #keys}, which {@link #commands} excludes. */
   private long listings;
 
   @Override

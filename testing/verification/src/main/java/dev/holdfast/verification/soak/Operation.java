@@ -18,7 +18,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
-/** One use of a primitive. Most take a name that was never used before. */
+/** One use of a primitive. Most operations use a new name each time. */
 enum Operation {
   LOCK(Features.LOCKS) {
     @Override
@@ -201,7 +201,7 @@ enum Operation {
         .toList();
   }
 
-  /** Returns whether the operation took its intended course; an outage may prevent that. */
+  /** Returns whether the operation had its expected result; an outage may prevent that. */
   abstract boolean run(OperationContext context) throws InterruptedException, ExecutionException;
 
   private static boolean reenter(DistributedLock lock) {

@@ -4,12 +4,12 @@ import dev.holdfast.LockClient;
 import java.util.Queue;
 
 /**
- * What one {@link Operation} works with.
+ * The inputs of one {@link Operation}.
  *
- * @param client the client that acts
+ * @param client the client that performs the operation
  * @param rival another client, for contention
- * @param name a new name
- * @param cleanup takes deletions, which the worker repeats until the store confirms them
+ * @param name an unused name
+ * @param cleanup collects deletions, which the worker retries until the store confirms them
  */
 record OperationContext(
     LockClient client, LockClient rival, String name, Queue<Runnable> cleanup) {}

@@ -15,13 +15,13 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * Judges a run. Its first quarter is warm-up. A figure grows if its minimum rises from the second
- * quarter to the third and again to the fourth: a backlog does not raise the minimum, and a class
- * that is loaded late raises it only once.
+ * Evaluates a run. Its first quarter is warm-up. A metric grows if its minimum rises from the
+ * second quarter to the third and again to the fourth: a backlog does not raise the minimum, and a
+ * class that is loaded late raises it only once.
  *
  * @param store the store
  * @param elapsed the length of the run
- * @param outages how many there were
+ * @param outages the number of outages
  * @param samples {@link #SAMPLES} samples, oldest first
  */
 record SoakReport(LoadStore store, Duration elapsed, int outages, List<Sample> samples) {
@@ -41,7 +41,7 @@ record SoakReport(LoadStore store, Duration elapsed, int outages, List<Sample> s
   private static final Pattern CACHE_TYPES =
       Pattern.compile(".*\\.(ResourceId|QueueHistory\\$.*|ConcurrentHashMap\\$Node)");
 
-  /** Why the run fails; empty if it passes. */
+  /** The failed checks; empty if the run passes. */
   List<String> problems() {
     List<String> problems = new ArrayList<>();
     long cached = cachedNamesAdded();

@@ -15,7 +15,7 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
-/** Runs the {@link Workload} under outages and takes samples. For one thread. */
+/** Runs the {@link Workload} under outages and takes samples. Not thread-safe. */
 final class SoakRun {
 
   /** Short, so that sessions expire during a run. */
@@ -52,7 +52,7 @@ final class SoakRun {
       List<Sample> samples = new ArrayList<>();
       long start = System.nanoTime();
       long intervalNanos = duration.toNanos() / SoakReport.SAMPLES;
-      // The time that a sample takes counts for neither.
+      // Time spent sampling counts towards neither countdown.
       long untilOutageNanos = intervalNanos;
       long untilSampleNanos = intervalNanos;
       int outages = 0;

@@ -51,7 +51,7 @@ final class Workload {
     this.plantLeak = plantLeak;
   }
 
-  /** Takes the address, the store, the pace and whether to leak. */
+  /** The arguments are the address, the store, the pace and whether to leak. */
   public static void main(String[] arguments) throws Exception {
     Thread.setDefaultUncaughtExceptionHandler(
         (thread, failure) -> {

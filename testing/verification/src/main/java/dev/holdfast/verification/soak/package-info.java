@@ -1,4 +1,4 @@
-/** {@code dev/soak}: a long, light run that looks for growth in heap, threads and store keys. */
+/** {@code dev/soak}: a long, light run that detects growth in heap, threads and store keys. */
 @NullMarked
 package dev.holdfast.verification.soak;
 

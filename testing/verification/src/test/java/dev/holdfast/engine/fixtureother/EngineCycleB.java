@@ -2,7 +2,7 @@ package dev.holdfast.engine.fixtureother;
 
 import dev.holdfast.engine.fixture.EngineCycleA;
 
-/** Breaks a rule of the architecture on purpose; ArchitectureTest sees that it is found. */
+/** Deliberately forms a package cycle, so that ArchitectureTest can verify that it is detected. */
 public final class EngineCycleB {
   EngineCycleA one;
 }

@@ -2,7 +2,7 @@ package dev.holdfast.etcd.fixtureother;
 
 import dev.holdfast.etcd.fixture.EtcdCycleA;
 
-/** Forms a package cycle on purpose, for ArchitectureTest. */
+/** Deliberately forms a package cycle, so that ArchitectureTest can verify that it is detected. */
 public final class EtcdCycleB {
   EtcdCycleA other;
 }

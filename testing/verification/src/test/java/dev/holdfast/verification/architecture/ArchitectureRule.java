@@ -47,7 +47,7 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.ThreadPoolExecutor;
 
 /**
- * Who may know whom.
+ * The allowed dependencies between layers.
  *
  * <pre>
  *   demos ──► cli ────► api ──► engine ──► spi ◄── stores ──► driver
@@ -55,11 +55,11 @@ import java.util.concurrent.ThreadPoolExecutor;
  *             spring ──┘
  * </pre>
  *
- * <p>The API reaches the engine through one door, {@code ClientFactory}. The engine may use the
- * API's types, since it implements them. Each rule has a class in a package {@code …fixture} of
- * this module that breaks it, by which {@link ArchitectureTest} sees that the rule can fail.
+ * <p>The API's only entry point into the engine is {@code ClientFactory}. The engine may use the
+ * API's types, since it implements them. Each rule has a violating class in a {@code fixture}
+ * package of this module, with which {@link ArchitectureTest} verifies that the rule can fail.
  */
-// Rules of ArchUnit are not marked as immutable, but nothing changes them.
+// ArchUnit rules are not annotated as immutable, but nothing modifies them.
 @SuppressWarnings("ImmutableEnumChecker")
 enum ArchitectureRule {
   ENGINE_USES_NO_STORE(
@@ -124,7 +124,7 @@ enum ArchitectureRule {
           .dependOnClassesThat(resideInAPackage(Layer.ENGINE).and(not(Layer.engineEntryPoints()))),
       ApiDependingOnEngine.class),
 
-  /** So no type of a driver can be in a signature of the API or the SPI either. */
+  /** This also keeps driver types out of the signatures of the API and the SPI. */
   CORE_NEEDS_ONLY_JAVA(
       classes()
           .that()
@@ -180,7 +180,7 @@ enum ArchitectureRule {
           .dependOnClassesThat(internalClasses()),
       DemoDependingOnEngine.class),
 
-  /** So that the command starts without what only the demos need. */
+  /** The CLI must start without the demos' dependencies. */
   NOTHING_DEPENDS_ON_DEMOS(
       noClasses()
           .that()
@@ -225,7 +225,7 @@ enum ArchitectureRule {
           .resideInAnyPackage(Layer.STORES),
       ContractDependingOnStore.class),
 
-  /** The slices of the next rule leave out the root package, where the client is. */
+  /** The slices of the engine's cycle rule exclude the root package, which contains the client. */
   ONLY_THE_CLIENT_ASSEMBLES_THE_ENGINE(
       noClasses()
           .that()
@@ -249,8 +249,8 @@ enum ArchitectureRule {
   private final Class<?>[] violatingClasses;
 
   ArchitectureRule(ArchRule archRule, Class<?>... violatingClasses) {
-    // A layer without classes is no fault of the rule; ArchitectureTest sees to it that every
-    // source file is among what is checked.
+    // A layer without classes is not a violation; ArchitectureTest verifies that every source file
+    // is checked.
     this.archRule = archRule.as(name()).allowEmptyShould(true);
     this.violatingClasses = violatingClasses;
   }
@@ -270,7 +270,7 @@ enum ArchitectureRule {
     return archRule;
   }
 
-  /** Classes that break this rule, and need not break another. */
+  /** Classes that violate this rule, and not necessarily any other. */
   Class<?>[] violatingClasses() {
     return violatingClasses;
   }

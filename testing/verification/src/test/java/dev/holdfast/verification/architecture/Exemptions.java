@@ -4,7 +4,7 @@ import com.tngtech.archunit.base.DescribedPredicate;
 import com.tngtech.archunit.core.domain.JavaClass;
 import java.util.Map;
 
-/** Classes that may do what their layer may not, each with the reason. */
+/** Classes that are exempt from a rule of their layer, each with the reason. */
 final class Exemptions {
 
   /** Class name to reason. */
@@ -21,7 +21,7 @@ final class Exemptions {
           "dev.holdfast.zookeeper.connection.SslContextSupplier",
           "The Apache client instantiates it by name, so the context is passed in a ThreadLocal.",
           "dev.holdfast.memory.MemorySpace",
-          "It stands for the server, which makes one command after the other; nobody else can.",
+          "It simulates the server, so it must serialize commands itself.",
           "dev.holdfast.memory.MemorySpaces",
           "The registry of those servers, shared by all clients of the JVM.");
 
@@ -29,7 +29,7 @@ final class Exemptions {
   static final Map<String, String> MAY_USE_A_STORE =
       Map.of(
           "dev.holdfast.tck.session.ReferenceModel",
-          "It plays the model that every store is compared with, which the in-process one runs"
+          "It runs the reference model for all stores, which the in-memory store is built"
               + " on.");
 
   /** Class name to reason. */
@@ -42,7 +42,7 @@ final class Exemptions {
 
   private Exemptions() {}
 
-  /** The classes with these names, and what is nested in them. */
+  /** Matches the listed classes and their nested classes. */
   static DescribedPredicate<JavaClass> of(Map<String, String> reasons) {
     return DescribedPredicate.describe(
         "exempt: " + reasons,

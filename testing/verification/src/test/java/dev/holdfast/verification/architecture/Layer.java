@@ -20,7 +20,7 @@ final class Layer {
   static final String GUARDS = "dev.holdfast.guard..";
   static final String SPRING_GUARDS = "dev.holdfast.guard.spring..";
 
-  /** What lets other libraries use the locks. */
+  /** Adapters for other libraries. */
   static final String[] ADAPTERS = {
     "dev.holdfast.micrometer..", "dev.holdfast.shedlock..", "dev.holdfast.spring.integration.."
   };
@@ -33,15 +33,16 @@ final class Layer {
     "dev.holdfast.zookeeper.."
   };
 
-  /** What is in the module holdfast-core. */
+  /** The packages of holdfast-core. */
   static final String[] CORE = {API, SPI, ENGINE, STORE_LAYER, "dev.holdfast.memory.."};
 
   private Layer() {}
 
-  /** What of the engine the API may know: the factory, and what it is given. */
+  /** The engine classes that the API may use: the factory and its options. */
   static DescribedPredicate<JavaClass> engineEntryPoints() {
     return DescribedPredicate.describe(
-        "door of the engine", javaClass -> ENGINE_ENTRY_POINTS.contains(javaClass.getName()));
+        "entry points of the engine",
+        javaClass -> ENGINE_ENTRY_POINTS.contains(javaClass.getName()));
   }
 
   static String[] concat(String[] first, String... more) {

@@ -7,7 +7,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** The folders of this project: tests run in the folder of their module, one below the root. */
+/** Locates the project's modules, relative to the module folder in which tests run. */
 final class Project {
 
   private static final Path ROOT = Path.of("../..").toAbsolutePath().normalize();

@@ -5,7 +5,7 @@ import com.tngtech.archunit.core.domain.PackageMatcher;
 import com.tngtech.archunit.library.dependencies.SliceAssignment;
 import com.tngtech.archunit.library.dependencies.SliceIdentifier;
 
-/** Cuts the classes into one slice per store. */
+/** Assigns classes to one slice per store. */
 final class StoreSlices implements SliceAssignment {
 
   @Override

@@ -1,4 +1,4 @@
-/** The arrows between layers, and that they are really checked. */
+/** Dependency rules between layers, and tests that each rule can fail. */
 @NullMarked
 package dev.holdfast.verification.architecture;
 

@@ -18,13 +18,13 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** C083: wherever an acquire is broken off, each key that it leaves is indexed or constant. */
+/** Wherever an acquire is aborted, each key that it leaves is indexed for the sweep or constant. */
 class AbortedAcquireTest {
 
   private static final Duration TTL = Duration.ofSeconds(2);
   private static final Duration WAIT = Duration.ofMillis(300);
 
-  /** The last two are how many permits there are, which stay until they are deleted. */
+  /** The last two store semaphore capacities, which remain until they are deleted. */
   private static final Set<String> CONSTANT_KEYS =
       Set.of("{hf:0}:s", "{hf:0}:i", "{hf:0}:v", "{hf:0}:m:free", "{hf:0}:m:held");
 
@@ -67,7 +67,7 @@ class AbortedAcquireTest {
       }
     };
 
-    /** Tries to get in, and keeps what it gets. */
+    /** Tries to acquire, and does not release. */
     abstract void attempt(LockClient client, String name) throws InterruptedException;
   }
 
@@ -89,7 +89,7 @@ class AbortedAcquireTest {
           try {
             kind.attempt(client, name);
           } catch (HoldfastException | IllegalMonitorStateException expected) {
-            // What the caller sees is not the question here.
+            // Only the keys matter here.
           }
           assertIndexed(fixture);
         }

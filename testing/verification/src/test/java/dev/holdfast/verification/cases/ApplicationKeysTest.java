@@ -12,7 +12,7 @@ import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** C077: locks named like keys of the application work, and leave those keys alone. */
+/** Locks with the same names as application keys work, and leave those keys intact. */
 class ApplicationKeysTest {
 
   @Test
@@ -38,7 +38,6 @@ class ApplicationKeysTest {
     }
   }
 
-  /** What else can have a name. */
   private static void useOtherPrimitives(LockClient client, String name) throws Exception {
     DistributedReadWriteLock lock = client.readWriteLock(name);
     lock.readLock().acquire(TestTimeouts.LONG).close();

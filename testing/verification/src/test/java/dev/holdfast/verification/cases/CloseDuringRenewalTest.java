@@ -15,7 +15,7 @@ import java.util.concurrent.ThreadLocalRandom;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** C008: closing a client while its renewal is under way ends, and leaves no thread. */
+/** Closing a client during a renewal does not hang, and leaks no thread. */
 @Tag("slow")
 class CloseDuringRenewalTest {
 

@@ -14,7 +14,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
-/** C036: the first requests of a client, made at one moment, share one session. */
+/** A new client's concurrent requests share one session. */
 class ConcurrentFirstRequestsTest {
 
   private static final int ROUNDS = 10;
@@ -44,7 +44,7 @@ class ConcurrentFirstRequestsTest {
     }
   }
 
-  /** Each session has one description. */
+  /** Counts the session descriptions, of which each session has one. */
   private static long sessions(RawRedis raw) {
     return (Long) raw.command("HLEN", "{hf:0}:i");
   }

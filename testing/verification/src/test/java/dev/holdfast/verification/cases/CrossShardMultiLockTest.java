@@ -16,7 +16,7 @@ import java.time.Duration;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** C108: several locks together, each kept by another server of a Cluster. */
+/** A multi-lock whose members are on different primaries of a Cluster. */
 @Tag("slow")
 class CrossShardMultiLockTest {
 
@@ -49,7 +49,7 @@ class CrossShardMultiLockTest {
       cluster.primaryOf(Shards.key(THIRD_SERVER_SHARD)).orElseThrow().kill();
       assertThatThrownBy(() -> all.tryLock(Duration.ofSeconds(1)))
           .isInstanceOf(StoreUnavailableException.class);
-      // They are given back without a wait for the answers.
+      // The rollback does not wait for the replies.
       await().atMost(TestTimeouts.LONG).until(() -> !a.isLocked() && !b.isLocked());
       other
           .multiLock(other.lock(a.name()), other.lock(b.name()))

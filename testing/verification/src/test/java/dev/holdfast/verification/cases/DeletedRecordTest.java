@@ -16,8 +16,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * C011: when the store's data is deleted under a holder, it knows at its next renewal, and the next
- * holder does not suffer.
+ * A holder detects at its next renewal that its record was deleted. The next holder is unaffected.
  */
 @Tag("slow")
 class DeletedRecordTest {
@@ -39,7 +38,7 @@ class DeletedRecordTest {
         assertThat(leaseB.fencingToken()).isGreaterThan(leaseA.fencingToken());
         NextRenewal.assertLoses(a, leaseA);
         assertThat(leaseA.lossReason()).contains(LossReason.STORE_SAID);
-        // Two periods more, in which nothing is taken back.
+        // Two more renewals must not reclaim the lock.
         RedisFixture.sleep(RENEWAL_PERIOD.multipliedBy(2));
 
         assertThat(leaseB.isHeld()).isTrue();

@@ -13,10 +13,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * C059: a waiter that lost its connection delays the next one by one TTL at most, and those who
- * queue already not at all, unless strict order is asked for.
+ * A disconnected waiter delays the next one by at most one TTL. On a plain lock, it does not delay
+ * waiters that are already queued.
  */
-// What a failed test still holds is given back when its client is closed.
+// Closing the client releases whatever a failed test still holds.
 @Tag("slow")
 @SuppressWarnings("LockNotBeforeTry")
 class DisconnectedWaiterTest {
@@ -58,11 +58,11 @@ class DisconnectedWaiterTest {
     }
   }
 
-  /** Another client queues behind the holder, and loses its connection for good. */
+  /** Another client queues behind the holder, and is disconnected permanently. */
   private static void lockAndDisconnectAWaiter(
       RedisFixture fixture, DistributedLock a, boolean fair) {
     TcpProxy network = fixture.network();
-    // Without order nobody waits for its end, so its place has to be there until the others come.
+    // The plain case does not wait for expiry, so the entry must last until the next waiter queues.
     LockClient clientB = fixture.client(network, fair ? TTL : LONG_TTL);
     DistributedLock b = fair ? clientB.fairLock("k") : clientB.lock("k");
     a.lock();

@@ -18,8 +18,8 @@ import java.util.TreeSet;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** C146: calls that fail in every way leave no session and no request behind. */
-// What a failed test still holds is given back when its client is closed.
+/** Calls that fail in any way leak no session and no request. */
+// Closing the client releases whatever a failed test still holds.
 @Tag("slow")
 @SuppressWarnings("LockNotBeforeTry")
 class FailedCallLeakTest {
@@ -55,7 +55,7 @@ class FailedCallLeakTest {
           .contains("false", "InterruptedException", ClientClosedException.class.getSimpleName());
 
       RedisFixture.sleep(TTL.multipliedBy(2));
-      // The next to open a session clears the table of dead ones.
+      // Opening a session removes the dead ones from the session table.
       try (LockClient next = LockClient.connect(fixture.server().uri())) {
         next.lock("other").run(TestTimeouts.LONG, lease -> {});
       }

@@ -11,7 +11,7 @@ import dev.holdfast.verification.scenario.TestTimeouts;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
-/** C038: a grant that crosses an interrupt is given back at once. */
+/** A grant that races with an interrupt is released immediately. */
 class GrantInterruptRaceTest {
 
   /** Beyond the timeout, so that waiting for expiry fails the test. */
@@ -23,7 +23,7 @@ class GrantInterruptRaceTest {
       TcpProxy network = fixture.network();
       LockClient a = fixture.client(network, TTL);
       LockClient b = fixture.client(TTL);
-      // The session is there, so that the next answer is that to the request.
+      // Open the session first, so that the next reply is the grant.
       a.lock("other").run(TestTimeouts.LONG, lease -> {});
       network.blackHole(Direction.TO_CLIENT);
       var locker =
@@ -32,7 +32,7 @@ class GrantInterruptRaceTest {
                 a.lock("k").lockInterruptibly();
                 return true;
               });
-      // The store has granted it; the answer is on its way.
+      // The store has granted the lock, and the reply is held back.
       await().atMost(TestTimeouts.LONG).until(() -> !b.lock("k").inspect().holders().isEmpty());
 
       locker.interrupt();

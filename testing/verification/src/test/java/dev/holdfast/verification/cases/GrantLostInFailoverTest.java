@@ -21,10 +21,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * C020: a grant that the replica which takes over has never heard of. That both clients hold the
- * lock for a moment can't be prevented without waiting for replicas; the former holder is told as
- * soon as it has found the new primary, and the tokens tell them apart. A client that waits for
- * replicas is refused instead.
+ * A failover promotes a replica that lacks a grant. Without waiting for replicas, two clients can
+ * briefly hold the lock. The former holder is notified once it finds the new primary, and fencing
+ * tokens order the two. A client that waits for replicas is refused instead.
  */
 @Tag("slow")
 class GrantLostInFailoverTest {
@@ -43,7 +42,7 @@ class GrantLostInFailoverTest {
       try (RawRedis raw = primary.raw()) {
         raw.command("PING");
         assertThat(raw.command("WAIT", "2", "10000")).isEqualTo(2L);
-        // No replica may copy any more, and those that do are cut off.
+        // Forbid replication, and disconnect the replicas.
         raw.command("ACL", "SETUSER", "default", "-psync", "-sync");
         raw.command("CLIENT", "KILL", "TYPE", "replica");
       }
@@ -91,7 +90,7 @@ class GrantLostInFailoverTest {
             .until(() -> raw.command("KEYS", "*:k"), List.of()::equals);
       }
       replicas.forEach(RedisServer::resume);
-      // What the replicas copy late is nothing either.
+      // Late replication must not restore the refused grant.
       group.awaitHealthy();
       group.failOver();
       await().atMost(TestTimeouts.LONG).ignoreExceptions().until(() -> acquireAndRelease(b));

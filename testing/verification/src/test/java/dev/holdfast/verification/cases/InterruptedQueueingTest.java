@@ -13,11 +13,8 @@ import java.util.concurrent.ThreadLocalRandom;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/**
- * C042 and C043: interrupts while a request is being made, and again while it is being taken back,
- * leave no place in the queue.
- */
-// What a failed test still holds is given back when its client is closed.
+/** Interrupts while a request is sent, and again while it is cancelled, leave no queue entry. */
+// Closing the client releases whatever a failed test still holds.
 @Tag("slow")
 @SuppressWarnings("LockNotBeforeTry")
 class InterruptedQueueingTest {
@@ -49,7 +46,7 @@ class InterruptedQueueingTest {
       lock.lockInterruptibly();
       lock.unlock();
     } catch (InterruptedException e) {
-      // The other of the two ends.
+      // Either outcome is valid.
     }
     return true;
   }

@@ -13,8 +13,8 @@ import java.time.Duration;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** C040: unlocking in an interrupted thread does not take the lock from the next local owner. */
-// What a failed test still holds is given back when its client is closed.
+/** Unlocking in an interrupted thread does not release the lock under the next local owner. */
+// Closing the client releases whatever a failed test still holds.
 @Tag("slow")
 @SuppressWarnings("LockNotBeforeTry")
 class InterruptedUnlockTest {
@@ -43,7 +43,7 @@ class InterruptedUnlockTest {
     }
   }
 
-  /** Whether another client is kept out while this thread holds. */
+  /** Acquires the lock, and returns whether another client is excluded meanwhile. */
   private static boolean excludesOtherClient(DistributedLock lock, DistributedLock other)
       throws InterruptedException {
     if (!lock.tryLock(TestTimeouts.LONG)) {

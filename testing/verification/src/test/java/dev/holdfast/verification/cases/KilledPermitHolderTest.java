@@ -10,7 +10,7 @@ import java.time.Duration;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** C099: a process that is killed gives its permits back within its TTL. */
+/** The permits of a killed process become available within its TTL. */
 @Tag("slow")
 class KilledPermitHolderTest {
 

@@ -17,8 +17,8 @@ import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** C060: three hundred waiters of three clients are all served, in the order of their arrival. */
-// What a failed test still holds is given back when its client is closed.
+/** Three hundred waiters in three clients are all served in FIFO order. */
+// Closing the client releases whatever a failed test still holds.
 @Tag("slow")
 @SuppressWarnings("LockNotBeforeTry")
 class ManyFairWaitersTest {

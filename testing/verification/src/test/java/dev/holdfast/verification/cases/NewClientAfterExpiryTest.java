@@ -11,7 +11,7 @@ import java.time.Duration;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** C126: a newcomer finds the lock of a dead holder free as soon as its time is over. */
+/** A new client can acquire a dead holder's lock as soon as the lease time has passed. */
 @Tag("slow")
 class NewClientAfterExpiryTest {
 
@@ -27,7 +27,7 @@ class NewClientAfterExpiryTest {
       assertThat(a.call("t1", "tryLockLease", "k 0 " + LEASE.toMillis()).get(0)).isEqualTo("true");
       a.process().kill();
       assertThat(early.lock("unexpired").tryLock()).isFalse();
-      // On a stalled machine the short lease may be over by now, but never before its time.
+      // On a stalled machine the short lease may have expired by now, but never early.
       if (early.lock("k").tryLock()) {
         assertThat(Duration.ofNanos(System.nanoTime() - startNanos)).isGreaterThanOrEqualTo(LEASE);
         early.lock("k").unlock();

@@ -16,7 +16,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** C018: the first answer that shows another holder is final, and nothing is taken back. */
+/** The first reply that shows another holder is final, and the lock is not reclaimed. */
 @Tag("slow")
 class OverwrittenRecordTest {
 
@@ -28,7 +28,7 @@ class OverwrittenRecordTest {
   void overwrittenRecord_isDetectedAtTheNextRenewal_andLeftIntact() throws Exception {
     try (RedisFixture fixture = RedisFixture.create()) {
       LockClient a = fixture.client(TTL);
-      // Its session is the one that the record will name.
+      // The overwritten record will name this client's session.
       LockClient other = fixture.client(Duration.ofSeconds(30));
       other.lock("something").acquire(TestTimeouts.LONG);
       RawRedis raw = fixture.raw();
@@ -40,7 +40,7 @@ class OverwrittenRecordTest {
       raw.command("SET", RECORD, foreignRecord);
 
       NextRenewal.assertLoses(a, lease);
-      // Two periods more.
+      // Two more renewals must not reclaim the lock.
       RedisFixture.sleep(RENEWAL_PERIOD.multipliedBy(2));
       assertThat(notifications).hasValue(1);
       assertThat(raw.command("GET", RECORD)).isEqualTo(foreignRecord);

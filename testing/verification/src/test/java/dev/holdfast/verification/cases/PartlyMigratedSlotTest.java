@@ -34,7 +34,7 @@ import org.junit.jupiter.params.Parameter;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** C074: a slot that moves in parts, while its lock is fought for, gives the lock to one alone. */
+/** A contended lock has at most one holder while its slot migrates key by key. */
 @Tag("slow")
 @ParameterizedClass
 @EnumSource(RedisVersion.class)
@@ -44,7 +44,7 @@ class PartlyMigratedSlotTest {
 
   private static final int CLIENTS = 3;
 
-  /** Long enough for a second holder to be met. */
+  /** Long enough to overlap with a second holder. */
   private static final long WORK_NANOS = TimeUnit.MILLISECONDS.toNanos(3);
 
   @Parameter RedisVersion version;
@@ -98,7 +98,7 @@ class PartlyMigratedSlotTest {
             holdAndUnlock(lock);
           }
         } catch (StoreUnavailableException duringMigration) {
-          // Said as what it is; the next turn tries again.
+          // A legitimate failure; the next iteration retries.
         }
       }
       return null;
@@ -113,7 +113,7 @@ class PartlyMigratedSlotTest {
     try {
       lock.unlock();
     } catch (ReleaseUnknownException duringMigration) {
-      // It goes on in the background, until the slot has moved.
+      // The release is retried in the background until the slot has migrated.
     }
   }
 

@@ -13,7 +13,7 @@ import java.time.Duration;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** C021: the late write of a paused holder is refused by the guard, and the other's stands. */
+/** The guard rejects a paused holder's late write, and keeps the next holder's. */
 @Tag("slow")
 class PausedWriterTest {
 

@@ -15,9 +15,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/**
- * C010: a holder that was cut off past its TTL is told of the loss once, and takes nothing back.
- */
+/** A holder that is partitioned beyond its TTL is notified once, and does not reclaim the lock. */
 @Tag("slow")
 class ReconnectAfterExpiryTest {
 

@@ -17,10 +17,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * C070, as far as a single server can show it: a server that takes no writes, because it is a
- * replica now or still loads its data, is never mistaken for a lock that is held.
+ * A server that rejects writes, because it has become a replica or is loading its data, is never
+ * mistaken for a busy lock.
  */
-// What a failed test still holds is given back when its client is closed.
+// Closing the client releases whatever a failed test still holds.
 @Tag("slow")
 @SuppressWarnings("LockNotBeforeTry")
 class RejectedWritesTest {
@@ -36,7 +36,7 @@ class RejectedWritesTest {
       held.lock();
       RawRedis raw = fixture.raw();
 
-      // Nobody ever listens there; of a server that did, this one would take over the data.
+      // Nothing listens on this port. A real primary would replace this server's data.
       raw.command("REPLICAOF", "127.0.0.1", "1");
 
       for (int i = 0; i < 5; i++) {
@@ -54,7 +54,7 @@ class RejectedWritesTest {
   void serverIsLoading_callsFail_untilItHasLoaded() throws Exception {
     RedisServer server =
         RedisServer.builder()
-            // Loads for some seconds, and says so to clients after every 2 MB.
+            // Loading takes some seconds, and clients get a LOADING reply after every 2 MB.
             .config("key-load-delay 100")
             .config("rdbcompression no")
             .start();
@@ -88,7 +88,7 @@ class RejectedWritesTest {
     }
   }
 
-  /** True for a failure, and for the lock itself; a refusal would say that somebody holds it. */
+  /** Accepts an exception or success. A refusal would wrongly imply another holder. */
   private static boolean assertFailsOrAcquires(DistributedLock lock) {
     boolean acquired;
     try {

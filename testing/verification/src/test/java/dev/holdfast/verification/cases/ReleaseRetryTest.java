@@ -14,8 +14,8 @@ import java.time.Duration;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** C033: a release that found no connection can be repeated, and then frees the lock. */
-// What a failed test still holds is given back when its client is closed.
+/** A release that failed without a connection can be retried, and then frees the lock. */
+// Closing the client releases whatever a failed test still holds.
 @Tag("slow")
 @SuppressWarnings("LockNotBeforeTry")
 class ReleaseRetryTest {

@@ -16,7 +16,7 @@ import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** C073: locks all over a Cluster stay held for long, and while slots move to other servers. */
+/** Locks on all shards of a Cluster stay held, even while slots migrate. */
 @Tag("slow")
 class RenewalDuringMigrationTest {
 

@@ -8,7 +8,7 @@ import java.time.Duration;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** C031: processes of one client name, with threads of one name, don't share a lock. */
+/** Processes with the same client name and thread names still exclude each other. */
 @Tag("slow")
 class SameClientNameTest {
 

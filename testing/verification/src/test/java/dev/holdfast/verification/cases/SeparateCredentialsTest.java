@@ -27,8 +27,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * C137: sentinels and data servers with passwords of their own, with and without TLS, where
- * certificates are for names and not for addresses; and a Cluster with both.
+ * Sentinels and data servers with separate passwords, with and without TLS, and a Cluster with both
+ * a password and TLS. The certificates are issued for host names, not IP addresses.
  */
 @Tag("slow")
 class SeparateCredentialsTest {
@@ -86,7 +86,7 @@ class SeparateCredentialsTest {
         assertThat(raw.command("WAIT", "2", "10000")).isEqualTo(2L);
       }
       group.failOver();
-      // What the old primary granted at the last moment may end with it.
+      // A last-moment grant of the old primary may be lost with it.
       await("locks of the new primary")
           .atMost(TestTimeouts.LONG)
           .ignoreException(ReleaseUnknownException.class)
@@ -166,7 +166,7 @@ class SeparateCredentialsTest {
     }
   }
 
-  /** Gives an order to each server, after which all clients have to connect anew. */
+  /** Runs a command on each server, and forces all clients to reconnect. */
   private static void runAndDisconnectClients(List<RedisServer> servers, List<String> command) {
     for (RedisServer server : servers) {
       try (RawRedis raw = server.raw()) {

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * C054: with the server down every call ends by its own timeout. {@code SilentStoreTest} and {@code
+ * While the server is down, every call ends at its own timeout. {@code SilentStoreTest} and {@code
  * SilenceDetectorTest} check the exact times.
  */
 @Tag("slow")
@@ -66,7 +66,7 @@ class ServerDownTest {
     }
   }
 
-  /** A call, and what it has to throw. */
+  /** A call and the exception that it must throw. */
   private record FailingCall(
       String description, Class<? extends Exception> expected, ThrowingCallable run) {
 
@@ -76,7 +76,6 @@ class ServerDownTest {
     }
   }
 
-  /** What else there is to hold. */
   private static List<AutoCloseable> acquireOtherPrimitives(LockClient client) throws Exception {
     client.semaphore("s").trySetPermits(2);
     client.countDownLatch("d").trySetCount(1);
@@ -88,7 +87,7 @@ class ServerDownTest {
         both.acquire(TestTimeouts.LONG));
   }
 
-  /** Those for one name come at once: that another one waits is no reason to say "taken". */
+  /** Calls for the same name run concurrently. A local waiter must not make them report "busy". */
   private static List<FailingCall> failingCalls(LockClient client, List<AutoCloseable> held) {
     DistributedLock lock = client.lock("k");
     DistributedReadWriteLock rw = client.readWriteLock("k");

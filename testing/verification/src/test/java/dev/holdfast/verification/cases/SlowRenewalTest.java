@@ -23,8 +23,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * C005: a renewal that is slow or without an answer is repeated in time, so that the store never
- * sees the holder's time run out; and the locks of other names go on.
+ * A slow or unanswered renewal is retried before the session expires in the store, and other locks
+ * remain usable.
  */
 @Tag("slow")
 class SlowRenewalTest {
@@ -32,15 +32,14 @@ class SlowRenewalTest {
   private static final Duration TTL = Duration.ofSeconds(9);
 
   /**
-   * One below the command time-out, which is 2 s here, and one for which the connection is left:
-   * the lock would not outlast it without another renewal.
+   * One delay is below the command timeout of 2 s. The other forces a reconnect, and the lock would
+   * expire without another renewal.
    */
   private static final List<Duration> DELAYS =
       List.of(Duration.ofMillis(1_500), TTL.multipliedBy(3).dividedBy(4));
 
   private static final Duration SAMPLING = Duration.ofMillis(100);
 
-  /** The digest of the script that a renewal calls. */
   private static final String RENEWAL_DIGEST =
       Script.ALL.stream()
           .filter(script -> script.file().startsWith("extend-session"))
@@ -73,7 +72,7 @@ class SlowRenewalTest {
         }
         stop.set(true);
         assertThat(others.result()).isTrue();
-        assertThat(shortest.result()).as("least time that the store had for it").isPositive();
+        assertThat(shortest.result()).as("minimum remaining time in the store").isPositive();
       }
     }
   }
@@ -82,7 +81,7 @@ class SlowRenewalTest {
     return request.name().equals("EVALSHA") && request.words().get(1).equals(RENEWAL_DIGEST);
   }
 
-  /** Watches the holder in the store until the end. */
+  /** Samples the holder's remaining time in the store until the test stops. */
   private Duration minimumRemaining(DistributedLock observed, Lease held) {
     Duration minimum = TTL;
     while (!stop.get()) {
@@ -102,7 +101,7 @@ class SlowRenewalTest {
       try {
         client.lock("short-" + i).run(Duration.ofSeconds(5), lease -> cycles.incrementAndGet());
       } catch (HoldfastException | IllegalMonitorStateException expected) {
-        // The held request blocks the connection, and with it these.
+        // The delayed renewal blocks the connection, so these calls can fail.
       }
     }
     return true;

@@ -10,7 +10,7 @@ import java.time.Duration;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** C087: a lock whose thread has ended stays held, a warning names it, closing the client frees. */
+/** A lock whose thread has ended stays held and is logged. Closing the client releases it. */
 @Tag("slow")
 class TerminatedOwnerTest {
 

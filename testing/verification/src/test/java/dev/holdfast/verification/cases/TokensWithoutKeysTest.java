@@ -12,13 +12,13 @@ import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** C080: tokens rise for each of many names, without a key that stays for any of them. */
+/** Tokens increase for each of many names, without a permanent key for each name. */
 @Tag("slow")
 class TokensWithoutKeysTest {
 
   private static final int NAMES = 5_000;
 
-  /** The table of sessions, the descriptions of clients, the version of the layout. */
+  /** The session table, the client descriptions and the layout version. */
   private static final long CONSTANT_KEYS = 3;
 
   @Test

@@ -11,7 +11,7 @@ import dev.holdfast.verification.scenario.TestTimeouts;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
-/** C076: attempts that too few replicas have confirmed leave nothing, in the store or here. */
+/** Grants that too few replicas confirm leave no state in the store or the client. */
 class UnreplicatedGrantTest {
 
   private static final int ATTEMPTS = 5;
@@ -23,7 +23,7 @@ class UnreplicatedGrantTest {
       primary.awaitReplicas(1);
       String uri = primary.uri() + "?minReplicas=1&minReplicasTimeout=200ms";
       try (LockClient a = LockClient.connect(uri);
-          // Not bound to the replica, which may take its time to catch up.
+          // Does not wait for the replica, which may be slow to catch up.
           LockClient b = LockClient.connect(primary.uri())) {
         DistributedLock lock = a.lock("k");
         replica.pause();

@@ -9,8 +9,8 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 
-/** Runs on a JVM that has virtual threads, which is why they are started by reflection. */
-// What a failed test still holds is given back when its client is closed.
+/** Runs on a JVM that has virtual threads, and starts them by reflection to compile for Java 17. */
+// Closing the client releases whatever a failed test still holds.
 @SuppressWarnings("LockNotBeforeTry")
 final class VirtualThreadsMain {
 
@@ -55,7 +55,7 @@ final class VirtualThreadsMain {
     DistributedLock lock = client.lock("k" + name).leaseTime(Duration.ofSeconds(60));
     try {
       lock.lock();
-      // No two of them are here at once, so this needs no other protection.
+      // Guarded by the lock under test.
       holders[name]++;
       LockSupport.parkNanos(5_000_000);
       if (holders[name] != 1 || !lock.isHeldByCurrentThread()) {
@@ -69,7 +69,7 @@ final class VirtualThreadsMain {
     }
   }
 
-  /** A thread that ended without unlocking leaves its lock to nobody. */
+  /** No other thread inherits the hold of a thread that ended without unlocking. */
   private void checkNoInheritance() throws Exception {
     start(() -> client.lock("left").lock()).join();
     List<Thread> threads = new ArrayList<>();

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** C028: virtual threads own what they lock, unlock it, and inherit nothing from each other. */
+/** Virtual threads own and unlock their locks, and inherit no hold from each other. */
 @Tag("slow")
 class VirtualThreadsTest {
 

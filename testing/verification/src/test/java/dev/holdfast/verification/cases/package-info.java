@@ -1,6 +1,6 @@
 /**
- * Failures that users of lock libraries have reported, those that need processes or a broken
- * network: one class for each, named after the id in {@code verification/cases.md}.
+ * Regression tests for failures reported against other lock libraries, which need real processes or
+ * network faults. {@code verification/cases.md} is the index.
  */
 @NullMarked
 package dev.holdfast.verification.cases;

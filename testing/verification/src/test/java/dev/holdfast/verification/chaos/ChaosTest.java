@@ -27,8 +27,8 @@ import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * A short run of what {@code dev/chaos} does for longer. To go through a failure again, give the
- * seed that it names to {@code dev/chaos --seed}.
+ * A short version of {@code dev/chaos}. To retry a failure, pass its seed to {@code dev/chaos
+ * --seed}.
  */
 @Tag("slow")
 @Timeout(600)

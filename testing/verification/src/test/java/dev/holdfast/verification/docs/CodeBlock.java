@@ -5,14 +5,14 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * A fenced block of a page, with the hidden comment before it.
+ * A fenced code block of a page, with the hidden test comment that precedes it.
  *
- * @param page where it stands
- * @param line the number of the line of its opening fence
- * @param language what follows the fence
- * @param directives those of the hidden comment
+ * @param page the page that contains it
+ * @param line the line number of its opening fence
+ * @param language the language tag after the fence
+ * @param directives the directives of the hidden comment
  * @param hidden the other lines of the hidden comment
- * @param lines its own lines
+ * @param lines the visible lines
  */
 record CodeBlock(
     MarkdownPage page,
@@ -33,12 +33,12 @@ record CodeBlock(
     return directives.contains(directive);
   }
 
-  /** Why it is not run; empty when it is. */
+  /** The reason for not running it; empty if it is run. */
   Optional<String> skipReason() {
     return directives.stream().filter(text -> text.startsWith(NOT_RUN)).findFirst();
   }
 
-  /** The exit code that a script is to end with. */
+  /** The expected exit code of a script. */
   int exitCode() {
     return directives.stream()
         .filter(text -> text.startsWith(EXIT))
@@ -47,7 +47,7 @@ record CodeBlock(
         .orElse(0);
   }
 
-  /** The hidden lines before, the block, the hidden lines after. */
+  /** The visible lines, surrounded by the hidden lines before and after the divider. */
   List<Line> linesWithHidden() {
     int divider = hidden.stream().map(Line::text).toList().indexOf(DIVIDER);
     List<Line> result = new ArrayList<>(divider < 0 ? hidden : hidden.subList(0, divider));
@@ -58,7 +58,7 @@ record CodeBlock(
     return result;
   }
 
-  /** Directives that nobody knows, or that lack what they need. */
+  /** Unknown or incomplete directives. */
   List<String> invalidDirectives() {
     return directives.stream()
         .filter(text -> !isKnown(text))
@@ -72,7 +72,7 @@ record CodeBlock(
         || directive.matches(NOT_RUN + ", .{10,}");
   }
 
-  /** Where it stands, for messages. */
+  /** The page and line, as a message prefix. */
   String location() {
     return page.name() + ":" + line + ": ";
   }

@@ -9,10 +9,10 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
-/** Looks up the names of code that pages mention. */
+/** Checks that the classes, methods and artifacts that pages mention exist. */
 final class CodeReferences {
 
-  /** Names that can only be those of our own test classes and contracts. */
+  /** Matches names that can only refer to this project's test classes and contracts. */
   private static final Pattern TEST_CLASS =
       Pattern.compile("([A-Z]\\w*(?:Test|Contract|Contracts)|C\\d{3}_\\w+)(?:#(\\w+))?");
 
@@ -25,7 +25,7 @@ final class CodeReferences {
   private final Set<String> javaFiles =
       new TreeSet<>(Repository.files(name -> name.endsWith(".java")));
 
-  /** Test classes, and methods of ours, that a page mentions and that do not exist. */
+  /** Reports the test classes and project methods that a page mentions but that do not exist. */
   List<String> problems(MarkdownPage page) {
     List<String> problems = new ArrayList<>();
     for (Line span : page.codeSpans()) {
@@ -58,7 +58,7 @@ final class CodeReferences {
     return files.stream().anyMatch(file -> pattern.matcher(Repository.read(file)).find());
   }
 
-  /** Coordinates of ours that the build does not make. */
+  /** Reports Maven coordinates that the build does not produce. */
   static List<String> invalidCoordinates(MarkdownPage page) {
     String version = projectVersion();
     List<String> problems = new ArrayList<>();
@@ -69,7 +69,7 @@ final class CodeReferences {
         String pom = "/" + coordinates.group(1) + "/pom.xml";
         boolean isModule = !Repository.files(name -> ("/" + name).endsWith(pom)).isEmpty();
         if (!isModule || !coordinates.group(2).equals(version)) {
-          problems.add(block.location() + "the build makes no " + coordinates.group());
+          problems.add(block.location() + "the build does not produce " + coordinates.group());
         }
       }
     }

@@ -19,7 +19,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What pages say about code is there, and what must be on a page is on it. */
+/**
+ * Checks that the code that pages mention exists, and that all options, errors and guarantees are
+ * documented.
+ */
 class CodeReferencesTest {
 
   private static final String ERRORS = "docs/reference/errors.md";
@@ -110,7 +113,7 @@ class CodeReferencesTest {
 
   @Test
   void everySpringBootProperty_isDocumented() throws ClassNotFoundException {
-    // By its name: the annotations on it are Spring Boot's, which is not there.
+    // Loaded by name, because its Spring Boot annotations are not on the class path.
     Class<?> properties = Class.forName("dev.holdfast.spring.boot.HoldfastProperties");
 
     assertThat(codeSpans("docs/spring.md").stream().map(text -> text.replaceAll("\\[.*", "")))

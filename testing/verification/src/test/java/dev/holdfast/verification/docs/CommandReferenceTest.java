@@ -7,7 +7,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
-/** The reference of the command tells all of its options and exit codes, and no others. */
+/** Checks that the CLI reference lists every option, and exactly the existing exit codes. */
 class CommandReferenceTest {
 
   private static final String CLI = "docs/reference/cli.md";

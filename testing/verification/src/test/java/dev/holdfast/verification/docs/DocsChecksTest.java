@@ -8,7 +8,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Each check of the documents finds a fault that was planted. */
+/** Verifies that each documentation check detects a planted error. */
 class DocsChecksTest {
 
   @TempDir Path folder;

@@ -5,14 +5,14 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Compares what was printed with what a page says is printed. */
+/** Compares a snippet's output with the output that its page documents. */
 final class ExpectedOutput {
 
   private static final String ANY = "…";
 
   private ExpectedOutput() {}
 
-  /** The block of a page that tells what another one prints, if there is one. */
+  /** Returns the output block that follows a snippet's last block, if there is one. */
   static List<CodeBlock> blockAfter(MarkdownPage page, CodeBlock last) {
     int next = page.blocks().indexOf(last) + 1;
     return next < page.blocks().size() && page.blocks().get(next).hasDirective("output")
@@ -20,7 +20,7 @@ final class ExpectedOutput {
         : List.of();
   }
 
-  /** Whether the lines are as expected. */
+  /** Whether the printed lines match the expected block. */
   static boolean matches(CodeBlock expected, String printed) {
     String pattern =
         expected.lines().stream()

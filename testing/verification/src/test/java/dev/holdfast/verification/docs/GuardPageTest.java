@@ -6,7 +6,10 @@ import java.util.List;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
-/** The tables that the page of the guards shows are those that the guards make. */
+/**
+ * Checks that the table definitions in the guards' documentation match those that the guards
+ * create.
+ */
 class GuardPageTest {
 
   @Test

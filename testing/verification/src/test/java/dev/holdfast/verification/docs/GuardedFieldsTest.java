@@ -7,8 +7,8 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
 /**
- * Every non-final engine field and plain collection says what guards it: in a comment above its
- * group of fields, or in the class comment.
+ * Checks that every non-final engine field and non-concurrent collection documents its guard: in a
+ * comment above its group of fields, or in the class comment.
  */
 class GuardedFieldsTest {
 

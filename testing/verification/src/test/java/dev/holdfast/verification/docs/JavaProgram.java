@@ -7,16 +7,16 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * A source file made of the Java blocks of a page that belong together.
+ * A source file assembled from a page's Java block and its continuations.
  *
- * @param location where it stands, for messages
- * @param className the class whose main method is to be run
- * @param lines its lines, each with its number in the page; 0 for those that were added here
- * @param run whether it is run after it was compiled
+ * @param location the page and line, for messages
+ * @param className the main class
+ * @param lines the source lines with their line numbers in the page; 0 for generated lines
+ * @param run whether it is run, or only compiled
  */
 record JavaProgram(String location, String className, List<Line> lines, boolean run) {
 
-  /** What every snippet may use without an import, as its reader would let the editor add it. */
+  /** Imports that snippets may omit, because a reader's IDE would add them. */
   private static final List<String> IMPORTS =
       List.of(
           "import dev.holdfast.*;",
@@ -85,7 +85,7 @@ record JavaProgram(String location, String className, List<Line> lines, boolean 
     return String.join("\n", lines.stream().map(Line::text).toList());
   }
 
-  /** The number in the page of a line of the source, counted from 1. */
+  /** Maps a 1-based source line to its line in the page. */
   int pageLine(long sourceLine) {
     return sourceLine < 1 || sourceLine > lines.size()
         ? 0

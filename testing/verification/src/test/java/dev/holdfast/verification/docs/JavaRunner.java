@@ -24,14 +24,16 @@ import javax.tools.SimpleJavaFileObject;
 import javax.tools.StandardJavaFileManager;
 import javax.tools.ToolProvider;
 
-/** Compiles programs out of pages against our own class path, and runs them in this JVM. */
+/** Compiles documentation snippets against the test class path, and runs them in this JVM. */
 final class JavaRunner {
 
   private static final long RUN_TIMEOUT_SECONDS = 30;
 
   private static final JavaCompiler COMPILER = ToolProvider.getSystemJavaCompiler();
 
-  /** Shared, because indexing the class path takes longer than a snippet. For one thread. */
+  /**
+   * Shared, because indexing the class path takes longer than compiling a snippet. Not thread-safe.
+   */
   private static final StandardJavaFileManager FILES =
       COMPILER.getStandardFileManager(null, Locale.ROOT, StandardCharsets.UTF_8);
 
@@ -42,11 +44,7 @@ final class JavaRunner {
     this.folder = folder;
   }
 
-  /**
-   * Compiles.
-   *
-   * @return what the compiler complains of
-   */
+  /** Compiles a program and returns the compiler's diagnostics. */
   List<String> compile(JavaProgram program, String source) {
     DiagnosticCollector<JavaFileObject> diagnostics = new DiagnosticCollector<>();
     List<String> options =
@@ -69,10 +67,9 @@ final class JavaRunner {
   }
 
   /**
-   * Runs what was compiled.
+   * Runs the compiled program and returns its standard output.
    *
-   * @return what it has printed
-   * @throws AssertionError if it fails or does not end
+   * @throws AssertionError if it fails or times out
    */
   String run(JavaProgram program) {
     ByteArrayOutputStream printed = new ByteArrayOutputStream();
@@ -91,7 +88,7 @@ final class JavaRunner {
               });
       Thread thread = new Thread(task, "snippet");
       thread.setDaemon(true);
-      // As in a program that is started by itself, for libraries that make classes.
+      // As in a standalone program, for libraries that generate classes.
       thread.setContextClassLoader(loader);
       thread.start();
       Object unused = task.get(RUN_TIMEOUT_SECONDS, TimeUnit.SECONDS);
@@ -102,7 +99,7 @@ final class JavaRunner {
       throw new AssertionError(
           program.location() + "it failed", wrapped ? cause.getCause() : cause);
     } catch (TimeoutException timeout) {
-      throw new AssertionError(program.location() + "it has not ended", timeout);
+      throw new AssertionError(program.location() + "it timed out", timeout);
     } catch (InterruptedException | IOException | ReflectiveOperationException e) {
       throw new AssertionError(program.location() + "it could not be run", e);
     } finally {

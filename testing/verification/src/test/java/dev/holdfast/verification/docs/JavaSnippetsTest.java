@@ -14,7 +14,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Every Java block of every page compiles, runs, prints what the page says, and leaves nothing. */
+/**
+ * Checks that every Java block compiles, runs, prints the documented output and leaks no threads.
+ */
 @Tag("slow")
 class JavaSnippetsTest {
 

@@ -10,15 +10,15 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * What {@code ./holdfast} leaves when it has built itself, made of the jars that the running build
- * has just packaged, since to build them anew takes minutes of a whole build. That the launcher can
- * build is tried by {@code dev/test-launcher}.
+ * Creates the build output of {@code ./holdfast} from the jars that the running build has just
+ * packaged, because rebuilding them takes minutes. {@code dev/test-launcher} tests the launcher's
+ * own build.
  */
 final class LauncherBuild {
 
   private LauncherBuild() {}
 
-  /** Does nothing where the command has not been packaged in this run, so that no jar is old. */
+  /** Does nothing unless the CLI was packaged in this run, so that no stale jar is used. */
   static void installInto(Path tree) throws IOException {
     Optional<Path> cliJar =
         Arrays.stream(System.getProperty("java.class.path").split(File.pathSeparator, -1))

@@ -10,12 +10,12 @@ import java.util.List;
 import java.util.Set;
 import java.util.function.Predicate;
 
-/** Looks up the links between pages. What lies outside of the repository is not looked at. */
+/** Checks the links between pages. External links are ignored. */
 final class LinkChecker {
 
   private LinkChecker() {}
 
-  /** The links of a page that lead nowhere. */
+  /** Returns the page's broken links. */
   static List<String> problems(MarkdownPage page) {
     List<String> problems = new ArrayList<>();
     for (Line link : page.links()) {
@@ -34,7 +34,7 @@ final class LinkChecker {
     return problems;
   }
 
-  /** The pages to which no path of links leads. */
+  /** Returns the pages that cannot be reached from a start page by following links. */
   static List<String> unreachable(String start, Predicate<String> filter) {
     Set<String> reached = new HashSet<>(Set.of(start));
     ArrayDeque<String> pending = new ArrayDeque<>(reached);

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Every link of every page leads somewhere. */
+/** Checks that no link is broken and no page is orphaned. */
 class LinksTest {
 
   @Test

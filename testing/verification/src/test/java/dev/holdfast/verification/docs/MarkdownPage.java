@@ -11,12 +11,12 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * A Markdown page, as far as our checks look at it.
+ * A Markdown page, parsed as far as the documentation checks require.
  *
- * @param name its path below the root of the repository, with slashes
+ * @param name its path relative to the repository root, with forward slashes
  * @param lines its lines
  * @param blocks its fenced blocks in order
- * @param prose its lines outside of blocks and comments
+ * @param prose its lines outside blocks and comments
  */
 record MarkdownPage(String name, List<String> lines, List<CodeBlock> blocks, List<Line> prose) {
 
@@ -35,13 +35,13 @@ record MarkdownPage(String name, List<String> lines, List<CodeBlock> blocks, Lis
     return page;
   }
 
-  /** The folder in which it stands. */
+  /** The folder that contains the page. */
   Path folder() {
     Path parent = Path.of(name).getParent();
     return parent == null ? Path.of("") : parent;
   }
 
-  /** The headings without their marks. */
+  /** The headings without their leading hashes. */
   List<Line> headings() {
     return prose.stream()
         .flatMap(
@@ -54,7 +54,7 @@ record MarkdownPage(String name, List<String> lines, List<CodeBlock> blocks, Lis
         .toList();
   }
 
-  /** The anchors that its headings make, as GitHub makes them. */
+  /** The anchors that GitHub generates for its headings. */
   List<String> anchors() {
     List<String> anchors = new ArrayList<>();
     for (Line heading : headings()) {
@@ -79,12 +79,12 @@ record MarkdownPage(String name, List<String> lines, List<CodeBlock> blocks, Lis
     return matches(LINK);
   }
 
-  /** What stands between back-ticks in its prose. */
+  /** The inline code spans in its prose. */
   List<Line> codeSpans() {
     return matches(CODE);
   }
 
-  /** Finds what may go on in the next line. */
+  /** Finds matches in the prose, including those that span lines. */
   private List<Line> matches(Pattern pattern) {
     String text = String.join("\n", prose.stream().map(Line::text).toList());
     List<Line> found = new ArrayList<>();
@@ -96,7 +96,7 @@ record MarkdownPage(String name, List<String> lines, List<CodeBlock> blocks, Lis
     return found;
   }
 
-  /** Goes through the lines once. */
+  /** A single-pass parser. */
   private static final class Parser {
 
     private final MarkdownPage page;
@@ -136,7 +136,7 @@ record MarkdownPage(String name, List<String> lines, List<CodeBlock> blocks, Lis
         next++;
       }
       if (next == page.lines.size()) {
-        throw new IllegalStateException(page.name + ":" + opening + ": the block has no end");
+        throw new IllegalStateException(page.name + ":" + opening + ": unterminated block");
       }
       next++;
       page.blocks.add(new CodeBlock(page, opening, language, directives, hidden, lines));
@@ -150,7 +150,7 @@ record MarkdownPage(String name, List<String> lines, List<CodeBlock> blocks, Lis
       boolean ended = false;
       while (!ended) {
         if (next == page.lines.size()) {
-          throw new IllegalStateException(page.name + ":" + opening + ": the comment has no end");
+          throw new IllegalStateException(page.name + ":" + opening + ": unterminated comment");
         }
         String text = page.lines.get(next);
         ended = text.endsWith(COMMENT_END);

@@ -4,32 +4,32 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 
-/** Looks at lengths and marks. */
+/** Checks line lengths, whitespace and code block languages. */
 final class PageFormat {
 
   private static final int COLUMNS_MAX = 100;
 
-  /** A block without a language says so, lest a command escapes its test. */
+  /** Every block must declare a language, so that no command goes untested. */
   private static final List<String> LANGUAGES = List.of("java", "sh", "text", "xml", "json", "lua");
 
-  /** The pages whose dialogues with a server are carried out by the tests of its store. */
+  /** The pages whose console transcripts are executed by their store's tests. */
   private static final Set<String> PROTOCOL_PAGES =
       Set.of("docs/protocol/redis.md", "docs/protocol/etcd.md");
 
   private PageFormat() {}
 
-  /** What is wrong with the form of a page. */
+  /** Returns the page's format violations. */
   static List<String> problems(MarkdownPage page) {
     List<String> problems = new ArrayList<>();
     for (int i = 0; i < page.lines().size(); i++) {
       String text = page.lines().get(i);
       String location = page.name() + ":" + (i + 1) + ": ";
-      // The rows of a table can't be broken.
+      // Table rows cannot be wrapped.
       if (!text.startsWith("|") && text.codePointCount(0, text.length()) > COLUMNS_MAX) {
         problems.add(location + "longer than " + COLUMNS_MAX + " columns");
       }
       if (!inTranscript(page, i + 1) && !text.equals(text.replace("\t", " ").stripTrailing())) {
-        problems.add(location + "a tab, or blanks at the end");
+        problems.add(location + "contains a tab or trailing whitespace");
       }
     }
     for (CodeBlock block : page.blocks()) {
@@ -43,7 +43,7 @@ final class PageFormat {
     return problems;
   }
 
-  /** What a server prints is shown as it is. */
+  /** Server output is shown verbatim. */
   private static boolean inTranscript(MarkdownPage page, int line) {
     return page.blocks().stream()
         .filter(block -> block.language().equals("console"))

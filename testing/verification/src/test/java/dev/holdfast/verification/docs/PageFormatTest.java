@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** The form that all pages keep. */
+/** Checks the format of all pages. */
 class PageFormatTest {
 
   @Test

@@ -7,7 +7,7 @@ import java.util.Arrays;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** The pictures of the pages are those that the demos make. */
+/** Checks that every demo is documented, with its picture. */
 class PicturesTest {
 
   private static final int CHARACTERS_MAX = 60_000;

@@ -7,8 +7,8 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * The messages that a page quotes, in italics, as fragments between punctuation marks and what
- * differs from one time to the next: {@code …}, or one of the examples that the pages use.
+ * Extracts the error messages that a page quotes in italics. They are split into constant fragments
+ * at punctuation and at variable parts: {@code …}, or one of the example values that the pages use.
  */
 final class QuotedMessages {
 

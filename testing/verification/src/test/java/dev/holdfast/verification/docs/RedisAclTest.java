@@ -27,14 +27,16 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** The rights that the page of the Redis protocol lists are enough, and are not too many. */
+/**
+ * Checks that the ACLs in the Redis protocol documentation are sufficient and not too permissive.
+ */
 class RedisAclTest {
 
   private static final String PAGE = "docs/protocol/redis.md";
 
   private static final String SENTINEL_CHANNEL = "&+switch-master";
 
-  /** What a block of the page says, word by word. */
+  /** Returns the words of the first block whose first line matches. */
   private static List<String> documentedAcl(Predicate<String> firstLine) {
     List<String> lines =
         Repository.page(PAGE).blocks().stream()
@@ -54,7 +56,7 @@ class RedisAclTest {
     return documentedAcl(line -> line.startsWith("ACL SETUSER") && line.contains(SENTINEL_CHANNEL));
   }
 
-  /** The additional ones; as the page says, version 6.2 does not know the last four. */
+  /** Adds the Cluster permissions. As documented, Redis 6.2 does not support the last four. */
   private static List<String> documentedClusterAcl(RedisVersion version) {
     List<String> more = documentedAcl(line -> line.startsWith("+cluster|slots"));
     int unknown = version == RedisVersion.EMBEDDED_6_2 ? 4 : 0;
@@ -164,7 +166,7 @@ class RedisAclTest {
         RedisServer former = group.primary();
         group.failOver();
         awaitClientsDisconnected(former);
-        // Whoever waits shortly is refused while its session is not verified yet.
+        // An acquisition with a short timeout would be refused until the session has been verified.
         two.lock("a").acquire().close();
         assertThat(two.lock("b").isLocked()).isTrue();
         exercise(one.lock("c"), two.lock("c"));
@@ -173,7 +175,10 @@ class RedisAclTest {
     }
   }
 
-  /** What is taken of a former primary, by clients that have not heard of it, is lost. */
+  /**
+   * A lock acquired on the former primary, by a client that has not detected the failover, would be
+   * lost.
+   */
   private static void awaitClientsDisconnected(RedisServer former) {
     await()
         .atMost(Duration.ofSeconds(20))
@@ -186,7 +191,7 @@ class RedisAclTest {
             });
   }
 
-  /** Grants, queues, cancels, hands on, bounds, inspects and releases. */
+  /** Grants, queues, cancels, hands off, sets a lease time, inspects and releases. */
   private static void exercise(DistributedLock first, DistributedLock second) throws Exception {
     Lease lease = first.acquire();
     assertThat(second.tryAcquire(Duration.ofMillis(50))).isEmpty();
@@ -197,7 +202,7 @@ class RedisAclTest {
     assertThat(first.isLocked()).isFalse();
   }
 
-  /** Begins rounds, awaits them and gives up, counts down to zero, deletes. */
+  /** Starts rounds, times out waiting, counts down to zero and deletes the latch. */
   private static void exercise(DistributedCountDownLatch first, DistributedCountDownLatch second)
       throws Exception {
     for (int round = 1; round <= 2; round++) {

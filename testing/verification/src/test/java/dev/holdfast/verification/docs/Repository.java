@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
-/** The files of this repository: tests run in the folder of their module, one below the root. */
+/** Accesses the repository's files, relative to the module folder in which tests run. */
 final class Repository {
 
   static final Path ROOT = Path.of("../..").toAbsolutePath().normalize();
@@ -32,7 +32,7 @@ final class Repository {
     }
   }
 
-  /** The names of all files, below the root and with slashes, that a test of the name lets pass. */
+  /** Returns the matching file names, relative to the root and with forward slashes. */
   static List<String> files(Predicate<String> filter) {
     try (Stream<Path> found = Files.walk(ROOT)) {
       return found
@@ -57,7 +57,7 @@ final class Repository {
     return true;
   }
 
-  /** Copies all files that are ours, as a fresh clone would have them, with their rights. */
+  /** Copies the files that a fresh clone would have, preserving their permissions. */
   static void copyTo(Path folder) throws IOException {
     for (String name : files(any -> true)) {
       Path copy = folder.resolve(name);

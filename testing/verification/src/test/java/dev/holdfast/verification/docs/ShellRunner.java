@@ -10,8 +10,8 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Runs scripts out of pages with bash, in a folder of their own where {@code ./holdfast} is the
- * real launcher, and with an embedded Redis of their own.
+ * Runs documentation scripts with bash, in a separate folder where {@code ./holdfast} is the real
+ * launcher and has its own embedded Redis.
  */
 final class ShellRunner {
 
@@ -19,7 +19,7 @@ final class ShellRunner {
 
   private final Path folder;
 
-  /** What a script left behind. */
+  /** A script's exit code and combined output. */
   record Result(int exitCode, String printed) {}
 
   /** Works in an empty folder. */
@@ -27,7 +27,7 @@ final class ShellRunner {
     this.folder = folder;
   }
 
-  /** Makes {@code ./holdfast} the launcher of a source tree. */
+  /** Links {@code ./holdfast} to the launcher of a source tree. */
   ShellRunner withLauncherOf(Path tree) throws IOException {
     Path link = folder.resolve("holdfast");
     Files.deleteIfExists(link);
@@ -35,12 +35,12 @@ final class ShellRunner {
     return this;
   }
 
-  /** Only parses. */
+  /** Checks the syntax without running the script. */
   Result parse(String script) {
     return bash(List.of("-n", "-c", script));
   }
 
-  /** Runs the script to its end, and then kills the background jobs that it has left. */
+  /** Runs the script to completion, and then kills its remaining background jobs. */
   Result run(String script) {
     return bash(List.of("-eu", "-o", "pipefail", "-c", script));
   }
@@ -62,7 +62,8 @@ final class ShellRunner {
       try {
         if (!process.waitFor(TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
           process.descendants().forEach(ProcessHandle::destroyForcibly);
-          throw new AssertionError("It has not ended; so far: " + Files.readString(output));
+          throw new AssertionError(
+              "The script timed out; output so far: " + Files.readString(output));
         }
       } finally {
         killGroup(process);
@@ -83,9 +84,9 @@ final class ShellRunner {
         .waitFor(TIMEOUT_SECONDS, TimeUnit.SECONDS);
   }
 
-  /** Whether an embedded Redis of a script still runs, or is just ending. */
+  /** Whether a script's embedded Redis is still running or shutting down. */
   boolean isEmbeddedRedisRunning() {
-    // While it removes its own folder "run", that has a longer name.
+    // The "run" folder has a suffix while it is being deleted.
     String[] runFolders =
         folder.resolve("state").toFile().list((state, name) -> name.startsWith("run"));
     return runFolders != null && runFolders.length > 0;

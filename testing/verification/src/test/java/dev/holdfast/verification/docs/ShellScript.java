@@ -5,13 +5,13 @@ import java.util.List;
 import java.util.stream.Collectors;
 
 /**
- * A script made of the shell blocks of a page that belong together.
+ * A script assembled from a page's shell block and its continuations.
  *
- * @param location where it stands, for messages
- * @param last the last of its blocks
+ * @param location the page and line, for messages
+ * @param last its last block
  * @param text its lines
  * @param run whether it is run, or only parsed
- * @param exitCode with which code it is to end
+ * @param exitCode the expected exit code
  */
 record ShellScript(String location, CodeBlock last, String text, boolean run, int exitCode) {
 

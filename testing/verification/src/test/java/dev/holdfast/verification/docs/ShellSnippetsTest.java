@@ -18,8 +18,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Every command of every page runs, ends and prints as the page says. The launcher works in a copy
- * of the sources, because it builds them, and they are being built already when this runs.
+ * Checks that every shell block exits and prints as documented. The launcher runs in a copy of the
+ * sources, because it builds them and the outer build is still running.
  */
 @Tag("slow")
 class ShellSnippetsTest {

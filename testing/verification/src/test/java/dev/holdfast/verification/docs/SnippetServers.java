@@ -4,7 +4,7 @@ import dev.holdfast.testing.server.EtcdServer;
 import dev.holdfast.testing.server.RedisServer;
 import org.jspecify.annotations.Nullable;
 
-/** Servers of its own for a snippet whose text names the usual addresses. */
+/** Dedicated servers for a snippet that uses the default addresses. */
 final class SnippetServers implements AutoCloseable {
 
   static final String DEFAULT_REDIS = "redis://localhost:6379";
@@ -24,7 +24,7 @@ final class SnippetServers implements AutoCloseable {
         text.contains(DEFAULT_ETCD) ? EtcdServer.start() : null);
   }
 
-  /** The text with the addresses of these servers in place of the usual ones. */
+  /** Replaces the default addresses with those of these servers. */
   String replaceAddresses(String text) {
     String replaced = redis == null ? text : text.replace(DEFAULT_REDIS, redis.uri());
     return etcd == null ? replaced : replaced.replace(DEFAULT_ETCD, etcd.hostAndPort());

@@ -1,9 +1,9 @@
 /**
- * The documents as tests: their snippets are compiled and run, their commands are executed, their
- * links and the names in them are looked up.
+ * Tests the documentation: compiles and runs its snippets, executes its commands, and checks its
+ * links and code references.
  *
- * <p>Every fenced block of {@code java} or {@code sh} is executed as it stands. What a reader need
- * not see stands in an HTML comment directly before the block:
+ * <p>Every fenced {@code java} or {@code sh} block is executed as written. Code that readers need
+ * not see goes into an HTML comment directly before the block:
  *
  * <pre>{@code
  * <!-- test: DIRECTIVE; DIRECTIVE
@@ -13,19 +13,19 @@
  * -->
  * }</pre>
  *
- * <p>All of it is optional but the word {@code test:}. The directives are
+ * <p>Everything except the word {@code test:} is optional. The directives are:
  *
  * <ul>
- *   <li>{@code continues}: the block belongs to the program or script of the one before it
- *   <li>{@code main}: the block is a whole source file, whose {@code main} is run
- *   <li>{@code exit N}: the script ends with code N, not 0
- *   <li>{@code output}, before a block of {@code text}: this is what the block before has printed;
- *       {@code …} stands for any text
+ *   <li>{@code continues}: the block continues the program or script of the previous block
+ *   <li>{@code main}: the block is a complete source file, whose {@code main} is run
+ *   <li>{@code exit N}: the script exits with code N instead of 0
+ *   <li>{@code output}, before a {@code text} block: the expected output of the previous block;
+ *       {@code …} matches any text
  *   <li>{@code not run, REASON}: the block is only compiled, or only parsed
  * </ul>
  *
- * <p>The address {@code redis://localhost:6379} stands for a server of the test's own, and {@code
- * localhost:2379} for an etcd.
+ * <p>The addresses {@code redis://localhost:6379} and {@code localhost:2379} are replaced with
+ * those of a Redis and an etcd server that the test starts.
  */
 @NullMarked
 package dev.holdfast.verification.docs;

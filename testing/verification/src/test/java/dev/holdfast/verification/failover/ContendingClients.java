@@ -21,8 +21,8 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.stream.IntStream;
 
 /**
- * Clients that take and release locks until the end: one thread of each for moments, another one
- * for longer, so that every fail-over comes while locks are held and waited for.
+ * Clients that acquire and release locks until closed. Each has one thread with short holds and one
+ * with long holds, so that every failover happens while locks have holders and waiters.
  */
 final class ContendingClients implements AutoCloseable {
 
@@ -41,9 +41,9 @@ final class ContendingClients implements AutoCloseable {
   private volatile boolean stopped;
 
   /**
-   * Begins.
+   * Connects the clients and starts their threads.
    *
-   * @param names what the moments are about
+   * @param names the locks for the short holds
    */
   ContendingClients(String uri, int count, List<String> names) {
     this.names = names;
@@ -100,9 +100,9 @@ final class ContendingClients implements AutoCloseable {
   }
 
   /**
-   * Waits until every client has taken and released a lock after this call.
+   * Waits until every client has acquired and released a lock after this call.
    *
-   * @return how long that took
+   * @return the time that it took
    */
   Duration awaitProgress(Duration timeout) {
     long start = System.nanoTime();
@@ -111,18 +111,18 @@ final class ContendingClients implements AutoCloseable {
         () ->
             lastSuccessNanos.values().stream()
                 .allMatch(lastSuccess -> lastSuccess.get() - start > 0),
-        () -> "all clients to work; failures so far: " + failures);
+        () -> "all clients to make progress; failures so far: " + failures);
     return Duration.ofNanos(System.nanoTime() - start);
   }
 
-  /** What must never happen, and did. */
+  /** Unexpected exceptions, and violations of exclusion or token order. */
   List<String> violations() {
     List<String> all = new ArrayList<>(unexpectedErrors);
     checkers.values().forEach(checker -> all.addAll(checker.violations()));
     return all;
   }
 
-  /** How many leases there were. */
+  /** The number of leases acquired. */
   int leases() {
     return checkers.values().stream().mapToInt(ExclusionChecker::grants).sum();
   }
@@ -133,7 +133,7 @@ final class ContendingClients implements AutoCloseable {
         .formatted(leases(), failures.get(), clients.size(), names.size() + 2);
   }
 
-  /** Lets every thread come to its end, and closes the clients. */
+  /** Stops the threads and closes the clients. */
   @Override
   public void close() {
     stopped = true;

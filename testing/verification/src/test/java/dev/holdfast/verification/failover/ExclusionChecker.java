@@ -5,7 +5,10 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Who holds a lock, as the clients tell: never two at once, and with tokens that rise. */
+/**
+ * Checks the grants that clients report for one lock: at most one holder at a time, with increasing
+ * tokens. Thread-safe.
+ */
 final class ExclusionChecker {
 
   private final String name;
@@ -18,7 +21,7 @@ final class ExclusionChecker {
     this.name = name;
   }
 
-  /** A client was given the lock. What it has lost before it says so takes no seat. */
+  /** Records a grant. A lease that is already lost is ignored. */
   synchronized void recordGrant(Lease lease) {
     Lease previous = last;
     if (!lease.isHeld()) {

@@ -17,8 +17,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * Three times in a row the primary is killed while clients are at work that confirm by a replica:
- * no lock is ever held twice, tokens rise, and after the failover all clients work again.
+ * Kills the primary three times under load from clients that require replica confirmation. No lock
+ * may have two holders, tokens must increase, and all clients must recover after each failover.
  */
 @Tag("slow")
 @Timeout(300)
@@ -40,7 +40,7 @@ class FailoverUnderLoadTest {
     Duration failoverTime = Duration.ofNanos(System.nanoTime() - killedNanos);
     Duration recoveryTime = load.awaitProgress(PROGRESS_TIMEOUT);
     System.out.println(
-        "fail-over after " + failoverTime + ", all clients at work " + recoveryTime + " later");
+        "failover after " + failoverTime + ", all clients recovered " + recoveryTime + " later");
   }
 
   @Test
@@ -69,7 +69,7 @@ class FailoverUnderLoadTest {
   void clusterFailovers_preserveExclusionAndTokenOrder() throws Exception {
     RedisVersion.DISTRIBUTION.assumeAvailable();
     int shards = ShardKeys.count(true);
-    // All names of one shard, so that all clients depend on the primary that is killed.
+    // All names map to one shard, so that all clients depend on the primary that is killed.
     List<String> names =
         IntStream.range(0, 10_000)
             .mapToObj(i -> "k" + i)
@@ -95,7 +95,7 @@ class FailoverUnderLoadTest {
         Polling.until(
             FAILOVER_TIMEOUT,
             () -> isNewPrimary(cluster.primaryOf(sessionsKey), primary),
-            () -> "a fail-over");
+            () -> "a failover");
         assertAllClientsRecover(load, killedNanos);
         primary.restartWithData();
       }

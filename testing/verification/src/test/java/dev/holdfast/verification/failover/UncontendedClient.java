@@ -14,8 +14,8 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * C070: a client that holds one lock all the time, and asks for locks which nobody else wants. None
- * of those may ever be said to be busy, whatever the servers answer.
+ * A client that holds one lock throughout, and keeps requesting locks that no other client uses.
+ * Those must never be reported as busy, whatever errors the servers return.
  */
 final class UncontendedClient implements AutoCloseable {
 
@@ -32,7 +32,7 @@ final class UncontendedClient implements AutoCloseable {
   private final AtomicInteger refusals = new AtomicInteger();
   private volatile boolean stopped;
 
-  /** Begins. */
+  /** Connects, acquires the long-held lock and starts the requests. */
   UncontendedClient(String uri, String name) throws InterruptedException {
     this.client = LockClient.builder(uri).clientName("steady").connect();
     this.lock = client.lock(name);
@@ -60,12 +60,15 @@ final class UncontendedClient implements AutoCloseable {
     }
   }
 
-  /** The lock was kept, as the store says too; or its loss is told. */
+  /**
+   * Checks that no free lock was reported as busy, and that the long-held lock is either still held
+   * in the store or reported as lost.
+   */
   void stopAndVerify() throws InterruptedException {
     stopped = true;
     requester.join();
     System.out.printf(
-        "asked alone: %d taken, %d failed, %d refused; held all the time: %s%n",
+        "uncontended: %d acquired, %d failed, %d refused; held all the time: %s%n",
         acquired.get(), failures.get(), refusals.get(), held.isHeld());
     assertThat(refusals).hasValue(0);
     assertThat(acquired.get()).isPositive();

@@ -1,4 +1,4 @@
-/** Clients at work while primaries are killed. */
+/** Redis failovers under client load. */
 @NullMarked
 package dev.holdfast.verification.failover;
 

@@ -2,7 +2,7 @@ package dev.holdfast.verification.gates;
 
 import java.util.Locale;
 
-/** A check of the build, with a source file that only this check refuses. */
+/** A build check, with a source file that only this check rejects. */
 enum Gate {
   NO_WARNING(
       "found raw type",
@@ -80,17 +80,17 @@ enum Gate {
     this.members = members;
   }
 
-  /** What the build says when the check has failed. */
+  /** The message that the build prints when the check fails. */
   String message() {
     return message;
   }
 
-  /** The members of the class that the check refuses. */
+  /** The class members that the check rejects. */
   String members() {
     return members;
   }
 
-  /** The module with that class. */
+  /** The name of the module that contains that class. */
   String module() {
     return "bad-" + name().toLowerCase(Locale.ROOT).replace('_', '-');
   }

@@ -12,8 +12,8 @@ import java.util.regex.Matcher;
 import java.util.stream.Stream;
 
 /**
- * A copy of our build with other modules: one without a fault, and one for each {@link Gate} with
- * the fault that it is there for.
+ * A copy of this project's build configuration with generated modules: a valid one, and one that
+ * violates each {@link Gate}.
  */
 final class GateTestProject {
 
@@ -44,7 +44,7 @@ final class GateTestProject {
     return project;
   }
 
-  /** Builds all modules, whatever fails, and returns what Maven printed. */
+  /** Builds all modules, continuing after failures, and returns Maven's output. */
   String build() throws IOException, InterruptedException {
     Path log = root.resolve("build.log");
     Process maven =
@@ -61,7 +61,7 @@ final class GateTestProject {
             .start();
     try {
       if (!maven.waitFor(BUILD_TIMEOUT_MINUTES, TimeUnit.MINUTES)) {
-        throw new AssertionError("The trial build did not end. " + Files.readString(log));
+        throw new AssertionError("The build timed out. " + Files.readString(log));
       }
     } finally {
       maven.destroyForcibly();

@@ -14,7 +14,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Builds a project of faults with our own build, once, and looks for what it said of each. */
+/**
+ * Builds a project of faulty modules once, with this project's build configuration, and checks the
+ * error for each.
+ */
 @Tag("slow")
 class GatesTest {
 
@@ -34,7 +37,7 @@ class GatesTest {
   @ParameterizedTest
   @EnumSource
   void faultyModule_failsWithTheMessageOfItsGate(Gate gate) {
-    assumeTrue(isEnforced(gate), "Not in force on the JDK that compiles; see the root pom.xml.");
+    assumeTrue(isEnforced(gate), "Not enforced on the compiling JDK; see the root pom.xml.");
 
     assertThat(summaryOf(gate.module())).contains("FAILURE");
     assertThat(sectionOf(gate.module())).contains(gate.message());
@@ -49,7 +52,7 @@ class GatesTest {
     };
   }
 
-  /** The line of the closing summary about a module. */
+  /** A module's line in the reactor summary. */
   private static String summaryOf(String module) {
     return log.lines()
         .filter(line -> line.startsWith("[INFO] " + module + " ."))
@@ -57,13 +60,13 @@ class GatesTest {
         .orElseThrow(() -> new AssertionError("No summary of " + module + " in\n" + log));
   }
 
-  /** What was printed while a module was built. */
+  /** A module's part of the build log. */
   private static String sectionOf(String module) {
     int start = log.indexOf("[INFO] Building " + module + " ");
     int end = log.indexOf("[INFO] Building ", start + 1);
     int summary = log.indexOf("[INFO] Reactor Summary", start);
     assertThat(start).as("Start of %s in the log", module).isNotNegative();
-    // The reasons of failed goals are printed after the summary, one after the other.
+    // Maven prints the errors of all failed goals after the summary.
     String reason =
         Stream.of(log.substring(summary).split("Failed to execute goal"))
             .filter(text -> text.contains("on project " + module + ":"))

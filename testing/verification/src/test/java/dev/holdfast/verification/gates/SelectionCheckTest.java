@@ -12,7 +12,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** {@code dev/check-selection} keeps a misspelt test name from passing. */
+/** Checks that {@code dev/check-selection} fails a run with a misspelled test name. */
 class SelectionCheckTest {
 
   private static final Path SCRIPT = Path.of("../../dev/check-selection").toAbsolutePath();

@@ -1,4 +1,4 @@
-/** That each check of the build can fail. */
+/** Verifies that each build check can fail. */
 @NullMarked
 package dev.holdfast.verification.gates;
 

@@ -25,7 +25,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Loads the library anew for each case. {@code dev/test-dist} tests real packages. */
+/**
+ * Loads the library in a new class loader for each case. {@code dev/test-dist} tests real packages.
+ */
 @Tag("slow")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class LinkageTest {

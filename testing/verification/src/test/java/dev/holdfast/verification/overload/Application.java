@@ -29,11 +29,11 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The child process: one client with default settings, which holds the bystander lease and makes
- * the requests that the test asks for. No command waits for the store.
+ * The child process: one client with default settings, which holds an unrelated "bystander" lease
+ * and issues requests on the test's commands. No command waits for the store.
  *
- * <p>The main thread executes the commands. Callback and worker threads touch only the tally and
- * {@code held}.
+ * <p>The main thread executes the commands. Callback and worker threads access only {@code
+ * counters} and {@code held}.
  */
 final class Application {
 

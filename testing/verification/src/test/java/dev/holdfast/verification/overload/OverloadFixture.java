@@ -24,7 +24,7 @@ import java.util.stream.Stream;
 
 /**
  * A store, the {@link Application} behind proxies, and a rival client with a direct connection.
- * Every command and wait checks the bystander lease. For one thread.
+ * Every command and wait checks the bystander lease. Not thread-safe.
  */
 final class OverloadFixture implements AutoCloseable {
 
@@ -121,7 +121,7 @@ final class OverloadFixture implements AutoCloseable {
         TIMEOUT, () -> condition.test(send(Command.STATUS)), () -> description + "; " + describe());
   }
 
-  /** Lets time pass, and keeps checking the bystander lease. */
+  /** Waits for a fixed time, and keeps checking the bystander lease. */
   void waitFor(Duration time) {
     long end = System.nanoTime() + time.toNanos();
     await("time to pass", counts -> System.nanoTime() - end > 0);

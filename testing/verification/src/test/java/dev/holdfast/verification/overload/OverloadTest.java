@@ -64,12 +64,12 @@ class OverloadTest {
   /** Short, because the bystander lease cannot be renewed meanwhile. */
   private static final Duration OUTAGE_SETTLE_TIMEOUT = Duration.ofSeconds(4);
 
-  /** One client lives through all scenarios of a store, unless one fails. */
+  /** All scenarios of a store share one client, unless one fails. */
   private @Nullable OverloadFixture fixture;
 
   private @Nullable LoadStore fixtureStore;
 
-  /** What one run cost. The larger run's commands and bytes exclude periodic renewals. */
+  /** The cost of one run. The larger run's commands and bytes exclude periodic renewals. */
   private record Cost(
       int size,
       long requests,
@@ -184,7 +184,8 @@ class OverloadTest {
     scenario.assertOutcomes(outcomes, size);
     long renewals = scenario == Scenario.STALL ? size * elapsed.dividedBy(RENEWAL_INTERVAL) : 0;
     if (RENEW_EACH_LEASE.contains(store) && HOLD_MANY_LEASES.contains(scenario)) {
-      // They also renew whenever the number held has doubled, from 512 on: above the smaller size.
+      // These stores also renew whenever the number of held leases has doubled, starting at 512,
+      // which only the larger run reaches.
       renewals += 2L * size;
     }
     return new Cost(
@@ -197,7 +198,10 @@ class OverloadTest {
         heap);
   }
 
-  /** Measures until nothing is retained or the time is over, since short timers may remain. */
+  /**
+   * Measures until nothing is retained or the timeout expires, since short timers may still be
+   * pending.
+   */
   private static Heap settledHeap(
       OverloadFixture fixture,
       LoadStore store,

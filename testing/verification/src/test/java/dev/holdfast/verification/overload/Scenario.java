@@ -90,7 +90,9 @@ enum Scenario {
       }
     }
 
-    /** A fourth of the calls, which covers the bounded number of requests in doubt. */
+    /**
+     * A quarter of the calls, which covers the bounded number of requests with an unknown outcome.
+     */
     @Override
     int retainedMax(int size) {
       return 2 * size;
@@ -127,7 +129,10 @@ enum Scenario {
     }
   },
 
-  /** Many grants at once, whose callbacks block while they release. Last: its threads linger. */
+  /**
+   * Many grants at once, whose callbacks block while they release. Runs last, because its threads
+   * linger.
+   */
   BLOCKING_CALLBACKS {
     @Override
     void run(OverloadFixture fixture, LoadStore store, int size) {

@@ -16,13 +16,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** A count-down that is broken off on its way there or back is sent once more, and counts once. */
+/** A count-down whose request or reply is lost is retried, and counts once. */
 class CountDownRetryTest {
 
   private static final Duration TTL = Duration.ofSeconds(4);
   private static final String COUNT_DOWNS_KEY = "{hf:0}:dc:n";
 
-  /** The first request that names the count-downs is the look. */
+  /** The first request with this key is the initial read. */
   private static final MessageMatcher COUNT_DOWN =
       MessageMatcher.containing(COUNT_DOWNS_KEY).nth(2);
 
@@ -65,9 +65,9 @@ class CountDownRetryTest {
       FaultTrap trap = fault.inject(network);
       latch.countDown();
 
-      // The network tells a moment after the client has noticed.
+      // The proxy reports the fault slightly after the client notices it.
       trap.awaitTriggered(TestTimeouts.LONG);
-      // A count-down first asks whether it has counted.
+      // The script first checks whether the count-down was already applied.
       assertThat(raw.commandStats().get("sismember")).isEqualTo(fault.arrived + 1);
       assertThat(raw.commandStats().get("sadd")).isEqualTo(1);
       assertThat(direct.getCount()).isEqualTo(2);

@@ -19,7 +19,7 @@ public final class ExitingMain {
 
   private ExitingMain() {}
 
-  /** Takes the store's address, the TTL, the grace period and a {@link Program}. */
+  /** The arguments are the store's address, the TTL, the grace period and a {@link Program}. */
   public static void main(String[] arguments) throws InterruptedException {
     LockClient client =
         LockClient.builder(arguments[0])

@@ -13,8 +13,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Forty waiters of four processes cost two commands for each handoff at most, all told. */
-// What a failed test still holds is given back when its client is closed.
+/** With forty waiters in four processes, each handoff costs at most two commands in total. */
+// Closing the client releases whatever a failed test still holds.
 @Tag("slow")
 @SuppressWarnings("LockNotBeforeTry")
 class HandoffCostTest {
@@ -22,7 +22,7 @@ class HandoffCostTest {
   private static final int PROCESSES = 4;
   private static final int THREADS = 10;
 
-  /** So long that no renewal and no slow check comes in between. */
+  /** Long enough that no renewal or poll occurs during the test. */
   private static final Duration TTL = Duration.ofMinutes(3);
 
   @ParameterizedTest

@@ -6,18 +6,18 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Who was inside at which times, as processes of one machine have told it: how many units were in
- * use at most. Two that only touch don't overlap.
+ * The hold intervals that processes on one machine have reported. Intervals that only share an
+ * endpoint do not overlap.
  */
 final class HoldIntervals {
 
-  /** A moment at which units come or go. */
+  /** An instant at which units are acquired (positive) or released (negative). */
   private record Edge(long nanos, int units) {}
 
   private final List<Edge> edges = new ArrayList<>();
   private int count;
 
-  /** Adds visits of so many units each, in the words {@code FROM-TO} of a result. */
+  /** Adds intervals in the format {@code FROM-TO}, each of which held the given number of units. */
   void add(List<String> intervals, int units) {
     for (String interval : intervals) {
       int dash = interval.indexOf('-');
@@ -31,7 +31,7 @@ final class HoldIntervals {
     return count;
   }
 
-  /** The most units that were inside at any moment. */
+  /** Returns the highest number of units that were held at the same time. */
   long maxConcurrentUnits() {
     AtomicLong held = new AtomicLong();
     return edges.stream()

@@ -10,8 +10,8 @@ import java.time.Duration;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Readers and writers that are killed hold up others for a TTL at most. */
-// What a failed test still holds is given back when its client is closed.
+/** Killed readers and writers block others for at most one TTL. */
+// Closing the client releases whatever a failed test still holds.
 @Tag("slow")
 @SuppressWarnings("LockNotBeforeTry")
 class KilledReaderTest {

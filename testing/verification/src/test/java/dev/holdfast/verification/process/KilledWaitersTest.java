@@ -14,8 +14,8 @@ import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** A process that is killed while twenty of its threads wait holds up the others a little. */
-// What a failed test still holds is given back when its client is closed.
+/** A process that is killed with twenty waiting threads delays the others by at most one TTL. */
+// Closing the client releases whatever a failed test still holds.
 @Tag("slow")
 @SuppressWarnings("LockNotBeforeTry")
 class KilledWaitersTest {
@@ -46,7 +46,7 @@ class KilledWaitersTest {
       b.send("t1 lock k");
       RedisFixture.awaitQueue(a.lock("k"), 1);
       b.process().kill();
-      // Then the server knows that its connection is closed: only the holder's is left.
+      // Wait until the server has noticed the closed connection, and only the holder subscribes.
       await("the end of the waiter's connection")
           .atMost(TestTimeouts.LONG)
           .until(
@@ -59,7 +59,7 @@ class KilledWaitersTest {
     }
   }
 
-  /** Threads that don't ask for strict order share one place in the store's queue. */
+  /** The waiters of a plain lock in one client share one queue entry. */
   private static void assertNextAcquires(String name, int entries, Duration ttl) throws Exception {
     try (RedisFixture fixture = RedisFixture.create()) {
       RemoteClient b = fixture.process(ttl);

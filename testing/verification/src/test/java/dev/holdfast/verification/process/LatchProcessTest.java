@@ -13,7 +13,7 @@ import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Processes that await a latch and count it down, while some of them, or its data, are lost. */
+/** Processes await and count down a latch, while some are killed or the latch's data is lost. */
 @Tag("slow")
 class LatchProcessTest {
 
@@ -24,7 +24,7 @@ class LatchProcessTest {
         .atMost(TestTimeouts.LONG)
         .until(
             () -> {
-              // Not one connection for all looks: a server may be restarted.
+              // A new connection for each poll, because the server may be restarted.
               try (RawRedis raw = fixture.server().raw()) {
                 return raw.command("HLEN", "{hf:0}:dw:n").equals(count);
               }
@@ -111,7 +111,7 @@ class LatchProcessTest {
     awaitLatchWaiters(fixture, 2);
 
     loseData.run();
-    // Even when the count is set anew, nobody takes the new round for the lost one.
+    // Waiters must not mistake a new round for the lost one.
     assertThat(latch.trySetCount(1)).isTrue();
 
     for (RemoteClient process : awaiting) {

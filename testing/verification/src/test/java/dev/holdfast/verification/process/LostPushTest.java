@@ -11,8 +11,8 @@ import dev.holdfast.verification.scenario.TestTimeouts;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
-/** A grant whose message was lost is found right after the reconnect. */
-// What a failed test still holds is given back when its client is closed.
+/** A grant whose notification was lost is found right after the reconnect. */
+// Closing the client releases whatever a failed test still holds.
 @SuppressWarnings("LockNotBeforeTry")
 class LostPushTest {
 

@@ -14,7 +14,7 @@ import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** A process that was stopped past its lease knows at once that it lost it, and says so once. */
+/** A process that is paused beyond its TTL sees the loss on resuming, and is notified once. */
 @Tag("slow")
 class PausedHolderTest {
 
@@ -49,7 +49,7 @@ class PausedHolderTest {
         assertThat(handle.isHeld()).isTrue();
         assertThat(owned.isHeld()).isTrue();
       }
-      // It goes on with a fresh session, and is not told again of the old one.
+      // The client continues with a new session, and the old loss is not reported again.
       assertThat(Long.parseLong(a.call("t1", "acquire", "handle 20000").get(0)))
           .isGreaterThan(tokenA);
       assertThat(a.call("t1", "losses", "")).isEqualTo(List.of("2", "1"));

@@ -13,8 +13,8 @@ import java.time.Duration;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** A process that was stopped while it read, or held permits, knows at once that it lost them. */
-// What a failed test still holds is given back when its client is closed.
+/** A process that is paused while it holds read locks or permits sees the loss on resuming. */
+// Closing the client releases whatever a failed test still holds.
 @Tag("slow")
 @SuppressWarnings("LockNotBeforeTry")
 class PausedSharedHolderTest {

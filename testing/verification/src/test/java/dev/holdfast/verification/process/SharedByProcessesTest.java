@@ -14,20 +14,20 @@ import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Readers, writers and permits of several processes, of which one is killed in the midst of it. */
-// What a failed test still holds is given back when its client is closed.
+/** Readers, writers and permit holders in several processes, which may be killed under load. */
+// Closing the client releases whatever a failed test still holds.
 @Tag("slow")
 @SuppressWarnings("LockNotBeforeTry")
 class SharedByProcessesTest {
 
-  /** Of those who are killed. */
+  /** The TTL of the processes that are killed. */
   private static final Duration TTL = Duration.ofSeconds(3);
 
   private static final int PROCESSES = 3;
   private static final int ROUNDS = 40;
   private static final int ENDLESS = 1_000_000;
 
-  /** A writer counts as more than all readers together. */
+  /** A writer weighs more than all readers together. */
   private static final int WRITER_UNITS = 1_000;
 
   private static final int PERMITS = 4;
@@ -100,7 +100,7 @@ class SharedByProcessesTest {
         process.send("u4 cyclePermits s " + ENDLESS + " " + PERMITS);
       }
       for (RemoteClient process : processes) {
-        // In the midst of it: all have been served for a while.
+        // Kill it only after the workload has run for a while.
         for (int i = 0; i < 20; i++) {
           assertThat(lock.writeLock().tryLock(TestTimeouts.LONG)).isTrue();
           lock.writeLock().unlock();

@@ -1,4 +1,4 @@
-/** Processes that are killed, stopped, told to end, and what others see of it. */
+/** Tests with client processes that are killed, paused or shut down. */
 @NullMarked
 package dev.holdfast.verification.process;
 

@@ -14,7 +14,7 @@ import java.util.stream.Stream;
 
 /**
  * An application instance that locks with Redisson or Holdfast. Reads {@code COMMAND ARGUMENT}
- * lines and answers each with {@code = RESULT}. Redisson is called by reflection, because its
+ * lines and replies to each with {@code = RESULT}. Redisson is called by reflection, because its
  * versions and their Netty must stay off the test class path.
  */
 final class InstanceMain {

@@ -52,8 +52,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Holdfast beside each Redisson version, on each topology. Locks last ten minutes and Holdfast's
- * polling is switched off, so only a message can wake a waiter in time.
+ * Tests Holdfast together with each Redisson version, on each topology. Locks last ten minutes and
+ * Holdfast's polling is disabled, so only a message can wake a waiter in time.
  */
 @Tag("slow")
 class RedissonInteropTest {
@@ -78,7 +78,7 @@ class RedissonInteropTest {
     try (InstanceProcess redisson = InstanceProcess.withRedisson(major)) {
       assertLocksAreShared(redisson, CLUSTER.uri(), name -> CLUSTER.primaryOf(name).orElseThrow());
       if (major == 4) {
-        // Version 3.27 has no such setting, and uses either kind of message by chance.
+        // Version 3.27 has no such setting, and uses either kind of message unpredictably.
         redisson.call("shutdown client");
         redisson.call("sharding OFF");
         assertLocksAreShared(

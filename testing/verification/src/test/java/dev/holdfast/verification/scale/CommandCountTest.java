@@ -20,12 +20,12 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** What locking costs the server, counted by the server itself. */
+/** The number of commands that locking costs, according to the server's statistics. */
 @SuppressWarnings("LockNotBeforeTry") // Between lock and unlock only counters are read.
 @Tag("slow")
 class CommandCountTest {
 
-  /** So long that no renewal and no slow check comes in between. */
+  /** Long enough that no renewal or poll occurs during a test. */
   private static final Duration TTL = Duration.ofMinutes(10);
 
   private static RedisServer server;
@@ -47,7 +47,7 @@ class CommandCountTest {
     return LockClient.builder(server.uri()).sessionTtl(ttl).connect();
   }
 
-  /** Calls that clients made; what scripts call inside is not counted again as a call of theirs. */
+  /** Counts script calls by clients, excluding the commands that the scripts run. */
   private static long scriptCalls() {
     Map<String, Long> stats = raw.commandStats();
     return stats.getOrDefault("evalsha", 0L) + stats.getOrDefault("eval", 0L);
@@ -152,7 +152,7 @@ class CommandCountTest {
       CompletableFuture<Lease> waiting = lock.acquireAsync(Duration.ofMinutes(1));
       await().until(() -> lock.inspect().queue().size() == 1);
       long notifications = raw.commandStats().getOrDefault("publish", 0L);
-      assertThat(notifications).as("the holder is told that somebody waits").isEqualTo(1);
+      assertThat(notifications).as("notifications to the holder").isEqualTo(1);
       raw.resetStats();
       RedisFixture.sleep(Duration.ofSeconds(2));
       assertThat(scriptCalls()).isZero();
@@ -162,7 +162,7 @@ class CommandCountTest {
     }
   }
 
-  /** C047; that it costs no processor time either is seen on every store. */
+  /** The contract suite checks on every store that this wait uses no CPU either. */
   @Test
   void multiLockWaiter_withALongLeaseTime_sendsNoCommands() throws Exception {
     try (LockClient holder = connect(TTL);
@@ -198,11 +198,11 @@ class CommandCountTest {
           .during(ttl)
           .atMost(ttl.multipliedBy(2))
           .until(() -> leases.get(0).isHeld() && leases.get(9_999).isHeld());
-      // First, because another renewal can come in between.
+      // Read first, because another renewal may occur between the two reads.
       long recordReads = raw.commandStats().get("get");
       long renewals = scriptCalls();
       assertThat(renewals).as("renewals in one TTL").isBetween(2L, 4L);
-      assertThat(recordReads).as("records that they looked at").isBetween(1L, 100 * renewals);
+      assertThat(recordReads).as("records read by the renewals").isBetween(1L, 100 * renewals);
       assertThat(leases).allMatch(Lease::isHeld);
     }
     await().untilAsserted(() -> assertThat(LeftoverKeys.of(raw)).isEmpty());

@@ -24,7 +24,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Reaches those limits of {@code docs/reference/limits.md} that no other test does. */
+/** Checks the limits in {@code docs/reference/limits.md} that no other test covers. */
 class DocumentedLimitsTest {
 
   private static final String MEMORY = "memory://documented-limits";
@@ -142,7 +142,8 @@ class DocumentedLimitsTest {
         LockClient client = LockClient.connect(server.uri() + "?timeout=1m")) {
       DistributedLock lock = client.lock("a");
       var unused = lock.acquire();
-      // Copies of the holder's session wait, which is much faster than making the requests.
+      // Insert waiters with the holder's session directly, which is much faster than sending
+      // requests.
       raw.command(
           "EVAL",
           """

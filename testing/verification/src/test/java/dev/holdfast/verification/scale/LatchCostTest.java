@@ -15,10 +15,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
-/** What a latch costs the server, counted by the server and the networks themselves. */
+/** The commands and messages that a latch costs, as counted by the server and the proxies. */
 class LatchCostTest {
 
-  /** The slow check comes after a third of it, long after these tests. */
+  /** The first poll comes after a third of this, long after these tests. */
   private static final Duration TTL = Duration.ofMinutes(10);
 
   private static final int CLIENTS = 3;
@@ -42,7 +42,7 @@ class LatchCostTest {
         for (int j = 0; j < AWAITS; j++) {
           awaits.add(client.countDownLatch("n").awaitAsync());
         }
-        // An answer to the last who came: what has asked by then has been answered.
+        // Once this call returns, all earlier awaits have their replies too.
         assertThat(client.countDownLatch("n").await(Duration.ZERO)).isFalse();
       }
       awaitLatchWaiters(raw, CLIENTS);
@@ -58,7 +58,7 @@ class LatchCostTest {
       for (int i = 0; i < CLIENTS; i++) {
         assertThat(networks.get(i).pushes() - before.get(i)).isEqualTo(1);
       }
-      assertThat(RedisFixture.scriptCalls(raw)).as("a look, and the count-down").isEqualTo(2);
+      assertThat(RedisFixture.scriptCalls(raw)).as("a read, and the count-down").isEqualTo(2);
       awaitLatchWaiters(raw, 0);
     }
   }
@@ -70,7 +70,7 @@ class LatchCostTest {
       DistributedCountDownLatch counting = fixture.client(TTL).countDownLatch("n");
       DistributedCountDownLatch awaiting = fixture.client(TTL).countDownLatch("n");
       counting.trySetCount(2);
-      // It has a session from then on.
+      // Opens the session.
       assertThat(awaiting.await(Duration.ZERO)).isFalse();
       awaitLatchWaiters(raw, 0);
       raw.resetStats();

@@ -5,14 +5,13 @@ import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 
-/** What a Redis server still has, beyond the documented constant keys. */
+/** Lists the keys of a Redis server, except for the documented constant ones. */
 final class LeftoverKeys {
 
   private static final Set<String> CONSTANT_KEYS = Set.of("{hf:0}:s", "{hf:0}:i", "{hf:0}:v");
 
   private LeftoverKeys() {}
 
-  /** All keys that are not constant ones. */
   static Set<String> of(RawRedis raw) {
     Set<String> keys = new TreeSet<>();
     String cursor = "0";

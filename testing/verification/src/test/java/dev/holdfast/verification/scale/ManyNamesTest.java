@@ -20,8 +20,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * C079: a name that is not in use costs nothing, in the heap and in Redis, whatever was done with
- * it. With {@code -Dnames=1000000} it takes a few minutes.
+ * A name that is no longer in use takes no memory in the client or in Redis, however it was used.
+ * With {@code -Dnames=1000000} the test takes a few minutes.
  */
 @Timeout(480)
 @Tag("slow")
@@ -30,10 +30,10 @@ class ManyNamesTest {
   private static final int NAMES = Integer.getInteger("names", 250_000);
   private static final int MAX_IN_FLIGHT = 256;
 
-  /** Every so many names one is refused, one left to its lease time, and one only asked about. */
+  /** Of this many names, one is refused, one expires and one is only queried. */
   private static final int PATTERN_LENGTH = 10;
 
-  /** Less than an entry of a map would take for each name. */
+  /** Less than one map entry for each name would need. */
   private static final long MAX_HEAP_GROWTH_BYTES = 4L * 1024 * 1024;
 
   private static final Duration LONG = Duration.ofSeconds(30);
@@ -50,9 +50,7 @@ class ManyNamesTest {
       await("the end of the last lease times")
           .atMost(LONG)
           .untilAsserted(() -> assertThat(LeftoverKeys.of(raw)).isEmpty());
-      assertThat(usedHeap() - before)
-          .as("bytes more in the heap")
-          .isLessThan(MAX_HEAP_GROWTH_BYTES);
+      assertThat(usedHeap() - before).as("heap growth in bytes").isLessThan(MAX_HEAP_GROWTH_BYTES);
     }
   }
 
@@ -83,7 +81,7 @@ class ManyNamesTest {
     assertThat(failures).isEmpty();
   }
 
-  /** Somebody else holds it meanwhile. */
+  /** Requests the lock while another client holds it, and expects a refusal. */
   private static CompletionStage<Void> requestWhileHeld(DistributedLock lock, LockClient holder) {
     return holder
         .lock(lock.name())

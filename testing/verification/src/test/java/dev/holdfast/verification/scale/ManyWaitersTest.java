@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Thousands of threads that wait over a client's one connection. */
+/** Thousands of threads wait over one client's single connection. */
 @Timeout(240)
 @Tag("slow")
 class ManyWaitersTest {

@@ -34,8 +34,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * Ten thousand attempts that end in every way, over a network that swallows answers: while the
- * client lives, nothing of them remains in Redis.
+ * Ten thousand attempts end in every possible way while the network drops replies. They must leave
+ * nothing in Redis, although the client is still alive.
  */
 @Timeout(240)
 @Tag("slow")
@@ -97,10 +97,10 @@ class OrphansTest {
       try {
         attempt(lock, random);
       } catch (InterruptedException | HoldfastException expected) {
-        // Every way to end is allowed here; what matters is what remains.
+        // Any outcome is valid; only leftovers matter.
         outcomes.merge(expected.getClass().getSimpleName(), 1, Integer::sum);
         if (expected instanceof StoreUnavailableException) {
-          // Else most attempts would be spent on the pauses in which there is no connection.
+          // Back off, or outages would use up most of the attempts.
           LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(200));
         }
       } catch (IllegalMonitorStateException lost) {
@@ -160,8 +160,8 @@ class OrphansTest {
     while (!stop.get()) {
       LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(5));
       threads.get(random.nextInt(THREADS)).interrupt();
-      // One at a time, and each only when the client is at work again: faults that were set up
-      // during an outage would all hit the next connection, on a slow machine for ever.
+      // Inject one fault at a time, once the client has recovered. Faults armed during an outage
+      // would all hit the next connection, and a slow machine would never recover.
       boolean recovered = proxy.replies() - repliesAtLastFault > REPLIES_BETWEEN_FAULTS;
       if (recovered && (last == null || last.isTriggered())) {
         repliesAtLastFault = proxy.replies();

@@ -192,8 +192,8 @@ class TimeoutCostTest {
   }
 
   /**
-   * The least of four measurements, because renewals and polls add to some. From the fifth on, a
-   * timeout could reuse an earlier read.
+   * Returns the minimum of four measurements, because renewals and polls inflate some. From the
+   * fifth on, a timeout could reuse an earlier read.
    */
   private static long cost(LongSupplier counter, Runnable call) {
     long minimum = Long.MAX_VALUE;

@@ -1,4 +1,4 @@
-/** What must hold at size: commands counted on the server, thousands of threads, many names. */
+/** Tests at scale: command counts, thousands of threads and many names. */
 @NullMarked
 package dev.holdfast.verification.scale;
 

@@ -7,11 +7,11 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
 /**
- * Something that is being done on a thread of its own.
+ * A task that runs on its own thread.
  *
- * @param <T> its result
+ * @param <T> the result type
  * @param thread the thread
- * @param future the result to be
+ * @param future the pending result
  */
 public record BackgroundTask<T>(Thread thread, FutureTask<T> future) {
 
@@ -19,7 +19,7 @@ public record BackgroundTask<T>(Thread thread, FutureTask<T> future) {
    * Waits for the result.
    *
    * @return the result
-   * @throws Exception what the task has thrown
+   * @throws Exception the task's exception
    */
   public T result() throws Exception {
     return result(TestTimeouts.LONG);
@@ -28,10 +28,10 @@ public record BackgroundTask<T>(Thread thread, FutureTask<T> future) {
   /**
    * Waits for the result.
    *
-   * @param timeout how long at most
+   * @param timeout the maximum wait
    * @return the result
-   * @throws AssertionError if there is none by then
-   * @throws Exception what the task has thrown
+   * @throws AssertionError on timeout
+   * @throws Exception the task's exception
    */
   public T result(Duration timeout) throws Exception {
     try {
@@ -50,15 +50,15 @@ public record BackgroundTask<T>(Thread thread, FutureTask<T> future) {
   }
 
   /**
-   * The exception that the task ends with.
+   * Waits for the task to fail.
    *
-   * @return what it has thrown
-   * @throws AssertionError if it has a result, or has not ended in time
+   * @return its exception
+   * @throws AssertionError if it succeeds, or on timeout
    */
   public Throwable failure() {
     try {
       T result = future.get(TestTimeouts.LONG.toMillis(), TimeUnit.MILLISECONDS);
-      throw new AssertionError("There is no failure but a result: " + result);
+      throw new AssertionError("Expected a failure, but got: " + result);
     } catch (ExecutionException e) {
       return e.getCause();
     } catch (InterruptedException | TimeoutException e) {
@@ -68,7 +68,7 @@ public record BackgroundTask<T>(Thread thread, FutureTask<T> future) {
     }
   }
 
-  /** Interrupts it. */
+  /** Interrupts the task's thread. */
   public void interrupt() {
     thread.interrupt();
   }

@@ -20,14 +20,14 @@ import java.util.concurrent.locks.LockSupport;
 import org.awaitility.Awaitility;
 
 /**
- * A Redis with clients of all kinds: in this JVM and in others, each with a network of its own
- * where one is wanted. Closing it ends everything, the last first.
+ * A Redis server with clients in this JVM and in child processes, each optionally behind its own
+ * fault-injecting proxy. Closing the fixture closes everything in reverse order.
  *
- * <p>For one thread, but for {@link #start}.
+ * <p>Not thread-safe, except for {@link #start}.
  */
 public final class RedisFixture implements AutoCloseable {
 
-  /** JVMs that start beside each other on few cores take their time for the first connection. */
+  /** JVMs that start concurrently on few cores are slow to connect. */
   private static final String CONNECT_TIMEOUT_OPTION = "connectTimeout=1m";
 
   private final RedisServer server;
@@ -40,30 +40,30 @@ public final class RedisFixture implements AutoCloseable {
   }
 
   /**
-   * Sets the scene with a Redis 6.2.
+   * Starts a Redis 6.2 server.
    *
-   * @return the scene
+   * @return the fixture
    */
   public static RedisFixture create() {
     return new RedisFixture(RedisServer.start(RedisVersion.EMBEDDED_6_2));
   }
 
   /**
-   * Sets the scene with a Redis of the test's choice.
+   * Uses the given server.
    *
-   * @param server the running server, which is closed with the scene
-   * @return the scene
+   * @param server a running server, which is closed with the fixture
+   * @return the fixture
    */
   public static RedisFixture with(RedisServer server) {
     return new RedisFixture(server);
   }
 
   /**
-   * Makes the scene close something at its end.
+   * Registers a resource to be closed with the fixture.
    *
-   * @param resource what to close
+   * @param resource the resource
    * @param <T> its type
-   * @return the part
+   * @return the same resource
    */
   public <T extends AutoCloseable> T add(T resource) {
     resources.push(resource);
@@ -71,36 +71,36 @@ public final class RedisFixture implements AutoCloseable {
   }
 
   /**
-   * The server.
+   * Returns the server, for example to pause, kill or restart it.
    *
-   * @return to be paused, killed or restarted
+   * @return the server
    */
   public RedisServer server() {
     return server;
   }
 
   /**
-   * A connection of the test's own.
+   * Opens a direct connection for inspecting the server.
    *
-   * @return to look at the server with
+   * @return the connection
    */
   public RawRedis raw() {
     return add(server.raw());
   }
 
   /**
-   * A network that can be broken.
+   * Starts a fault-injecting proxy to the server.
    *
-   * @return the proxy to the server
+   * @return the proxy
    */
   public TcpProxy network() {
     return add(TcpProxy.to(server.host(), server.port()));
   }
 
   /**
-   * A client that is connected directly.
+   * Connects a client directly.
    *
-   * @param ttl TTL of its sessions
+   * @param ttl the session TTL
    * @return the client
    */
   public LockClient client(Duration ttl) {
@@ -120,11 +120,11 @@ public final class RedisFixture implements AutoCloseable {
   }
 
   /**
-   * A client behind a network.
+   * Connects a client through a proxy.
    *
-   * @param network its network
-   * @param ttl TTL of its sessions
-   * @return the client, whose commands wait for half of that at most
+   * @param network the proxy
+   * @param ttl the session TTL
+   * @return the client, whose command timeout is at most half the TTL
    */
   public LockClient client(TcpProxy network, Duration ttl) {
     return client(uri(network, ttl), ttl);
@@ -142,21 +142,21 @@ public final class RedisFixture implements AutoCloseable {
   }
 
   /**
-   * A client in a process of its own.
+   * Starts a client in a child process.
    *
-   * @param ttl TTL of its sessions
-   * @return the client, connected
+   * @param ttl the session TTL
+   * @return the connected client
    */
   public RemoteClient process(Duration ttl) {
     return processes(1, ttl).get(0);
   }
 
   /**
-   * Several of them, started beside each other.
+   * Starts several clients in child processes, concurrently.
    *
-   * @param count how many
-   * @param ttl TTL of their sessions
-   * @return the clients, connected
+   * @param count the number of processes
+   * @param ttl the session TTL
+   * @return the connected clients
    */
   public List<RemoteClient> processes(int count, Duration ttl) {
     List<RemoteClient> all = new ArrayList<>();
@@ -168,11 +168,11 @@ public final class RedisFixture implements AutoCloseable {
   }
 
   /**
-   * A client in a process of its own, behind a network.
+   * Starts a client in a child process, behind a proxy.
    *
-   * @param network its network
-   * @param ttl TTL of its sessions
-   * @return the client, connected
+   * @param network the proxy
+   * @param ttl the session TTL
+   * @return the connected client
    */
   public RemoteClient process(TcpProxy network, Duration ttl) {
     return launch(uri(network, ttl) + "&" + CONNECT_TIMEOUT_OPTION, ttl).awaitReady();
@@ -184,11 +184,11 @@ public final class RedisFixture implements AutoCloseable {
   }
 
   /**
-   * A client in a process of its own, under a name of the test's choice.
+   * Starts a named client in a child process.
    *
-   * @param name its name, which need not be unique
-   * @param ttl TTL of its sessions
-   * @return the client, connected
+   * @param name the client name, which need not be unique
+   * @param ttl the session TTL
+   * @return the connected client
    */
   public RemoteClient process(String name, Duration ttl) {
     return add(RemoteClient.start(processUri(), ttl, name)).awaitReady();
@@ -199,11 +199,11 @@ public final class RedisFixture implements AutoCloseable {
   }
 
   /**
-   * Does something on a thread of its own.
+   * Runs a task on a new thread.
    *
-   * @param task what to do
-   * @param <T> its result
-   * @return the task; its thread is the one to interrupt
+   * @param task the task
+   * @param <T> the result type
+   * @return a handle for awaiting or interrupting the task
    */
   public <T> BackgroundTask<T> start(Callable<T> task) {
     FutureTask<T> future = new FutureTask<>(task);
@@ -215,10 +215,10 @@ public final class RedisFixture implements AutoCloseable {
   }
 
   /**
-   * Waits until so many requests wait for a lock in the store.
+   * Waits until the given number of requests wait for a lock in the store.
    *
-   * @param lock the lock, of any client
-   * @param count how many
+   * @param lock the lock, from any client
+   * @param count the queue length
    */
   public static void awaitQueue(DistributedLock lock, int count) {
     Awaitility.await("a queue of " + count)
@@ -227,9 +227,9 @@ public final class RedisFixture implements AutoCloseable {
   }
 
   /**
-   * Lets time pass, where a scenario is about nothing but time.
+   * Sleeps. Use this only where the passage of time is itself under test.
    *
-   * @param time how much
+   * @param time the duration
    */
   public static void sleep(Duration time) {
     long endNanos = System.nanoTime() + time.toNanos();
@@ -239,9 +239,9 @@ public final class RedisFixture implements AutoCloseable {
   }
 
   /**
-   * What is left in Redis of locks and semaphores, but for how many permits these have.
+   * Lists the keys of locks and semaphores, except for semaphore capacities.
    *
-   * @return keys; empty when nobody holds or waits
+   * @return the keys; empty if there are no holders or waiters
    */
   public List<String> lockKeys() {
     List<String> keys = new ArrayList<>();
@@ -256,11 +256,11 @@ public final class RedisFixture implements AutoCloseable {
   }
 
   /**
-   * Commands of clients that the server has carried out since its counters were set to zero; what
-   * scripts call is not counted.
+   * Counts the script calls since the server's statistics were reset, excluding the commands that
+   * the scripts run.
    *
-   * @param raw a connection to it
-   * @return how many scripts were called
+   * @param raw a connection to the server
+   * @return the number of calls
    */
   public static long scriptCalls(RawRedis raw) {
     return raw.commandStats().getOrDefault("evalsha", 0L)
@@ -278,7 +278,7 @@ public final class RedisFixture implements AutoCloseable {
       }
     }
     if (!failures.isEmpty()) {
-      IllegalStateException failure = new IllegalStateException("Closing the scene failed");
+      IllegalStateException failure = new IllegalStateException("Closing the fixture failed");
       failures.forEach(failure::addSuppressed);
       throw failure;
     }

@@ -7,7 +7,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** A client in a process of its own: see {@link RemoteMain} for what it can be told. */
+/** Controls a client in a child process. {@link RemoteMain} defines the commands. */
 public final class RemoteClient implements AutoCloseable {
 
   private static final Duration START_TIMEOUT = Duration.ofSeconds(100);
@@ -28,7 +28,7 @@ public final class RemoteClient implements AutoCloseable {
   }
 
   /**
-   * Waits until it is connected.
+   * Waits until the client is connected.
    *
    * @return this
    */
@@ -38,21 +38,21 @@ public final class RemoteClient implements AutoCloseable {
   }
 
   /**
-   * Tells a thread what to do.
+   * Sends a command without waiting for its result.
    *
-   * @param line {@code THREAD VERB LOCK ARGUMENTS}
+   * @param line {@code THREAD COMMAND LOCK ARGUMENTS}
    */
   public void send(String line) {
     process.send(line);
   }
 
   /**
-   * Waits for the result of what a thread was told.
+   * Waits for the result of a command.
    *
-   * @param thread the thread
-   * @param command what it was told
-   * @param timeout how long at most
-   * @return the words of the result
+   * @param thread the remote thread's name
+   * @param command the command
+   * @param timeout the maximum wait
+   * @return the fields of the result
    */
   public List<String> await(String thread, String command, Duration timeout) {
     String prefix = thread + " " + command + " ";
@@ -61,11 +61,11 @@ public final class RemoteClient implements AutoCloseable {
   }
 
   /**
-   * Waits until so many threads have a result, in whatever order.
+   * Waits for several results of a command, in any order.
    *
-   * @param command what they were told
-   * @param count how many
-   * @param timeout how long at most for each
+   * @param command the command
+   * @param count the number of results
+   * @param timeout the maximum wait for each
    */
   public void awaitAll(String command, int count, Duration timeout) {
     for (int i = 0; i < count; i++) {
@@ -74,12 +74,12 @@ public final class RemoteClient implements AutoCloseable {
   }
 
   /**
-   * Waits until so many threads have a result, in whatever order.
+   * Collects several results of a command, in any order.
    *
-   * @param command what they were told
-   * @param count how many
-   * @param timeout how long at most for each
-   * @return the words of the results by thread
+   * @param command the command
+   * @param count the number of results
+   * @param timeout the maximum wait for each
+   * @return the fields of each result, by thread name
    */
   public Map<String, List<String>> results(String command, int count, Duration timeout) {
     Map<String, List<String>> results = new HashMap<>();
@@ -92,12 +92,12 @@ public final class RemoteClient implements AutoCloseable {
   }
 
   /**
-   * Tells a thread what to do, and waits for the result.
+   * Sends a command and waits for its result.
    *
-   * @param thread the thread
-   * @param command what to do
-   * @param arguments the lock, and what else the verb needs
-   * @return the words of the result
+   * @param thread the remote thread's name
+   * @param command the command
+   * @param arguments the lock name and any further arguments
+   * @return the fields of the result
    */
   public List<String> call(String thread, String command, String arguments) {
     send(thread + " " + command + " " + arguments);
@@ -105,19 +105,19 @@ public final class RemoteClient implements AutoCloseable {
   }
 
   /**
-   * The monotonic time at the end of a result.
+   * Parses the monotonic timestamp at the end of a result.
    *
-   * @param result a result with a time
-   * @return nanoseconds, of the same clock as in this process
+   * @param result a result with a timestamp
+   * @return nanoseconds, on the same clock as in this process
    */
   public static long nanos(List<String> result) {
     return Long.parseLong(result.get(result.size() - 1));
   }
 
   /**
-   * The process.
+   * Returns the child process, for example to pause or kill it.
    *
-   * @return to be paused, killed, told to end
+   * @return the process
    */
   public LineProcess process() {
     return process;

@@ -22,10 +22,10 @@ import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A client in a process of its own, told by lines what to do: {@code THREAD VERB LOCK ARGUMENTS}.
- * Each thread does its lines one after the other, and answers each with a line {@code THREAD VERB
- * RESULT} or {@code THREAD VERB failed EXCEPTION MESSAGE}. A result with a time ends with the
- * monotonic clock. A lock whose name ends with {@code !fair} is asked for in strict order.
+ * A client in a child process, which reads commands as lines: {@code THREAD COMMAND LOCK
+ * ARGUMENTS}. Each thread runs its commands in order, and replies {@code THREAD COMMAND RESULT} or
+ * {@code THREAD COMMAND failed EXCEPTION MESSAGE}. Most results end with a monotonic timestamp. A
+ * lock name with the suffix {@code !fair} selects the fair lock.
  */
 public final class RemoteMain {
 
@@ -131,7 +131,7 @@ public final class RemoteMain {
               + now();
       case "losses" -> clientLossEvents.get() + " " + leaseLossEvents.get();
       case "serve" -> {
-        // Takes the lock, holds it for a while and gives it back.
+        // Acquires the lock, holds it for the given time and releases it.
         DistributedLock lock = lock(fields);
         lock.lock();
         try {
@@ -143,7 +143,7 @@ public final class RemoteMain {
         }
       }
       case "abandon" -> {
-        // A thread takes the lock and ends.
+        // A thread acquires the lock and ends without unlocking.
         Thread careless = new Thread(() -> lock(fields).lock(), "careless");
         careless.start();
         careless.join();

@@ -12,7 +12,7 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.LockSupport;
 
-/** What {@link RemoteMain} can be told about read-write locks and semaphores. */
+/** The commands of {@link RemoteMain} for read-write locks and semaphores. */
 final class RemoteSharedCommands {
 
   private static final Duration LONG = Duration.ofMinutes(2);
@@ -37,7 +37,7 @@ final class RemoteSharedCommands {
         yield now();
       }
       case "downgrade" -> {
-        // For a thread that has locked.
+        // The thread must hold the write lock.
         lock(name).readLock().lock();
         lock(name).writeLock().unlock();
         yield now();
@@ -59,7 +59,7 @@ final class RemoteSharedCommands {
               Integer.parseInt(fields.get(2)));
       case "cyclePermits" ->
           cycle(client.semaphore(name), count(fields), Integer.parseInt(fields.get(2)));
-      default -> throw new IllegalArgumentException("Unknown verb " + command);
+      default -> throw new IllegalArgumentException("Unknown command " + command);
     };
   }
 
@@ -71,7 +71,7 @@ final class RemoteSharedCommands {
     return Integer.parseInt(fields.get(1));
   }
 
-  /** Goes in and out; tells of each visit {@code FROM-TO}, by the monotonic clock. */
+  /** Locks and unlocks repeatedly. Returns each hold as {@code FROM-TO} on the monotonic clock. */
   private static String cycle(Lock lock, int rounds) {
     StringBuilder intervals = new StringBuilder();
     for (int i = 0; i < rounds; i++) {

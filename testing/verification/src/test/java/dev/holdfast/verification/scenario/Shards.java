@@ -2,28 +2,28 @@ package dev.holdfast.verification.scenario;
 
 import dev.holdfast.redis.layout.ShardKeys;
 
-/** Names for the shards of a Cluster. */
+/** Finds keys and lock names in a given shard of a Cluster. */
 public final class Shards {
 
-  /** How many there are. */
+  /** The number of shards. */
   public static final int COUNT = ShardKeys.count(true);
 
   private Shards() {}
 
   /**
-   * A key that every shard has, by which the server that keeps the shard can be found.
+   * Returns a key that every shard has, for locating the shard's server.
    *
-   * @param shard its number
-   * @return the key of its sessions
+   * @param shard the shard's number
+   * @return the key of its session table
    */
   public static String key(int shard) {
     return ShardKeys.inCluster("hf", shard).sessions();
   }
 
   /**
-   * The name of a lock that lies in a shard.
+   * Finds a lock name that maps to a shard.
    *
-   * @param prefix how the name begins
+   * @param prefix the start of the name
    * @param shard the shard's number
    * @return the name
    */

@@ -1,4 +1,4 @@
-/** What the tests with real processes and broken networks share. */
+/** Fixtures for tests with real processes and network faults. */
 @NullMarked
 package dev.holdfast.verification.scenario;
 

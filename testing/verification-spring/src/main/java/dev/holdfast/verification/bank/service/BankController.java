@@ -25,7 +25,7 @@ class BankController {
     this.dataSource = dataSource;
   }
 
-  /** Answers a failure with the name of its exception, which the client classifies. */
+  /** Responds to a failure with the name of its exception, which the client classifies. */
   @PostMapping("/transfers")
   ResponseEntity<String> transfer(TransferRequest request) {
     try {

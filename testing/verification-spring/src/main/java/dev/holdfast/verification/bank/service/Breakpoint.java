@@ -1,6 +1,6 @@
 package dev.holdfast.verification.bank.service;
 
-/** Where in its transaction a transfer waits, so that a fault can be aimed at it. */
+/** Where in its transaction a transfer waits, so that a fault can target that point. */
 public enum Breakpoint {
   /** It does not wait. */
   NONE,

@@ -14,7 +14,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
-/** The ways to ask for a lock or permits. */
+/** The API methods that can acquire a lock or permits. */
 enum AcquireStyle {
   LOCK,
   LOCK_INTERRUPTIBLY,
@@ -34,9 +34,9 @@ enum AcquireStyle {
   }
 
   /**
-   * Asks.
+   * Acquires a lock with this method.
    *
-   * @return what the thread has got; empty if it was not granted in time
+   * @return the lease; empty on timeout
    * @throws CancellationException if the request was cancelled
    */
   Optional<HeldLease> acquire(DistributedLock lock, Random random) throws InterruptedException {
@@ -62,7 +62,7 @@ enum AcquireStyle {
     };
   }
 
-  /** Asks for permits by the closest call that a semaphore has. */
+  /** Acquires permits with the closest equivalent semaphore method. */
   Optional<HeldLease> acquire(DistributedSemaphore semaphore, int permits, Random random)
       throws InterruptedException {
     Duration wait = Duration.ofMillis(random.nextInt(WAIT_MILLIS_MAX));
@@ -86,7 +86,7 @@ enum AcquireStyle {
     return acquired ? Optional.of(HeldLease.ownedByThread(lock)) : Optional.empty();
   }
 
-  /** Waits for a while and then cancels; an interrupt cancels at once. */
+  /** Waits for a random time and then cancels; an interrupt cancels immediately. */
   private static <T> T awaitOrCancel(CompletableFuture<T> future, Random random)
       throws InterruptedException {
     boolean interrupted = false;
@@ -97,7 +97,7 @@ enum AcquireStyle {
     } catch (InterruptedException e) {
       interrupted = true;
     } catch (TimeoutException e) {
-      // The patience is at its end.
+      // Cancelled below.
     }
     if (future.cancel(true)) {
       if (interrupted) {

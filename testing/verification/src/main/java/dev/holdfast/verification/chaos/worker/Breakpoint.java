@@ -4,16 +4,16 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * Keeps one thread inside its critical section, so that the run can aim a fault at it. The main
- * thread creates and clears it; the worker threads compete for it.
+ * Keeps one thread inside its critical section, so that a fault can be injected at that point. The
+ * main thread creates and clears it; the worker threads compete for it.
  */
 public final class Breakpoint {
 
-  /** Where the thread stays. */
+  /** Where the thread waits. */
   public enum Location {
     /** After the validity check and the guarded read, before the guarded write. */
     BEFORE_WRITE,
-    /** At work, checking its lease between steps. */
+    /** During the work, between lease checks. */
     WORKING
   }
 
@@ -33,7 +33,7 @@ public final class Breakpoint {
     this.fault = words[4];
   }
 
-  /** Returns true for the first thread that reaches the place while it holds the lock. */
+  /** Returns true for the first thread that reaches the location while it holds the lock. */
   boolean tryClaim(Location reached, List<String> heldLocks) {
     return reached == location
         && heldLocks.contains(lock)

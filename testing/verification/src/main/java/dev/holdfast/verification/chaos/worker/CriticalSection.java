@@ -11,7 +11,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Works under one lease in steps, checks the lease before each, and releases it. For one thread.
+ * Works under one lease in steps, checks the lease before each, and releases it. Confined to one
+ * thread.
  */
 final class CriticalSection {
 
@@ -46,7 +47,8 @@ final class CriticalSection {
     if (held.tokens().values().stream().anyMatch(token -> (token & HANDOFF_MASK) != 0)) {
       worker.stats().count(WorkerStats.HANDED_OFF);
     }
-    // A short lease time would end before the fault that is aimed at it.
+    // A lease with a short lease time would expire before the fault is injected, so it skips the
+    // breakpoint.
     long shortMillis =
         Math.min(AcquireStyle.LEASE_MILLIS_MAX, worker.options().ttl().toMillis() / 2);
     boolean renewed = held.remaining().get().toMillis() > shortMillis;
@@ -54,7 +56,8 @@ final class CriticalSection {
         renewed ? worker.tryClaimBreakpoint(Location.WORKING, request.names()) : Optional.empty();
     boolean valid = true;
     while (valid && claimed.isPresent() && !claimed.get().isCleared()) {
-      // Long steps, so that a lease which is taken away early overlaps its successor's work.
+      // Long steps, so that work under a lease that is released early overlaps its successor's
+      // work.
       valid = runStep(() -> waitAt(claimed.get(), worker.options().ttl().toNanos() / 2));
     }
     for (int i = random.nextInt(3); valid && i >= 0; i--) {

@@ -12,16 +12,16 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The guarded resource of a run: one counter for each lock, in a Redis of its own, far from all
- * faults.
+ * The guarded resource of a run: one counter per lock, in a separate Redis server that no fault
+ * affects.
  *
- * <p>A worker reads it and writes what it has read plus one, which loses an update whenever two of
- * them do so at once. {@link RedisGuard} refuses tokens lower than one that it has seen, for
- * reading too: otherwise a late write of the last holder could come between reading and writing of
- * the present one. Accepted writes are counted in the same step; a lost update shows as a value
- * that is lower than that count, whoever was killed where.
+ * <p>A worker reads the counter and writes back the value plus one, so concurrent holders lose
+ * updates. {@link RedisGuard} rejects tokens lower than the highest it has seen, for reads too:
+ * otherwise a late write by the previous holder could land between the current holder's read and
+ * write. Accepted writes are counted atomically with the write, so a lost update shows as a value
+ * below that count, wherever processes were killed.
  *
- * <p>For one thread at a time.
+ * <p>Not thread-safe.
  */
 public final class GuardedCounter implements AutoCloseable {
 
@@ -30,12 +30,7 @@ public final class GuardedCounter implements AutoCloseable {
   private final RawRedis redis;
   private final RedisGuard guard = RedisGuard.over(this::evalAndCount);
 
-  /**
-   * Connects.
-   *
-   * @param host where the Redis of the counters is
-   * @param port its port
-   */
+  /** Connects to the Redis server that holds the counters. */
   public GuardedCounter(String host, int port) {
     try {
       this.redis = RawRedis.connect(host, port);
@@ -44,13 +39,7 @@ public final class GuardedCounter implements AutoCloseable {
     }
   }
 
-  /**
-   * Reads.
-   *
-   * @param lock name of the lock
-   * @param token the holder's token
-   * @return the value, or -1 if the token is stale
-   */
+  /** Returns a lock's counter, or -1 if the token is stale. */
   public long read(String lock, long token) {
     try {
       return guard.get(key(lock), token).map(Long::parseLong).orElse(0L);
@@ -59,14 +48,7 @@ public final class GuardedCounter implements AutoCloseable {
     }
   }
 
-  /**
-   * Writes.
-   *
-   * @param lock name of the lock
-   * @param token the holder's token
-   * @param value the new value
-   * @return whether it was accepted
-   */
+  /** Writes a lock's counter; false if the token is stale. */
   public boolean write(String lock, long token, long value) {
     try {
       guard.set(key(lock), token, Long.toString(value));
@@ -84,22 +66,12 @@ public final class GuardedCounter implements AutoCloseable {
     return redis.command(words.toArray(String[]::new));
   }
 
-  /**
-   * Reads without a token.
-   *
-   * @param lock name of the lock
-   * @return the counter's value
-   */
+  /** Reads a lock's counter without the guard. */
   public long value(String lock) {
     return readNumber("GET", key(lock));
   }
 
-  /**
-   * How many writes the guard has accepted.
-   *
-   * @param lock name of the lock
-   * @return the count
-   */
+  /** Returns how many writes the guard has accepted. */
   public long accepted(String lock) {
     return readNumber("HGET", key(lock) + ":verdicts", "set done");
   }

@@ -12,13 +12,13 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /**
- * A lock that the thread has acquired, in either style, or permits.
+ * A uniform view of a thread-owned lock, a lease handle or permits.
  *
  * @param tokens the fencing tokens by lock name
  * @param isHeld whether it is still held
  * @param remaining how long it stays valid without another renewal
  * @param release releases it
- * @param lossNotifications how often its listener was notified of the loss
+ * @param lossNotifications how often its loss listener was called
  */
 record HeldLease(
     Map<String, Long> tokens,

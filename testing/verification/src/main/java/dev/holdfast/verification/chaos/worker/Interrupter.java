@@ -6,7 +6,7 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
 
-/** Interrupts a thread in the middle of what it does, and never afterwards. */
+/** Interrupts a thread during an operation, and ensures that no interrupt arrives after it. */
 final class Interrupter {
 
   private final ScheduledExecutorService timer;
@@ -15,13 +15,13 @@ final class Interrupter {
     this.timer = timer;
   }
 
-  /** Begins: the calling thread is interrupted after the given time, unless it has ended before. */
+  /** Schedules an interrupt of the calling thread. */
   ScheduledFuture<?> interruptAfter(long micros) {
     Thread target = Thread.currentThread();
     return timer.schedule(target::interrupt, micros, TimeUnit.MICROSECONDS);
   }
 
-  /** Ends: no interrupt is on its way any more, and none is pending. */
+  /** Cancels the interrupt, or waits for its delivery, and then clears the interrupt flag. */
   static void cancel(ScheduledFuture<?> interrupt) {
     if (!interrupt.cancel(false)) {
       awaitRun(interrupt);
@@ -35,7 +35,7 @@ final class Interrupter {
         interrupt.get();
         return;
       } catch (InterruptedException e) {
-        // The very interrupt that is awaited.
+        // This is the interrupt being waited for.
       } catch (ExecutionException | CancellationException e) {
         throw new IllegalStateException("Interrupting a thread can't fail", e);
       }

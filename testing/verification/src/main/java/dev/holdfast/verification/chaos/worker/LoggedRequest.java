@@ -9,7 +9,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BooleanSupplier;
 
-/** One acquisition, which the history lists once for each of its names. For one thread. */
+/**
+ * One acquisition, which the history log records once for each of its lock names. Confined to one
+ * thread.
+ */
 final class LoggedRequest {
 
   private record Member(String name, long number) {}

@@ -2,19 +2,19 @@ package dev.holdfast.verification.chaos.worker;
 
 import dev.holdfast.testing.history.Primitive;
 
-/** Faults that can be planted, so that it is seen that the judge finds them. */
+/** Deliberate bugs, which verify that the checks can fail. {@code --plant} selects one by name. */
 public enum PlantedBug {
 
-  /** Nothing: the real thing. */
+  /** No bug. */
   NONE,
 
-  /** Workers don't ask whether they still hold, and work on after the end of a lease. */
+  /** Workers do not check their lease, and keep working after it has expired. */
   DEAF,
 
-  /** One of the processes keeps its locks apart from the others: every lock is given twice. */
+  /** One process uses a different key prefix, so every lock can have two holders. */
   SPLIT,
 
-  /** The guard is shown a token of the worker's own making, which it never refuses. */
+  /** Workers present a forged, always increasing token, which the guard never rejects. */
   FORGED_TOKEN,
 
   /** Readers lock another name, so writers do not exclude them. */
@@ -36,7 +36,7 @@ public enum PlantedBug {
     return this == DEAF || this == FORGED_TOKEN;
   }
 
-  /** Whether a run with this fault uses a primitive. Using few makes the fault show quickly. */
+  /** Whether a run with this bug uses a primitive. Using few exposes the bug quickly. */
   public boolean uses(Primitive primitive) {
     return switch (this) {
       case NONE -> true;

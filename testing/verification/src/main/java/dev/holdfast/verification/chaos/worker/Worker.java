@@ -22,18 +22,18 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The process that is killed and paused. Standard output is for the run that started it:
+ * The worker process of a chaos run. It reports to its parent on standard output:
  *
  * <pre>
- * ready             it works
+ * ready             startup is complete
  * stats COUNTS      four times a second, see {@link WorkerStats.Snapshot}
  * reached ID        a thread is at the {@link Breakpoint}
  * terminating       SIGTERM has arrived
- * problem TEXT      something that must not happen; standard error has more
+ * problem TEXT      an unexpected error; details are on standard error
  * </pre>
  *
  * <p>On standard input, {@code break ...} sets a breakpoint and {@code continue} clears it. The
- * process works until its input ends or SIGTERM arrives.
+ * process runs until its input ends or SIGTERM arrives.
  */
 public final class Worker {
 
@@ -79,12 +79,7 @@ public final class Worker {
             .connect();
   }
 
-  /**
-   * Runs the process.
-   *
-   * @param arguments those of {@link WorkerOptions}
-   * @throws IOException if standard input can't be read
-   */
+  /** Runs the process with the arguments from {@link WorkerOptions#arguments}. */
   public static void main(String[] arguments) throws IOException {
     WorkerOptions options;
     try {
@@ -139,13 +134,16 @@ public final class Worker {
     }
   }
 
-  /** Whether SIGTERM has arrived. It waits, since the client's hook may start before ours. */
+  /**
+   * Whether SIGTERM has arrived. Waits, because the client's shutdown hook may start before the
+   * worker's.
+   */
   boolean awaitTerminating() {
     while (true) {
       try {
         return terminating.await(STOP_TIMEOUT.toSeconds(), TimeUnit.SECONDS);
       } catch (InterruptedException e) {
-        // The interrupt was aimed at the request, which has ended.
+        // The interrupt was meant for the request, which has already completed.
       }
     }
   }
@@ -155,7 +153,7 @@ public final class Worker {
     breakpoint = next;
   }
 
-  /** Returns the breakpoint at which the calling thread has to stay, if there is one. */
+  /** Returns the breakpoint at which the calling thread must wait, if there is one. */
   Optional<Breakpoint> tryClaimBreakpoint(Breakpoint.Location location, List<String> heldLocks) {
     Optional<Breakpoint> claimed =
         Optional.ofNullable(breakpoint)
@@ -179,7 +177,9 @@ public final class Worker {
     return threads;
   }
 
-  /** Whether all have ended; if not, says where they are. */
+  /**
+   * Returns whether all threads have terminated; reports the stack traces of those that have not.
+   */
   private boolean joinAll(List<Thread> threads) {
     long deadlineNanos = System.nanoTime() + STOP_TIMEOUT.toNanos();
     boolean ended = true;
@@ -203,7 +203,7 @@ public final class Worker {
     out.println("stats " + stats.snapshot());
   }
 
-  /** Tells the run of something that must not happen. */
+  /** Reports an unexpected error to the parent process. */
   void reportProblem(String description, @Nullable Throwable failure) {
     out.println("problem " + description + (failure == null ? "" : ": " + failure));
     if (failure != null) {

@@ -9,19 +9,19 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * What a worker process is told when it is started.
+ * The command-line arguments of a worker process.
  *
- * @param folder where the logs of the run are
- * @param client its name, unlike that of any other process of the run
- * @param uri address of the store, through the proxy of this process
- * @param guardPort port of the Redis with the guarded counters
- * @param ttl TTL of its sessions
- * @param threads how many threads
- * @param names how many locks
- * @param seed of what its threads do
- * @param plantedBug the planted fault
- * @param pace mean idle time of a thread between two requests
- * @param primitives what the threads acquire
+ * @param folder the run's log folder
+ * @param client the process name, unique within the run
+ * @param uri the store address, through this process's proxies
+ * @param guardPort the port of the Redis server with the guarded counters
+ * @param ttl the session TTL
+ * @param threads the number of threads
+ * @param names the number of locks
+ * @param seed seeds the threads' operations
+ * @param plantedBug the deliberate bug, if any
+ * @param pace a thread's mean idle time between two requests
+ * @param primitives the primitives that the threads acquire
  * @param fair whether the store supports fair requests
  */
 public record WorkerOptions(
@@ -65,11 +65,7 @@ public record WorkerOptions(
         Boolean.parseBoolean(arguments[11]));
   }
 
-  /**
-   * As arguments of the process.
-   *
-   * @return one for each component
-   */
+  /** Formats the options as process arguments, one per component. */
   public String[] arguments() {
     return new String[] {
       folder.toString(),
@@ -87,12 +83,7 @@ public record WorkerOptions(
     };
   }
 
-  /**
-   * The locks of a run.
-   *
-   * @param names how many
-   * @return their names
-   */
+  /** Returns the given number of lock names. */
   public static List<String> lockNames(int names) {
     List<String> all = new ArrayList<>();
     for (int i = 1; i <= names; i++) {

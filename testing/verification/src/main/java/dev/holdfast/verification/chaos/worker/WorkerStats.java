@@ -7,7 +7,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** What a worker counts, and its text form for the run that started it. Thread-safe. */
+/** A worker's counters, and the text format in which it reports them. Thread-safe. */
 public final class WorkerStats {
 
   /** Leases that the client reported lost. */
@@ -24,7 +24,7 @@ public final class WorkerStats {
    */
   public record Snapshot(Map<String, Long> counts) {
 
-    /** Nothing yet. */
+    /** All counts are zero. */
     public static final Snapshot ZERO = new Snapshot(Map.of());
 
     /** Returns one count. */

@@ -19,7 +19,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
-/** Acquires random primitives in random ways until the run ends or the client shuts down. */
+/**
+ * Acquires random primitives with random API methods until the run ends or the client shuts down.
+ */
 final class WorkerThread implements Runnable {
 
   private static final Duration UNCHECKED_LEASE_TIME = Duration.ofMillis(30);

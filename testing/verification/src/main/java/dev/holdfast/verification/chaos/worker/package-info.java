@@ -1,4 +1,4 @@
-/** The process that is killed and paused: what its threads do, and what they write down of it. */
+/** The worker process of a chaos run: its workload and its history logging. */
 @NullMarked
 package dev.holdfast.verification.chaos.worker;
 
