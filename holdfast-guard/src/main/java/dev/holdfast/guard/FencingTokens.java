@@ -26,7 +26,7 @@ public final class FencingTokens {
       try {
         return Long.parseLong(text);
       } catch (NumberFormatException overflow) {
-        // Nineteen digits can be more than a long; told below.
+        // Nineteen digits can overflow a long; reported below.
       }
     }
     String abbreviated = text.length() > 40 ? text.substring(0, 40) + "…" : text;

@@ -3,7 +3,7 @@ package com.example.orders;
 import org.springframework.boot.SpringApplication;
 import org.springframework.boot.autoconfigure.SpringBootApplication;
 
-/** Configured by nothing but {@code spring.data.redis.host} and {@code spring.data.redis.port}. */
+/** Needs only {@code spring.data.redis.host} and {@code spring.data.redis.port}. */
 @SpringBootApplication
 public class Application {
 

@@ -8,7 +8,7 @@ import org.springframework.stereotype.Service;
 @Service
 public class Orders {
 
-  /** One payment of an order at a time, in all instances of the application. */
+  /** Serializes the payments of an order across all instances of the application. */
   @Locked(name = "order:#{#id}", waitFor = "2s")
   public String pay(String id) {
     Lease lease = Locks.currentLease().orElseThrow();

@@ -20,7 +20,7 @@ import org.springframework.test.context.DynamicPropertySource;
 @Timeout(value = 2, unit = TimeUnit.MINUTES)
 class ApplicationTest {
 
-  // Ends with this JVM, after the application.
+  // Stopped when this JVM exits, after the application has shut down.
   private static final RedisServer REDIS = RedisServer.start();
 
   @Autowired private Orders orders;

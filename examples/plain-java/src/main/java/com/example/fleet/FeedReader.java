@@ -6,14 +6,14 @@ import dev.holdfast.LockClient;
 import dev.holdfast.LockLostException;
 import dev.holdfast.StoreUnavailableException;
 
-/** Reads a feed in one process of the fleet. When that ends or hangs, another one goes on. */
+/** Reads a feed in one process of the fleet. If that process exits or hangs, another takes over. */
 public final class FeedReader implements Runnable {
 
-  /** What is done again and again by whoever leads. */
+  /** The work that the leader repeats. */
   @FunctionalInterface
   public interface Step {
 
-    /** Reads what is new. The token tells a late reader from the present one. */
+    /** Reads new entries. The fencing token distinguishes a stale reader from the current one. */
     void read(long token) throws InterruptedException;
   }
 
@@ -35,7 +35,7 @@ public final class FeedReader implements Runnable {
             step.read(term.fencingToken());
           }
         } catch (LockLostException | StoreUnavailableException leadershipLost) {
-          // Another one may read by now; stand again.
+          // Another process may be the leader by now; campaign again.
         }
       }
     } catch (InterruptedException interrupted) {

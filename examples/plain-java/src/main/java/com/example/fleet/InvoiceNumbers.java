@@ -8,7 +8,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 
-/** Numbers without gaps and without doubles, from a file that several processes share. */
+/** Issues numbers without gaps or duplicates, from a file that several processes share. */
 public final class InvoiceNumbers {
 
   private static final Duration MAX_WAIT = Duration.ofSeconds(10);
@@ -21,7 +21,7 @@ public final class InvoiceNumbers {
     this.file = FileGuard.of(file);
   }
 
-  /** The next number; the first is 1. */
+  /** Returns the next number, starting at 1. */
   public long next() throws IOException, InterruptedException {
     return locks
         .lock("invoice-numbers")
@@ -33,7 +33,7 @@ public final class InvoiceNumbers {
                   file.read(token)
                       .map(text -> Long.parseLong(new String(text, US_ASCII)))
                       .orElse(0L);
-              // Refused if this process was paused here, and another one has taken a number.
+              // Rejected if this process was paused here and another one has issued a number since.
               file.write(token, Long.toString(last + 1).getBytes(US_ASCII));
               return last + 1;
             });

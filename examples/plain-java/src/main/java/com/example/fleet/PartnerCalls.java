@@ -6,7 +6,7 @@ import dev.holdfast.Permits;
 import java.time.Duration;
 import java.util.concurrent.Callable;
 
-/** Calls to a partner who wants few of them at a time, from all our processes together. */
+/** Limits the number of concurrent calls to a partner's service, across all processes. */
 public final class PartnerCalls {
 
   private static final int MAX_CONCURRENT_CALLS = 3;
@@ -16,11 +16,11 @@ public final class PartnerCalls {
 
   public PartnerCalls(LockClient locks) {
     semaphore = locks.semaphore("partner-calls");
-    // Whoever comes first sets it for everybody.
+    // The first process sets the limit for all of them.
     semaphore.trySetPermits(MAX_CONCURRENT_CALLS);
   }
 
-  /** Calls when there is a place. */
+  /** Waits for a permit, then runs the request. */
   public <T> T call(Callable<T> request) throws Exception {
     try (Permits permit = semaphore.acquire(1, MAX_WAIT)) {
       return request.call();

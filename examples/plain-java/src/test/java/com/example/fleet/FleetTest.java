@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Two clients of one Redis, as two processes have them. */
+/** Two clients of one Redis server stand in for two processes. */
 @Timeout(value = 2, unit = TimeUnit.MINUTES)
 class FleetTest {
 

@@ -4,7 +4,7 @@ import org.springframework.boot.SpringApplication;
 import org.springframework.boot.autoconfigure.SpringBootApplication;
 import org.springframework.scheduling.annotation.EnableScheduling;
 
-/** A shop of which any number of instances run, on one PostgreSQL and one Redis. */
+/** A shop that runs as any number of instances, which share one PostgreSQL and one Redis. */
 @SpringBootApplication
 @EnableScheduling
 public class Application {

@@ -4,7 +4,7 @@ import org.springframework.beans.factory.annotation.Value;
 import org.springframework.stereotype.Component;
 import org.springframework.web.client.RestClient;
 
-/** Somebody else's service: slow, and in no transaction of ours. */
+/** Client of an external payment service, which is slow and not part of our transactions. */
 @Component
 public class Payments {
 
@@ -14,7 +14,7 @@ public class Payments {
     this.service = RestClient.create(url);
   }
 
-  /** Takes the money, and returns the number of the payment. */
+  /** Charges the customer and returns the payment number. */
   String charge(String customer, String item) {
     return service
         .post()
@@ -23,7 +23,6 @@ public class Payments {
         .body(String.class);
   }
 
-  /** Gives the money back. */
   void refund(String payment) {
     service.delete().uri("/payments?number={payment}", payment).retrieve().toBodilessEntity();
   }

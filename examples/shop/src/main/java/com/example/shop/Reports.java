@@ -15,8 +15,8 @@ public class Reports {
   }
 
   /**
-   * Every instance wakes up for it, and one makes it. It keeps the lock for a minute, since the
-   * clocks of the others may be late.
+   * Triggered on every instance, but runs on only one. The lock is kept for a minute because the
+   * other instances' clocks may lag.
    */
   @Scheduled(cron = "${shop.report.cron:0 0 3 * * *}")
   @Locked(name = "report", atLeast = "1m", atMost = "1h")

@@ -6,7 +6,7 @@ import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.stereotype.Service;
 import org.springframework.transaction.support.TransactionTemplate;
 
-/** Sells each piece once, and takes no money for what is not there any more. */
+/** Sells each unit once, and never charges for an item that is out of stock. */
 @Service
 public class Shop {
 
@@ -24,8 +24,8 @@ public class Shop {
   }
 
   /**
-   * The lock spans the look at the stock, the payment and the write. A transaction could not: it
-   * would be open, with its rows locked, for as long as somebody else's service takes.
+   * The lock spans the stock check, the payment and the write. A single transaction would keep its
+   * rows locked for as long as the external payment service takes.
    *
    * <p>Both transactions are fenced. The first is read-only, so a rollback of the second means that
    * nothing was written.
@@ -44,7 +44,7 @@ public class Shop {
     try {
       transactions.executeWithoutResult(status -> record(item, customer, payment, stock - 1));
     } catch (FencedRollbackException lockLost) {
-      // We were away for so long that others got the lock, and perhaps the last piece.
+      // This process was paused and lost the lock; another one may have sold the last unit.
       payments.refund(payment);
       throw lockLost;
     }

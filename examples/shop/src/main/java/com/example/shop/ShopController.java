@@ -28,6 +28,6 @@ class ShopController {
   @ExceptionHandler({LockNotAcquiredException.class, FencedRollbackException.class})
   @ResponseStatus(HttpStatus.SERVICE_UNAVAILABLE)
   String busy() {
-    return "Many want this at the moment, please try again";
+    return "This item is in high demand, please try again";
   }
 }

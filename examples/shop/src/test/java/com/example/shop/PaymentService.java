@@ -13,10 +13,12 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 
-/** The service of a bank, which can be told to take its time. */
+/**
+ * A stub payment service. It blocks the charge of the customer "slow" until the test resumes it.
+ */
 final class PaymentService implements AutoCloseable {
 
-  /** Customers who have paid, and have not got their money back. */
+  /** Customers who have paid and have not been refunded. */
   final Set<String> paid = ConcurrentHashMap.newKeySet();
 
   final CountDownLatch slowChargeStarted = new CountDownLatch(1);
@@ -31,7 +33,7 @@ final class PaymentService implements AutoCloseable {
     this(customer -> {});
   }
 
-  /** Calls {@code whileCharging} with the customer, while the shop waits for the answer. */
+  /** Calls {@code whileCharging} with the customer while the shop waits for the response. */
   PaymentService(Consumer<String> whileCharging) throws IOException {
     this.whileCharging = whileCharging;
     server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);

@@ -36,7 +36,7 @@ import org.springframework.jdbc.datasource.DriverManagerDataSource;
 
 /**
  * Two processes sell one item and are restarted in turn, each in the middle of a purchase. Their
- * Redis is also a cache, and full.
+ * Redis also serves as a cache and is at its memory limit.
  */
 @Tag("slow")
 @Timeout(value = 15, unit = TimeUnit.MINUTES)
@@ -49,7 +49,7 @@ class RollingRestartTest {
 
   private record Instance(LineProcess process, int port) {}
 
-  /** Holds up the next payment that an instance makes. */
+  /** Blocks the next payment of an instance. */
   private record Stall(
       String instance, CompletableFuture<Void> started, CompletableFuture<Void> end) {}
 
@@ -184,7 +184,8 @@ class RollingRestartTest {
     try {
       statuses.add(http.send(request, HttpResponse.BodyHandlers.discarding()).statusCode());
     } catch (IOException closed) {
-      // The instance had just stopped accepting. A purchase cut short would show in the counts.
+      // The instance had just stopped accepting connections. An aborted purchase would show in the
+      // counts.
     } catch (InterruptedException stopped) {
       Thread.currentThread().interrupt();
     }

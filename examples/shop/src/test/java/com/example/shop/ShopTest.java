@@ -40,7 +40,7 @@ class ShopTest {
   private static List<ConfigurableApplicationContext> instances;
   private static JdbcTemplate database;
 
-  /** Sees the seconds pass in each instance. */
+  /** Counts scheduler ticks, one per second, in each instance. */
   static class SecondCounter {
     final AtomicInteger ticks = new AtomicInteger();
 
@@ -77,7 +77,7 @@ class ShopTest {
     redis.close();
   }
 
-  /** The status of the answer. */
+  /** Returns the HTTP status of the response. */
   private static CompletableFuture<Integer> buy(int instance, String item, String customer) {
     String port = instances.get(instance).getEnvironment().getProperty("local.server.port");
     URI uri =
@@ -111,7 +111,7 @@ class ShopTest {
     database.update("INSERT INTO item VALUES ('lamp', 1)");
     CompletableFuture<Integer> late = buy(0, "lamp", "slow");
     bank.slowChargeStarted.await();
-    // As if the instance had been paused for longer than its lease lasts.
+    // Simulates a pause of the instance that outlasts its lease.
     try (LockClient operator = LockClient.connect(redis.uri())) {
       long token = operator.lock("item:lamp").inspect().holders().get(0).fencingToken();
       operator.revoke("item:lamp", token, RevokeMode.FORCE, Duration.ZERO);
@@ -129,7 +129,7 @@ class ShopTest {
       AtomicInteger seconds = instance.getBean(SecondCounter.class).ticks;
       await().atMost(Duration.ofSeconds(30)).until(() -> seconds.get() >= 3);
     }
-    // The lock is kept for a minute, and the next report may have been made since.
+    // The lock is kept for only a minute, so a second report may have been generated since.
     String countFirstReports =
         "SELECT count(*) FROM report"
             + " WHERE made < (SELECT min(made) FROM report) + interval '30 seconds'";

@@ -13,12 +13,12 @@ import java.nio.file.attribute.PosixFileAttributes;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Set;
 
-/** Replaces files as a whole, so that it lasts. For one writer of a file at a time. */
+/** Replaces files atomically and durably. Callers must serialize the writers of a file. */
 final class AtomicFile {
 
   private AtomicFile() {}
 
-  /** Returns when the content, and that it has this name, are on the disk. */
+  /** Returns when both the content and the rename are on disk. */
   static void replace(Path file, byte[] content) throws IOException {
     deleteTempFile(file);
     Path temp = tempFile(file);
@@ -26,7 +26,7 @@ final class AtomicFile {
       write(temp, content, file);
       Files.move(temp, file, StandardCopyOption.ATOMIC_MOVE);
     } catch (IOException | RuntimeException | Error e) {
-      // On a full disk, half a file would keep all others from writing.
+      // On a full disk, a partial temporary file would prevent all other writes.
       try {
         deleteTempFile(file);
       } catch (IOException cleanupFailure) {
@@ -37,7 +37,7 @@ final class AtomicFile {
     syncDirectory(file);
   }
 
-  /** Deletes what a writer that died has left beside the file. */
+  /** Deletes the temporary file that a failed or crashed writer left behind. */
   static void deleteTempFile(Path file) throws IOException {
     Files.deleteIfExists(tempFile(file));
   }
@@ -46,7 +46,7 @@ final class AtomicFile {
     return file.resolveSibling("." + file.getFileName() + ".holdfast-new");
   }
 
-  /** The new file has the rights of the old one before it has any content. */
+  /** The new file gets the permissions of the old one before any content is written. */
   private static void write(Path temp, byte[] content, Path old) throws IOException {
     PosixFileAttributeView view = Files.getFileAttributeView(old, PosixFileAttributeView.class);
     boolean hasPermissions = view != null && Files.exists(old);
@@ -77,14 +77,14 @@ final class AtomicFile {
     try {
       view.setGroup(old.group());
     } catch (IOException notAMember) {
-      // Only members may give a file to a group: it stays in the writer's own, as documented.
+      // Only a member can assign a file to a group; it keeps the writer's group, as documented.
     }
     view.setPermissions(old.permissions());
   }
 
   private static void syncDirectory(Path file) throws IOException {
     Path directory = file.getParent();
-    // Other systems than those with POSIX rights can't open a folder, and need not.
+    // Non-POSIX systems cannot open a directory, and do not need the sync.
     if (directory != null
         && directory.getFileSystem().supportedFileAttributeViews().contains("posix")) {
       try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {

@@ -10,36 +10,37 @@ import java.util.HashSet;
 import java.util.Set;
 
 /**
- * The right to be alone at a file, among the threads of this JVM and all processes.
+ * Mutual exclusion on a file, among the threads of this JVM and across processes.
  *
- * <p>The system's lock belongs to the process, so threads are told apart here, before it is asked;
- * and it is gone when any handle of the lock file is closed, so there is one at a time. The lock
- * file itself is never replaced or deleted: two processes could then each lock their own.
+ * <p>The operating system's file lock belongs to the process, so threads are serialized here before
+ * it is requested. Closing any handle of the lock file releases that lock, so only one handle is
+ * open at a time. The lock file is never replaced or deleted, because two processes could then lock
+ * different files.
  *
- * <p>This class may be loaded more than once in a JVM, by web applications say. They share no
- * fields, but interned strings: the monitor of one is held for as long as the lock file is open.
- * Only threads of different applications wait for it, and can't be interrupted there; all others
- * wait at the set before.
+ * <p>This class may be loaded more than once in a JVM, for example by several web applications. The
+ * copies share no static fields but do share interned strings, so the monitor of an interned string
+ * is held while the lock file is open. Only threads from different class loaders contend for that
+ * monitor, and they cannot be interrupted there; all others wait earlier, on {@code LOCKED_FILES}.
  */
 final class ExclusiveAccess {
 
-  /** Lock files that a thread of this class loader is at. Guarded by itself. */
+  /** Lock files in use by a thread of this class loader. Guarded by itself. */
   private static final Set<Path> LOCKED_FILES = new HashSet<>();
 
   private ExclusiveAccess() {}
 
-  /** What is done alone. */
+  /** An action that runs under the lock. */
   @FunctionalInterface
   interface Work<T> {
     T run() throws IOException;
   }
 
-  /** Waits until it is alone, and works. */
+  /** Waits for exclusive access, then runs the action. */
   static <T> T runLocked(Path lock, Work<T> work) throws IOException {
     acquireInProcess(lock);
     try {
       synchronized (("dev.holdfast.guard.file:" + lock).intern()) {
-        // Unlocked when the channel is closed, or by the system when the process dies.
+        // Unlocked when the channel is closed, or by the operating system when the process dies.
         try (FileChannel channel =
                 FileChannel.open(lock, StandardOpenOption.CREATE, StandardOpenOption.WRITE);
             FileLock held = channel.lock()) {

@@ -35,7 +35,7 @@ import java.util.function.UnaryOperator;
  */
 public final class FileGuard {
 
-  /** As many as Linux follows. */
+  /** The number of symbolic links that Linux follows. */
   private static final int MAX_LINKS = 40;
 
   private final Path file;
@@ -70,7 +70,7 @@ public final class FileGuard {
       }
       return new FileGuard(target.toRealPath());
     }
-    // What is not there is no root, so it has a name and a folder.
+    // A path that does not exist is not a root, so it has a file name and a parent.
     Path folder = target.resolveSibling("").toRealPath();
     if (!Files.isDirectory(folder)) {
       throw new NotDirectoryException(folder.toString());
@@ -141,7 +141,7 @@ public final class FileGuard {
     }
   }
 
-  /** Locks, compares, raises the token, and works. */
+  /** Under the file lock: rejects a stale token, records a higher one, then runs the action. */
   private Optional<byte[]> runFenced(long token, ExclusiveAccess.Work<Optional<byte[]>> work)
       throws IOException {
     FencingTokens.requireToken(token);
@@ -153,7 +153,7 @@ public final class FileGuard {
             throw new StaleTokenException(file.toString(), fence.toString(), token, accepted);
           }
           if (accepted < token) {
-            // It may fill the disk, and the token needs a place.
+            // A leftover temporary file may have filled the disk, and the token needs space.
             AtomicFile.deleteTempFile(file);
             AtomicFile.replace(fence, (token + "\n").getBytes(StandardCharsets.US_ASCII));
           }

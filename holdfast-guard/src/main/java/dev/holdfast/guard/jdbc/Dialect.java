@@ -12,15 +12,15 @@ import java.sql.SQLTransactionRollbackException;
 import java.util.OptionalLong;
 
 /**
- * What differs between the databases.
+ * The database-specific SQL of the guards.
  *
- * <p>All statements that accept a token change the row, also when it has that token already: at
- * REPEATABLE READ and above, a transaction that has waited for another one may only learn by a
- * changed row that its view of the data is old.
+ * <p>Every statement that accepts a token modifies the row, even if it already has that token. At
+ * REPEATABLE READ and above, a transaction that waited for another one may detect that its snapshot
+ * is stale only if the row was modified.
  */
 enum Dialect {
 
-  /** A second first writer waits for the first one, and then meets its row. */
+  /** If two writers insert the row concurrently, the second waits and then conflicts with it. */
   POSTGRESQL("postgresql", " FOR UPDATE") {
     @Override
     long raise(GuardRow row) throws SQLException {
@@ -28,7 +28,7 @@ enum Dialect {
     }
   },
 
-  /** As PostgreSQL. One transaction at a time writes to the file, so that no row needs a lock. */
+  /** Like PostgreSQL, but only one transaction writes at a time, so rows need no locks. */
   SQLITE("sqlite", "") {
     @Override
     long raise(GuardRow row) throws SQLException {
@@ -39,12 +39,12 @@ enum Dialect {
   /**
    * MariaDB and MySQL.
    *
-   * <p>An upsert there counts 1 for an inserted row, 2 for a changed one, and 0 or 1, as the
-   * connection is set, for one that is left alone. So 2 is a yes, and anything else is looked up in
-   * the row, which is locked by then.
+   * <p>The update count of an upsert is 1 for an inserted row, 2 for a modified one, and 0 or 1 for
+   * an unchanged one, depending on a connection setting. So 2 means accepted; otherwise the token
+   * is read from the row, which is locked by then.
    *
-   * <p>To begin with a plain UPDATE would let two first writers wait for each other: both lock the
-   * gap where the row is missing.
+   * <p>Starting with a plain UPDATE could deadlock two writers of a new row: both would take the
+   * gap lock.
    */
   MYSQL("mysql", " FOR UPDATE") {
     @Override
@@ -60,7 +60,7 @@ enum Dialect {
     }
   },
 
-  /** Has no upsert that two first writers can make at once: the key tells them apart. */
+  /** Has no upsert that is safe for concurrent inserts, so the primary key decides between them. */
   H2("h2", " FOR UPDATE") {
     @Override
     long raise(GuardRow row) throws SQLException {
@@ -94,9 +94,9 @@ enum Dialect {
   }
 
   /**
-   * The dialect of a connection. The drivers answer without asking their server.
+   * Returns the dialect of a connection. The drivers need no round trip for this.
    *
-   * @throws SQLFeatureNotSupportedException if there is none
+   * @throws SQLFeatureNotSupportedException if the database is not supported
    */
   static Dialect of(Connection connection) throws SQLException {
     String product = connection.getMetaData().getDatabaseProductName();
@@ -114,15 +114,15 @@ enum Dialect {
   }
 
   /**
-   * Locks the row, made if it is missing, and raises its token unless that is higher.
+   * Locks the row, creating it if necessary, and raises its token unless that is higher.
    *
-   * @return the token of the row now: the given one, or the higher one
+   * @return the row's token afterwards: the given one, or the higher one
    */
   abstract long raise(GuardRow row) throws SQLException;
 
   /**
-   * Sets the name of the resource. Where the usual or a possible setting of the database takes
-   * different texts for the same, the column holds bytes.
+   * Binds the resource name. The column is binary in databases whose collation can treat different
+   * strings as equal.
    */
   void bind(PreparedStatement statement, int index, String resource) throws SQLException {
     if (this == MYSQL || this == H2) {
@@ -132,12 +132,12 @@ enum Dialect {
     }
   }
 
-  /** Ends a SELECT that must see the newest committed row, and keep it. */
+  /** The suffix of a SELECT that must read and lock the latest committed row. */
   String lockingClause() {
     return lockingClause;
   }
 
-  /** The statement that makes the table of a guard. */
+  /** Returns the DDL of a guard table. */
   String createTable(String table) {
     String name = "guard-table-" + scriptSuffix + ".sql";
     try (InputStream in = Dialect.class.getResourceAsStream(name)) {
@@ -172,7 +172,7 @@ enum Dialect {
     return error;
   }
 
-  /** Only a transaction that can't see what others have committed meanwhile comes here. */
+  /** Happens only to a transaction whose snapshot hides a concurrent commit. */
   private static SQLTransactionRollbackException rowVanished() {
     return new SQLTransactionRollbackException(
         "Another transaction has changed the guard's row; run this transaction again",

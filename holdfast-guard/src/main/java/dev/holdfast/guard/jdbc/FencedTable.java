@@ -89,10 +89,10 @@ public final class FencedTable {
       String set,
       @Nullable Object @Nullable ... values)
       throws SQLException {
-    // Java takes a lone null for the whole array.
+    // Java passes a single null argument as a null array.
     List<@Nullable Object> all = Arrays.asList(values == null ? new Object[1] : values);
     Placeholders.check(set, all.size());
-    // On a line of its own: the text may end with a comment.
+    // The line break is needed because the clause may end with a comment.
     return write(connection, key, token, set + "\n, ", all);
   }
 
@@ -151,9 +151,10 @@ public final class FencedTable {
   }
 
   /**
-   * Zero rows mean that the row is missing, or that its fence is higher. Two more things look like
-   * it: a row that came between the statement and our look, and, where MariaDB or MySQL counts
-   * changed rows only, one that is already as it should be. Both show when it is tried again.
+   * An update count of zero usually means that the row is missing or its fence is higher. It also
+   * occurs if the row was inserted between the statement and the following read, or if MariaDB or
+   * MySQL counts only changed rows and the row already has the new values. A retry resolves both
+   * cases.
    */
   private boolean run(
       Connection connection, Object key, long token, String sql, List<@Nullable Object> parameters)

@@ -7,25 +7,27 @@ import java.sql.SQLException;
 import java.util.OptionalLong;
 
 /**
- * The row of a resource in the table of a guard, and the token that wants to pass.
+ * A resource's row in the guard table, together with the token being checked.
  *
- * @param dialect of the connection
- * @param connection in a transaction
- * @param table of the guard
- * @param resource its key
- * @param token the given one
+ * @param dialect the connection's dialect
+ * @param connection a connection with an open transaction
+ * @param table the guard table
+ * @param resource the row's key
+ * @param token the token to check
  */
 record GuardRow(Dialect dialect, Connection connection, String table, String resource, long token) {
 
-  /** What H2 says, with the SQL standard, of a key that is there already. */
+  /** The standard SQLState for a unique key violation, which H2 uses. */
   private static final String DUPLICATE_KEY = "23505";
 
-  /** As {@link Dialect#raise}. */
+  /** See {@link Dialect#raise}. */
   long raise() throws SQLException {
     return dialect.raise(this);
   }
 
-  /** Runs a statement whose parameters are the resource and then the token, so many times. */
+  /**
+   * Runs a statement whose parameters are the resource, then the token {@code tokenCount} times.
+   */
   int execute(String sql, int tokenCount) throws SQLException {
     try (PreparedStatement statement = connection.prepareStatement(sql)) {
       dialect.bind(statement, 1, resource);
@@ -38,7 +40,7 @@ record GuardRow(Dialect dialect, Connection connection, String table, String res
     }
   }
 
-  /** Makes the row, unless somebody else has made it. */
+  /** Inserts the row; returns false if it already exists. */
   boolean insert() throws SQLException {
     try {
       return execute("INSERT INTO " + table + " (resource, token, checks) VALUES (?, ?, 1)", 1)
@@ -51,12 +53,12 @@ record GuardRow(Dialect dialect, Connection connection, String table, String res
     }
   }
 
-  /** The token of the newest committed row, which is locked. */
+  /** Locks the latest committed row and returns its token. */
   OptionalLong read() throws SQLException {
     return read(dialect.lockingClause());
   }
 
-  /** The token as this transaction sees it. */
+  /** Returns the token visible to this transaction. */
   OptionalLong readWithoutLock() throws SQLException {
     return read("");
   }

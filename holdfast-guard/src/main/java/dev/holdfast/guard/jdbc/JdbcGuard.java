@@ -47,7 +47,9 @@ public final class JdbcGuard {
 
   static final String DEFAULT_TABLE = "holdfast_guard";
 
-  /** Lower than any token: it raises none, and makes a row that any token passes. */
+  /**
+   * Lower than any token: never raises a row's token, and a row created with it accepts any token.
+   */
   private static final long NO_TOKEN = 0;
 
   private final String table;
@@ -104,8 +106,8 @@ public final class JdbcGuard {
     try {
       execute(connection, sql);
     } catch (SQLException e) {
-      // It may be there all the same: "if not exists" is not atomic everywhere, and PostgreSQL asks
-      // for the right to make tables first.
+      // The table may exist anyway: "if not exists" is not atomic in every database, and PostgreSQL
+      // checks the CREATE privilege first.
       if (!tableExists(connection)) {
         throw e;
       }

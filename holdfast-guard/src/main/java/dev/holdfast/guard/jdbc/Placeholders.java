@@ -3,21 +3,22 @@ package dev.holdfast.guard.jdbc;
 import java.util.regex.Pattern;
 
 /**
- * Compares the values given for a part of a statement with its question marks.
+ * Checks that an SQL fragment has as many placeholders as values.
  *
- * <p>Not all drivers do: one leaves out a value too many, another takes a missing one for null.
- * Then the values behind it, the key and the token among them, get into the wrong places.
+ * <p>Not all drivers check this: some ignore an extra value, others bind null for a missing one.
+ * The following parameters, including the key and the token, would then be bound to the wrong
+ * positions.
  */
 final class Placeholders {
 
-  /** Quoted text and names, comments, and question marks that are operators. */
+  /** String literals, quoted identifiers, comments, and escaped question mark operators. */
   private static final Pattern IGNORED_SQL =
       Pattern.compile("'[^']*'|\"[^\"]*\"|`[^`]*`|--.*|/\\*(?s:.*?)\\*/|\\?\\?");
 
   private Placeholders() {}
 
   static void check(String sql, int valueCount) {
-    // What a backslash does to a quote depends on the database: left to the driver.
+    // Backslash escapes in quoted text are database-specific, so leave the check to the driver.
     if (sql.indexOf('\\') >= 0) {
       return;
     }

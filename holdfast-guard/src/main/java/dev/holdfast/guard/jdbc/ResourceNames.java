@@ -5,7 +5,7 @@ import java.nio.CharBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 
-/** Checks names of resources: what is a lock's name may be one. */
+/** Validates resource names. Every valid lock name is a valid resource name. */
 final class ResourceNames {
 
   private static final int MAX_BYTES = 1024;

@@ -2,7 +2,7 @@ package dev.holdfast.guard.jdbc;
 
 import java.util.regex.Pattern;
 
-/** Checks the names that become part of a statement as they are. */
+/** Validates identifiers that are embedded in SQL without quoting. */
 final class SqlNames {
 
   private static final Pattern COLUMN = Pattern.compile("[A-Za-z_][A-Za-z0-9_$]*");

@@ -26,7 +26,7 @@ final class TokenColumn {
   private final String table;
   private final String column;
 
-  /** For the database that was used last. Threads that race merely repeat the lookup. */
+  /** Cached for the most recently used database. Racing threads only repeat the lookup. */
   private volatile @Nullable Capacity cached;
 
   TokenColumn(String table, String column) {
@@ -79,7 +79,9 @@ final class TokenColumn {
     return type.matches(".*(REAL|FLOA|DOUB).*") ? DOUBLE_MAX : Long.MAX_VALUE;
   }
 
-  /** Goes by name: drivers report the next wider JDBC type for unsigned and 24-bit integers. */
+  /**
+   * Uses the type name: drivers report the next wider JDBC type for unsigned and 24-bit integers.
+   */
   private static long max(ResultSetMetaData columns) throws SQLException {
     String type = typeName(columns);
     int sign = type.contains("UNSIGNED") ? 0 : 1;

@@ -136,9 +136,10 @@ public final class RedisGuard {
   }
 
   /**
-   * A Cluster takes the slot from the text between the first opening brace and the next closing
-   * one, or from the whole key if there is none. So a key with braces keeps its own; any other is
-   * put into some. No two keys share one mark.
+   * Returns the key that stores the token, in the same Cluster slot as {@code key}. Redis hashes
+   * the text between the first opening brace and the next closing one, or the whole key if there is
+   * none. A key with braces therefore keeps its hash tag, and any other key becomes the hash tag.
+   * Distinct keys get distinct fence keys.
    */
   static String fenceKey(String key) {
     boolean canBeTag = !key.isEmpty() && key.indexOf('}') < 0;

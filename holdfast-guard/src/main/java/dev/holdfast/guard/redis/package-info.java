@@ -1,5 +1,5 @@
 /**
- * A guard for values in Redis, over whatever client the application has: {@link
+ * A guard for values in Redis that works with any Redis client: {@link
  * dev.holdfast.guard.redis.RedisGuard}.
  */
 @NullMarked

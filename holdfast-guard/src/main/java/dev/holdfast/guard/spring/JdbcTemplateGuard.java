@@ -101,7 +101,7 @@ public final class JdbcTemplateGuard {
             });
   }
 
-  /** A question to the guard. */
+  /** A guard call on the transaction's connection. */
   @FunctionalInterface
   private interface Check {
     void run(Connection connection) throws SQLException;

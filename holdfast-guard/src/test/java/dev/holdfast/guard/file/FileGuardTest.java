@@ -89,7 +89,9 @@ class FileGuardTest {
     assertThatThrownBy(() -> guard.read(TOKEN)).isInstanceOf(StaleTokenException.class);
   }
 
-  /** A writer may die between the two, and nowhere else in between is anything to be seen. */
+  /**
+   * A crash between writing the token and the content leaves the only visible intermediate state.
+   */
   @Test
   void crashBetweenTokenAndContent_isHarmless() throws IOException {
     guard.write(TOKEN, bytes("old"));
@@ -221,7 +223,7 @@ class FileGuardTest {
         .isInstanceOf(FileSystemLoopException.class);
   }
 
-  /** The system goes to the folder that a link leads to before it goes up. */
+  /** The operating system follows the link before it resolves "..". */
   @Test
   void dotDotAfterALink_resolvesLikeTheOperatingSystem() throws IOException {
     Files.createDirectories(folder.resolve("other/deep"));
@@ -273,7 +275,7 @@ class FileGuardTest {
     assertThat(folder.resolve(".report.holdfast-new")).doesNotExist();
   }
 
-  /** As web applications do, each with a library of its own. */
+  /** Like two web applications that each bundle the library. */
   @Test
   void writesFromTwoClassLoaders_areSerialized() throws Exception {
     URL[] classes = {
@@ -309,7 +311,7 @@ class FileGuardTest {
 
   @Test
   void corruptFenceFile_failsTheWrite() throws IOException {
-    Files.write(folder.resolve("report.fence"), bytes("none of yours"));
+    Files.write(folder.resolve("report.fence"), bytes("not a token"));
     assertThatThrownBy(() -> guard.write(TOKEN, bytes("x")))
         .isInstanceOf(IOException.class)
         .hasMessageContaining("report.fence is corrupt");
@@ -317,7 +319,7 @@ class FileGuardTest {
   }
 
   @Test
-  @SuppressWarnings("NullAway") // What the compiler of a user may not see.
+  @SuppressWarnings("NullAway") // Users' code may not be checked for nullness.
   void invalidArguments_areRefused() throws IOException {
     assertThatThrownBy(() -> guard.write(TOKEN, null)).isInstanceOf(NullPointerException.class);
     assertThat(guard.acceptedToken()).isEmpty();

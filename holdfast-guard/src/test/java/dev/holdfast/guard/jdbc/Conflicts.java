@@ -3,10 +3,10 @@ package dev.holdfast.guard.jdbc;
 import java.sql.SQLException;
 import java.util.List;
 
-/** Tells the errors after which a transaction is to be run again. */
+/** Recognizes the errors after which a transaction should be retried. */
 public final class Conflicts {
 
-  /** What H2 says for them, beside class 40: concurrent update, and the end of its lock wait. */
+  /** H2's SQLStates outside class 40: concurrent update and lock timeout. */
   private static final List<String> H2_STATES = List.of("90131", "HYT00");
 
   private Conflicts() {}

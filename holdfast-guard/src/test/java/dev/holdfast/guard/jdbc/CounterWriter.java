@@ -8,11 +8,11 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A value that writers read, raise by one and write back under a guard, and the database's own
- * history of it: in the same transaction each writer notes the value and its token.
+ * Increments a counter by read-modify-write under a guard. In the same transaction, it appends the
+ * new value and its token to a history table.
  *
- * <p>The value proves nothing was lost, the tokens prove the order. No constraint of the database
- * helps: without the guard everything here would be committed.
+ * <p>The values show that no update was lost, and the tokens show the order. The tables have no
+ * constraints, so without the guard every write would commit.
  */
 public final class CounterWriter {
 
@@ -24,7 +24,7 @@ public final class CounterWriter {
     this.resource = resource;
   }
 
-  /** A line of the history. */
+  /** A row of the history table. */
   public record Entry(long value, long token) {}
 
   static void createTables(TestDatabase database) throws SQLException {
@@ -34,13 +34,13 @@ public final class CounterWriter {
         "CREATE TABLE IF NOT EXISTS history (resource " + name + ", n BIGINT, token BIGINT)");
   }
 
-  /** Makes the guarded row. */
+  /** Creates the counter row. */
   public static void create(TestDatabase database, String resource) throws SQLException {
     createTables(database);
     database.execute("INSERT INTO counter (resource, n) VALUES ('" + resource + "', 0)");
   }
 
-  /** Checks, and reads the value. */
+  /** Checks the token, then reads the counter. */
   public long read(Connection connection, long token) throws SQLException {
     guard.check(connection, resource, token);
     return value(connection);
@@ -57,7 +57,7 @@ public final class CounterWriter {
     }
   }
 
-  /** Writes what was read plus one, and notes it. Does not commit. */
+  /** Writes {@code read + 1} and appends it to the history. Does not commit. */
   public void write(Connection connection, long token, long read) throws SQLException {
     try (PreparedStatement update =
             connection.prepareStatement("UPDATE counter SET n = ? WHERE resource = ?");
@@ -74,7 +74,7 @@ public final class CounterWriter {
     }
   }
 
-  /** All of it, by value and then by token. */
+  /** Returns the whole history, ordered by value and then by token. */
   public List<Entry> history(TestDatabase database) throws SQLException {
     try (Connection connection = database.connect();
         PreparedStatement select =
@@ -91,7 +91,7 @@ public final class CounterWriter {
     }
   }
 
-  /** What is wrong with a history; empty if nothing is. */
+  /** Returns the lost updates and stale writes in a history. */
   public static List<String> violations(List<Entry> history, long value) {
     List<String> violations = new ArrayList<>();
     long highest = 0;

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Tables that carry their own fence. */
+/** Tests tables that store the fence in a column of each row. */
 class FencedTableTest {
 
   private static final int ID = 42;
@@ -144,7 +144,9 @@ class FencedTableTest {
     }
   }
 
-  /** The read of the later holder stands: after its check, the earlier one's write is refused. */
+  /**
+   * The later holder's read stays valid: after its check, the earlier holder's write is refused.
+   */
   @ParameterizedTest
   @EachDatabase
   void check_blocksAndThenRejectsAnEarlierHolder(TestDatabase database) throws Exception {
@@ -194,7 +196,7 @@ class FencedTableTest {
     }
   }
 
-  /** Such a connection counts a row that is already as it should be as no row. */
+  /** Such a connection reports an update count of zero if the row already has the new values. */
   @ParameterizedTest
   @MethodSource("dev.holdfast.guard.jdbc.TestDatabase#mysqlFamily")
   void connectionThatCountsChangedRowsOnly_acceptsAnIdenticalWrite(TestDatabase database)

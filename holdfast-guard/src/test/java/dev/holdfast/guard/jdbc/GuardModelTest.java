@@ -24,10 +24,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Many writers at once whose tokens are drawn at random: some higher than all before, some late.
- * They take their connections from a pool that is smaller than their number. What the database has
- * in the end is compared with a model: the sequence of committed tokens never falls, no update is
- * lost, and each refusal names a token that was committed.
+ * Runs concurrent writers with random tokens, some new and some stale, on a pool with fewer
+ * connections than writers. The final database state is checked against a model: committed tokens
+ * never decrease, no update is lost, and each refusal names a committed token.
  */
 class GuardModelTest {
 
@@ -107,7 +106,7 @@ class GuardModelTest {
           }
           break;
         } catch (StaleTokenException refused) {
-          // Closed without an end: the pool rolls back.
+          // The connection was closed without a commit, so the pool rolls back.
           assertThat(refused.acceptedToken()).isGreaterThan(token);
           rejectingTokens.add(refused.acceptedToken());
           break;

@@ -25,10 +25,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** What one transaction after the other sees of the guard. */
+/** Tests the guard with transactions that do not overlap. */
 class JdbcGuardTest {
 
-  /** As they are in practice: above 2^53, where floating-point numbers can't tell them apart. */
+  /** A realistic token: above 2^53, where floating-point numbers cannot distinguish neighbours. */
   private static final long FIRST = 1_849_201_939_281_920_001L;
 
   private final JdbcGuard guard = JdbcGuard.create();
@@ -226,7 +226,7 @@ class JdbcGuardTest {
     }
   }
 
-  /** Applications often may write to tables, and not make any. */
+  /** Applications often have write privileges but may not create tables. */
   @Test
   void existingTable_needsNoCreatePrivilege() throws SQLException {
     String role = TestDatabase.unique("app");
@@ -257,7 +257,7 @@ class JdbcGuardTest {
     return Stream.concat(Stream.of(TestDatabase.POSTGRESQL), TestDatabase.mysqlFamily());
   }
 
-  /** Read-only sessions, and replicas: the guard can't do its work there, and says so. */
+  /** The guard cannot work in a read-only session or on a replica, and must fail there. */
   @ParameterizedTest
   @MethodSource("servers")
   void readOnlyTransaction_throwsSqlException(TestDatabase database) throws SQLException {

@@ -15,8 +15,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Two transactions that overlap: the first is past its check when the second begins its own. In
- * each test once for a resource that nobody has written before, and once for one with a row.
+ * Tests two overlapping transactions: the first has passed its check when the second starts
+ * checking. Each test runs once for a new resource and once for one that already has a guard row.
  */
 class OverlapTest {
 
@@ -38,7 +38,7 @@ class OverlapTest {
     ROLLBACK
   }
 
-  /** What came of the second one. */
+  /** The result of the second transaction. */
   private record Outcome(boolean refused, long read, boolean ranAfterFirst, int failures) {}
 
   @ParameterizedTest
@@ -108,7 +108,7 @@ class OverlapTest {
           other.submit(() -> runSecond(level, writer, secondToken, checking, ending));
       assertThat(checking.await(10, TimeUnit.SECONDS)).isTrue();
       writer.write(first, firstToken, read);
-      // If the second one did not wait, it is past its check by now, or will be soon.
+      // If the second transaction was not blocked, it has passed its check by now, or soon will.
       ending.countDown();
       if (completion == Completion.COMMIT) {
         first.commit();
@@ -137,7 +137,7 @@ class OverlapTest {
       } catch (StaleTokenException refused) {
         return new Outcome(true, -1, ending.getCount() == 0, failures);
       } catch (SQLException e) {
-        // A higher isolation level may tell the one that waited to begin again.
+        // At higher isolation levels, the transaction that waited may have to be retried.
         if (failures == MAX_RETRIES || !Conflicts.isConflict(e)) {
           throw e;
         }

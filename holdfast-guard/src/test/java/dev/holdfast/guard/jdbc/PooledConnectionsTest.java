@@ -15,7 +15,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.params.ParameterizedTest;
 
-/** The guard needs no connection beside the caller's, and leaves none changed. */
+/** The guard uses only the caller's connection, and does not change its settings. */
 class PooledConnectionsTest {
 
   private final JdbcGuard guard = JdbcGuard.create();

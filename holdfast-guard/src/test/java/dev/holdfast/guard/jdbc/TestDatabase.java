@@ -20,10 +20,10 @@ import java.util.stream.Stream;
 import org.h2.tools.Server;
 
 /**
- * The databases of the tests. Each is started at its first use, once for each JVM of tests, and
- * ends with it; tests take tables and resources of their own.
+ * The test databases. Each starts on first use, once per test JVM, and stops when the JVM exits.
+ * Tests use their own tables and resources.
  */
-// A database is started at its first use, so its address comes late.
+// The URL is assigned lazily, when the database starts.
 @SuppressWarnings("ImmutableEnumChecker")
 public enum TestDatabase {
   POSTGRESQL(TRANSACTION_READ_COMMITTED, TRANSACTION_REPEATABLE_READ, TRANSACTION_SERIALIZABLE) {
@@ -38,14 +38,14 @@ public enum TestDatabase {
       return startServer(DatabaseProgram.MARIADB);
     }
   },
-  /** Only where it was provided, as by {@code dev/test-servers mysql}. */
+  /** Available only if installed, for example by {@code dev/test-servers mysql}. */
   MYSQL(TRANSACTION_READ_COMMITTED, TRANSACTION_REPEATABLE_READ, TRANSACTION_SERIALIZABLE) {
     @Override
     String launch() {
       return startServer(DatabaseProgram.MYSQL);
     }
   },
-  /** In this JVM, and served to others. */
+  /** Runs in this JVM, with a TCP server for child processes. */
   H2(TRANSACTION_READ_COMMITTED, TRANSACTION_REPEATABLE_READ, TRANSACTION_SERIALIZABLE) {
     @Override
     String launch() throws SQLException {
@@ -81,7 +81,7 @@ public enum TestDatabase {
 
   abstract String launch() throws IOException, SQLException;
 
-  /** The address, by which other processes reach it too. */
+  /** Returns the JDBC URL, which other processes can use too. */
   public synchronized String url() {
     if (url == null) {
       try {
@@ -103,14 +103,14 @@ public enum TestDatabase {
     return DriverManager.getConnection(url());
   }
 
-  /** Opens a connection with a transaction begun. */
+  /** Opens a connection with auto-commit off. */
   public Connection begin() throws SQLException {
     Connection connection = connect();
     connection.setAutoCommit(false);
     return connection;
   }
 
-  /** Carries out one statement by itself. */
+  /** Executes one statement on a new connection. */
   public void execute(String sql) throws SQLException {
     try (Connection connection = connect();
         Statement statement = connection.createStatement()) {
@@ -148,7 +148,7 @@ public enum TestDatabase {
     }
   }
 
-  /** A name for a table or resource that nothing else in this JVM has. */
+  /** Returns a table or resource name that is unique in this JVM. */
   public static String unique(String prefix) {
     return prefix + ProcessHandle.current().pid() + "_" + NAMES.incrementAndGet();
   }
@@ -167,7 +167,7 @@ public enum TestDatabase {
                   try {
                     closeable.close();
                   } catch (Exception e) {
-                    System.err.println("Left behind by a test database: " + e);
+                    System.err.println("Could not clean up a test database: " + e);
                   }
                 }));
   }

@@ -16,10 +16,9 @@ import java.util.Random;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * A process that takes a lock and writes under it, again and again, until its input ends. From time
- * to time it writes once more with a token whose lease it has given back, as a process does that
- * was paused. Arguments: addresses of the database and of Redis, the resource, a seed, and
- * "guarded" or "naive".
+ * A child process that repeatedly acquires a lock and writes under it, until it receives input.
+ * Occasionally it writes again after releasing the lease, as a paused process would. Arguments: the
+ * database URL, the Redis URI, the resource, a seed, and "guarded" or "naive".
  */
 public final class ContendingWriterMain {
 
@@ -69,7 +68,7 @@ public final class ContendingWriterMain {
       System.out.println("lost");
       return;
     } catch (HoldfastException e) {
-      // Not granted in time, or no answer to the release: the machine is crowded.
+      // The acquire timed out or the release got no response, because the machine is overloaded.
       System.out.println("trouble " + e.getMessage());
       return;
     }
@@ -99,7 +98,6 @@ public final class ContendingWriterMain {
     }
   }
 
-  /** Work, which takes its time. */
   private void simulateWork() {
     LockSupport.parkNanos(1_000L * random.nextInt(MAX_WORK_MICROS));
   }

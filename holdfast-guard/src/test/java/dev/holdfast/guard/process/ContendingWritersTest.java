@@ -22,11 +22,11 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 
 /**
- * Many processes write under one lock, stopped past their leases and killed at random, and write
- * late on purpose. Then the database's own history is looked through: it has no stale write.
+ * Several processes write under one lock. They are randomly killed or paused beyond their leases,
+ * and deliberately write with stale tokens. The history table must then contain no stale write.
  *
- * <p>{@code -Dcrowd.seconds=120 -Dcrowd.processes=8} for longer than the few seconds of each build,
- * {@code -Dseed=…} for the same draws again.
+ * <p>Use {@code -Dcrowd.seconds=120 -Dcrowd.processes=8} for a longer run than the default few
+ * seconds, and {@code -Dseed=…} to repeat the random choices.
  */
 @Tag("slow")
 @Timeout(900)
@@ -53,14 +53,14 @@ class ContendingWritersTest {
 
     List<CounterWriter.Entry> history = writer.history(database);
     System.out.printf(
-        "%s, seed %d: %d writes, %d refused, %d leases lost, %d stops, %d kills%n",
+        "%s, seed %d: %d writes, %d refused, %d leases lost, %d pauses, %d kills%n",
         database, seed, history.size(), countLines("refused"), countLines("lost"), pauses, kills);
     assertThat(violations(database, history)).as("seed %d", seed).isEmpty();
     assertThat(history.size()).isGreaterThan(PROCESSES);
     assertThat(countLines("refused")).isPositive();
   }
 
-  /** So the test above can fail. */
+  /** Shows that the test above can fail. */
   @Test
   void withoutTheGuard_updatesAreLost() throws Exception {
     run(
@@ -87,7 +87,7 @@ class ContendingWritersTest {
     }
   }
 
-  /** For a time, and on a busy machine for longer: until enough has happened. */
+  /** Runs for at least {@code time}, and on a busy machine until {@code isSufficient} is true. */
   private void run(
       TestDatabase database,
       String mode,
@@ -145,7 +145,7 @@ class ContendingWritersTest {
     return process;
   }
 
-  /** Mostly past its lease. */
+  /** Pauses the process, usually for longer than its lease. */
   private void pause(LineProcess victim) {
     pauses++;
     victim.pause();
@@ -158,7 +158,7 @@ class ContendingWritersTest {
     processes.get(victim).kill();
   }
 
-  /** The length of a pause is what is tested here, so there is nothing to wait for. */
+  /** Sleeps for a fixed time: the duration is the test input, so there is no condition to await. */
   private static void sleep(Duration time) {
     long end = System.nanoTime() + time.toNanos();
     while (System.nanoTime() < end) {

@@ -5,9 +5,9 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 
 /**
- * A process that writes a file under a guard. Arguments: the file, a token, and how often it raises
- * the number in the file by one. With zero it writes until it is killed, each time with a higher
- * token and many lines that name it.
+ * A child process that writes a guarded file. Arguments: the file, a token, and how many times to
+ * increment the number in the file. With zero, it writes until it is killed, each time with a
+ * higher token, repeated on every line.
  */
 public final class FileWriterMain {
 

@@ -17,7 +17,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Processes die while they write a guarded file: it stays whole, and its token tells the truth. */
+/**
+ * Kills processes while they write a guarded file: the content stays complete and consistent with
+ * the token.
+ */
 @Tag("slow")
 class KilledFileWriterTest {
 
@@ -35,7 +38,7 @@ class KilledFileWriterTest {
       try (LineProcess writer =
           ChildJvm.of(FileWriterMain.class, file.toString(), Long.toString(token), "0").start()) {
         writer.await("written", RESPONSE_TIMEOUT);
-        // Anywhere in one of the next writes.
+        // Kill it at a random point in one of the next writes.
         LockSupport.parkNanos(ThreadLocalRandom.current().nextInt(5_000_000));
         writer.kill();
       }

@@ -31,8 +31,8 @@ import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * A holder, process and all, is stopped past its lease, at each place of its work, and goes on
- * while the next holder writes. The locks are real ones.
+ * Pauses a holder's process beyond its lease at each step of its work, and resumes it while the
+ * next holder writes. Uses real Redis locks.
  */
 @Tag("slow")
 class PausedWriterTest {
@@ -145,7 +145,10 @@ class PausedWriterTest {
         .map(database -> arguments(database, options.get(database)));
   }
 
-  /** What docs/guards.md advises, so that nobody waits for a process that does not wake up. */
+  /**
+   * The timeouts that docs/guards.md recommends, so that a paused process cannot block others
+   * forever.
+   */
   @ParameterizedTest
   @MethodSource("idleTimeouts")
   void idleTimeout_abortsThePausedTransaction_andTheNextHolderProceeds(

@@ -14,9 +14,9 @@ import java.sql.SQLException;
 import java.time.Duration;
 
 /**
- * A process that takes a lock and writes under it, one step for each line that it is sent: acquire,
- * check (which reads too), write, commit. It never asks whether it still holds the lock, so it is
- * as wrong as a process can be. Arguments: addresses of the database and of Redis, the resource.
+ * A child process that acquires a lock and writes under it, one step per input line: acquire, check
+ * (which also reads), write, commit. It never checks whether it still holds the lock, which is the
+ * worst case for the guard. Arguments: the database URL, the Redis URI and the resource.
  */
 public final class SteppedWriterMain {
 
@@ -48,7 +48,7 @@ public final class SteppedWriterMain {
         System.out.println(steps.respondTo(line));
       }
     } finally {
-      // The lease may be lost; nothing of that matters here.
+      // The lease may have been lost, which does not matter here.
       Runtime.getRuntime().halt(0);
     }
   }

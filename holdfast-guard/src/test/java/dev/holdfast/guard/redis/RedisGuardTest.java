@@ -24,7 +24,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 class RedisGuardTest {
 
-  /** Tokens that are the same floating-point number. */
+  /** Two tokens that round to the same double. */
   private static final long LOW = (1L << 60) + 1;
 
   private static final long HIGH = LOW + 1;

@@ -67,7 +67,7 @@ class JdbcTemplateGuardTest {
     assertThat(written).isTrue();
   }
 
-  /** It is a savepoint of the outer one. */
+  /** A nested transaction is a savepoint in the outer one. */
   @ParameterizedTest
   @EachDatabase
   void nestedRollback_undoesOnlyItsOwnChecks(TestDatabase database) throws SQLException {

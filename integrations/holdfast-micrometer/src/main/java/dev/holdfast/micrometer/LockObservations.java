@@ -105,7 +105,7 @@ public final class LockObservations {
                 }
                 observation.stop();
               } finally {
-                // Whatever those who observe have thrown.
+                // Complete even if an observation handler has thrown.
                 if (failure == null) {
                   result.complete(lease);
                 } else {

@@ -53,7 +53,7 @@ public final class LockWaitContext extends Observation.Context {
   }
 
   /**
-   * How it ended.
+   * The outcome of the wait.
    *
    * @return the outcome; an error once the observation has recorded one
    */

@@ -9,7 +9,7 @@ import java.util.Locale;
 /** The name and key values of a lock wait's observation; all can be overridden. */
 public interface LockWaitConvention extends ObservationConvention<LockWaitContext> {
 
-  /** The name, lock names and tokens as {@link LockObservations} describes them. */
+  /** The default observation name and key values, as described in {@link LockObservations}. */
   LockWaitConvention DEFAULT = new LockWaitConvention() {};
 
   @Override

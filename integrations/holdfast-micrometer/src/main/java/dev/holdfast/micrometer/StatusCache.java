@@ -6,7 +6,7 @@ import io.micrometer.core.instrument.Clock;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** The client's status for all gauges of one scrape, so that it is taken once and not by each. */
+/** Caches the client's status briefly, so that all gauges of one scrape share one snapshot. */
 final class StatusCache {
 
   private static final long MAX_AGE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
@@ -15,7 +15,7 @@ final class StatusCache {
 
   private final LockClient client;
   private final Clock clock;
-  // Written by whoever finds it too old; two that cross take it twice, which harms nobody.
+  // Replaced by any thread that finds it expired. A race only computes the status twice.
   private volatile @Nullable Sample last;
 
   StatusCache(LockClient client, Clock clock) {

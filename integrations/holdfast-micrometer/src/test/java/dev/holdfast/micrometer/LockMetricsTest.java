@@ -16,7 +16,7 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
-/** What the meters say after all ways in which requests and leases end. */
+/** Tests the meter values for every outcome of a request or lease. */
 class LockMetricsTest {
 
   private static final Duration TIMEOUT = Duration.ofSeconds(20);
@@ -117,7 +117,7 @@ class LockMetricsTest {
       held.close();
       next.join().close();
 
-      // One reentry, which is no request.
+      // The reentrant acquisition is not counted as a request.
       await().atMost(TIMEOUT).until(() -> acquireTimer("acquired", "store").count() == 3);
       await().atMost(TIMEOUT).until(() -> acquireTimer("acquired", "local").count() == 1);
       await().atMost(TIMEOUT).until(() -> acquireTimer("cancelled", "none").count() == 1);

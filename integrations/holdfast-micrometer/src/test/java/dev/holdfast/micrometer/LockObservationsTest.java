@@ -16,7 +16,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** What a trace shows of waits. */
+/** Tests how lock waits appear in traces. */
 class LockObservationsTest {
 
   private final ObservationRegistry registry = ObservationRegistry.create();
@@ -63,7 +63,7 @@ class LockObservationsTest {
     assertThat(key(1, "outcome")).isEqualTo("busy");
     assertThat(key(2, "outcome")).isEqualTo("error");
     assertThat(stopped.get(2).getError()).isInstanceOf(ClientClosedException.class);
-    // The meters that are made of observations know no name of a lock.
+    // Meters derived from observations are not tagged with the lock name.
     assertThat(meters.get("holdfast.lock.wait").timers()).hasSize(3);
     assertThat(meters.getMeters()).noneMatch(it -> it.getId().getTag("holdfast.lock.name") != null);
   }

@@ -25,7 +25,9 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The dashboard and the alert rules ask for what the meters have, in words Prometheus knows. */
+/**
+ * Checks that the dashboard and the alert rules are valid PromQL and query only existing meters.
+ */
 class MonitoringFilesTest {
 
   private static final Path FILES = Path.of("../../docs/operating/monitoring");
@@ -38,7 +40,7 @@ class MonitoringFilesTest {
 
   @TempDir Path folder;
 
-  /** The keys of each series that Prometheus gets. */
+  /** Returns the label names of each exported series. */
   private static Map<String, Set<String>> series() {
     PrometheusMeterRegistry registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
     Map<String, Set<String>> series = new HashMap<>();
@@ -47,7 +49,7 @@ class MonitoringFilesTest {
       Matcher samples = SAMPLE.matcher(registry.scrape());
       while (samples.find()) {
         Set<String> keys = findAll(KEY, samples.group(2));
-        // What Prometheus adds to whatever it reads.
+        // Prometheus adds this label to every scraped series.
         keys.add("instance");
         series.put(samples.group(1), keys);
       }
@@ -129,7 +131,7 @@ class MonitoringFilesTest {
     boolean installed =
         Arrays.stream(System.getenv("PATH").split(File.pathSeparator))
             .anyMatch(directory -> Files.isExecutable(Path.of(directory, "promtool")));
-    assumeTrue(installed, "there is no promtool, which comes with Prometheus");
+    assumeTrue(installed, "promtool, which comes with Prometheus, is not installed");
     List<String> command = new ArrayList<>(List.of("promtool"));
     command.addAll(List.of(arguments));
     Process process = new ProcessBuilder(command).redirectErrorStream(true).start();

@@ -17,7 +17,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.junit.jupiter.api.Test;
 
-/** Prometheus refuses a meter whose keys differ from those of the first with its name. */
+/**
+ * Prometheus rejects a meter whose tag keys differ from those of an earlier meter with the same
+ * name.
+ */
 class PrometheusTest {
 
   private static final Duration TIMEOUT = Duration.ofSeconds(20);

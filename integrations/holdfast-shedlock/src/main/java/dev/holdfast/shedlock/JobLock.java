@@ -15,8 +15,8 @@ import net.javacrumbs.shedlock.core.LockConfiguration;
 import net.javacrumbs.shedlock.core.SimpleLock;
 
 /**
- * The lock of one run of a job: a lease that gives itself back when {@code lockAtMostFor} has
- * passed. Used by one thread at a time, as all of ShedLock's.
+ * The lock for one run of a job: a lease that is released automatically after {@code
+ * lockAtMostFor}. Used by one thread at a time, like all ShedLock locks.
  */
 final class JobLock extends AbstractSimpleLock {
 
@@ -33,7 +33,7 @@ final class JobLock extends AbstractSimpleLock {
     this.minimumStored = minimumStored;
   }
 
-  /** The lock from now on; empty if the lease is over. */
+  /** Starts the {@code lockAtMostFor} timer. Returns empty if the lease has already ended. */
   static Optional<SimpleLock> begin(
       LockConfiguration configuration, Lease lease, boolean minimumStored) {
     JobLock lock = new JobLock(configuration, lease, minimumStored);
@@ -68,7 +68,7 @@ final class JobLock extends AbstractSimpleLock {
     }
   }
 
-  /** Tells of a loss in the log: thrown, it would hide what the job has thrown. */
+  /** Logs a lost lock instead of throwing, which would mask the job's own exception. */
   @Override
   protected void doUnlock() {
     Duration elapsed = Duration.ofNanos(System.nanoTime() - startNanos);

@@ -20,7 +20,9 @@ import net.javacrumbs.shedlock.core.SimpleLock;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** What ShedLock's own tests leave open: who holds a lock whose process ends, names, and jobs. */
+/**
+ * Covers what ShedLock's own tests do not: locks that outlive their client, name prefixes and jobs.
+ */
 class HoldfastLockProviderTest {
 
   private static final Duration SHORT = Duration.ofMillis(100);

@@ -1,6 +1,6 @@
 package dev.holdfast.shedlock;
 
-/** ShedLock's tests with locks in the process. */
+/** Runs ShedLock's provider tests on the in-memory store. */
 class MemoryProviderTest extends ProviderContract {
 
   MemoryProviderTest() {

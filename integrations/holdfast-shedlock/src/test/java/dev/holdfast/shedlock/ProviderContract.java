@@ -10,9 +10,7 @@ import net.javacrumbs.shedlock.test.support.AbstractExtensibleLockProviderIntegr
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/**
- * ShedLock's own tests of a provider; what they look at in the store is asked by another client.
- */
+/** ShedLock's own provider tests. A second client inspects the lock state in the store. */
 abstract class ProviderContract extends AbstractExtensibleLockProviderIntegrationTest {
 
   private static final Duration TIMEOUT = Duration.ofSeconds(5);
@@ -36,7 +34,7 @@ abstract class ProviderContract extends AbstractExtensibleLockProviderIntegratio
     return new HoldfastLockProvider(client, "jobs");
   }
 
-  /** As ShedLock has it, but a timer may be late by more than a tenth of a second. */
+  /** The same as ShedLock's test, but tolerates a timer that is more than 100 ms late. */
   @Override
   @Test
   public void shouldLockAtLeastFor() throws InterruptedException {
@@ -50,7 +48,7 @@ abstract class ProviderContract extends AbstractExtensibleLockProviderIntegratio
 
   @Override
   protected void assertUnlocked(String name) {
-    // A lock that ends by itself is given back without anybody who waits for it.
+    // A lock that times out is released asynchronously.
     await().atMost(TIMEOUT).until(() -> !observer.lock("jobs:" + name).isLocked());
   }
 }

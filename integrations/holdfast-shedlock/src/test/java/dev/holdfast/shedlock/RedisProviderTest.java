@@ -3,7 +3,7 @@ package dev.holdfast.shedlock;
 import dev.holdfast.testing.server.RedisServer;
 import org.junit.jupiter.api.AfterAll;
 
-/** ShedLock's tests with locks in Redis. */
+/** Runs ShedLock's provider tests on Redis. */
 class RedisProviderTest extends ProviderContract {
 
   private static final RedisServer SERVER = RedisServer.start();

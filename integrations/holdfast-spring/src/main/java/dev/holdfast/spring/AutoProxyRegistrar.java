@@ -5,7 +5,7 @@ import org.springframework.beans.factory.support.BeanDefinitionRegistry;
 import org.springframework.context.annotation.ImportBeanDefinitionRegistrar;
 import org.springframework.core.type.AnnotationMetadata;
 
-/** Sees to it that beans with advice get proxies; does nothing where that is so already. */
+/** Registers Spring's auto-proxy creator, unless one is already registered. */
 final class AutoProxyRegistrar implements ImportBeanDefinitionRegistrar {
 
   @Override

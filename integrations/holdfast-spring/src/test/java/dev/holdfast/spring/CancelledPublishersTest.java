@@ -12,7 +12,7 @@ import reactor.core.Disposable;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
-/** A subscription that is cancelled while its lock is granted leaves nothing behind. */
+/** A subscription that is cancelled while its lock is being granted does not leak the lock. */
 class CancelledPublishersTest {
 
   private static final int CALLS = 3_000;
@@ -40,7 +40,7 @@ class CancelledPublishersTest {
       LockedService service = context.getBean(LockedService.class);
       Flux<String> calls = name.equals("mono") ? service.mono().flux() : service.flux();
       for (int call = 0; call < CALLS; call++) {
-        // The grant comes with this release, from another thread than the cancellation.
+        // The release triggers the grant, on a different thread than the cancellation.
         Lease previous = other.lock(name).acquire(TIMEOUT);
         Disposable subscription = calls.subscribe();
         previous.close();

@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** What can't work as it is written stops the start, and is told with the method. */
+/** An invalid declaration fails startup, with a message that names the method. */
 class FaultyDeclarationsTest {
 
   static class Typo {
@@ -98,9 +98,9 @@ class FaultyDeclarationsTest {
       delimiter = '|',
       value = {
         "Typo | uses #oderId, and there is no such parameter; the parameters are [orderId]",
-        "Unreadable | cannot be parsed",
-        "Forgotten | write #{#orderId}",
-        "ForgottenInside | write #{#orderId}",
+        "MalformedExpression | cannot be parsed",
+        "MissingDelimiters | write #{#orderId}",
+        "MissingDelimitersAfterText | write #{#orderId}",
         "Braces | write #{#orderId}",
         "Nameless | has no name",
         "Primitive | a skipped call has no int to return",

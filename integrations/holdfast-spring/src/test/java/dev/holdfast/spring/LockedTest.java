@@ -25,7 +25,7 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.core.publisher.Sinks;
 
-/** What a guarded method does, seen by another client of the same store. */
+/** Tests {@code @Locked} methods, observed through a second client of the same store. */
 class LockedTest {
 
   private static final String ADDRESS = "memory://LockedTest";
@@ -35,7 +35,7 @@ class LockedTest {
   private AnnotationConfigApplicationContext context;
   private LockedService service;
 
-  /** Methods that run what the test wants. */
+  /** Annotated methods, most of which run work that the test supplies. */
   static class LockedService {
 
     @Locked("k:#{#id}")
@@ -139,9 +139,9 @@ class LockedTest {
                 service.call(
                     "a",
                     () -> {
-                      throw new IllegalStateException("of the body");
+                      throw new IllegalStateException("method failed");
                     }))
-        .hasMessage("of the body");
+        .hasMessage("method failed");
     assertThat(isFree("a")).isTrue();
   }
 
@@ -238,8 +238,8 @@ class LockedTest {
 
     CompletableFuture<String> failing = new CompletableFuture<>();
     CompletableFuture<String> failed = service.future("g", failing);
-    failing.completeExceptionally(new IllegalStateException("of the work"));
-    assertThatThrownBy(failed::get).hasRootCauseMessage("of the work");
+    failing.completeExceptionally(new IllegalStateException("work failed"));
+    assertThatThrownBy(failed::get).hasRootCauseMessage("work failed");
     assertThat(isFree("g")).isTrue();
 
     CompletableFuture<String> endless = new CompletableFuture<>();
@@ -287,8 +287,8 @@ class LockedTest {
                 assertThatThrownBy(() -> service.token("j", null))
                     .hasMessageContaining("the application is shutting down"));
     assertThat(isFree("i")).isFalse();
-    work.complete("in order");
-    assertThat(result.get()).isEqualTo("in order");
+    work.complete("finished");
+    assertThat(result.get()).isEqualTo("finished");
     closing.join(TIMEOUT.toMillis());
     assertThat(closing.isAlive()).isFalse();
     assertThat(isFree("i")).isTrue();

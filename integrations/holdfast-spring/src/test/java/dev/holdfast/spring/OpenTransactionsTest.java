@@ -12,7 +12,7 @@ import org.springframework.transaction.annotation.Transactional;
 import org.springframework.transaction.support.AbstractPlatformTransactionManager;
 import org.springframework.transaction.support.DefaultTransactionStatus;
 
-/** A lock that ends before the transaction around it is warned of, once. */
+/** A lock that is released before the enclosing transaction commits causes one warning. */
 class OpenTransactionsTest {
 
   @Configuration(proxyBeanMethods = false)
@@ -24,7 +24,7 @@ class OpenTransactionsTest {
     }
   }
 
-  /** Transactions of Spring, with nothing to commit. */
+  /** A transaction manager without a database. */
   static class NoOpTransactionManager extends AbstractPlatformTransactionManager {
     private static final long serialVersionUID = 1L;
 

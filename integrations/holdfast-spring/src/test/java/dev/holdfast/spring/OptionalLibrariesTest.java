@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.springframework.context.annotation.AnnotationConfigApplicationContext;
 import org.springframework.util.ClassUtils;
 
-/** Loads our classes anew, because a FilteredClassLoader hides nothing from the linker. */
+/** Uses a separate class loader, because a FilteredClassLoader hides nothing from the linker. */
 class OptionalLibrariesTest {
 
   @EnableLocked

@@ -13,7 +13,7 @@ import org.springframework.context.annotation.Configuration;
 import org.springframework.context.aot.ApplicationContextAotGenerator;
 import org.springframework.javapoet.ClassName;
 
-/** A native image is told what guarded methods need by reflection. */
+/** Tests the native image hints for {@code @Locked} methods. */
 class RuntimeHintsTest {
 
   private static final String SCRIPT = "dev/holdfast/redis/script/open-session-3.lua";
@@ -36,7 +36,7 @@ class RuntimeHintsTest {
   static class Application {}
 
   @Test
-  // The line of Spring that has another way for it is not the lowest one.
+  // The replacement API is not available in the oldest supported Spring version.
   @SuppressWarnings({"deprecation", "removal"})
   void hints_coverFallbacksNamePropertiesAndScripts() throws Exception {
     DefaultGenerationContext generation =

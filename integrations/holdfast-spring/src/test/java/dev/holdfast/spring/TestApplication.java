@@ -19,10 +19,10 @@ public class TestApplication {
   }
 
   /**
-   * Starts one.
+   * Starts an application context.
    *
    * @param store the address of its store
-   * @param beans further classes of beans
+   * @param beans additional bean classes
    */
   public static AnnotationConfigApplicationContext start(String store, Class<?>... beans) {
     AnnotationConfigApplicationContext context = new AnnotationConfigApplicationContext();

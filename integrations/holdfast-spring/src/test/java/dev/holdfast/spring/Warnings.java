@@ -7,14 +7,14 @@ import java.util.logging.LogRecord;
 import java.util.logging.Logger;
 import java.util.logging.SimpleFormatter;
 
-/** What one class logs, until this is closed. */
+/** Captures the log messages of one class until it is closed. */
 public final class Warnings extends Handler implements AutoCloseable {
 
   private final List<String> texts = new CopyOnWriteArrayList<>();
   private final Logger logger;
 
   /**
-   * Listens from now on.
+   * Starts capturing.
    *
    * @param name the class's name within {@code dev.holdfast.spring}
    */

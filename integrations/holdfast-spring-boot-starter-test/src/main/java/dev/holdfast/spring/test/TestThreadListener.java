@@ -4,8 +4,9 @@ import org.springframework.test.context.TestContext;
 import org.springframework.test.context.TestExecutionListener;
 
 /**
- * Tells a test's thread from the threads that it starts. Those inherit Spring's record of the test
- * transaction, so {@code TestTransaction.isActive()} is true there, but they are not part of it.
+ * Distinguishes a test's thread from the threads that it starts. Those inherit Spring's record of
+ * the test transaction, so {@code TestTransaction.isActive()} is true there, but they are not part
+ * of it.
  */
 final class TestThreadListener implements TestExecutionListener {
 

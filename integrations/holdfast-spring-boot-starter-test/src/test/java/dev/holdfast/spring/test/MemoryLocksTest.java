@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 
-/** Tests of an application need no store, whatever it is configured for, unless they say so. */
+/** Application tests use an in-memory store instead of the configured one, unless they opt out. */
 class MemoryLocksTest {
 
   private final ApplicationContextRunner runner =

@@ -31,7 +31,7 @@ import org.springframework.web.bind.annotation.GetMapping;
 import org.springframework.web.bind.annotation.RestController;
 import org.springframework.web.bind.annotation.RestControllerAdvice;
 
-/** What operators get over HTTP. */
+/** Tests the Actuator endpoints over HTTP. */
 class ActuatorTest {
 
   private static final String NAME = "order/42 {ü}";
@@ -49,7 +49,7 @@ class ActuatorTest {
       return new SimpleTracer();
     }
 
-    /** Boot makes one of these for the tracers that it knows. */
+    /** Boot creates this handler only for the tracers that it supports. */
     @Bean
     DefaultTracingObservationHandler spans(SimpleTracer tracer) {
       return new DefaultTracingObservationHandler(tracer);
@@ -87,12 +87,12 @@ class ActuatorTest {
     }
   }
 
-  /** As docs/spring.md has it. */
+  /** The handler from docs/spring.md. */
   @RestControllerAdvice
   static class BusyLocks {
     @ExceptionHandler
     ProblemDetail busy(LockNotAcquiredException busy) {
-      return ProblemDetail.forStatusAndDetail(HttpStatus.CONFLICT, "somebody else works on it");
+      return ProblemDetail.forStatusAndDetail(HttpStatus.CONFLICT, "the order is being processed");
     }
   }
 
@@ -161,7 +161,7 @@ class ActuatorTest {
     try (Lease busy = instance.bean(LockClient.class).lock("order:8").acquire(TIMEOUT)) {
       HttpResponse<String> response = instance.get("/ship");
       assertThat(response.statusCode()).isEqualTo(409);
-      assertThat(response.body()).contains("somebody else works on it");
+      assertThat(response.body()).contains("the order is being processed");
       assertThat(busy.isHeld()).isTrue();
     }
     assertThat(instance.get("/ship").body()).isEqualTo("shipped");
@@ -171,7 +171,7 @@ class ActuatorTest {
   void waitForALock_isASpanOfItsRequest() throws Exception {
     assertThat(instance.get("/pay").body()).isEqualTo("paid");
     Collection<SimpleSpan> spans = instance.bean(SimpleTracer.class).getSpans();
-    // The request's own span ends when the answer is on its way.
+    // The request's span may end after the response is sent.
     await()
         .atMost(TIMEOUT)
         .until(() -> spans.stream().anyMatch(it -> it.getName().contains("/pay")));

@@ -11,7 +11,7 @@ import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Import;
 
-/** An application whose store and lock are known only where it runs, not where it is built. */
+/** An application whose store and lock name are known only at run time, not at build time. */
 @Configuration(proxyBeanMethods = false)
 @EnableAutoConfiguration
 @Import(AheadOfTimeApplication.LockedService.class)
@@ -28,7 +28,7 @@ class AheadOfTimeApplication {
     }
   }
 
-  /** Calls a guarded method, with its lock free and taken. */
+  /** Calls a locked method, first with its lock free and then with it busy. */
   public static void main(String[] args) throws Exception {
     try (ConfigurableApplicationContext context =
         SpringApplication.run(AheadOfTimeApplication.class, args)) {
@@ -36,7 +36,7 @@ class AheadOfTimeApplication {
       System.out.println("free: " + service.run(null));
       LockClient client = context.getBean(LockClient.class);
       try (Lease held = client.lock("at-run-time").acquire(Duration.ofSeconds(5))) {
-        System.out.println("taken: " + service.run(held));
+        System.out.println("held: " + service.run(held));
       }
     }
   }

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.springframework.boot.SpringApplicationAotProcessor;
 import org.springframework.context.aot.AbstractAotProcessor.Settings;
 
-/** An application that was processed ahead of time, as its build would do it, has its locks. */
+/** Locks work in an application after AOT processing, as its build would run it. */
 @Tag("slow")
 class AheadOfTimeTest {
 
@@ -55,8 +55,8 @@ class AheadOfTimeTest {
             "--name=at-run-time");
     try (LineProcess running = LineProcess.start("application", new ProcessBuilder(command))) {
       assertThat(running.await("free: ", Duration.ofSeconds(60))).isEqualTo("free: at-run-time");
-      assertThat(running.await("taken: ", Duration.ofSeconds(20)))
-          .isEqualTo("taken: busy with at-run-time");
+      assertThat(running.await("held: ", Duration.ofSeconds(20)))
+          .isEqualTo("held: busy with at-run-time");
       assertThat(running.awaitExit(Duration.ofSeconds(20))).isZero();
     }
   }

@@ -19,7 +19,7 @@ import org.springframework.data.redis.connection.lettuce.LettuceClientConfigurat
 import org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory;
 import org.springframework.data.redis.core.StringRedisTemplate;
 
-/** An application that reads from replicas has its locks, and their state, from the primary. */
+/** Locks are acquired and inspected on the primary, even if the application reads from replicas. */
 class ApplicationReplicaReadsTest {
 
   @Configuration(proxyBeanMethods = false)
@@ -43,7 +43,7 @@ class ApplicationReplicaReadsTest {
     try (RedisServer primary = RedisServer.start();
         RedisServer replica = RedisServer.builder().replicaOf(primary).start()) {
       primary.awaitReplicas(1);
-      // It hears nothing of the primary any more, and goes on answering.
+      // Cut off replication; the replica keeps serving stale reads.
       try (RawRedis raw = replica.raw()) {
         raw.command("REPLICAOF", "localhost", "1");
       }

@@ -18,7 +18,9 @@ import org.springframework.context.annotation.Import;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.transaction.annotation.Transactional;
 
-/** Two instances count together in one row: a lock released before its commit would lose calls. */
+/**
+ * Two instances increment one row. A lock that was released before its commit would lose updates.
+ */
 class CounterTest {
 
   private static final int THREADS = 8;

@@ -11,10 +11,10 @@ import org.springframework.boot.WebApplicationType;
 import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.context.ConfigurableApplicationContext;
 
-/** One running instance of an application, as its users and operators see it. */
+/** A running instance of a test application. */
 record Instance(ConfigurableApplicationContext context) implements AutoCloseable {
 
-  /** Starts one that serves HTTP on a free port. */
+  /** Starts an instance that serves HTTP on a free port. */
   static Instance startWithWebServer(
       Class<?> application, RedisServer redis, String... properties) {
     return start(
@@ -24,7 +24,7 @@ record Instance(ConfigurableApplicationContext context) implements AutoCloseable
         properties);
   }
 
-  /** Starts one without a web server. */
+  /** Starts an instance without a web server. */
   static Instance start(Class<?> application, RedisServer redis, String... properties) {
     return start(builder(application, redis).web(WebApplicationType.NONE), properties);
   }

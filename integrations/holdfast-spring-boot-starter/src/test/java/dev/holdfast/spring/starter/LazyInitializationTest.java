@@ -14,7 +14,7 @@ import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Configuration;
 
-/** An application whose beans are made when they are first needed has its locks, and its checks. */
+/** Locking and the startup checks work with lazy bean initialization. */
 class LazyInitializationTest {
 
   @Configuration(proxyBeanMethods = false)

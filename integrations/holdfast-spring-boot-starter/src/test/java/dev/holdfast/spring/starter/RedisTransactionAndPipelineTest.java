@@ -15,7 +15,9 @@ import org.springframework.data.redis.core.RedisOperations;
 import org.springframework.data.redis.core.SessionCallback;
 import org.springframework.data.redis.core.StringRedisTemplate;
 
-/** Inside of a transaction or a pipeline of Redis, where drivers answer null, locks answer. */
+/**
+ * Locks work inside a Redis transaction or pipeline, where Spring Data Redis commands return null.
+ */
 class RedisTransactionAndPipelineTest {
 
   private static final Duration TIMEOUT = Duration.ofSeconds(20);
@@ -24,7 +26,7 @@ class RedisTransactionAndPipelineTest {
   @EnableAutoConfiguration
   static class Application {}
 
-  /** Takes a lock, and looks at one that is taken, between commands that answer later. */
+  /** Acquires a free lock and tries a busy one, between commands whose replies are deferred. */
   private record LockingCallback(LockClient locks, boolean transaction)
       implements SessionCallback<Object> {
     @Override

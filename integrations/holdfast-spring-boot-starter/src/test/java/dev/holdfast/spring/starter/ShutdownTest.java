@@ -21,7 +21,7 @@ import org.springframework.context.event.ContextClosedEvent;
 import org.springframework.web.bind.annotation.GetMapping;
 import org.springframework.web.bind.annotation.RestController;
 
-/** An orderly end in the middle of a request: it is answered, and its lock is free at once. */
+/** A graceful shutdown lets a request in flight complete, and releases its lock immediately. */
 class ShutdownTest {
 
   private static final CountDownLatch ENTERED = new CountDownLatch(1);
@@ -42,7 +42,7 @@ class ShutdownTest {
     public String work() throws InterruptedException {
       ENTERED.countDown();
       LEAVE.await();
-      return "in order";
+      return "finished";
     }
   }
 
@@ -74,9 +74,9 @@ class ShutdownTest {
       closing.await();
       assertThat(otherClient.lock("slow").tryAcquire(Duration.ZERO)).isEmpty();
       LEAVE.countDown();
-      assertThat(response.get().body()).isEqualTo("in order");
+      assertThat(response.get().body()).isEqualTo("finished");
       closed.get();
-      // At once, not when the session has died.
+      // Released immediately, not when the session expires.
       try (Lease lease = otherClient.lock("slow").acquire(Duration.ofSeconds(5))) {
         assertThat(lease.isHeld()).isTrue();
       }

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.context.annotation.Configuration;
 
-/** The certificates of the application's Redis are those of its locks. */
+/** The lock client uses the SSL bundle of the application's Redis. */
 class SslBundleTest {
 
   @Configuration(proxyBeanMethods = false)

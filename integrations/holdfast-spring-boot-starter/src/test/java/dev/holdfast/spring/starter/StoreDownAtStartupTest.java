@@ -16,7 +16,10 @@ import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Import;
 
-/** An application starts without its store, says so, and works when the store is there. */
+/**
+ * An application starts while its store is down, reports the outage, and works once the store is
+ * up.
+ */
 class StoreDownAtStartupTest {
 
   private static final String PASSWORD = "secret-word";
@@ -67,7 +70,7 @@ class StoreDownAtStartupTest {
           .contains("\"reason\"", redis.host() + ":" + redis.port())
           .doesNotContain(PASSWORD);
     }
-    // What this instance holds it knows without the store.
+    // Listing this instance's leases does not need the store.
     assertThat(instance.get("/actuator/locks").statusCode()).isEqualTo(200);
   }
 }

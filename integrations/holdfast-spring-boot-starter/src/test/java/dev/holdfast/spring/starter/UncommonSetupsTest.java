@@ -11,7 +11,7 @@ import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 
-/** Applications that are set up in a rarer way start as well. */
+/** Applications with less common configurations also start. */
 class UncommonSetupsTest {
 
   @Configuration(proxyBeanMethods = false)

@@ -1,5 +1,5 @@
 /**
- * Applications with a starter, real servers and everything that a service usually has. Both lines
- * of Spring Boot compile and run these tests, each against its own starter.
+ * Integration tests of applications that use a starter, real servers and a typical service's
+ * dependencies. They are compiled and run for both Spring Boot 3 and 4, each with its own starter.
  */
 package dev.holdfast.spring.starter;

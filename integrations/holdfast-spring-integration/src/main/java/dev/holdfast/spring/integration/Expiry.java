@@ -34,7 +34,7 @@ final class Expiry {
     return defaultTtl;
   }
 
-  /** The TTL that applies to a lock whose owner asks for this one. */
+  /** Returns the TTL to apply when an owner requests {@code ttl}. */
   Duration effective(Duration ttl) {
     if (ttl.isNegative()) {
       throw new IllegalArgumentException(

@@ -7,7 +7,10 @@ import java.time.Duration;
 import java.util.ConcurrentModificationException;
 import org.jspecify.annotations.Nullable;
 
-/** One thread's ownership of a lock. Used by that thread; others only ask whether it is over. */
+/**
+ * One thread's ownership of a lock. Confined to that thread, except that others may check its age
+ * and whether it has ended.
+ */
 final class Hold {
 
   /** Longer than any release takes. */
@@ -34,11 +37,14 @@ final class Hold {
   Hold(Lease lease, Duration ttl, @Nullable Hold previous) {
     this.lease = lease;
     this.previous = previous;
-    // A lease that is over already is reported when it is unlocked.
+    // A lease that has already ended is reported at unlock.
     boolean unused = expireAfter(ttl);
   }
 
-  /** Whether it can't be held again; after a suspension of the machine that may be unknown. */
+  /**
+   * Whether the lease has ended for good. After a suspension of the machine, that may not be known
+   * yet.
+   */
   boolean hasEnded() {
     return lease.lossReason().isPresent() || (timed && !lease.isHeld());
   }
@@ -110,8 +116,8 @@ final class Hold {
   }
 
   /**
-   * Makes way for a new hold; each outstanding unlock of this one will throw. Merges older holds,
-   * so that a thread that never unlocks its timed locks does not accumulate them.
+   * Replaces this hold with a new one; each outstanding unlock of this one will throw. Merges older
+   * holds, so that a thread that never unlocks its timed locks does not accumulate them.
    */
   void retire() {
     retired = true;
@@ -127,7 +133,7 @@ final class Hold {
   }
 
   /**
-   * Counts down, and releases the lock at zero.
+   * Decrements the hold count, and releases the lock at zero.
    *
    * @throws ConcurrentModificationException if it had expired or was lost
    */
@@ -140,7 +146,7 @@ final class Hold {
       }
       return;
     }
-    // Stops the clock first: close() would not tell that the time had come.
+    // Postpone the expiry first, because close() would not report that the TTL had already elapsed.
     boolean expired = timed && !lease.closeAfter(RELEASE_GRACE);
     closeLease();
     if (loss != null) {

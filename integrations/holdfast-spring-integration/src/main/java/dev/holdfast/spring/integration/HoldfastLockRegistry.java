@@ -98,10 +98,10 @@ public final class HoldfastLockRegistry implements ExpirableLockRegistry, Renewa
   }
 
   /**
-   * Forgets locks that were lost or have expired, and that their threads have not unlocked. Nothing
-   * else is kept of locks that are not held.
+   * Discards the records of locks that were lost or have expired, and that their threads have not
+   * unlocked. The registry keeps no other state for locks that are not held.
    *
-   * @param age how many milliseconds ago they were acquired, at least
+   * @param age the minimum time since their acquisition, in milliseconds
    */
   @Override
   public void expireUnusedOlderThan(long age) {

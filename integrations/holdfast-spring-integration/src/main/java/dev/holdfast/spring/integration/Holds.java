@@ -5,12 +5,12 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** What threads own through one registry, also what they have lost and not unlocked. */
+/** The holds of all threads in one registry, including lost locks that have not been unlocked. */
 final class Holds {
 
   private final Map<Owner, Hold> holds = new ConcurrentHashMap<>();
 
-  /** Threads are told apart by identity. */
+  /** Threads are compared by identity. */
   private record Owner(Thread thread, String name) {}
 
   private static Owner currentOwner(String name) {
@@ -22,7 +22,7 @@ final class Holds {
     return holds.get(currentOwner(name));
   }
 
-  /** The calling thread's hold. */
+  /** Returns the calling thread's hold, or throws if it has none. */
   Hold requireOwned(String name) {
     Hold hold = find(name);
     if (hold == null) {

@@ -13,8 +13,8 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.dao.CannotAcquireLockException;
 
 /**
- * A lock of the registry. Its lease is a handle, which can end at a time that is moved; so who owns
- * it and how often is counted here, in the registry's {@link Holds}.
+ * A lock of the registry. It uses a {@link Lease} handle because its expiry must be adjustable. A
+ * lease has no owner thread or hold count, so the registry's {@link Holds} tracks both.
  */
 class RegistryLock implements Lock {
 
@@ -36,9 +36,9 @@ class RegistryLock implements Lock {
   }
 
   /**
-   * Waits for the lock without limit.
+   * Waits for the lock without a timeout.
    *
-   * @param ttl after which time it ends
+   * @param ttl the time after which the lock expires
    */
   final void lockFor(Duration ttl) {
     boolean unused = tryReenter(ttl) || registerHold(acquireUninterruptibly(FOREVER), ttl);
@@ -60,7 +60,7 @@ class RegistryLock implements Lock {
     return tryLockFor(Duration.ofNanos(unit.toNanos(time)), expiry.defaultTtl());
   }
 
-  /** As {@link #lockFor}, but waits at most so long. */
+  /** Like {@link #lockFor}, but interruptible and with a maximum wait. */
   final boolean tryLockFor(Duration wait, Duration ttl) throws InterruptedException {
     if (Thread.interrupted()) {
       throw new InterruptedException("Interrupted before acquiring '" + lock.name() + "'");
@@ -104,7 +104,7 @@ class RegistryLock implements Lock {
     }
   }
 
-  /** An interrupt costs the place in the queue, and stays pending. */
+  /** An interrupt loses the position in the queue; the interrupt flag is restored on return. */
   private Optional<Lease> acquireUninterruptibly(Duration wait) {
     boolean interrupted = Thread.interrupted();
     try {

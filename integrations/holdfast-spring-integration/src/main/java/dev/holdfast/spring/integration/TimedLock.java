@@ -5,8 +5,8 @@ import java.util.concurrent.locks.Lock;
 import org.springframework.integration.support.locks.DistributedLock;
 
 /**
- * The same lock under the interface that Spring Integration has since 7.0. A class of its own, to
- * be loaded only where that interface is.
+ * A registry lock that implements the {@code DistributedLock} interface of Spring Integration 7. A
+ * separate class, so that it is loaded only if that interface exists.
  */
 final class TimedLock extends RegistryLock implements DistributedLock {
 
@@ -14,7 +14,7 @@ final class TimedLock extends RegistryLock implements DistributedLock {
     super(lock, holds, expiry);
   }
 
-  /** As a plain lock, so that callers can be loaded without this class. */
+  /** Returns a plain {@link Lock}, so that callers can be loaded without this class. */
   static Lock of(dev.holdfast.DistributedLock lock, Holds holds, Expiry expiry) {
     return new TimedLock(lock, holds, expiry);
   }

@@ -30,7 +30,9 @@ import org.springframework.integration.support.leader.LockRegistryLeaderInitiato
 import org.springframework.integration.support.locks.LockRegistry;
 import org.springframework.messaging.Message;
 
-/** Components of Spring Integration in two processes, as it were, that share a registry's locks. */
+/**
+ * Tests Spring Integration components that share a registry's locks across two simulated processes.
+ */
 class ComponentsTest {
 
   private static final Duration TIMEOUT = Duration.ofSeconds(20);

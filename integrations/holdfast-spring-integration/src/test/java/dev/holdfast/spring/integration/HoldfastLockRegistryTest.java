@@ -21,8 +21,10 @@ import org.springframework.dao.CannotAcquireLockException;
 import org.springframework.integration.support.locks.LockRegistry;
 import org.springframework.scheduling.concurrent.ThreadPoolTaskScheduler;
 
-/** What users of Spring Integration's registries rely on, between two clients of one Redis. */
-// Tests lock and unlock where it matters to them.
+/**
+ * Tests the contract of Spring Integration's lock registries, with two clients of one Redis server.
+ */
+// The tests lock and unlock at specific points, without try/finally.
 @SuppressWarnings("LockNotBeforeTry")
 class HoldfastLockRegistryTest {
 

@@ -15,7 +15,7 @@ import org.springframework.integration.support.locks.DistributedLock;
 import org.springframework.integration.support.locks.LockRegistry;
 import org.springframework.scheduling.concurrent.ThreadPoolTaskScheduler;
 
-/** What Spring Integration 7 has beyond 6.5: a time for each lock, and registries with a type. */
+/** Tests the additions of Spring Integration 7: a TTL for each lock, and generic registry types. */
 class TimedLockTest {
 
   private static final Duration SHORT = Duration.ofMillis(100);

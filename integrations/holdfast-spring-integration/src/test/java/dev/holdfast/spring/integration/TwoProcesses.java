@@ -3,7 +3,7 @@ package dev.holdfast.spring.integration;
 import dev.holdfast.LockClient;
 import dev.holdfast.testing.server.RedisServer;
 
-/** A Redis with two clients, which stand for two processes. */
+/** A Redis server with two clients that simulate two processes. */
 final class TwoProcesses implements AutoCloseable {
 
   private final RedisServer server = RedisServer.start();

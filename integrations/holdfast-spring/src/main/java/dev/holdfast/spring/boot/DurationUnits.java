@@ -7,7 +7,7 @@ import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.core.env.Environment;
 
-/** Warns at startup of durations without a unit, which Spring Boot reads as milliseconds. */
+/** Warns at startup about durations without a unit, which Spring Boot parses as milliseconds. */
 final class DurationUnits implements SmartInitializingSingleton {
 
   private static final Logger LOGGER = System.getLogger(DurationUnits.class.getName());

@@ -91,7 +91,7 @@ public class HoldfastAutoConfiguration {
     return value;
   }
 
-  /** The client, and where it connects to, unless the application has one of its own. */
+  /** Configures the store and the client, unless the application defines its own client. */
   @Configuration(proxyBeanMethods = false)
   @ConditionalOnMissingBean(LockClient.class)
   static class Client {
@@ -123,7 +123,8 @@ public class HoldfastAutoConfiguration {
         builder
             .clientName(name(properties, environment))
             .defaultWait(requireNonNegative("default-wait", properties.defaultWait()))
-            // ClientShutdown does it, after the web server has answered its last requests.
+            // ClientShutdown closes the client, after the web server has finished its last
+            // requests.
             .shutdownHook(false)
             .shutdownGrace(requireNonNegative("shutdown-timeout", properties.shutdownTimeout()))
             .lazyConnect(!properties.failFast());

@@ -11,7 +11,7 @@ public final class HoldfastConfigurationException extends IllegalStateException 
    * Creates the exception.
    *
    * @param message what is wrong
-   * @param action what to change, to be copied
+   * @param action how to fix it, with settings that the user can copy
    */
   public HoldfastConfigurationException(String message, String action) {
     super(message);
@@ -27,7 +27,7 @@ public final class HoldfastConfigurationException extends IllegalStateException 
   }
 
   /**
-   * What to change.
+   * The suggested fix.
    *
    * @return the action
    */

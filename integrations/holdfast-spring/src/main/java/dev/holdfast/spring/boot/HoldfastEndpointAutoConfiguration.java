@@ -20,7 +20,7 @@ public class HoldfastEndpointAutoConfiguration {
   public HoldfastEndpointAutoConfiguration() {}
 
   @Bean
-  // Here and not on the class: all conditions of a class are loaded before the first is asked.
+  // Not on the class, because all of a class's conditions are loaded before the first is evaluated.
   @ConditionalOnAvailableEndpoint(endpoint = LocksEndpoint.class)
   @ConditionalOnMissingBean
   LocksEndpoint holdfastLocksEndpoint(LockClient client) {

@@ -44,7 +44,9 @@ public class HoldfastMetricsAutoConfiguration {
   /** Called by Spring. */
   public HoldfastMetricsAutoConfiguration() {}
 
-  /** Of the only or primary client, whoever made it. */
+  /**
+   * Meters for the only or primary client, whether auto-configured or defined by the application.
+   */
   @Configuration(proxyBeanMethods = false)
   @ConditionalOnBean({MeterRegistry.class, HoldfastProperties.class})
   @ConditionalOnSingleCandidate(LockClient.class)
@@ -54,7 +56,7 @@ public class HoldfastMetricsAutoConfiguration {
     @ConditionalOnMissingBean(LockMetrics.class)
     SmartInitializingSingleton holdfastLockMetrics(
         MeterRegistry registry, LockClient client, HoldfastProperties properties) {
-      // As text, since the mock of a client in a test has no store.
+      // String.valueOf, because a mocked client in a test returns a null store.
       return () ->
           new LockMetrics(
                   registry,

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * unreachable and no session is still valid.
  *
  * @param up whether locks can be used
- * @param details what to show
+ * @param details the details for the health endpoint
  */
 public record LockHealth(boolean up, Map<String, Object> details) {
 

@@ -44,11 +44,11 @@ public class LocksEndpoint {
   /**
    * Returns this process's leases and waiters, or the store's view of one name.
    *
-   * @param name the name of a lock; null for all of this process
-   * @return a map for JSON; null if nobody holds the name or waits for it
+   * @param name the name of a lock; null for all locks of this process
+   * @return a map for JSON; null if the lock has no holder or waiter
    */
   @ReadOperation
-  // Each line of Boot looks for another annotation to tell what may be left out.
+  // Spring Boot 3 and 4 recognize optional parameters by different annotations.
   public @Nullable Map<String, Object> locks(
       @org.springframework.lang.Nullable @Nullable String name) {
     return name == null ? clientStatus() : inspect(name);
@@ -91,7 +91,7 @@ public class LocksEndpoint {
     json.put("name", held.name());
     json.put("kind", held.kind().toString());
     json.put("exclusive", held.exclusive());
-    // As text: it is above what numbers of JavaScript can tell apart.
+    // A string, because JavaScript numbers cannot represent tokens exactly.
     json.put("token", Long.toString(held.fencingToken()));
     json.put("heldFor", held.since().toString());
     json.put("remaining", held.remaining().toString());
@@ -120,7 +120,7 @@ public class LocksEndpoint {
         view.holders(),
         it -> {
           Map<String, Object> holder = party(it.party());
-          // Other programs that share the store's format may not write it.
+          // Other clients that share the store's format may not record the time.
           if (!it.since().equals(Instant.EPOCH)) {
             holder.put("since", it.since().toString());
           }

@@ -25,7 +25,7 @@ public class LocksEndpointWebExtension {
     this.endpoint = endpoint;
   }
 
-  /** What is asked of the endpoint. */
+  /** An endpoint operation. */
   @FunctionalInterface
   private interface Operation {
     WebEndpointResponse<Map<String, Object>> run() throws InterruptedException;
@@ -34,8 +34,8 @@ public class LocksEndpointWebExtension {
   /**
    * Like {@link LocksEndpoint#locks}.
    *
-   * @param name the name of a lock; null for all of this process
-   * @return the response; 404 if nobody holds the name or waits for it
+   * @param name the name of a lock; null for all locks of this process
+   * @return the response; 404 if the lock has no holder or waiter
    * @throws InterruptedException if the thread was interrupted
    */
   @ReadOperation

@@ -29,7 +29,7 @@ final class PropertyBinding extends AbstractBindHandler {
   public @Nullable Object onFailure(
       ConfigurationPropertyName name, Bindable<?> target, BindContext context, Exception error)
       throws Exception {
-    // A BindException comes from a nested property, which has been through here already.
+    // A BindException comes from a nested property, which this handler has already processed.
     if (prefix.isAncestorOf(name) && !(error instanceof BindException)) {
       String value =
           String.valueOf(context.getBinder().bind(name, Bindable.of(String.class)).orElse(""));

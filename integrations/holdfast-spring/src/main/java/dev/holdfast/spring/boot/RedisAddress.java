@@ -13,12 +13,12 @@ import org.springframework.boot.ssl.SslBundle;
  *
  * @param kind one server, Sentinel or Cluster
  * @param nodes hosts with their ports
- * @param master what sentinels call the primary; empty otherwise
- * @param database the number of the database
+ * @param master the Sentinel master name; empty for other topologies
+ * @param database the database index
  * @param username the user; null for the default one
  * @param password the password; null for none
- * @param sentinelUsername the user at the sentinels; null for the default one
- * @param sentinelPassword the password at the sentinels; null for none
+ * @param sentinelUsername the Sentinel user; null for the default one
+ * @param sentinelPassword the Sentinel password; null for none
  * @param ssl the certificates for encrypted connections; null for plaintext
  */
 public record RedisAddress(
@@ -47,7 +47,7 @@ public record RedisAddress(
    *
    * @param host a name or an address; brackets around an IPv6 address are optional
    * @param port the port
-   * @return both, as they are written in an address
+   * @return {@code host:port}, with brackets around an IPv6 address
    */
   public static String node(String host, int port) {
     boolean needsBrackets = host.indexOf(':') >= 0 && !host.startsWith("[");
@@ -55,9 +55,9 @@ public record RedisAddress(
   }
 
   /**
-   * The address of a store.
+   * Formats these settings as a store address.
    *
-   * @return the address, with the passwords
+   * @return the address, including passwords
    */
   public String url() {
     String scheme =

@@ -8,9 +8,9 @@ package dev.holdfast.spring.boot;
 public interface RedisDetails {
 
   /**
-   * The Redis of the application.
+   * Returns the application's Redis connection settings.
    *
-   * @return its address
+   * @return the address
    */
   RedisAddress address();
 }

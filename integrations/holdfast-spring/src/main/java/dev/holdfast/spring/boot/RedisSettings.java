@@ -15,8 +15,8 @@ import org.springframework.boot.ssl.SslBundles;
 import org.springframework.core.env.Environment;
 
 /**
- * Reads {@code spring.data.redis.*} where Spring Data Redis, which would do it, is not on the class
- * path: an application that uses Redis for nothing but locks needs no more than these.
+ * Binds {@code spring.data.redis.*} when Spring Data Redis is not on the class path, so that an
+ * application that uses Redis only for locks does not need that dependency.
  */
 final class RedisSettings {
 
@@ -30,7 +30,7 @@ final class RedisSettings {
     this.bundles = bundles;
   }
 
-  /** The store; empty if nothing is said of a Redis. */
+  /** Returns the configured store; empty if no Redis property is set. */
   Optional<Store> store() {
     String url = text("url");
     if (url != null) {

@@ -17,8 +17,8 @@ import org.springframework.boot.ssl.SslBundles;
 import org.springframework.boot.ssl.SslManagerBundle;
 
 /**
- * Key and trust manager factories that follow the reloads of an SSL bundle. Stores ask them for
- * their managers whenever they open a connection.
+ * Key and trust manager factories that follow the reloads of an SSL bundle. Stores get new managers
+ * from them for every connection.
  */
 final class ReloadingTls {
 

@@ -10,7 +10,11 @@ import org.springframework.boot.ssl.SslBundle;
 import org.springframework.boot.ssl.SslBundles;
 import org.springframework.core.env.Environment;
 
-/** Where the locks are: the first that says so. */
+/**
+ * Selects the lock store from the first source that configures one: a {@link
+ * HoldfastConnectionDetails} bean, {@code holdfast.url}, the application's Redis connection, or
+ * {@code spring.data.redis.*}.
+ */
 final class StoreChoice {
 
   private final HoldfastProperties properties;
@@ -20,10 +24,10 @@ final class StoreChoice {
   private final Environment environment;
 
   /**
-   * A store that was chosen.
+   * The selected store.
    *
-   * @param url its address, with its secrets
-   * @param ssl the certificates for it; null for what the address and the JVM say
+   * @param url its address, including secrets
+   * @param ssl its certificates; null to use the address's options and the JVM's defaults
    */
   record Store(String url, @Nullable SslBundle ssl) {
 
@@ -31,7 +35,10 @@ final class StoreChoice {
       return new Store(redis.url(), redis.ssl());
     }
 
-    /** Sets the layout. Other stores then refuse it, except the one that stands in for tests. */
+    /**
+     * Sets the layout option. Stores without it reject the address, except the in-memory store,
+     * which tests substitute.
+     */
     Store with(HoldfastProperties.@Nullable Layout layout) {
       StoreAddress address = parse(url);
       if (layout == null || address.scheme().equals("memory")) {
@@ -41,7 +48,7 @@ final class StoreChoice {
       return new Store(address.with(Map.of("layout", name)).withSecrets(), ssl);
     }
 
-    /** The address with the property's {@code eviction} option in place of its own, if Redis. */
+    /** Returns the address; for Redis, the property overrides its {@code eviction} option. */
     String urlWith(HoldfastProperties.@Nullable Eviction eviction) {
       StoreAddress address = parse(url);
       if (eviction == null || !address.scheme().matches("(redis|redlock).*")) {
@@ -72,9 +79,9 @@ final class StoreChoice {
   }
 
   /**
-   * The store.
+   * Returns the selected store.
    *
-   * @throws HoldfastConfigurationException if nothing says so
+   * @throws HoldfastConfigurationException if none is configured
    */
   Store get() {
     HoldfastConnectionDetails connectionDetails = details.getIfAvailable();
@@ -96,7 +103,7 @@ final class StoreChoice {
         .orElseThrow(HoldfastConfigurationException::noStore);
   }
 
-  /** Passwords are often handed out as they are, and would have to be encoded in an address. */
+  /** Adds the separate credentials, which spare users from URL-encoding a password. */
   private String withLogin(String url) {
     String password = properties.password();
     if (password == null) {
@@ -123,7 +130,7 @@ final class StoreChoice {
     }
   }
 
-  /** What meters and traces call the store of this address. */
+  /** Returns the store's label in meters and traces. */
   static String kind(String address) {
     String scheme =
         address.substring(0, Math.max(0, address.indexOf(':'))).toLowerCase(Locale.ROOT);

@@ -11,7 +11,7 @@ import org.springframework.jdbc.datasource.DataSourceUtils;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
- * Stands in for the proxy of a data source that the application uses directly. It is bound to the
+ * Substitutes for the proxy of a data source that the application uses directly. It is bound to the
  * thread between the transactions of a fenced call, where {@code JdbcTemplate} and other users of
  * {@link DataSourceUtils} get a fenced connection from it. Confined to that thread.
  */
@@ -24,11 +24,14 @@ final class BoundConnection extends ConnectionHolder {
     super(handle);
     this.source = source;
     this.handle = handle;
-    // Makes a transaction manager open a connection of its own.
+    // Forces a transaction manager to open its own connection.
     setSynchronizedWithTransaction(true);
   }
 
-  /** Null if something else is bound. {@code source} is a proxy. */
+  /**
+   * Binds a holder for {@code source}, which must be a proxy. Returns null if another resource is
+   * already bound.
+   */
   static @Nullable BoundConnection bind(DataSource source) {
     if (TransactionSynchronizationManager.hasResource(source)) {
       return null;
@@ -38,7 +41,7 @@ final class BoundConnection extends ConnectionHolder {
     return bound;
   }
 
-  /** Makes room for a transaction; null if none was bound. */
+  /** Unbinds the holder so that a transaction can begin. Returns null if none was bound. */
   static @Nullable BoundConnection suspend(DataSource source) {
     if (TransactionSynchronizationManager.getResource(source) instanceof BoundConnection bound) {
       TransactionSynchronizationManager.unbindResource(source);
@@ -57,7 +60,7 @@ final class BoundConnection extends ConnectionHolder {
     if (TransactionSynchronizationManager.getResource(source) == this) {
       TransactionSynchronizationManager.unbindResource(source);
     }
-    // One that the application still uses is closed when it releases it.
+    // A connection that is still in use is closed when the application releases it.
     if (!isOpen()) {
       handle.close();
     }

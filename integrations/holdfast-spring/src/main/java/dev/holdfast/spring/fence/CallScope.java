@@ -22,7 +22,7 @@ final class CallScope implements AutoCloseable {
   private final Fence fence;
   private final Deque<Runnable> undo = new ArrayDeque<>();
 
-  /** The connections of the finished transactions whose callback has made this call. */
+  /** The connections of the completed transactions whose callback made this call. */
   private final List<FencedConnection> completed = new ArrayList<>();
 
   private boolean returned;
@@ -52,7 +52,8 @@ final class CallScope implements AutoCloseable {
   private void coverSourcesWithoutProxy(int propagation) throws SQLException {
     for (FencedManager manager : fence.setup.managers()) {
       if (manager.bypassable && propagation == TransactionDefinition.PROPAGATION_NOT_SUPPORTED) {
-        // The method's own suspension would leave no moment to bind a connection.
+        // If the transaction advice suspended the transaction, there would be no chance to bind a
+        // connection afterwards.
         TransactionStatus empty = manager.manager.getTransaction(NO_TRANSACTION);
         undo.push(() -> manager.manager.commit(empty));
       }
@@ -98,7 +99,7 @@ final class CallScope implements AutoCloseable {
     unwind();
   }
 
-  /** Runs every step even if one fails: the thread goes back to a pool. */
+  /** Runs every step even if one fails, because the thread returns to a pool. */
   private void unwind() {
     if (!undo.isEmpty()) {
       try {

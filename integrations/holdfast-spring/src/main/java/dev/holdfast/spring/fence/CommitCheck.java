@@ -7,7 +7,7 @@ import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How a database verifies a call's tokens. {@link ConnectionFence} decides when: it calls these
+ * The strategy for verifying a call's tokens in a database. {@link ConnectionFence} calls these
  * methods on the application's thread and connection, and checks the leases itself. A rejection is
  * thrown as the result of {@link Fence#reject}.
  */
@@ -17,21 +17,23 @@ interface CommitCheck {
   enum Access {
     /** Read and write. */
     WRITABLE,
-    /** Read: the server accepts no writes, and has caught up with its primary. */
+    /** Read only: the server accepts no writes, and has caught up with its primary. */
     REPLICA,
-    /** Read: it has caught up, and may be a replica although the server would accept writes. */
+    /**
+     * Read only: the server has caught up, and may be a replica although it would accept writes.
+     */
     READ_ONLY,
-    /** Read: no fenced call can write to this database, so nothing needs to be shut out. */
+    /** Read only: no fenced call can write to this database, so it needs no fencing. */
     UNGUARDED
   }
 
   /**
    * The first use of a connection in a call.
    *
-   * @param readOnly the application has set the connection's read-only flag
+   * @param readOnly whether the application has set the connection's read-only flag
    * @param routedBy the lazy data source that chose it for a read-only transaction, if any; it may
    *     then lead to a replica, which must not be written to even if it would allow it
-   * @param writing the statement that waits to run may write
+   * @param writing whether the pending statement may write
    */
   record FirstUse(
       Connection connection,
@@ -48,17 +50,17 @@ interface CommitCheck {
   /** A lazy data source is about to choose the database of a read-only transaction. */
   void beforeRouting(Fence fence, DataSource source) throws SQLException;
 
-  /** Shuts out earlier holders. The connection has no transaction, before or afterwards. */
+  /** Fences off earlier holders. The connection has no transaction, before or afterwards. */
   Access admit(Fence fence, FirstUse use) throws SQLException;
 
-  /** Shuts out earlier holders within a transaction that has switched to another schema. */
+  /** Fences off earlier holders within a transaction that has switched to another schema. */
   void admitInTransaction(Fence fence, Connection connection) throws SQLException;
 
   /**
-   * Verifies the tokens, and keeps successors waiting until the transaction ends.
+   * Verifies the tokens, and blocks later holders until the transaction ends.
    *
-   * @param keepRow whether a call's row must not change, because this may be read-only, or another
-   *     transaction of the call would fail on it
+   * @param keepRow whether a call's guard row must not be modified, because this transaction may be
+   *     read-only, or the change would make another transaction of the call fail
    */
   void beforeCommit(Fence fence, Connection connection, Predicate<Fence> keepRow)
       throws SQLException;

@@ -10,7 +10,7 @@ import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Follows the transactions of one connection. In a fenced call it shuts out earlier holders before
+ * Tracks the transactions of one connection. In a fenced call, it fences off earlier holders before
  * the first statement, and runs the {@link CommitCheck} before every commit. Like the connection,
  * it is used by one thread at a time.
  */
@@ -21,21 +21,21 @@ final class ConnectionFence {
   final Connection connection;
   private final DataSource source;
 
-  /** The application, and not the pool, has set the read-only flag. */
+  /** Whether the application, rather than the pool, has set the read-only flag. */
   boolean readOnly;
 
   /** The lazy data source that has chosen this connection for a read-only transaction. */
   @Nullable DataSource routedBy;
 
-  /** The call whose tokens are recorded in this database, and what it may do here. */
+  /** The call whose tokens are recorded in this database; {@code access} is what it may do here. */
   private @Nullable Fence admitted;
 
   private Access access = Access.UNGUARDED;
 
-  /** What the open transaction has done. */
+  /** The combined kind of the open transaction's statements. */
   private SqlKind effect = SqlKind.NONE;
 
-  /** Whether the open transaction began within one of Spring's, which will end it. */
+  /** Whether the open transaction began within a Spring transaction, which will end it. */
   private boolean managed;
 
   /** The call that must hold its locks when the open transaction commits. */
@@ -53,7 +53,7 @@ final class ConnectionFence {
 
   /** Call before the connection's own flag changes. */
   void setReadOnly(boolean flag) throws SQLException {
-    // Only a fenced call asks, because some drivers ask their server.
+    // Query the flag only in a fenced call, because some drivers need a round trip for it.
     readOnly = flag && (readOnly || Fence.current() == null || !connection.isReadOnly());
     if (!flag && routedBy != null) {
       routedBy = null;
@@ -76,7 +76,7 @@ final class ConnectionFence {
     return irrelevant ? SqlKind.WRITE : SqlKind.of(sql);
   }
 
-  /** Something is about to run in the open transaction, if there is one. */
+  /** Registers a statement that is about to run in the open transaction, if there is one. */
   void join(SqlKind kind) throws SQLException {
     prepare(kind);
     if (connection.getAutoCommit()) {
@@ -96,7 +96,10 @@ final class ConnectionFence {
     effect = effect.and(kind);
   }
 
-  /** The call has suspended this transaction, but can reach it through an entity's lazy loading. */
+  /**
+   * Whether the open transaction is the caller's. The call has suspended it, but can reach it
+   * through an entity's lazy loading.
+   */
   private boolean isCallersTransaction(Fence fence) {
     return managed && effect != SqlKind.NONE && owner != fence;
   }
@@ -111,7 +114,7 @@ final class ConnectionFence {
     }
     if (kind == SqlKind.SCHEMA_SWITCH || kind == SqlKind.LOCAL_SCHEMA_SWITCH) {
       if (owner != null && effect.mayWrite()) {
-        // At the commit, this schema's guard table will be out of reach.
+        // At commit time, this schema's guard table will no longer be accessible.
         checkEarly(owner, false);
       }
       admitted = null;
@@ -126,7 +129,7 @@ final class ConnectionFence {
   private void admit(Fence fence, boolean writing) throws SQLException {
     CommitCheck check = fence.setup.check();
     if (connection.getAutoCommit()) {
-      // A JPA provider without a proxy ends its transactions unobserved.
+      // An unproxied JPA provider ends its transactions without notifying this class.
       transactionEnded();
     }
     if (isCallersTransaction(fence) && !writing) {
@@ -172,7 +175,7 @@ final class ConnectionFence {
     }
   }
 
-  /** The next statement may commit, without a call that we could intercept. */
+  /** The next statement may commit without a JDBC call that could be intercepted. */
   void beforeCommitInSql() {
     if (owner != null) {
       checkEarly(owner, true);
@@ -185,7 +188,10 @@ final class ConnectionFence {
     resetIdleLimit();
   }
 
-  /** The application could catch a failure and continue, unaware of the rollback. */
+  /**
+   * Verifies before the commit. A failure rejects the whole call, because the application could
+   * otherwise catch it and continue, unaware of the rollback.
+   */
   private void checkEarly(Fence fence, boolean committing) {
     try {
       verify(fence, committing);
@@ -199,7 +205,8 @@ final class ConnectionFence {
     try {
       fence.requireLeases();
       boolean wrote = Fence.unfenced(() -> check(fence));
-      // With the rows locked, this shuts out a holder whose successor has not recorded its token.
+      // With the rows locked, this rejects a stale holder whose successor has not yet recorded its
+      // token.
       fence.requireLeasesAtCommit();
       if (wrote && committing) {
         fence.markMayHaveCommitted();
@@ -220,7 +227,8 @@ final class ConnectionFence {
     if (!(effect.writes() && writeIntended) && !dialect.mayHaveWritten(connection)) {
       return false;
     }
-    // The others cannot confirm a write, and a query's function is most likely a built-in one.
+    // Only PostgreSQL can confirm a write. Elsewhere, a function in a query is most likely a
+    // built-in one.
     boolean wrote = effect.writes() || dialect == SqlDialect.POSTGRESQL;
     if (!wrote && access == Access.UNGUARDED) {
       return !readOnly;
@@ -249,7 +257,7 @@ final class ConnectionFence {
           && owner.chain.contains(fence)
           && connection.getTransactionIsolation() > Connection.TRANSACTION_READ_COMMITTED;
     } catch (SQLException failure) {
-      // That transaction cannot commit any more.
+      // That transaction can no longer commit.
       return false;
     }
   }
@@ -318,9 +326,10 @@ final class ConnectionFence {
   }
 
   /**
-   * Leaves nothing that could commit after the lock's release.
+   * Ends the call's use of this connection, so that nothing can commit after the lock's release.
    *
-   * @param inCallback the call was made by a completion callback, whose writes Spring would commit
+   * @param inCallback whether the call was made by a completion callback, whose writes Spring would
+   *     commit
    */
   void callEnded(Fence fence, boolean inCallback, boolean returned) {
     if (admitted == fence) {
@@ -345,7 +354,7 @@ final class ConnectionFence {
     }
   }
 
-  /** The connection goes back to its pool. */
+  /** Called before the connection returns to its pool. */
   void closing() {
     if (owner != null && effect.mayWrite()) {
       if (effect.writes()) {

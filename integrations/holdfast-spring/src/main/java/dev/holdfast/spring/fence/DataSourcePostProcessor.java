@@ -28,7 +28,7 @@ public final class DataSourcePostProcessor implements BeanPostProcessor {
 
   private final Supplier<Boolean> hasFencedMethod;
 
-  /** Asks {@code hasFencedMethod} once, when the first data source is created. */
+  /** Evaluates {@code hasFencedMethod} once, when the first data source is created. */
   public DataSourcePostProcessor(BooleanSupplier hasFencedMethod) {
     this.hasFencedMethod = SingletonSupplier.of(hasFencedMethod::getAsBoolean);
   }

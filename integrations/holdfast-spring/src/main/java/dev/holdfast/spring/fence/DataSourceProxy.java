@@ -18,12 +18,12 @@ import org.springframework.jdbc.datasource.TransactionAwareDataSourceProxy;
 import org.springframework.jdbc.datasource.lookup.AbstractRoutingDataSource;
 import org.springframework.util.ClassUtils;
 
-/** Makes a data source hand out {@linkplain FencedConnection fenced connections}. Immutable. */
+/** Makes a data source return {@linkplain FencedConnection fenced connections}. Immutable. */
 final class DataSourceProxy implements MethodInterceptor {
 
   private final DataSource target;
 
-  /** The application does not use the original. */
+  /** Whether the proxy replaces the bean, so that the application never uses the original. */
   private final boolean replacesBean;
 
   private DataSourceProxy(DataSource target, boolean replacesBean) {
@@ -31,19 +31,19 @@ final class DataSourceProxy implements MethodInterceptor {
     this.replacesBean = replacesBean;
   }
 
-  /** A proxy of the same class; the bean itself if that is impossible or unnecessary. */
+  /** Returns a proxy of the same class, or the bean itself if that is impossible or unnecessary. */
   static DataSource forBean(DataSource bean) {
     return needsProxy(bean) && (canSubclass(bean) || hasOnlyInterfaceTypes(bean))
         ? create(bean, true)
         : bean;
   }
 
-  /** A proxy for one user of the data source. */
+  /** Returns a proxy for a single consumer of the data source. */
   static DataSource of(DataSource source) {
     return source instanceof FencedDataSource ? source : create(source, false);
   }
 
-  /** False for a data source that passes on the connections of another one. */
+  /** False for an existing proxy, and for a data source that only delegates to another one. */
   static boolean needsProxy(DataSource source) {
     return !(source instanceof FencedDataSource
         || source instanceof ScopedObject
@@ -75,7 +75,7 @@ final class DataSourceProxy implements MethodInterceptor {
             && isRouter(wrapper.getTargetDataSource()));
   }
 
-  /** A final method would run on the proxy's empty fields. */
+  /** A final method would run on the proxy's uninitialized fields. */
   private static boolean canSubclass(DataSource source) {
     Class<?> type = ClassUtils.getUserClass(source);
     return !Modifier.isFinal(type.getModifiers())
@@ -117,7 +117,7 @@ final class DataSourceProxy implements MethodInterceptor {
       }
       case "isWrapperFor" -> {
         if (arguments[0] == FencedDataSource.class) {
-          // A router would answer only for its current target.
+          // A routing data source would report only on its current target.
           return replacesBean || (!isRouter(target) && target.isWrapperFor(FencedDataSource.class));
         }
       }

@@ -92,7 +92,7 @@ final class Fence {
     CURRENT.set(fence);
   }
 
-  /** Runs our own SQL, which the connection proxies must not mistake for the application's. */
+  /** Runs Holdfast's own SQL, which the connection proxies must not treat as the application's. */
   static <T> T unfenced(Sql<T> work) throws SQLException {
     Fence fence = current();
     setCurrent(null);
@@ -180,14 +180,17 @@ final class Fence {
     return unchanged ? cause : lossException(lease.name(), cause);
   }
 
-  /** Judged by the outermost call, whose caller may be the one that retries. */
+  /**
+   * The outermost call determines the exception type, because its caller may be the one that
+   * retries.
+   */
   private RuntimeException lossException(String lockName, Throwable cause) {
     return chain.get(0).mayHaveCommitted
         ? new PartialCommitException(methodName, lockName, store, cause)
         : new FencedRollbackException(methodName, lockName, store, cause);
   }
 
-  /** The method has returned. That counts as success only if it has not swallowed a rejection. */
+  /** A normal return counts as success only if the method has not swallowed a rejection. */
   void checkNormalReturn() {
     throwIfRejected();
     if (!reachedCommit && !mayHaveCommitted) {
@@ -196,7 +199,7 @@ final class Fence {
     }
   }
 
-  /** The exception for the caller of a method that has failed. */
+  /** Returns the exception to throw to the caller of a method that has failed. */
   Throwable translateFailure(Throwable failure) {
     if (failure instanceof FencedRollbackException inner && mayHaveCommitted) {
       return lossException(inner.lockName(), Objects.requireNonNull(inner.getCause()));

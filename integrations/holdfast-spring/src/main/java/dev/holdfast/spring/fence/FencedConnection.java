@@ -17,8 +17,8 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 
 /**
  * Reports a connection's statements and commits to its {@link ConnectionFence}. Where data sources
- * wrap each other, the innermost proxy does so and the others pass everything on. Like the
- * connection, it is used by one thread at a time.
+ * wrap each other, the innermost proxy reports and the others only delegate. Like the connection,
+ * it is used by one thread at a time.
  */
 final class FencedConnection implements InvocationHandler {
 
@@ -28,13 +28,13 @@ final class FencedConnection implements InvocationHandler {
   final Connection target;
   private final DataSource source;
 
-  /** Ours at first; an inner proxy's once the first statement has revealed it. */
+  /** Initially this proxy's own; replaced by an inner proxy's if the first statement finds one. */
   private ConnectionFence fence;
 
   private boolean resolved;
   private boolean passive;
 
-  /** A transaction has ended on it, and its manager has not reset it yet. */
+  /** Whether a transaction has ended on this connection and its manager has not yet reset it. */
   private boolean completed;
 
   private @Nullable Runnable onRelease;
@@ -109,7 +109,7 @@ final class FencedConnection implements InvocationHandler {
               && (fence.readOnly
                   || TransactionSynchronizationManager.isCurrentTransactionReadOnly());
       if (call != null && routed) {
-        // This may become a replica's connection. Record the tokens while it is none at all.
+        // This may become a replica's connection. Record the tokens before it is opened.
         call.requireLeases();
         Fence.runUnfenced(() -> call.setup.check().beforeRouting(call, source));
       }
@@ -180,7 +180,8 @@ final class FencedConnection implements InvocationHandler {
       case "setReadOnly" -> fence.setReadOnly(Boolean.TRUE.equals(first));
       case "setSavepoint" -> fence.join(SqlKind.READ);
       case "unwrap" -> {
-        // The driver's own interfaces, such as PostgreSQL's COPY, can write unobserved.
+        // The driver's own interfaces, such as PostgreSQL's COPY, can write without being
+        // intercepted.
         fence.join(SqlKind.FUNCTION_CALL);
         Fence call = Fence.current();
         if (call != null && target.getAutoCommit()) {

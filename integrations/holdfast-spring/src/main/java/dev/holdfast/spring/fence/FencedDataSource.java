@@ -14,6 +14,6 @@ public interface FencedDataSource extends InfrastructureProxy, RawTargetAccess {
   @Override
   Object getWrappedObject();
 
-  /** The original. */
+  /** Returns the original data source. */
   DataSource unfenced();
 }

@@ -27,10 +27,10 @@ final class FencedManager implements TransactionExecutionListener {
 
   final boolean jpa;
 
-  /** The application can use the data source without its proxy. */
+  /** Whether the application can use the data source without its proxy. */
   final boolean bypassable;
 
-  /** The JPA provider does so: its statements and commits pass no proxy. */
+  /** Whether the JPA provider bypasses the proxy with its statements and commits. */
   private final boolean unobserved;
 
   FencedManager(PlatformTransactionManager manager, DataSource original) {
@@ -50,7 +50,7 @@ final class FencedManager implements TransactionExecutionListener {
   }
 
   /**
-   * Shuts out earlier holders now if the JPA provider could read before a transaction does that.
+   * Fences off earlier holders now, if the JPA provider could read before a transaction does so.
    *
    * @param expectsQueries whether the method may query this database outside a transaction
    */
@@ -207,7 +207,8 @@ final class FencedManager implements TransactionExecutionListener {
     FencedConnection connection = unobserved ? connection(open.fence) : null;
     if (connection != null) {
       if (!open.status.isReadOnly() && Jpa.flushesAutomatically(manager)) {
-        // JPA would flush inside the commit, after the check, and a flush can block for long.
+        // JPA would flush inside the commit, after the check, and a flush can block for a long
+        // time.
         open.status.flush();
       }
       try {
@@ -254,7 +255,7 @@ final class FencedManager implements TransactionExecutionListener {
     private final DefaultTransactionStatus status;
     private final @Nullable BoundConnection bound;
 
-    /** It is suspended, and no other transaction has begun since. */
+    /** Whether it is suspended, and no other transaction has begun since. */
     private boolean uncovered;
 
     private OpenTransaction(

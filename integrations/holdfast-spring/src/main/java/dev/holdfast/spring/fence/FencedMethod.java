@@ -30,7 +30,7 @@ public final class FencedMethod {
   private final String methodName;
   private final int propagation;
 
-  /** Reads the method's transaction attribute; {@code methodName} names it in messages. */
+  /** Reads the method's transaction attribute. {@code methodName} is used in messages. */
   public FencedMethod(Fencing fencing, Method method, Class<?> type, String methodName) {
     this.fencing = fencing;
     this.methodName = methodName;
@@ -48,14 +48,15 @@ public final class FencedMethod {
   }
 
   /**
-   * False in afterCompletion callbacks, although Spring still calls the transaction active there.
+   * False in afterCompletion callbacks, although Spring still reports the transaction as active
+   * there.
    */
   static boolean isTransactionOpen() {
     return TransactionSynchronizationManager.isActualTransactionActive()
         && TransactionSynchronizationManager.isSynchronizationActive();
   }
 
-  /** Does at startup what the first call would otherwise do. */
+  /** Performs at startup the initialization that the first call would otherwise do. */
   public void prepare() {
     fencing.prepare(methodName);
   }

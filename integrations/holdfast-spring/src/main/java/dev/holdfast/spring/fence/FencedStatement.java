@@ -61,7 +61,7 @@ final class FencedStatement implements InvocationHandler {
     if (args != null && args[0] instanceof String sql) {
       kind = fence.kindOf(sql);
       concurrency = 2;
-      // Not only at the execution: binding a large object already writes.
+      // Check now, not only at execution: binding a large object already writes.
       fence.prepare(kind);
     }
     boolean updatable =
@@ -150,7 +150,10 @@ final class FencedStatement implements InvocationHandler {
     return dialect != null && dialect.commitsImplicitly();
   }
 
-  /** Gives a statement that may write a transaction, so that it commits only after the check. */
+  /**
+   * Wraps an auto-commit statement that may write in a transaction, so that it commits only after
+   * the check.
+   */
   private @Nullable Object executeInOwnTransaction(Fence call, SqlKind kind, Execution execution)
       throws SQLException {
     if (kind == SqlKind.BEGIN) {
@@ -165,7 +168,7 @@ final class FencedStatement implements InvocationHandler {
     }
     SqlDialect dialect = SqlDialect.of(connection);
     if (dialect == null) {
-      // A query on a database of another kind, which may have no transactions.
+      // A query on an unsupported database, which may have no transactions.
       call.markMayHaveCommitted();
       return execution.run();
     }
@@ -194,7 +197,7 @@ final class FencedStatement implements InvocationHandler {
     return execution.run();
   }
 
-  /** The commit that follows the statement would close its cursor. */
+  /** Fetches all rows at once, because the commit after the statement would close its cursor. */
   private SqlDialect.Reset disableCursor() throws SQLException {
     int fetchSize = statement.getFetchSize();
     if (fetchSize == 0) {

@@ -46,11 +46,11 @@ public final class Fencing {
   private static final Logger LOGGER = System.getLogger(Fencing.class.getName());
 
   /**
-   * What the application has.
+   * The application's transaction infrastructure.
    *
    * @param managers the JDBC and JPA transaction managers, with the primary one last
    * @param primary the only or primary manager
-   * @param bypassable proxies of the data sources that the application can use without them
+   * @param bypassable proxies of the data sources that the application can also use directly
    */
   record Setup(
       List<FencedManager> managers,
@@ -78,12 +78,12 @@ public final class Fencing {
   // Written once, under this object's monitor.
   private volatile @Nullable Setup setup;
 
-  /** Looks up no beans yet. */
+  /** Beans are looked up lazily. */
   public Fencing(ListableBeanFactory beans) {
     this.beans = beans;
   }
 
-  /** Never a {@code TransactionException}. */
+  /** Translates an SQL error. Never returns a {@code TransactionException}. */
   static DataAccessException translate(String task, SQLException error) {
     DataAccessException known = new SQLExceptionSubclassTranslator().translate(task, null, error);
     return known == null ? new UncategorizedSQLException(task, null, error) : known;
@@ -225,7 +225,7 @@ public final class Fencing {
     return listener;
   }
 
-  /** Keeps fenced methods away from a manager whose commits cannot be checked. */
+  /** Rejects fenced calls that use a manager whose commits cannot be checked. */
   private record UnsupportedManager(String type) implements TransactionExecutionListener {
     @Override
     public void beforeBegin(TransactionExecution transaction) {

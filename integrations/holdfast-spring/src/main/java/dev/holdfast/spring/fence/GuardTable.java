@@ -12,7 +12,7 @@ import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Verifies tokens against the table of a {@link JdbcGuard}. It remembers nothing about a database,
+ * Verifies tokens against the table of a {@link JdbcGuard}. It caches nothing about a database,
  * because one data source may lead to several. Immutable.
  */
 final class GuardTable implements CommitCheck {
@@ -30,7 +30,7 @@ final class GuardTable implements CommitCheck {
     this.mode = mode;
   }
 
-  /** Creates the table if the settings say so for this database. Needs auto-commit. */
+  /** Creates the table if the settings enable that for this database. Requires auto-commit. */
   boolean create(Connection connection) throws SQLException {
     boolean enabled =
         mode == InitializeSchema.ALWAYS
@@ -240,8 +240,9 @@ final class GuardTable implements CommitCheck {
   }
 
   /**
-   * Updates the row where it can. Above READ COMMITTED, only a changed row shows a waiting {@link
-   * JdbcGuard} that its snapshot is older than this commit, and replicas show their progress by it.
+   * Updates the row where possible. Above READ COMMITTED, a waiting {@link JdbcGuard} detects that
+   * its snapshot predates this commit only if the row was modified. The update also shows how far a
+   * replica has caught up.
    */
   @Override
   public void beforeCommit(Fence innermost, Connection connection, Predicate<Fence> keepRow)
@@ -263,7 +264,7 @@ final class GuardTable implements CommitCheck {
           connection.rollback();
         }
         if (SqlDialect.isConflict(error)) {
-          // Above READ COMMITTED, this is how a successor's token shows.
+          // Above READ COMMITTED, a successor's token surfaces as a serialization failure.
           try (SqlDialect.Reset unused = connection::rollback) {
             read(fence, dialect, connection);
           }

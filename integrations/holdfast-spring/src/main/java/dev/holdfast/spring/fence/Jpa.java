@@ -16,10 +16,10 @@ import org.springframework.orm.jpa.LocalContainerEntityManagerFactoryBean;
 import org.springframework.transaction.TransactionManager;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
-/** Everything that needs spring-orm, which is optional. */
+/** Isolates all uses of spring-orm, which is an optional dependency. */
 final class Jpa {
 
-  /** The connection of a transaction, as {@code JdbcTemplate} gets it. */
+  /** The connection of a transaction, as exposed to {@code JdbcTemplate}. */
   private record FencedHandle(Connection getConnection, ConnectionHandle original)
       implements ConnectionHandle {}
 

@@ -14,9 +14,9 @@ import org.springframework.jdbc.datasource.lookup.AbstractRoutingDataSource;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
- * Keeps a fenced call from reading a replica that is older than its lock. The token is recorded on
- * the primary after every earlier holder's commit, so a replica that shows it has those commits
- * too. Runs on the calling thread.
+ * Prevents a fenced call from reading replica data that predates its lock. The token is recorded on
+ * the primary after every earlier holder's commit, so a replica that has the token has those
+ * commits too. Runs on the calling thread.
  */
 final class Replicas {
 
@@ -28,8 +28,8 @@ final class Replicas {
 
   /** Records the tokens through a writable connection, unless the call may have done so. */
   static void recordOn(GuardTable table, Fence fence, DataSource source) throws SQLException {
-    // A second connection to the primary could deadlock the pool. A holder finds out from the
-    // replica whether it has recorded in the right database; a reader could not.
+    // A second connection to the primary could deadlock the pool. An exclusive holder can detect on
+    // the replica whether it recorded its token in the right database; a reader cannot.
     boolean holdsPrimary =
         fence.recorded != null && fence.connections.stream().anyMatch(ConnectionFence::isWritable);
     if (!holdsPrimary || (!fence.exclusive && hasSeveralPrimaries(fence))) {
@@ -118,7 +118,10 @@ final class Replicas {
     }
   }
 
-  /** A reader records no token, so it waits for the last writer's commit, which counts a check. */
+  /**
+   * A reader records no token, so it waits for the last writer's commit, which increments {@code
+   * checks}.
+   */
   private static boolean hasCaughtUp(Fence fence, Row replica) {
     Row primary = fence.recorded;
     return fence.exclusive

@@ -111,7 +111,7 @@ enum SqlDialect {
     }
   },
 
-  /** Its own busy timeout bounds the wait. */
+  /** SQLite's own busy timeout bounds the wait. */
   SQLITE("0") {
     @Override
     Reset limitLockWait(Connection connection, Duration wait, boolean ownTransaction) {
@@ -145,7 +145,7 @@ enum SqlDialect {
     this.serverIsReadOnly = serverIsReadOnly;
   }
 
-  /** Null for an unsupported database. The drivers answer without asking their server. */
+  /** Returns null for an unsupported database. The drivers need no round trip for this. */
   static @Nullable SqlDialect of(Connection connection) throws SQLException {
     return switch (String.valueOf(connection.getMetaData().getDatabaseProductName())) {
       case "PostgreSQL" -> POSTGRESQL;
@@ -209,7 +209,9 @@ enum SqlDialect {
         || (error.getErrorCode() == 1020 && "HY000".equals(error.getSQLState()));
   }
 
-  /** Elsewhere, a transaction can become read-only after it has written. */
+  /**
+   * Only on MariaDB and MySQL; elsewhere, a transaction can become read-only after it has written.
+   */
   boolean provesThatNothingWasWritten(SQLException error) {
     return this == MYSQL && "25006".equals(error.getSQLState());
   }

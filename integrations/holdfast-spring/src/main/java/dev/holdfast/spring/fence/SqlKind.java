@@ -6,10 +6,11 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * What a statement may do, judged by its words. The rules for literals and comments differ by
- * database, so their words are never ignored: at worst they make the verdict more cautious.
+ * What a statement may do, classified by its keywords. The syntax of literals and comments differs
+ * by database, so words inside them are never ignored: at worst they make the classification more
+ * conservative.
  */
-@SuppressWarnings("EnumOrdinal") // The constants are in the order of increasing caution.
+@SuppressWarnings("EnumOrdinal") // The constants are ordered from least to most conservative.
 enum SqlKind {
   /** No statement. */
   NONE,
@@ -112,8 +113,8 @@ enum SqlKind {
 
   private static SqlKind ofQuery(String sql, int start) {
     SqlKind kind = READ;
-    // In what looks like a literal, a word only raises a doubt: the query must still run on a
-    // replica.
+    // A write keyword in an apparent literal counts only as a possible write: the query must still
+    // run on a replica.
     boolean quoted = false;
     Matcher tokens = TOKEN.matcher(sql).region(start, sql.length());
     String previous = "";

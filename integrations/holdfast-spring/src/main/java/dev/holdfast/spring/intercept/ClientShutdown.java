@@ -18,8 +18,8 @@ public final class ClientShutdown implements DestructionAwareBeanPostProcessor {
   /**
    * Applies to every client that the factory closes.
    *
-   * @param factory has the bean definitions
-   * @param calls knows how much of the shutdown timeout is left
+   * @param factory provides the bean definitions
+   * @param calls provides the remaining shutdown timeout
    */
   public ClientShutdown(ConfigurableListableBeanFactory factory, GuardedCalls calls) {
     this.factory = factory;

@@ -16,13 +16,15 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.context.SmartLifecycle;
 
 /**
- * Knows the guarded calls that are under way, and lets them end when the application stops: after
- * the web server, schedulers and executors, which bring calls, and before connections are closed.
- * Those that only wait for a lock are not waited for.
+ * Tracks the {@code @Locked} calls in flight and waits for them when the application stops. It
+ * stops after the web server, schedulers and executors, which start such calls, and before
+ * connections are closed. It does not wait for calls that have not yet acquired their lock.
  */
 public final class GuardedCalls implements SmartLifecycle {
 
-  /** Schedulers and executors stop at the half of all phases, connections at 0. */
+  /**
+   * Schedulers and executors stop in phase {@code Integer.MAX_VALUE / 2}, connections in phase 0.
+   */
   static final int PHASE = Integer.MAX_VALUE / 2 - 4096;
 
   private static final Logger LOGGER = System.getLogger(GuardedCalls.class.getName());
@@ -34,7 +36,7 @@ public final class GuardedCalls implements SmartLifecycle {
    */
   private record RunningCall(long startNanos, @Nullable Thread thread) {
 
-    /** False if it is itself stopping the application, and so cannot end first. */
+    /** False if this call is itself stopping the application, and so cannot finish first. */
     boolean canFinish() {
       return thread == null
           || (thread != Thread.currentThread()
@@ -56,18 +58,18 @@ public final class GuardedCalls implements SmartLifecycle {
   private volatile Duration timeoutLeft = Duration.ZERO;
 
   /**
-   * Lets calls in at once.
+   * Accepts calls immediately, without waiting for {@link #start}.
    *
-   * @param shutdownTimeout how long the end waits for them
+   * @param shutdownTimeout how long {@link #stop} waits for calls in flight
    */
   public GuardedCalls(Supplier<Duration> shutdownTimeout) {
     this.shutdownTimeout = shutdownTimeout;
   }
 
   /**
-   * Lets no other call in when the application stops.
+   * Rejects a new call during shutdown.
    *
-   * @throws ClientClosedException if it does
+   * @throws ClientClosedException if the application is stopping
    */
   void refuseIfStopping(String lockName, String store) {
     mutex.lock();
@@ -85,11 +87,12 @@ public final class GuardedCalls implements SmartLifecycle {
   }
 
   /**
-   * A method begins to run under a lease.
+   * Registers a method that starts running under a lease.
    *
-   * @param nested whether it is called by another one, which must be able to end
+   * @param nested whether it is called by another {@code @Locked} method, which must be able to
+   *     finish
    * @param synchronous whether its work ends when the method returns
-   * @throws ClientClosedException if the application stops and it is not nested
+   * @throws ClientClosedException if the application is stopping and the call is not nested
    */
   void begin(Lease lease, String store, boolean nested, boolean synchronous) {
     mutex.lock();
@@ -104,7 +107,7 @@ public final class GuardedCalls implements SmartLifecycle {
     }
   }
 
-  /** How long a method has been running under a lease; empty if it never began. */
+  /** How long a method has been running under a lease; empty if it never started. */
   Optional<Duration> heldFor(Lease lease) {
     mutex.lock();
     try {
@@ -115,7 +118,7 @@ public final class GuardedCalls implements SmartLifecycle {
     }
   }
 
-  /** It has ended, and the lease is released; nothing happens if it never began. */
+  /** Unregisters a call after its lease is released. Does nothing if the method never started. */
   void end(Lease lease) {
     mutex.lock();
     try {

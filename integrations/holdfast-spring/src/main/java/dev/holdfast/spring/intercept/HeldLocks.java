@@ -7,7 +7,7 @@ import java.util.Deque;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** The locks that guarded methods of the calling thread hold, the innermost first. */
+/** The locks that the calling thread holds through {@code @Locked} methods, innermost first. */
 public final class HeldLocks {
 
   private static final ThreadLocal<@Nullable Deque<Entry>> ENTRIES = new ThreadLocal<>();
@@ -26,15 +26,15 @@ public final class HeldLocks {
     return entries == null ? Optional.empty() : Optional.of(entries.getFirst().lease());
   }
 
-  /** Whether the thread holds anything. */
   static boolean isAnyHeld() {
     return ENTRIES.get() != null;
   }
 
   /**
-   * The lease of a lock that the thread holds already.
+   * Returns the lease if the thread already holds the lock, or else null.
    *
-   * @throws dev.holdfast.ReentrantWaitException if it holds it only to read, and wants it alone
+   * @throws dev.holdfast.ReentrantWaitException if it holds only the read lock and requests
+   *     exclusive access
    */
   static @Nullable Lease find(LockClient client, String name, boolean exclusive) {
     Deque<Entry> entries = ENTRIES.get();

@@ -3,7 +3,7 @@ package dev.holdfast.spring.intercept;
 import dev.holdfast.Lease;
 import java.util.concurrent.locks.ReentrantLock;
 
-/** Interrupts the thread that runs a guarded method when its lease is lost, and not afterwards. */
+/** Interrupts the thread of a {@code @Locked} method if its lease is lost while the method runs. */
 final class InterruptOnLoss {
 
   private final Thread thread = Thread.currentThread();
@@ -29,7 +29,10 @@ final class InterruptOnLoss {
     }
   }
 
-  /** The method has ended: an interrupt that it has not noticed is not left to the caller. */
+  /**
+   * Called when the method ends. Clears an interrupt that it did not consume, so the caller does
+   * not see it.
+   */
   void end() {
     mutex.lock();
     try {

@@ -8,11 +8,14 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** Waits for locks; a bean of it does something around that, such as to observe it. */
+/**
+ * Acquires locks for {@code @Locked} methods. A bean of this type can decorate the wait, for
+ * example to observe it.
+ */
 @FunctionalInterface
 public interface LockAcquirer {
 
-  /** Waits, and nothing more. */
+  /** Acquires without any decoration. */
   LockAcquirer PLAIN = (client, lock, wait) -> lock.tryAcquire(wait);
 
   /**
@@ -21,19 +24,19 @@ public interface LockAcquirer {
    * @param client the lock's client
    * @param lock the lock
    * @param wait the longest wait
-   * @return the lease; empty if somebody else held the lock all the time
+   * @return the lease; empty if the lock stayed busy
    * @throws InterruptedException if the thread was interrupted
    */
   Optional<Lease> tryAcquire(LockClient client, DistributedLock lock, Duration wait)
       throws InterruptedException;
 
   /**
-   * Told of a wait that blocks no thread, when it has begun.
+   * Called when an asynchronous acquisition has started.
    *
    * @param client the lock's client
    * @param lockName the lock's name
-   * @param acquisition what {@link DistributedLock#acquireAsync} has returned
-   * @param parent the observation that the subscriber has in its context; null for none
+   * @param acquisition the future from {@link DistributedLock#acquireAsync}
+   * @param parent the observation in the subscriber's context; null for none
    * @return completes as {@code acquisition} does
    */
   default CompletableFuture<Lease> observe(

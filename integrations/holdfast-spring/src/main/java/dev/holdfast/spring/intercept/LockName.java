@@ -31,7 +31,7 @@ import org.springframework.expression.spel.ast.VariableReference;
 import org.springframework.expression.spel.standard.SpelExpression;
 import org.springframework.expression.spel.standard.SpelExpressionParser;
 
-/** The template of a lock's name: text and expressions, checked when it is read. */
+/** A lock name template of literal text and SpEL expressions, validated when it is parsed. */
 final class LockName {
 
   private static final Logger LOGGER = System.getLogger(LockName.class.getName());
@@ -49,15 +49,15 @@ final class LockName {
   private final boolean strict;
   private final AtomicBoolean warned = new AtomicBoolean();
 
-  /** What expressions see without a variable. */
+  /** The SpEL root object. */
   record Root(Object target, Method method, List<@Nullable Object> args, Class<?> targetClass) {}
 
   /**
-   * Reads a template.
+   * Parses a template.
    *
    * @param methodName the method, for messages
    * @param strict whether ambiguous values are rejected instead of logged
-   * @throws LockedDeclarationException if it can't be read, or names what is not there
+   * @throws LockedDeclarationException if it is malformed, or refers to an unknown parameter
    */
   LockName(String template, String methodName, Method method, BeanFactory beans, boolean strict) {
     this.strict = strict;
@@ -94,7 +94,10 @@ final class LockName {
     return expressions;
   }
 
-  /** Text that looks like a forgotten expression would be one lock for all. */
+  /**
+   * Rejects literal text that looks like a mistyped expression, since all calls would share one
+   * lock.
+   */
   private void checkText(String text) {
     Matcher variable = VARIABLE.matcher(text);
     while (variable.find()) {
@@ -174,9 +177,9 @@ final class LockName {
   }
 
   /**
-   * The name for one call.
+   * Evaluates the template for one call.
    *
-   * @throws IllegalArgumentException if a part is null or empty, or fails
+   * @throws IllegalArgumentException if a part is null or empty, or its evaluation fails
    */
   String evaluate(Object target, @Nullable Object[] args, Class<?> targetClass) {
     MethodBasedEvaluationContext context =
@@ -223,7 +226,8 @@ final class LockName {
         problem -> {
           throw new IllegalArgumentException(messagePrefix(part) + subject + problem);
         };
-    // Such a name stays as it is: changing it would split the lock during a rolling deploy.
+    // An ambiguous name is kept unchanged: changing it would split the lock during a rolling
+    // deploy.
     Consumer<String> warn =
         problem -> {
           if (!warned.getAndSet(true)) {
@@ -233,7 +237,6 @@ final class LockName {
     return new NameValueValidator(reject, strict ? reject : warn);
   }
 
-  /** How messages about a part begin. */
   private String messagePrefix(Expression part) {
     return methodName
         + ": #{"

@@ -11,7 +11,7 @@ import org.springframework.aop.support.AopUtils;
 import org.springframework.aop.support.StaticMethodMatcherPointcut;
 import org.springframework.core.annotation.AnnotationUtils;
 
-/** Puts the interceptor around annotated methods, outside of transactions. */
+/** Applies the interceptor to annotated methods, outside the transaction advice. */
 public final class LockedAdvisor extends AbstractPointcutAdvisor {
 
   private static final long serialVersionUID = 1L;
@@ -21,10 +21,10 @@ public final class LockedAdvisor extends AbstractPointcutAdvisor {
   private final transient Pointcut pointcut = new LockedPointcut();
 
   /**
-   * Finds methods as they are asked for.
+   * Creates the advisor.
    *
-   * @param interceptor what is put around them
-   * @param order where it stands among other advice
+   * @param interceptor the advice
+   * @param order supplies the advice order
    */
   public LockedAdvisor(LockedInterceptor interceptor, IntSupplier order) {
     this.interceptor = interceptor;
@@ -47,8 +47,8 @@ public final class LockedAdvisor extends AbstractPointcutAdvisor {
   }
 
   /**
-   * Looks for the annotation and does not read it: what it names may be known only where the
-   * application runs, not where it is processed ahead of time.
+   * Checks only for the annotation's presence. Its placeholders and bean references may be
+   * resolvable only at run time, not during AOT processing.
    */
   private static final class LockedPointcut extends StaticMethodMatcherPointcut {
 

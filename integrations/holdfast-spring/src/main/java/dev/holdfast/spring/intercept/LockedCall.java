@@ -17,15 +17,15 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.aop.ProxyMethodInvocation;
 
 /**
- * One call of a guarded method.
+ * One call of a {@code @Locked} method.
  *
- * @param invocation how it goes on
+ * @param invocation the intercepted invocation
  * @param target the object behind the proxy
- * @param method what its annotation says
- * @param client has the lock
+ * @param method the parsed annotation
+ * @param client the client that provides the lock
  * @param name the lock's name
- * @param waitFor how long it waits for the lock
- * @param nested whether the publisher of another guarded method has subscribed to it
+ * @param waitFor the longest wait for the lock
+ * @param nested whether the publisher of another {@code @Locked} method has subscribed to it
  */
 record LockedCall(
     MethodInvocation invocation,
@@ -44,7 +44,10 @@ record LockedCall(
     return lockWithMinimumHold().orElseGet(() -> method.lock(client, name));
   }
 
-  /** Empty if there is no minimum hold time, or the application's own lock class lacks the view. */
+  /**
+   * Empty if there is no minimum hold time, or a custom lock class does not support {@code
+   * atLeast}.
+   */
   Optional<DistributedLock> lockWithMinimumHold() {
     try {
       return method
@@ -56,7 +59,7 @@ record LockedCall(
     }
   }
 
-  /** Goes on under a lease that an outer call has taken. */
+  /** Invokes the method under a lease that an outer call has acquired. */
   @Nullable Object proceedReentrant(Lease lease) throws Throwable {
     // An earlier holder can still commit until a fenced call has recorded the token.
     return run(lease, method.fenced() != null && !FencedMethod.isFenced(lease, method.exclusive()));
@@ -73,7 +76,9 @@ record LockedCall(
             lease, client.store(), method.exclusive(), waitFor, () -> invokeMethod(refresh));
   }
 
-  /** The refresh is a read like the method's own, so it must follow the claim of a token. */
+  /**
+   * The refresh reads from the database like the method itself, so it must run inside the fence.
+   */
   private @Nullable Object invokeMethod(boolean refresh) throws Throwable {
     if (!refresh || !method.refreshEntities()) {
       return invocation.proceed();
@@ -88,7 +93,10 @@ record LockedCall(
     }
   }
 
-  /** Goes on under a lease of its own, which the thread has until the method returns. */
+  /**
+   * Invokes the method under a newly acquired lease, which is the thread's current one until the
+   * method returns.
+   */
   @Nullable Object proceedHolding(Lease lease) throws Throwable {
     HeldLocks.push(client, name, method.exclusive(), lease);
     try {
@@ -99,7 +107,7 @@ record LockedCall(
     }
   }
 
-  /** Calls another method of the same object instead. */
+  /** Invokes the fallback method on the target. */
   @Nullable Object invokeFallback(Method fallback, LockNotAcquiredException failure)
       throws Throwable {
     @Nullable Object[] args = invocation.getArguments();

@@ -26,8 +26,8 @@ import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 
 /**
- * Looks through all beans when they are there: reads every annotation, so that a typo stops the
- * start also where a bean is lazy, and warns of methods that look guarded and are not.
+ * Validates all beans at startup. It parses every annotation, so that a typo fails startup even in
+ * a lazy bean, and warns about annotated methods that would run without their lock.
  */
 public final class LockedChecks implements SmartInitializingSingleton {
 
@@ -40,10 +40,10 @@ public final class LockedChecks implements SmartInitializingSingleton {
   private final BooleanSupplier warn;
 
   /**
-   * Looks at nothing yet.
+   * Creates the checker, which runs after all singletons are instantiated.
    *
-   * @param beans all beans
-   * @param methods reads annotations
+   * @param beans the bean factory
+   * @param methods parses annotations
    * @param warn whether to warn
    */
   public LockedChecks(
@@ -143,7 +143,7 @@ public final class LockedChecks implements SmartInitializingSingleton {
     }
   }
 
-  /** A way around the lock fails startup for a fenced method, and is a warning for others. */
+  /** A bypassed lock fails startup for a fenced method, and is a warning for others. */
   private void report(boolean fenced, String problem) {
     if (fenced) {
       throw FencedMethod.refusal("A method", problem);
@@ -182,7 +182,7 @@ public final class LockedChecks implements SmartInitializingSingleton {
     }
   }
 
-  /** An explicit atLeast of zero says that the job only must not overlap. */
+  /** An explicit atLeast of zero means that the lock should only prevent overlapping runs. */
   private static void checkSchedule(Method method, LockedMethod locked) {
     if (locked.atLeast().isEmpty()
         && AnnotatedElementUtils.findMergedRepeatableAnnotations(method, Scheduled.class).stream()

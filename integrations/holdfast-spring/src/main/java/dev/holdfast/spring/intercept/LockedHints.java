@@ -16,14 +16,14 @@ import org.springframework.core.annotation.AnnotationUtils;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 
-/** Names what a native image would not find by itself; Spring asks for it ahead of time. */
+/** Registers the resource and reflection hints for a native image during AOT processing. */
 final class LockedHints implements RuntimeHintsRegistrar, BeanRegistrationAotProcessor {
 
   @Override
   public void registerHints(RuntimeHints hints, @Nullable ClassLoader loader) {
     hints.resources().registerPattern("dev/holdfast/redis/script/*.lua");
     hints.resources().registerPattern("dev/holdfast/guard/jdbc/*.sql");
-    // Expressions read it.
+    // Lock name expressions access it by reflection.
     hints.reflection().registerType(LockName.Root.class, MemberCategory.INVOKE_DECLARED_METHODS);
   }
 
@@ -50,7 +50,7 @@ final class LockedHints implements RuntimeHintsRegistrar, BeanRegistrationAotPro
       hints.registerMethod(fallback, ExecutableMode.INVOKE);
     }
     if (locked.name().contains("#{")) {
-      // The name may have a property of a parameter.
+      // The lock name may use a property of a parameter.
       new BindingReflectionHintsRegistrar()
           .registerReflectionHints(hints, method.getParameterTypes());
     }

@@ -30,12 +30,12 @@ public final class LockedInterceptor implements MethodInterceptor {
   private final OpenTransactions transactions = new OpenTransactions();
 
   /**
-   * Asks for nothing yet.
+   * Creates the interceptor. Clients and settings are looked up lazily.
    *
-   * @param beans has the clients
-   * @param methods reads annotations
-   * @param calls counts calls
-   * @param settings what holds for all methods
+   * @param beans provides the clients
+   * @param methods parses annotations
+   * @param calls tracks the calls in flight
+   * @param settings the settings for all methods
    * @param acquirer waits for locks
    */
   public LockedInterceptor(
@@ -110,7 +110,7 @@ public final class LockedInterceptor implements MethodInterceptor {
     return result;
   }
 
-  /** Waits for the lock; empty if somebody else held it all the time. */
+  /** Waits for the lock; returns empty if it stayed busy. */
   Optional<Lease> acquire(LockedCall call) throws InterruptedException {
     refuseIfStopping(call);
     FencedMethod fenced = call.method().fenced();
@@ -139,17 +139,14 @@ public final class LockedInterceptor implements MethodInterceptor {
     return acquirer.get();
   }
 
-  /**
-   * Nothing begins any more when the application stops, but for what a call needs that is under
-   * way.
-   */
+  /** Rejects new calls during shutdown, except those nested in a call that is in flight. */
   void refuseIfStopping(LockedCall call) {
     if (!call.nested() && !HeldLocks.isAnyHeld()) {
       calls.refuseIfStopping(call.name(), call.client().store());
     }
   }
 
-  /** The method runs from now on, until {@link #release}. */
+  /** Registers the call as in flight, until {@link #release}. */
   void begin(LockedCall call, Lease lease) {
     calls.begin(
         lease,
@@ -176,7 +173,8 @@ public final class LockedInterceptor implements MethodInterceptor {
   /**
    * Releases the lease.
    *
-   * @param failure what the work has thrown, which a loss is added to; null for nothing
+   * @param failure the method's exception, to which a loss is added as suppressed; null if it
+   *     succeeded
    */
   void release(LockedCall call, Lease lease, @Nullable Throwable failure) {
     try {
@@ -186,7 +184,7 @@ public final class LockedInterceptor implements MethodInterceptor {
     }
   }
 
-  /** Whether only {@link #release} can end the call, because that takes further blocking calls. */
+  /** Whether the release needs blocking calls, so that {@link #releaseAsync} cannot be used. */
   boolean releaseBlocks(LockedCall call, Lease lease) {
     return Releases.mustDropMinimum(calls, call, lease);
   }

@@ -11,24 +11,24 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the annotation of one method says, read and checked.
+ * The parsed and validated annotation of one method.
  *
  * @param methodName the method, for messages
- * @param name the lock's name
+ * @param name the lock name template
  * @param waitFor how long to wait; empty for the default
- * @param lease the bound of the lease; empty for one that is renewed
+ * @param lease the fixed lease time; empty for a lease that is renewed
  * @param atLeast the minimum hold time; empty if none is declared
- * @param mode how others are excluded
- * @param fair whether strict order is asked for
- * @param skip whether to do nothing when it is held by others
- * @param suspendsTransaction whether it runs apart from a transaction of its caller
+ * @param mode the lock mode
+ * @param fair whether requests are served in strict FIFO order
+ * @param skip whether to skip the call if the lock is busy
+ * @param suspendsTransaction whether the method suspends its caller's transaction
  * @param refreshEntities whether an open persistence context is refreshed first
- * @param onLost what is done when the lock is lost
- * @param fallback what to call when it is held by others; null for nothing
+ * @param onLost the policy for a lost lock
+ * @param fallback the method to call if the lock is busy; null for none
  * @param leaseParameter the index of the parameter that gets the lease; -1 for none
- * @param result what the method returns
- * @param client the name of the client's bean; empty for the only one
- * @param fenced fences its transactions; null if it is not fenced
+ * @param result the kind of return type
+ * @param client the name of the client bean; empty for the only one
+ * @param fenced fences the method's transactions; null if it is not fenced
  */
 record LockedMethod(
     String methodName,
@@ -48,15 +48,15 @@ record LockedMethod(
     String client,
     @Nullable FencedMethod fenced) {
 
-  /** When the work of a method has ended. */
+  /** The kind of return type, which determines when the lock is released. */
   enum ResultKind {
-    /** When it returns. */
+    /** Released when the method returns. */
     VALUE,
-    /** When what it returns completes. */
+    /** Released when the returned stage completes. */
     STAGE,
-    /** When each subscription ends. */
+    /** Acquired for each subscription, and released when it ends. */
     MONO,
-    /** When each subscription ends. */
+    /** Like {@link #MONO}. */
     FLUX
   }
 
@@ -64,7 +64,7 @@ record LockedMethod(
     return mode != Mode.READ;
   }
 
-  /** The lock with the options of this method. */
+  /** Returns the lock, configured with this method's options. */
   DistributedLock lock(LockClient locks, String lockName) {
     DistributedLock lock =
         exclusive() ? locks.lock(lockName) : locks.readWriteLock(lockName).readLock();
@@ -74,7 +74,10 @@ record LockedMethod(
     return lease.isPresent() ? lock.leaseTime(lease.get()) : lock;
   }
 
-  /** The arguments with the lease where one is asked for and the caller has given none. */
+  /**
+   * Returns the arguments with the lease filled in, if the method has a {@code Lease} parameter and
+   * the caller passed null.
+   */
   @Nullable Object[] withLease(@Nullable Object[] args, dev.holdfast.Lease held) {
     if (leaseParameter < 0 || args[leaseParameter] != null) {
       return args;

@@ -35,7 +35,7 @@ import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 import org.springframework.util.function.SingletonSupplier;
 
-/** Finds, reads and checks the annotations of methods, each once. */
+/** Finds, parses and validates the annotations of methods, and caches the results. */
 public final class LockedMethods {
 
   private final ConfigurableBeanFactory beans;
@@ -43,9 +43,9 @@ public final class LockedMethods {
   private final Map<MethodClassKey, Optional<LockedMethod>> cache = new ConcurrentHashMap<>();
 
   /**
-   * Reads nothing yet.
+   * Creates an empty cache.
    *
-   * @param beans resolves placeholders and references to beans
+   * @param beans resolves placeholders and bean references
    */
   public LockedMethods(ConfigurableBeanFactory beans) {
     this.beans = beans;
@@ -53,10 +53,10 @@ public final class LockedMethods {
   }
 
   /**
-   * What a method's annotation says.
+   * Returns the parsed annotation of a method.
    *
    * @return empty if it has none
-   * @throws LockedDeclarationException if it can't work as it is written
+   * @throws LockedDeclarationException if the declaration is invalid
    */
   Optional<LockedMethod> find(Method method, Class<?> targetClass) {
     if (method.getDeclaringClass() == Object.class) {
@@ -80,7 +80,7 @@ public final class LockedMethods {
     if (onMethod != null
         || !Modifier.isPublic(method.getModifiers())
         || method.isSynthetic()
-        // A log that shows the object must not wait for its lock.
+        // Logging the object calls toString, which must not wait for the lock.
         || ReflectionUtils.isObjectMethod(method)) {
       return onMethod;
     }
@@ -232,7 +232,7 @@ public final class LockedMethods {
     return found;
   }
 
-  /** The method that is called instead where the lock is busy; null if there is none. */
+  /** Finds the method to call if the lock is busy; null if none is declared. */
   static @Nullable Method fallback(Locked locked, Method method, Class<?> targetClass) {
     String name = locked.fallback();
     if (name.isEmpty()) {

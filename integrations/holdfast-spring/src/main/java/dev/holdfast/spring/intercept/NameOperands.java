@@ -18,7 +18,7 @@ import org.springframework.expression.spel.ast.Ternary;
 import org.springframework.util.ObjectUtils;
 
 /**
- * Finds the values that an expression joins into text, where null or an empty string would go
+ * Finds the values that an expression concatenates, where null or an empty string would go
  * unnoticed. SpEL has no hook for intermediate results, so they are evaluated a second time.
  */
 final class NameOperands {
@@ -31,7 +31,7 @@ final class NameOperands {
   private final BiConsumer<String, @Nullable Object> check;
 
   /**
-   * Evaluates nothing yet.
+   * Creates a visitor for one evaluation.
    *
    * @param callBeans whether to repeat calls to beans, which may be expensive
    * @param check receives each operand's source text and value
@@ -69,7 +69,7 @@ final class NameOperands {
         }
         evaluate(node, value -> check.accept(node.toStringAST(), value));
       }
-      // What a bean makes of its arguments is its own business.
+      // The arguments of a bean method are not checked: the bean may accept null.
       for (int i = 0;
           i < node.getChildCount() && !(node.getChild(i) instanceof BeanReference);
           i++) {

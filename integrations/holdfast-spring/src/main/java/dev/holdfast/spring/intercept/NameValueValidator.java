@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.ObjectUtils;
 
-/** Decides whether a value identifies a lock, the same way in every process. */
+/** Checks that a value identifies a lock, with the same text in every process. */
 final class NameValueValidator {
 
   /** The output of Object.toString for an array, a lambda, or (group 1) a possible class name. */
@@ -41,7 +41,7 @@ final class NameValueValidator {
   private final Consumer<String> ambiguous;
 
   /**
-   * Reports problems as the rest of a sentence about the value.
+   * Both callbacks receive a problem as a sentence fragment that follows the value's description.
    *
    * @param invalid for values that cannot name a lock
    * @param ambiguous for values that work only if all callers pass them in the same form

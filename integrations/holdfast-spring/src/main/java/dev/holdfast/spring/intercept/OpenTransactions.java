@@ -13,8 +13,8 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 import org.springframework.util.ClassUtils;
 
 /**
- * Warns, once for each method, of locks that are taken within a transaction of the caller: they are
- * released before its commit, so the next holder may not see what was written.
+ * Warns, once per method, about a lock that is acquired inside the caller's transaction. It is
+ * released before the commit, so the next holder may not see the writes.
  */
 final class OpenTransactions {
 
@@ -26,7 +26,7 @@ final class OpenTransactions {
 
   private final Set<String> warned = ConcurrentHashMap.newKeySet();
 
-  /** Looks at the transaction of the calling thread, if the application has any. */
+  /** Checks the calling thread's transaction, if spring-tx is present. */
   void check(LockedCall call) {
     if (SPRING_TX_PRESENT
         && TransactionSynchronizationManager.isActualTransactionActive()
@@ -42,7 +42,7 @@ final class OpenTransactions {
     }
   }
 
-  /** Whether what the method writes is no part of its caller's transaction. */
+  /** Whether the method suspends its caller's transaction. */
   static boolean suspendedBy(Method method, Class<?> type) {
     String propagation = propagation(method);
     if (propagation == null) {

@@ -16,18 +16,24 @@ import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Schedulers;
 
 /**
- * Guarded methods that return a publisher: every subscription takes the lock, without blocking a
- * thread, and holds it until it ends or is cancelled.
+ * Runs {@code @Locked} methods that return a publisher. Every subscription acquires the lock
+ * without blocking a thread, and holds it until the subscription terminates or is cancelled.
  */
 final class ReactiveCalls {
 
-  /** Where Micrometer keeps the observation of a subscriber. */
+  /** The Reactor context key of Micrometer's current observation. */
   private static final String OBSERVATION_KEY = "micrometer.observation";
 
-  /** In the context of work under a lock, whose nested calls are admitted during a shutdown. */
+  /**
+   * A Reactor context key that marks work under a lock, whose nested calls are admitted during
+   * shutdown.
+   */
   private static final String LOCKED_KEY = "holdfast.locked";
 
-  /** Tells a lock that was not to be had from the same failure within the work. */
+  /**
+   * Distinguishes a busy lock from a {@link LockNotAcquiredException} that the method itself
+   * raises.
+   */
   private static final class LockBusyException extends RuntimeException {
 
     private static final long serialVersionUID = 1L;
@@ -43,13 +49,13 @@ final class ReactiveCalls {
   private ReactiveCalls() {}
 
   /**
-   * A lease that is asked for. It is there before the lease is, so that a cancellation can't miss a
-   * grant that arrives at the same moment.
+   * A pending acquisition. It exists before the lease does, so that a cancellation cannot miss a
+   * concurrent grant.
    */
   private static final class LeaseRequest {
 
     private final CompletableFuture<Lease> lease;
-    // Set by who is first: the method, which then runs, or the end, and then it never does.
+    // Set by run() or end(), whichever comes first. If end() wins, the method is never invoked.
     private final AtomicBoolean claimed = new AtomicBoolean();
     private final CompletableFuture<@Nullable Void> returned = new CompletableFuture<>();
 
@@ -61,14 +67,14 @@ final class ReactiveCalls {
       return Mono.deferContextual(
               context -> {
                 Object parent = context.getOrDefault(OBSERVATION_KEY, null);
-                // A cancellation leaves the future alone: the end looks after it.
+                // Cancelling the subscription does not cancel the future; end() does that.
                 return Mono.fromFuture(
                     acquirer.observe(call.client(), call.name(), lease, parent), true);
               })
           .onErrorMap(LockNotAcquiredException.class, LockBusyException::new);
     }
 
-    /** Calls the method, unless this has ended. */
+    /** Invokes the method, unless {@link #end} was called first. */
     Publisher<Object> run(Supplier<Publisher<Object>> method) {
       if (!claimed.compareAndSet(false, true)) {
         return Mono.empty();
@@ -80,7 +86,7 @@ final class ReactiveCalls {
       }
     }
 
-    /** Takes the question back, or releases what was granted once the method has returned. */
+    /** Cancels the request, or releases the granted lease once the method has returned. */
     Mono<Void> end(Function<Lease, Mono<Void>> release) {
       if (lease.cancel(true) || lease.isCompletedExceptionally()) {
         return Mono.empty();
@@ -129,7 +135,10 @@ final class ReactiveCalls {
         .onErrorResume(LockBusyException.class, busy -> handleBusy(call, busy));
   }
 
-  /** Asks at each subscription, and as a callable: no cancellation comes between it and its end. */
+  /**
+   * Starts a request for each subscription. With a callable, no cancellation can separate the
+   * request from its cleanup.
+   */
   private static Mono<LeaseRequest> requestLease(LockedInterceptor interceptor, LockedCall call) {
     return Mono.fromCallable(
         () -> {
@@ -141,7 +150,7 @@ final class ReactiveCalls {
   @SuppressWarnings("unchecked")
   private static Publisher<Object> invokeMethod(
       LockedInterceptor interceptor, LockedCall call, Lease lease) {
-    // Each subscription is a call of its own.
+    // Each subscription needs its own copy of the invocation.
     MethodInvocation invocation =
         call.invocation() instanceof ProxyMethodInvocation proxied
             ? proxied.invocableClone(call.invocation().getArguments().clone())

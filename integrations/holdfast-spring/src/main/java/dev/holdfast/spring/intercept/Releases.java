@@ -19,7 +19,10 @@ import java.util.concurrent.CompletionException;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** How guarded calls end: with their release, or because the lock was not to be had. */
+/**
+ * Releases the lease at the end of a {@code @Locked} call, and builds the exception for a busy
+ * lock.
+ */
 final class Releases {
 
   private static final Logger LOGGER = System.getLogger(Releases.class.getName());
@@ -39,7 +42,9 @@ final class Releases {
     }
   }
 
-  /** Like {@link #release}, without blocking; unless {@link #mustDropMinimum}. */
+  /**
+   * Like {@link #release}, without blocking. Must not be used if {@link #mustDropMinimum} is true.
+   */
   static CompletableFuture<Void> releaseAsync(
       GuardedCalls calls, LockedCall call, Lease lease, @Nullable Throwable failure) {
     if (scheduleDelayedRelease(calls, call, lease)) {
@@ -63,7 +68,7 @@ final class Releases {
         : failure;
   }
 
-  /** Whether the store has a minimum hold time for a method that never began. */
+  /** Whether the store has a minimum hold time for a method that never started. */
   static boolean mustDropMinimum(GuardedCalls calls, LockedCall call, Lease lease) {
     return call.lockWithMinimumHold().isPresent() && calls.heldFor(lease).isEmpty();
   }
@@ -84,7 +89,8 @@ final class Releases {
     boolean lost = problem instanceof LockLostException;
     // What a fenced call has committed is valid, and an exception would invite a second write.
     boolean logsLoss = call.method().onLost() == OnLost.LOG || call.method().fenced() != null;
-    // After an unknown release the work was protected to its end, so it has not failed.
+    // If the release's outcome is unknown, the work was still protected to its end, so it has not
+    // failed.
     if (problem instanceof ReleaseUnknownException || (lost && logsLoss)) {
       LOGGER.log(Level.WARNING, problem.getMessage());
     } else if (lost && failure != null) {

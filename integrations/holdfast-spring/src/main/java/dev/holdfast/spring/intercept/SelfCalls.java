@@ -20,16 +20,17 @@ import org.springframework.asm.Type;
 import org.springframework.core.BridgeMethodResolver;
 import org.springframework.util.ReflectionUtils;
 
-/** Looks in a class for calls of its own guarded methods, which pass the proxy by. */
+/** Scans bytecode for self-invocations of {@code @Locked} methods, which bypass the proxy. */
 final class SelfCalls {
 
   private SelfCalls() {}
 
   /**
-   * Looks through the files of the class, its supertypes and their inner classes.
+   * Scans the class files of the class, its supertypes and their inner classes.
    *
-   * @param signatures the guarded methods, as name and descriptor
-   * @return who calls what, in words; empty if there is nothing, or the files can't be read
+   * @param signatures the annotated methods, as name and descriptor
+   * @return a description of each self-invocation; empty if there is none, or the files cannot be
+   *     read
    */
   static List<String> find(Class<?> type, Set<String> signatures) {
     Set<String> targets = new HashSet<>(signatures);
@@ -89,7 +90,7 @@ final class SelfCalls {
           new ClassReader(bytes).accept(this, ClassReader.SKIP_FRAMES);
         }
       } catch (IOException | RuntimeException unreadable) {
-        // A class of a newer Java than this Spring knows: there is no warning then.
+        // The class file is newer than Spring's ASM supports, so skip the check.
         return;
       }
       if (hasInstance) {

@@ -7,12 +7,15 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
-/** Guarded methods that return a stage: the lock is held until that completes. */
+/**
+ * Runs {@code @Locked} methods that return a {@code CompletionStage}, and holds the lock until it
+ * completes.
+ */
 final class StageCalls {
 
   private StageCalls() {}
 
-  // Whoever called the method gets the future.
+  // The future is returned to the method's caller.
   @SuppressWarnings("FutureReturnValueIgnored")
   static @Nullable Object stage(LockedInterceptor interceptor, LockedCall call) throws Throwable {
     if (HeldLocks.find(call.client(), call.name(), call.method().exclusive()) != null) {
@@ -47,7 +50,7 @@ final class StageCalls {
     return result;
   }
 
-  /** What the caller gets completes when the lock is released. */
+  /** Returns a future that completes after the work has completed and the lock is released. */
   private static CompletableFuture<@Nullable Object> releaseOnCompletion(
       LockedInterceptor interceptor, LockedCall call, Lease lease, CompletionStage<?> work) {
     CompletableFuture<@Nullable Object> result = new CompletableFuture<>();

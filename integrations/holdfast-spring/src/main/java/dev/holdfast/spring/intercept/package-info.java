@@ -1,4 +1,7 @@
-/** How annotated methods are read, checked at the start, and run under their locks. */
+/**
+ * Parses {@code @Locked} annotations, validates them at startup, and runs the methods under their
+ * locks.
+ */
 @NullMarked
 package dev.holdfast.spring.intercept;
 

@@ -7,7 +7,7 @@ import java.util.Set;
 import org.hibernate.Hibernate;
 import org.jspecify.annotations.Nullable;
 
-/** The objects that a locked method is given: it can change them without looking them up. */
+/** The arguments of a locked method, which it can modify without loading them. */
 final class Arguments {
 
   private final @Nullable Object[] arguments;
@@ -17,7 +17,7 @@ final class Arguments {
     this.arguments = arguments;
   }
 
-  /** Whether it is an argument, or an element of one that is a collection or an array. */
+  /** Whether the object is an argument, or an element of a collection or array argument. */
   boolean contains(Object object) {
     if (objects == null) {
       objects = Collections.newSetFromMap(new IdentityHashMap<>());

@@ -17,7 +17,7 @@ import org.springframework.orm.jpa.EntityManagerFactoryUtils;
 import org.springframework.orm.jpa.EntityManagerHolder;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
-/** Finds the entity managers that Spring has bound to the thread, and has each refreshed. */
+/** Refreshes the entity managers that Spring has bound to the thread. */
 final class BoundContexts {
 
   private static final Logger LOGGER = System.getLogger(PersistenceContexts.class.getName());
@@ -30,7 +30,7 @@ final class BoundContexts {
 
   private BoundContexts() {}
 
-  /** Returns what to run when the method has ended. */
+  /** Returns an action to run when the method has ended. */
   static Runnable refresh(
       String methodName, @Nullable Object[] arguments, boolean suspendsTransaction) {
     if (REFRESHING.get() != null) {
@@ -72,7 +72,7 @@ final class BoundContexts {
     Object provider = manager.getDelegate();
     try {
       if (!HIBERNATE || !SessionRefresh.supports(provider)) {
-        // JPA can neither list a context's entities nor tell which of them have changes.
+        // The JPA API can neither list a context's entities nor detect which of them are dirty.
         warn(methodName, provider, "only Hibernate is supported");
       } else {
         warnIfLarge(methodName, SessionRefresh.size(provider));

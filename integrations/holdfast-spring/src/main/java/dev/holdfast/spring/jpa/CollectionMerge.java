@@ -15,11 +15,12 @@ import org.hibernate.persister.collection.CollectionPersister;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Merges one collection with its rows: loads it again if they have changed, and then repeats the
- * caller's additions and removals.
+ * Merges one collection with its rows: reloads it if they have changed, then reapplies the caller's
+ * additions and removals.
  *
  * <p>The owner gets a new collection object, as it does from {@code EntityManager.refresh}, because
- * the caller may be iterating over the old one. Only an argument of the call is refilled.
+ * the caller may be iterating over the old one. Only a collection that is an argument of the call
+ * is refilled in place.
  */
 final class CollectionMerge {
 
@@ -66,7 +67,7 @@ final class CollectionMerge {
     return (instance.wasInitialized() || owner.heldWhenLoaded(value)) && !owner.holds(value);
   }
 
-  /** Decides what to do, and changes nothing yet. */
+  /** Plans the merge without modifying anything. */
   void plan(StoredState state, Arguments arguments) throws Conflict {
     if (!instance.wasInitialized()) {
       return;
@@ -148,7 +149,7 @@ final class CollectionMerge {
 
   private boolean isMergeable(List<Element> loaded) {
     if (persister.hasIndex() && !(instance instanceof Map)) {
-      // A position means something else once the others have moved.
+      // List positions cannot be merged once other elements have moved.
       return false;
     }
     if (persister.hasIndex()) {
@@ -156,7 +157,7 @@ final class CollectionMerge {
       storedChanges.addAll(Elements.minus(loaded, stored));
       return storedChanges.stream().noneMatch(it -> hasKey(added, it) || hasKey(removed, it));
     }
-    // A value that both have removed may be one that both have edited.
+    // A value that both sides have removed may be one that both have edited.
     return collection.elementType().isEntityType() || Elements.minus(removed, stored).isEmpty();
   }
 

@@ -8,7 +8,7 @@ final class Conflict extends Exception {
   private final String entityName;
   private final transient Object id;
 
-  /** {@code problem} continues a sentence that begins with the entity. */
+  /** {@code problem} continues a sentence whose subject is the entity. */
   Conflict(String entityName, Object id, String problem) {
     super(entityName + " with id " + id + " " + problem, null, false, false);
     this.entityName = entityName;

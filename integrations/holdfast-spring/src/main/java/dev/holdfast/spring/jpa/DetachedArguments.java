@@ -61,7 +61,8 @@ final class DetachedArguments {
   }
 
   private static boolean contains(EntityManager context, Object entity) {
-    // Asking about another persistence unit's entity could mark the transaction rollback-only.
+    // Passing another persistence unit's entity to contains() could mark the transaction
+    // rollback-only.
     return context.getMetamodel().getEntities().stream()
             .anyMatch(type -> type.getJavaType() == entity.getClass())
         && context.contains(entity);

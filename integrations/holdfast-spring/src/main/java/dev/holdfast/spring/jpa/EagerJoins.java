@@ -56,7 +56,7 @@ final class EagerJoins {
     return hql.toString();
   }
 
-  /** Whether the two are the sides of one one-to-one. */
+  /** Whether the two associations are the two sides of the same one-to-one. */
   private static boolean isInverseOf(
       EntityAssociationMapping association, @Nullable EntityAssociationMapping via) {
     if (via == null || via.getSideNature() == association.getSideNature()) {

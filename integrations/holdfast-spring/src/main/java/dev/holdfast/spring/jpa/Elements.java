@@ -21,7 +21,7 @@ final class Elements {
    *
    * @param index the position or the map key; null for sets and bags
    * @param value the element itself
-   * @param identity equal for rows that are stored alike
+   * @param identity equal for rows with the same stored values
    */
   record Element(@Nullable Object index, Object value, List<@Nullable Object> identity) {}
 
@@ -46,7 +46,7 @@ final class Elements {
     return elements;
   }
 
-  /** What it held when it was last read or written. */
+  /** The elements when the collection was last read or written. */
   List<Element> ofSnapshot() {
     Serializable snapshot = collection.entry().getSnapshot();
     List<Element> elements = new ArrayList<>();
@@ -80,7 +80,7 @@ final class Elements {
     }
   }
 
-  /** Counts duplicates. */
+  /** Multiset difference: duplicates are counted. */
   static List<Element> minus(List<Element> elements, List<Element> subtracted) {
     Map<List<@Nullable Object>, Integer> counts = new HashMap<>();
     subtracted.forEach(element -> counts.merge(element.identity(), 1, Integer::sum));

@@ -31,7 +31,7 @@ final class EntityMerge {
   private final List<CollectionMerge> collections = new ArrayList<>();
   private boolean dirty;
 
-  /** Decides what to do, and changes nothing yet. */
+  /** Plans the merge without modifying anything. */
   EntityMerge(ManagedEntity entity, StoredState state, Values values, Arguments arguments)
       throws Conflict {
     this.entity = entity;
@@ -111,7 +111,7 @@ final class EntityMerge {
     return false;
   }
 
-  /** False for collections, unloaded lazy attributes, and those that Hibernate has made up. */
+  /** False for collections, unloaded lazy attributes, and Hibernate's synthetic attributes. */
   private boolean isMerged(int i) {
     String name = persister.getPropertyNames()[i];
     return !types[i].isCollectionType()
@@ -137,7 +137,8 @@ final class EntityMerge {
           checkMergeable(name, types[i], loaded[i], current[i], stored[i]);
         }
       } else if (Values.isReference(types[i])) {
-        // No flush updates the loaded value for these, so it does not show what is unflushed.
+        // A flush does not update the loaded value of these attributes, so it cannot reveal
+        // unflushed changes.
         if (differs
             && values.isUnsaved(current[i])
             && !values.same(types[i], current[i], stored[i])) {
@@ -149,7 +150,7 @@ final class EntityMerge {
     }
   }
 
-  /** Equal changes conflict too: both may have added 1 to the same balance. */
+  /** Identical changes conflict too: both sides may have added 1 to the same balance. */
   private void checkMergeable(
       String name,
       Type type,
@@ -209,7 +210,8 @@ final class EntityMerge {
     }
     EntityEntry entry = entity.entry;
     if (versionDiffers(row) && !dirty) {
-      // The only way to set the version. It also notes a write lock, which we do not have.
+      // The only way to set the version. It also records a write lock, which the session does not
+      // hold.
       LockMode mode = entry.getLockMode();
       entry.postUpdate(entity.instance, entry.getLoadedState(), row.getVersion());
       entry.setLockMode(mode);

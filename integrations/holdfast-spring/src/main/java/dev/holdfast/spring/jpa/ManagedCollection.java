@@ -13,11 +13,11 @@ import org.hibernate.type.CollectionType;
 import org.hibernate.type.Type;
 
 /**
- * A collection of the caller's session, with Hibernate's records about it.
+ * A collection in the caller's session, with Hibernate's bookkeeping for it.
  *
  * @param owner the entity that it was loaded for
- * @param instance what the entity's attribute holds, or the holder of an array
- * @param entry has the snapshot
+ * @param instance the value of the entity's attribute, or the holder of an array
+ * @param entry the session's entry, which has the snapshot
  * @param persister its mapping
  * @param key the foreign key of its rows
  */
@@ -28,7 +28,7 @@ record ManagedCollection(
     CollectionPersister persister,
     Object key) {
 
-  /** Leaves out collections that have never been written. */
+  /** Adds the session's collections to their owners. Skips those that have never been written. */
   static void assignToOwners(SessionImplementor session, List<ManagedEntity> entities) {
     PersistenceContext context = session.getPersistenceContextInternal();
     if (context.getCollectionEntriesSize() == 0) {
@@ -48,7 +48,7 @@ record ManagedCollection(
         false);
   }
 
-  /** The attribute's name, after those of the embeddables that contain it. */
+  /** The attribute's path, including the embeddables that contain it. */
   String path() {
     String entityName = persister.getOwnerEntityPersister().getEntityName();
     return persister.getRole().substring(entityName.length() + 1);
@@ -75,7 +75,7 @@ record ManagedCollection(
     return persister.isVersioned() && !persister.isInverse();
   }
 
-  /** Gives the owner a newly loaded collection instead of this one, and returns that. */
+  /** Replaces this collection in its owner with a newly loaded one, and returns the new one. */
   Object reload() {
     detach();
     Object reloaded = type().getCollection(key, owner.session, owner.instance, false);

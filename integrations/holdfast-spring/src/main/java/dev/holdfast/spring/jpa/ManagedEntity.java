@@ -15,7 +15,7 @@ import org.hibernate.type.ComponentType;
 import org.hibernate.type.Type;
 import org.jspecify.annotations.Nullable;
 
-/** An entity of the caller's session, with Hibernate's records about it. */
+/** An entity in the caller's session, with Hibernate's bookkeeping for it. */
 final class ManagedEntity {
 
   final SessionImplementor session;
@@ -56,7 +56,7 @@ final class ManagedEntity {
     }
   }
 
-  /** Whether an attribute, or one of an embeddable, is this very collection. */
+  /** Whether an attribute, possibly inside an embeddable, refers to this collection instance. */
   boolean holds(Object collection) {
     return holds(persister.getPropertyTypes(), persister.getValues(instance), collection);
   }
@@ -79,7 +79,7 @@ final class ManagedEntity {
     return false;
   }
 
-  /** Puts one collection in the place of another, without making the entity dirty. */
+  /** Replaces one collection with another, without making the entity dirty. */
   void replace(Object collection, Object replacement) {
     Type[] types = persister.getPropertyTypes();
     Object[] values = persister.getValues(instance);
@@ -109,7 +109,10 @@ final class ManagedEntity {
     return -1;
   }
 
-  /** Detaches it alone: {@code detach} would cascade to children whose rows still exist. */
+  /**
+   * Detaches only this entity: {@code EntityManager.detach} would cascade to children whose rows
+   * still exist.
+   */
   void detach() {
     collections.forEach(ManagedCollection::detach);
     PersistenceContext context = session.getPersistenceContextInternal();

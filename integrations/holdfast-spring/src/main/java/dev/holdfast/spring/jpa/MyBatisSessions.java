@@ -3,12 +3,12 @@ package dev.holdfast.spring.jpa;
 import org.mybatis.spring.SqlSessionHolder;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
-/** Everything that needs MyBatis, which is optional. */
+/** Isolates all uses of MyBatis, which is an optional dependency. */
 final class MyBatisSessions {
 
   private MyBatisSessions() {}
 
-  /** A session that is bound to the caller's scope repeats the results of its earlier queries. */
+  /** A session that is bound to the caller's scope returns cached results for repeated queries. */
   static void clearCaches() {
     for (Object resource : TransactionSynchronizationManager.getResourceMap().values()) {
       if (resource instanceof SqlSessionHolder holder) {

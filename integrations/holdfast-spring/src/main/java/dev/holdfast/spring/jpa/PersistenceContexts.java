@@ -4,11 +4,12 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.util.ClassUtils;
 
 /**
- * The entry point, which loads without any JPA library.
+ * Refreshes open persistence contexts after a lock is acquired. This class loads without any JPA
+ * library.
  *
- * <p>A persistence context that was opened before a lock, by open-in-view or by the caller's
- * transaction, answers with the entities that it already has. A locked method would then overwrite
- * what the previous holder wrote.
+ * <p>A persistence context that was opened before the lock, by open-in-view or by the caller's
+ * transaction, returns its cached entities. A locked method would then overwrite what the previous
+ * holder wrote.
  */
 public final class PersistenceContexts {
 
@@ -23,18 +24,18 @@ public final class PersistenceContexts {
   private PersistenceContexts() {}
 
   /**
-   * Updates the entities in the calling thread's persistence contexts to what the database has now.
-   * They stay managed and keep their unflushed changes. Also clears MyBatis's session caches.
-   * Writes nothing.
+   * Updates the entities in the calling thread's persistence contexts to the current database
+   * state. They stay managed and keep their unflushed changes. Also clears MyBatis's session
+   * caches. Writes nothing.
    *
    * @param methodName the locked method, for messages
    * @param arguments the arguments of the call; an entity that a failed call left detached is
    *     replaced
    * @param suspendsTransaction whether the method suspends a transaction of its caller, and with it
    *     that transaction's context
-   * @return what to run on this thread when the method has ended
+   * @return an action to run on this thread when the method has ended
    * @throws org.springframework.dao.OptimisticLockingFailureException if an unflushed change
-   *     conflicts with what the database has now
+   *     conflicts with the current database state
    */
   public static Runnable refresh(
       String methodName, @Nullable Object[] arguments, boolean suspendsTransaction) {

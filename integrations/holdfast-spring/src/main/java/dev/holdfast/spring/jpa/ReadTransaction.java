@@ -6,8 +6,8 @@ import org.hibernate.engine.spi.SessionImplementor;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
- * The session's own connection, in the caller's transaction or else in a short one. PostgreSQL
- * cannot read a {@code @Lob} without a transaction.
+ * Provides the session's own connection, in the caller's transaction or else in a short new one.
+ * PostgreSQL cannot read a {@code @Lob} without a transaction.
  */
 final class ReadTransaction implements AutoCloseable {
 

@@ -21,13 +21,15 @@ final class RolledBackArguments {
   /**
    * An argument as the rollback left it.
    *
-   * @param changedByCaller it had unflushed changes before the call
+   * @param changedByCaller whether it had unflushed changes before the call
    */
   @SuppressWarnings("ArrayRecordComponent") // Records are never compared.
   private record Detached(
       EntityPersister persister, Object id, @Nullable Object[] values, boolean changedByCaller) {}
 
-  /** A property of the session, so that the records end with it. */
+  /**
+   * The records are stored in this session property, so that they are discarded with the session.
+   */
   private static final String KEY = RolledBackArguments.class.getName();
 
   private RolledBackArguments() {}
@@ -63,7 +65,10 @@ final class RolledBackArguments {
     return Hibernate.unproxy(current);
   }
 
-  /** Returns what to run after the method, to record the arguments that it has left detached. */
+  /**
+   * Returns an action to run after the method, which records the arguments that it has left
+   * detached.
+   */
   static Runnable watch(Object provider, @Nullable Object[] arguments) {
     SessionImplementor session = (SessionImplementor) provider;
     List<Runnable> checks = new ArrayList<>();

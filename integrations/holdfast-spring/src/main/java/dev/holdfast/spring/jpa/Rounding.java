@@ -19,8 +19,8 @@ import java.util.Date;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Recognizes differences that need no other writer. A session remembers the value that it wrote,
- * which its column may have rounded or padded.
+ * Recognizes differences that were caused by the column rather than by another writer. A session
+ * remembers the value that it wrote, which the column may have rounded or padded.
  */
 final class Rounding {
 
@@ -55,7 +55,7 @@ final class Rounding {
     return error.isZero();
   }
 
-  // Entities may have attributes of the old date types.
+  // Entities may have attributes of the legacy date types.
   @SuppressWarnings("JavaUtilDate")
   private static @Nullable Instant instant(@Nullable Object value) {
     if (value instanceof Instant instant) {

@@ -17,8 +17,8 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
- * Refreshes one Hibernate session by a three-way merge of what it loaded, what its entities hold
- * now, and what the database has.
+ * Refreshes one Hibernate session by a three-way merge of the loaded state, the entities' current
+ * state and the database state.
  *
  * <p>Hibernate's own refresh would cost a query for each entity, discard unflushed changes, and
  * cascade to children that are changed or not yet inserted.
@@ -38,7 +38,8 @@ final class SessionRefresh {
   }
 
   /**
-   * Open-in-view keeps its connection even after the database has ended it, which fails a retry.
+   * Open-in-view keeps its connection even after the database has closed it, which would fail a
+   * retry.
    */
   static void dropClosedConnection(Object provider) {
     SessionImplementor session = (SessionImplementor) provider;
@@ -50,7 +51,7 @@ final class SessionRefresh {
         logical.manualDisconnect();
       }
     } catch (SQLException | HibernateException ignored) {
-      // Hibernate lets go of the connection even so, or else its next use reports the failure.
+      // Hibernate either releases the connection anyway, or reports the failure on its next use.
     }
   }
 
@@ -94,7 +95,7 @@ final class SessionRefresh {
             == TransactionStatus.MARKED_ROLLBACK;
   }
 
-  /** Those that were read from, or written to, the database. */
+  /** Returns the entities that were read from, or written to, the database. */
   private static List<ManagedEntity> entities(SessionImplementor session) {
     PersistenceContext context = session.getPersistenceContextInternal();
     List<ManagedEntity> entities = new ArrayList<>();

@@ -26,12 +26,12 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.util.ReflectionUtils;
 
 /**
- * What the database has now, as copies in a temporary session on the caller's connection. Takes one
- * query for each entity type and for each kind of initialized collection.
+ * The current database state, loaded as copies into a temporary session on the caller's connection.
+ * Costs one query for each entity type and for each role of an initialized collection.
  */
 final class StoredState implements AutoCloseable {
 
-  /** Oracle allows no longer list, and SQL Server not many more parameters. */
+  /** Oracle's limit for an IN list; SQL Server's parameter limit is not much higher. */
   private static final int MAX_PARAMETERS = 1000;
 
   /** For eager collections of the copies. Hibernate pads these lists to their full length. */
@@ -64,7 +64,7 @@ final class StoredState implements AutoCloseable {
   void read(List<ManagedEntity> entities) {
     session.setCacheMode(CacheMode.IGNORE);
     session.setFetchBatchSize(FETCH_BATCH_SIZE);
-    // Only then are the copies' states kept as they were before their @PostLoad methods.
+    // Only a writable entity keeps its loaded state from before its @PostLoad methods ran.
     session.setDefaultReadOnly(false);
     boolean filtered = copyFilters();
     readEntities(entities);
@@ -122,7 +122,7 @@ final class StoredState implements AutoCloseable {
     return context.getEntry(object);
   }
 
-  /** Whether the row of an entity that was asked for exists. */
+  /** Whether the row of a queried entity exists. */
   boolean rowExists(EntityKey key) {
     return copy(key) != null;
   }
@@ -143,7 +143,7 @@ final class StoredState implements AutoCloseable {
     }
     types.forEach(
         (type, ofType) -> {
-          // Some came with an earlier type.
+          // Some may have been loaded through an earlier type's fetch joins.
           ofType.removeIf(entity -> rowExists(entity.entry.getEntityKey()));
           select(type, EagerJoins.of(type), ofType);
         });

@@ -17,8 +17,9 @@ import org.hibernate.type.Type;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Compares values of the caller's session with those of the stored copies, and carries them over.
- * Never relies on {@code equals} of entities or embeddables, and loads nothing to compare.
+ * Compares values of the caller's session with those of the stored copies, and transfers them to
+ * that session. Never relies on {@code equals} of entities or embeddables, and loads nothing to
+ * compare.
  */
 final class Values {
 
@@ -30,7 +31,7 @@ final class Values {
     this.stored = stored;
   }
 
-  /** Whether it stands for a lazy attribute of an enhanced entity that has not been loaded. */
+  /** Whether the value is the placeholder for an unloaded lazy attribute of an enhanced entity. */
   static boolean isUnfetched(@Nullable Object value) {
     return value == LazyPropertyInitializer.UNFETCHED_PROPERTY;
   }
@@ -43,12 +44,12 @@ final class Values {
     return type.isEntityType() || type.isAnyType();
   }
 
-  /** Collections count as the same: they are merged separately. */
+  /** Collections always compare as equal, because they are merged separately. */
   boolean same(Type type, @Nullable Object one, @Nullable Object other) {
     return one == other || Objects.equals(comparisonKey(type, one), comparisonKey(type, other));
   }
 
-  /** An object that equals that of another value if both are stored alike. */
+  /** Returns a key that is equal for two values if they would be stored identically. */
   @Nullable Object comparisonKey(Type type, @Nullable Object value) {
     if (type instanceof ComponentType embeddable) {
       // An embeddable whose columns are all null is loaded as null.
@@ -122,10 +123,10 @@ final class Values {
   }
 
   /**
-   * A stored value as it would be loaded by the caller's session.
+   * Converts a stored value to the form in which the caller's session would load it.
    *
-   * @param replaced the value that it replaces, whose collections it takes over
-   * @param owner what has the attribute
+   * @param replaced the value that it replaces, whose collections are kept
+   * @param owner the entity or embeddable that has the attribute
    */
   @Nullable Object toCallerValue(
       Type type, @Nullable Object value, @Nullable Object replaced, Object owner) {

@@ -29,7 +29,7 @@ import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.core.env.MapPropertySource;
 import reactor.core.publisher.Mono;
 
-/** What is there with Actuator and Micrometer, and only with them. */
+/** Tests the beans that are conditional on Actuator and Micrometer. */
 class ActuatorConfigurationTest {
 
   private static final Duration TIMEOUT = Duration.ofSeconds(20);
@@ -72,7 +72,7 @@ class ActuatorConfigurationTest {
         .run(context -> assertThat(tagAfterUse(context)).isEqualTo("order:1"));
     metered
         .withPropertyValues("holdfast.metrics.lock-names=group")
-        // Not as a text, which would be cut at the colon of the pattern.
+        // Not as a property string, which would be split at the pattern's colon.
         .withInitializer(
             context ->
                 context
@@ -205,7 +205,7 @@ class ActuatorConfigurationTest {
     RUNNER
         .withPropertyValues(
             "management.endpoints.web.exposure.include=locks",
-            // Only the environment of a real application also takes small letters.
+            // Only a real application's environment also accepts lower case here.
             "management.endpoint.locks.access=NONE")
         .run(context -> assertThat(context).doesNotHaveBean(LocksEndpoint.class));
     RUNNER

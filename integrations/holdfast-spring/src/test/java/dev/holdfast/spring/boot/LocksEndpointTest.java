@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.springframework.boot.actuate.endpoint.Access;
 import org.springframework.boot.actuate.endpoint.annotation.Endpoint;
 
-/** What the endpoint and the health show. */
+/** Tests the output of the Actuator endpoint and the health indicator. */
 class LocksEndpointTest {
 
   private static final Duration TIMEOUT = Duration.ofSeconds(20);

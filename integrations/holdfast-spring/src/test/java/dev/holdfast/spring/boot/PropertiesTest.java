@@ -16,7 +16,7 @@ import java.time.Duration;
 import org.junit.jupiter.api.Test;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 
-/** Each property does what it says, and a wrong value is told at the start. */
+/** Each property takes effect, and an invalid value is reported at startup. */
 class PropertiesTest {
 
   private static final Duration TIMEOUT = Duration.ofSeconds(20);

@@ -92,7 +92,10 @@ class PropertyBindingTest {
     }
   }
 
-  /** As Boot chooses it, among the analyzers that need no constructor arguments. */
+  /**
+   * Returns the report that Boot would choose, among the analyzers that need no constructor
+   * arguments.
+   */
   private static String report(Throwable failure) {
     return SpringFactoriesLoader.forDefaultResourceLocation()
         .load(FailureAnalyzer.class, null, (type, name, needsArguments) -> {})

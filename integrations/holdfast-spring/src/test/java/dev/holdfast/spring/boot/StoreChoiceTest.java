@@ -12,7 +12,7 @@ import org.springframework.boot.ssl.SslBundles;
 import org.springframework.boot.test.context.assertj.AssertableApplicationContext;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 
-/** Where the locks are: the first that says so. */
+/** Tests the precedence of the sources that configure the lock store. */
 class StoreChoiceTest {
 
   private static final ApplicationContextRunner RUNNER = TestContexts.runner();

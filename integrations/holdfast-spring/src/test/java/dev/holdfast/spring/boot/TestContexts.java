@@ -9,7 +9,7 @@ import org.springframework.boot.diagnostics.FailureAnalysis;
 import org.springframework.boot.test.context.assertj.AssertableApplicationContext;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 
-/** Applications in which nothing but the locks is configured. */
+/** Application contexts with only Holdfast's auto-configuration. */
 final class TestContexts {
 
   private TestContexts() {}
@@ -28,7 +28,7 @@ final class TestContexts {
     return context.getBean(LockClient.class);
   }
 
-  /** What a person is told whose application did not start. */
+  /** Returns the failure analysis that a user would see for a failed startup. */
   static FailureAnalysis analysis(AssertableApplicationContext context) {
     return Objects.requireNonNull(
         new HoldfastFailureAnalyzer().analyze(context.getStartupFailure()));

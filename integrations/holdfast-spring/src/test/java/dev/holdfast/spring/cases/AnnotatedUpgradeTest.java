@@ -12,7 +12,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import org.junit.jupiter.api.Test;
 
-/** Readers that call a writer are refused at once, also when two do so at the same moment. */
+/** A reader that calls a writer is refused immediately, even if two readers do so concurrently. */
 class AnnotatedUpgradeTest {
 
   static class Reader {

@@ -19,7 +19,7 @@ import org.springframework.scheduling.annotation.Async;
 import org.springframework.scheduling.annotation.EnableAsync;
 import org.springframework.scheduling.concurrent.ThreadPoolTaskExecutor;
 
-/** Bodies that run on other threads than their callers exclude each other. */
+/** {@code @Async} methods exclude each other although they do not run on their callers' threads. */
 class AsyncMethodExclusionTest {
 
   private static final int CALLS = 10;

@@ -25,16 +25,18 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.springframework.stereotype.Component;
 
-/** Each form of a name becomes what the documents say, and never the text of an expression. */
+/**
+ * Each form of lock name template evaluates as documented, never to the expression's source text.
+ */
 class LockNameTemplateTest {
 
   private static final String STORE = "memory://LockNameTemplateTest";
 
-  /** Tells the name of the lock that each method has. */
+  /** Each method returns the name of its lock. */
   @Component("named")
   static class Named {
 
-    /** A bean for expressions. */
+    /** Called from lock name expressions. */
     public String key() {
       return "of a bean";
     }

@@ -14,7 +14,9 @@ import java.util.Optional;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** With each option a lock is released when the method ends, however it ends, and only then. */
+/**
+ * With every option except a minimum hold, the lock is released when the method returns or throws.
+ */
 class ReleaseOnMethodExitTest {
 
   static class LockedService {
@@ -50,7 +52,7 @@ class ReleaseOnMethodExitTest {
 
     private static void returnOrThrow(boolean fails) {
       if (fails) {
-        throw new IllegalStateException("of the body");
+        throw new IllegalStateException("method failed");
       }
     }
   }
@@ -78,7 +80,8 @@ class ReleaseOnMethodExitTest {
           assertThat(busy.isHeld()).isTrue();
         }
         if (fails) {
-          assertThatThrownBy(() -> method.invoke(service, true)).hasRootCauseMessage("of the body");
+          assertThatThrownBy(() -> method.invoke(service, true))
+              .hasRootCauseMessage("method failed");
         } else {
           method.invoke(service, false);
         }

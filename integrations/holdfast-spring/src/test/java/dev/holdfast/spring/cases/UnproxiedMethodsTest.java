@@ -14,7 +14,7 @@ import org.springframework.beans.factory.BeanFactoryAware;
 import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.core.PriorityOrdered;
 
-/** A method with the annotation is guarded, or it is warned of at the start. */
+/** An annotated method either runs under its lock or causes a warning at startup. */
 class UnproxiedMethodsTest {
 
   private static final String STORE = "memory://UnproxiedMethodsTest";
@@ -51,14 +51,14 @@ class UnproxiedMethodsTest {
     static void staticMethod() {}
   }
 
-  /** The compiler adds a method here that calls the one below. */
+  /** The compiler adds a bridge method that calls the annotated one. */
   static class Typed implements Consumer<String> {
     @Override
     @Locked("typed")
     public void accept(String text) {}
   }
 
-  /** Made before there are proxies, because a processor of beans needs it. */
+  /** Created before proxying is set up, because a BeanPostProcessor depends on it. */
   static class Early {
     @Locked("early")
     public void run() {}
@@ -76,7 +76,7 @@ class UnproxiedMethodsTest {
     }
   }
 
-  /** A class whose methods are guarded by the annotation of an interface. */
+  /** An interface whose annotation applies to its implementation. */
   interface Contract {
     @Locked("contract")
     String name();
@@ -111,7 +111,7 @@ class UnproxiedMethodsTest {
       assertThat(warnings.texts())
           .anyMatch(it -> it.contains("caller calls callee"))
           .anyMatch(it -> it.contains("reference calls callee"))
-          .anyMatch(it -> it.contains("below calls inherited"))
+          .anyMatch(it -> it.contains("baseCaller calls inherited"))
           .anyMatch(it -> it.contains("BypassesProxy.privateMethod() is @Locked and private"))
           .anyMatch(it -> it.contains("BypassesProxy.finalMethod() is @Locked and final"))
           .anyMatch(it -> it.contains("BypassesProxy.staticMethod() is @Locked and static"))

@@ -13,7 +13,7 @@ import java.time.Duration;
 import org.junit.jupiter.api.Test;
 import org.springframework.context.annotation.Bean;
 
-/** A method that asks for no wait does not wait for the default of the application. */
+/** A method with {@code waitFor = "0"} does not use the application's default wait. */
 class ZeroWaitTest {
 
   static class LockedService {

@@ -20,7 +20,9 @@ import org.springframework.transaction.annotation.Propagation;
 import org.springframework.transaction.annotation.Transactional;
 import org.springframework.transaction.support.TransactionTemplate;
 
-/** What holds in every kind of test that Spring runs in a transaction and rolls back. */
+/**
+ * The behaviour required in every kind of test that Spring runs in a transaction and rolls back.
+ */
 @Import(NoteService.class)
 @Transactional // A subclass's annotation does not apply to the methods that it inherits.
 public abstract class TransactionalTestContract {
@@ -95,7 +97,7 @@ public abstract class TransactionalTestContract {
     assertThat(notes.count()).isZero();
   }
 
-  /** Asks with a second client, for which the lock is not reentrant. */
+  /** Checks with a second client, for which the lock is not reentrant. */
   private boolean isHeld() {
     try (LockClient other = LockClient.connect(locks.store())) {
       Optional<Lease> lease = other.lock(NoteService.LOCK).tryAcquire(Duration.ZERO);

@@ -60,7 +60,7 @@ final class Bank implements AutoCloseable {
     JPA
   }
 
-  /** What differs from Boot's defaults. */
+  /** Overrides of Boot's defaults. */
   static final class Setup {
     private final String url;
     private final Access access;
@@ -96,7 +96,7 @@ final class Bank implements AutoCloseable {
       return this;
     }
 
-    /** The application's data source is built around the pool. */
+    /** Wraps the pool to form the application's data source. */
     Setup wrapped(UnaryOperator<DataSource> decorator) {
       wrapper = decorator;
       return this;
@@ -125,7 +125,7 @@ final class Bank implements AutoCloseable {
 
   final SpyDataSource spy;
 
-  /** Opens connections that the application knows nothing of. */
+  /** Uses connections that are independent of the application. */
   final JdbcTemplate outside;
 
   final ConfigurableApplicationContext context;
@@ -306,7 +306,7 @@ final class Bank implements AutoCloseable {
     }
   }
 
-  /** Does what open-in-view does around a request, and a controller that looks the account up. */
+  /** Simulates open-in-view around a request whose controller has already loaded the account. */
   void inView(String id, Runnable request) {
     EntityManager shared = factory.createEntityManager();
     TransactionSynchronizationManager.bindResource(factory, new EntityManagerHolder(shared));
@@ -342,7 +342,7 @@ final class Bank implements AutoCloseable {
     return Locks.currentLease().orElseThrow();
   }
 
-  /** Takes the current lease away, and waits until its holder knows. */
+  /** Revokes the current lease, and waits until its holder has noticed. */
   void loseLock() {
     Lease lease = lease();
     try {
@@ -355,7 +355,9 @@ final class Bank implements AutoCloseable {
     await().pollInterval(Duration.ofMillis(1)).until(() -> !lease.isHeld());
   }
 
-  /** A later holder has written, and the current one cannot know, as after a failover. */
+  /**
+   * Simulates a later holder's write that the current holder is unaware of, as after a failover.
+   */
   void recordHigherToken(String id) {
     outside.execute(
         (Connection connection) -> {

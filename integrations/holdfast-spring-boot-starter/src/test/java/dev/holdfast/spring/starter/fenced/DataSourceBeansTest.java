@@ -37,7 +37,10 @@ import org.springframework.jdbc.datasource.embedded.EmbeddedDatabaseType;
 import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.support.TransactionTemplate;
 
-/** Every kind of data source bean keeps its type, and is fenced also through an older reference. */
+/**
+ * Every kind of data source bean keeps its type, and is fenced even through a reference to the
+ * original.
+ */
 class DataSourceBeansTest {
 
   private static String url() {

@@ -19,7 +19,7 @@ import org.postgresql.PGConnection;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 
-/** Database servers, each started at its first use and stopped with the JVM. */
+/** Database servers, each started on first use and stopped with the JVM. */
 enum Database {
   H2,
   POSTGRESQL,

@@ -29,8 +29,8 @@ import org.junit.jupiter.api.TestInstance;
 import org.springframework.transaction.annotation.Propagation;
 
 /**
- * Runs the same service code with and without fencing, on a pool of two, and injects a fault at
- * each of its steps. A second connection tells what was committed.
+ * Runs the same service code with and without fencing, on a pool of two connections, and injects a
+ * fault at each of its steps. A separate connection checks what was committed.
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 abstract class EquivalenceContract {
@@ -120,7 +120,7 @@ abstract class EquivalenceContract {
       bank.deposit(id, 1);
     }
 
-    /** A point in the service's code, at which a fault can strike as it can at a statement. */
+    /** A fault injection point in the service's code, in addition to those at its statements. */
     void step(String name) {
       try {
         listener.before(name, lastUsed);
@@ -149,7 +149,8 @@ abstract class EquivalenceContract {
           };
       Throwable thrown = catchThrowable(inView ? () -> bank.inView(id, call) : call::run);
       bank.assertNothingLeaks();
-      // Fails at once if a row is still locked, except that a server notices a drop only later.
+      // NOWAIT fails if a row is still locked. After a dropped connection, wait for the server to
+      // notice it.
       String lock = dropsConnection ? " FOR UPDATE" : " FOR UPDATE NOWAIT";
       bank.outside.queryForList("SELECT balance FROM account WHERE id IN (?, ?)" + lock, id, audit);
       bank.outside.queryForList("SELECT token FROM holdfast_guard" + lock);
@@ -309,7 +310,9 @@ abstract class EquivalenceContract {
             }));
   }
 
-  /** Both calls hold a connection before either goes on, so a third would never come. */
+  /**
+   * Both calls hold a connection before either continues, so waiting for a third would deadlock.
+   */
   @TestFactory
   Stream<DynamicTest> poolOfTwo_servesTwoCalls() {
     return openInView()

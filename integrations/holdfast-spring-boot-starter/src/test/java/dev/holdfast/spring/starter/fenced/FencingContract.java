@@ -51,7 +51,7 @@ import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.transaction.support.TransactionTemplate;
 
-/** What a fenced method does with each kind of transaction, on one database and manager. */
+/** Tests fenced methods with each kind of transaction, for one database and transaction manager. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 abstract class FencingContract {
 
@@ -232,7 +232,7 @@ abstract class FencingContract {
     }
   }
 
-  /** Release 7b93e17b also checks first, and keeps the row locked. */
+  /** Simulates a fenced method of release 0.2, which also checks first and keeps the row locked. */
   @Test
   void guardRowLockedByAnotherTransaction_timesOutWithARetryableException() throws SQLException {
     try (Connection paused = bank.outside.getDataSource().getConnection()) {

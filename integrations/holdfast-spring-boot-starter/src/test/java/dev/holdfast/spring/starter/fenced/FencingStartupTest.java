@@ -31,7 +31,7 @@ import org.springframework.transaction.support.DefaultTransactionStatus;
 import org.springframework.transaction.support.TransactionTemplate;
 import reactor.core.publisher.Mono;
 
-/** What the starter sets up for fenced methods, and what it refuses. */
+/** Tests the starter's setup for fenced methods, and the declarations that it rejects. */
 class FencingStartupTest {
 
   private final JdbcTemplate jdbc =
@@ -111,7 +111,7 @@ class FencingStartupTest {
   @Import(Calls.class)
   static class TransactionFirst {}
 
-  /** Stands for the managers of message brokers and other resources without SQL. */
+  /** Represents the transaction managers of message brokers and other non-SQL resources. */
   static class OtherManager extends AbstractPlatformTransactionManager {
     @Override
     protected Object doGetTransaction() {

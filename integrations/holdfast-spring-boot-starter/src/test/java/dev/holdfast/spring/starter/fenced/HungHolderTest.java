@@ -14,7 +14,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** What a holder that hangs past its lease does to its successor. */
+/** Tests how a holder that hangs beyond its lease affects its successor. */
 @Tag("slow")
 class HungHolderTest {
 

@@ -6,7 +6,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-/** A process whose fenced calls each wait at one point until its standard input ends. */
+/**
+ * A child process whose fenced calls each pause at one point until its standard input is closed.
+ */
 public final class PausedHolder {
 
   enum PausePoint {
@@ -22,7 +24,10 @@ public final class PausedHolder {
 
   private PausedHolder() {}
 
-  /** Takes a store, a JDBC URL and the kind of data access, for each application. */
+  /**
+   * Arguments, repeated for each application: a store address, a JDBC URL and the kind of data
+   * access.
+   */
   public static void main(String[] arguments) throws IOException {
     List<Bank> banks = new ArrayList<>();
     for (int i = 0; i < arguments.length; i += 3) {
@@ -37,7 +42,7 @@ public final class PausedHolder {
               pauseAt(PausePoint.AFTER_LEASE_CHECK);
             }
           };
-      // Loads classes now, so that it does not starve the renewals later.
+      // Load classes now, so that class loading does not delay the renewals later.
       bank.openAccount("warm-up");
       bank.transaction(() -> bank.deposit("warm-up", 1));
       banks.add(bank);

@@ -25,7 +25,10 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** One SIGSTOP outlasts leases at every point of a transaction, in every store and database. */
+/**
+ * Pauses a process with SIGSTOP until its leases expire, with calls at every point of a
+ * transaction, in every store and database.
+ */
 @Tag("slow")
 class PausedHolderTest {
 

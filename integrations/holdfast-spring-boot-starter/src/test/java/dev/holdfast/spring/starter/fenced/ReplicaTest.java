@@ -147,7 +147,7 @@ class ReplicaTest {
     }
   }
 
-  /** A write there would break the replication of a server that does not enforce read-only. */
+  /** A write to a replica that does not enforce read-only mode would break its replication. */
   @Test
   void writableReplica_isNeverWritten() {
     JdbcTemplate copy = Database.jdbc(Database.MARIADB.create());

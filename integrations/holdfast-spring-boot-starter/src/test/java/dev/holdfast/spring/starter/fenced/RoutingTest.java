@@ -23,7 +23,7 @@ import org.springframework.jdbc.datasource.TransactionAwareDataSourceProxy;
 import org.springframework.jdbc.datasource.lookup.AbstractRoutingDataSource;
 import org.springframework.transaction.annotation.Propagation;
 
-/** One data source that leads to several databases, or wraps another one. */
+/** Tests data sources that route to several databases, or wrap another data source. */
 @Tag("slow")
 class RoutingTest {
 

@@ -13,7 +13,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.dao.OptimisticLockingFailureException;
 
-/** Entities that reach a locked method detached. */
+/** Tests detached entities as arguments of a locked method. */
 class EntityArgumentTest extends ShopFixture {
 
   private void depositAndFail(Wallet wallet) {

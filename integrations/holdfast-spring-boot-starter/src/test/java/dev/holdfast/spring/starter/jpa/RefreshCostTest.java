@@ -9,7 +9,7 @@ import java.util.List;
 import org.hibernate.Hibernate;
 import org.junit.jupiter.api.Test;
 
-/** How many queries a refresh takes, and when there is none. */
+/** Counts the queries of a refresh, and covers the cases that need none. */
 class RefreshCostTest extends ShopFixture {
 
   private List<String> queriesOfACall() {

@@ -24,7 +24,7 @@ import org.springframework.dao.DataAccessException;
 import org.springframework.orm.jpa.EntityManagerHolder;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
-/** The refresh with other caches, pools, databases and providers. */
+/** Tests the refresh with other caches, pools, databases and JPA providers. */
 class RefreshSetupsTest {
 
   @Entity(name = "stock")

@@ -31,7 +31,7 @@ import org.springframework.transaction.annotation.Transactional;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.transaction.support.TransactionTemplate;
 
-/** A JPA application with a pool of one connection, so that asking for a second one fails. */
+/** A JPA application with a pool of one connection, so that a request for a second one fails. */
 final class Shop implements AutoCloseable {
 
   @EnableLocked
@@ -80,10 +80,10 @@ final class Shop implements AutoCloseable {
 
   final HikariDataSource pool = new HikariDataSource();
 
-  /** Has connections of its own: plays the previous holder, and checks results. */
+  /** Uses separate connections, to simulate the previous holder and to check results. */
   final JdbcTemplate other;
 
-  /** What Hibernate has sent. */
+  /** The SQL statements that Hibernate has sent. */
   final List<String> statements = new CopyOnWriteArrayList<>();
 
   final EntityManager entities;
@@ -136,7 +136,7 @@ final class Shop implements AutoCloseable {
     service = context.getBean(Service.class);
   }
 
-  /** Does what open-in-view does before a request. */
+  /** Binds an entity manager to the thread, as open-in-view does before a request. */
   void openView() {
     TransactionSynchronizationManager.bindResource(
         factory, new EntityManagerHolder(factory.createEntityManager()));

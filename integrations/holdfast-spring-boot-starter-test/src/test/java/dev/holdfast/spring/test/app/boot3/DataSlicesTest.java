@@ -11,7 +11,7 @@ import org.springframework.boot.test.autoconfigure.jooq.JooqTest;
 import org.springframework.boot.test.autoconfigure.orm.jpa.DataJpaTest;
 import org.springframework.context.annotation.Import;
 
-/** The data slices of Spring Boot 3, whose annotations moved between the two lines. */
+/** The data test slices of Spring Boot 3, whose annotations are in different packages in Boot 4. */
 @Tag("slow")
 class DataSlicesTest {
 

@@ -11,7 +11,7 @@ import org.springframework.boot.jdbc.test.autoconfigure.JdbcTest;
 import org.springframework.boot.jooq.test.autoconfigure.JooqTest;
 import org.springframework.context.annotation.Import;
 
-/** The data slices of Spring Boot 4, whose annotations moved between the two lines. */
+/** The data test slices of Spring Boot 4, whose annotations are in different packages in Boot 3. */
 @Tag("slow")
 class DataSlicesTest {
 
