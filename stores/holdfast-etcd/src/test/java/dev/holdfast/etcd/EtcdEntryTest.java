@@ -164,7 +164,7 @@ class EtcdEntryTest {
 
   @Test
   void documentedTransaction_matchesTheTestedOne() throws Exception {
-    String page = Files.readString(Path.of("..", "docs", "guards.md"));
+    String page = Files.readString(Path.of("../../docs/guards.md"));
     int begin = page.indexOf("TxnResponse answer =");
     String shown = page.substring(begin, page.indexOf("```", begin)).replaceAll("\\s+", " ");
     Path source = Path.of("src", "test", "java", "dev", "holdfast", "etcd", "GuardedWrite.java");

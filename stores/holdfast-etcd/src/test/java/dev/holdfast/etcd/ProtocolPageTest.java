@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 /** Runs the console transcript on the protocol page and compares the output. */
 class ProtocolPageTest {
 
-  private static final Path PAGE = Path.of("../docs/protocol/etcd.md");
+  private static final Path PAGE = Path.of("../../docs/protocol/etcd.md");
   private static final Pattern TRANSCRIPT = Pattern.compile("(?s)```console\n(.*?)```");
   private static final Duration WAIT = Duration.ofSeconds(10);
 

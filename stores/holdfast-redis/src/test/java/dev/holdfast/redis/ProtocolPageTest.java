@@ -26,7 +26,7 @@ import org.junit.jupiter.api.TestFactory;
 /** Runs every console command of the protocol documentation and compares its output. */
 class ProtocolPageTest {
 
-  private static final Path PAGE = Path.of("../docs/protocol/redis.md");
+  private static final Path PAGE = Path.of("../../docs/protocol/redis.md");
   private static final String FIRST_SESSION = "A".repeat(22);
   private static final String SECOND_SESSION = "B".repeat(22);
 

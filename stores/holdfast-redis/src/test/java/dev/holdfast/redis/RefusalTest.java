@@ -114,7 +114,7 @@ class RefusalTest {
   }
 
   static String minimalAcl() throws Exception {
-    String page = Files.readString(Path.of("../docs/protocol/redis.md"));
+    String page = Files.readString(Path.of("../../docs/protocol/redis.md"));
     int start = page.indexOf("ACL SETUSER holdfast ");
     return page.substring(start, page.indexOf("```", start))
         .replace("ACL SETUSER holdfast ", "")

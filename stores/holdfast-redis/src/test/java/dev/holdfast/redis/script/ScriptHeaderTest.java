@@ -31,8 +31,8 @@ import org.junit.jupiter.params.provider.MethodSource;
 class ScriptHeaderTest {
 
   private static final Path SOURCES = Path.of("src/main/resources/dev/holdfast/redis/script");
-  private static final Path PROTOCOL = Path.of("../docs/protocol/redis.md");
-  private static final Path PLAIN_PROTOCOL = Path.of("../docs/protocol/redlock.md");
+  private static final Path PROTOCOL = Path.of("../../docs/protocol/redis.md");
+  private static final Path PLAIN_PROTOCOL = Path.of("../../docs/protocol/redlock.md");
   private static final List<String> SECTIONS =
       List.of("Returns ", "Complexity  O(", "Called by   ", "Keeps       ", "Twice       ");
 

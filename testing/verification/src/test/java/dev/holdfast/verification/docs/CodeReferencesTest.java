@@ -98,9 +98,9 @@ class CodeReferencesTest {
   @ParameterizedTest
   @ValueSource(
       strings = {
-        "holdfast-redis/src/main/java/dev/holdfast/redis/options/RedisOptions.java",
-        "holdfast-etcd/src/main/java/dev/holdfast/etcd/connection/EtcdOptions.java",
-        "holdfast-zookeeper/src/main/java/dev/holdfast/zookeeper/connection/ZooKeeperOptions.java"
+        "stores/holdfast-redis/src/main/java/dev/holdfast/redis/options/RedisOptions.java",
+        "stores/holdfast-etcd/src/main/java/dev/holdfast/etcd/connection/EtcdOptions.java",
+        "stores/holdfast-zookeeper/src/main/java/dev/holdfast/zookeeper/connection/ZooKeeperOptions.java"
       })
   void everyAddressOption_isInTheReference(String options) {
     String source = Repository.read(options);

@@ -19,7 +19,7 @@ final class GateTestProject {
 
   static final String GOOD_MODULE = "good";
 
-  private static final Path REPOSITORY_ROOT = Path.of("").toAbsolutePath().getParent();
+  private static final Path REPOSITORY_ROOT = Path.of("../..").toAbsolutePath().normalize();
   private static final long BUILD_TIMEOUT_MINUTES = 5;
 
   private final Path root;
