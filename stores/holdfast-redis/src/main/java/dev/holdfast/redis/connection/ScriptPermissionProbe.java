@@ -35,7 +35,7 @@ public final class ScriptPermissionProbe {
                       + error
                       + "), and sessions expire by that clock"
                       + RedisErrors.PERMISSIONS_ADVICE
-                      + ", or see docs/operating/redis-managed.md",
+                      + ", or see docs/stores/managed-redis.md",
                   "",
                   null);
         });

@@ -20,7 +20,7 @@ class PicturesTest {
             .map(Enum::name)
             .toList();
     List<String> shown =
-        Repository.page("docs/what-a-lock-can-promise.md").links().stream()
+        Repository.page("docs/failure-demos.md").links().stream()
             .map(CodeBlock.Line::text)
             .filter(link -> link.endsWith(".svg"))
             .toList();
