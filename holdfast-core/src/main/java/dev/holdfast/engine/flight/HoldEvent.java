@@ -27,7 +27,7 @@ final class HoldEvent extends Event {
   @Timespan(Timespan.NANOSECONDS)
   final long held;
 
-  @Label("Handed On")
+  @Label("Local Handoff")
   @Description("Whether it passed to another thread of this JVM without the store")
   final boolean handedOn;
 

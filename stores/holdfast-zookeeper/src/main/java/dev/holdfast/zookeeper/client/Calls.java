@@ -9,7 +9,6 @@ import dev.holdfast.spi.StoreContext;
 import dev.holdfast.store.ordered.CallLimiter;
 import dev.holdfast.store.ordered.SharedReads;
 import dev.holdfast.store.support.Futures;
-import dev.holdfast.zookeeper.connection.DirectWrites;
 import dev.holdfast.zookeeper.connection.Handle;
 import dev.holdfast.zookeeper.connection.ZooKeeperErrors;
 import dev.holdfast.zookeeper.connection.ZooKeeperOptions;
@@ -28,7 +27,6 @@ import java.util.function.Consumer;
 import java.util.function.LongFunction;
 import java.util.function.Supplier;
 import org.apache.zookeeper.AsyncCallback.Create2Callback;
-import org.apache.zookeeper.AsyncCallback.VoidCallback;
 import org.apache.zookeeper.CreateMode;
 import org.apache.zookeeper.KeeperException.Code;
 import org.apache.zookeeper.Op;
@@ -42,8 +40,7 @@ import org.jspecify.annotations.Nullable;
  * sent, and none is sent after its deadline, which therefore bounds every retry loop. Missing nodes
  * and version conflicts are results; other errors are {@link CallException}s.
  *
- * <p>Thread-safe. Futures complete on the client's event thread, or on the timer. A create or
- * delete with no other request in flight uses {@link DirectWrites} and its threads.
+ * <p>Thread-safe. Futures complete on the client's event thread, or on the timer.
  */
 public final class Calls {
   /** Matches any version of a node. */
@@ -327,11 +324,7 @@ public final class Calls {
                   reply.accept(
                       rc,
                       () -> rc == 0 ? Optional.of(new Node(path, text, stat)) : Optional.empty());
-          if (deadlines.onlyOnePending()) {
-            handle.writes().append(prefix, data, handle.acl(), callback);
-          } else {
-            zk.create(prefix, data, handle.acl(), CreateMode.EPHEMERAL_SEQUENTIAL, callback, null);
-          }
+          zk.create(prefix, data, handle.acl(), CreateMode.EPHEMERAL_SEQUENTIAL, callback, null);
         });
   }
 
@@ -340,14 +333,8 @@ public final class Calls {
     return send(
         path,
         deadlineNanos,
-        reply -> {
-          VoidCallback callback = (rc, same, ctx) -> reply.accept(rc, () -> rc == 0);
-          if (deadlines.onlyOnePending()) {
-            handle.writes().delete(path, version, callback);
-          } else {
-            zk.delete(path, version, callback, null);
-          }
-        });
+        reply ->
+            zk.delete(path, version, (rc, same, ctx) -> reply.accept(rc, () -> rc == 0), null));
   }
 
   /** Runs a transaction. */

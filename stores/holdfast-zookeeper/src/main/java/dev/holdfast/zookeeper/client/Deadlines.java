@@ -45,10 +45,6 @@ final class Deadlines {
     pending.remove(reply);
   }
 
-  boolean onlyOnePending() {
-    return pending.size() == 1;
-  }
-
   private void schedule() {
     if (scheduled.compareAndSet(false, true)) {
       var unused = context.scheduler().schedule(this::check, PERIOD_NANOS);

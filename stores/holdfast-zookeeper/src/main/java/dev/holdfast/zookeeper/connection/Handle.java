@@ -38,10 +38,6 @@ public final class Handle {
           config);
     }
 
-    DirectWrites writes(String chroot) {
-      return new DirectWrites(cnxn, chroot);
-    }
-
     void disconnect() {
       cnxn.disconnect();
     }
@@ -168,11 +164,6 @@ public final class Handle {
   /** The Apache client; its paths are relative to the chroot. */
   public ZooKeeper zk() {
     return client;
-  }
-
-  /** The same session, for the writes whose latency matters most. */
-  public DirectWrites writes() {
-    return client.writes(options.chroot());
   }
 
   /** The ACL for a node that is created now. */

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** Failures of the lone create and delete that a lock's only user sends. */
-class DirectWritesTest extends ServerFixture {
+class WriteFailureTest extends ServerFixture {
   private final TcpProxy proxy = proxy();
   private final LockClient client = client(proxy.port(), QUIET);
   private DistributedLock lock;
