@@ -6,6 +6,7 @@ import dev.holdfast.QueueHead;
 import dev.holdfast.StoreFinding;
 import dev.holdfast.StoreRefusedException;
 import dev.holdfast.redis.connection.ConnectionManager;
+import dev.holdfast.redis.doctor.RedisDoctor;
 import dev.holdfast.redis.error.RedisErrors;
 import dev.holdfast.redis.layout.ShardCharset;
 import dev.holdfast.redis.layout.ShardKeys;
@@ -74,7 +75,7 @@ final class RedisStore implements LockStore {
   private CompletionStage<Void> reclaimMemory(String server) {
     return CompletableFuture.allOf(
         shards.stream()
-            .map(shard -> shard.reclaimMemory(server).toCompletableFuture())
+            .map(shard -> shard.admin().reclaimMemory(server).toCompletableFuture())
             .toArray(CompletableFuture<?>[]::new));
   }
 
@@ -132,12 +133,12 @@ final class RedisStore implements LockStore {
 
   @Override
   public CompletionStage<List<StoreFinding>> diagnose(Duration ttl) {
-    return network.doctor().diagnose(ttl);
+    return new RedisDoctor(network).diagnose(ttl);
   }
 
   @Override
   public CompletionStage<Supplier<CompletionStage<Void>>> prepareCleanup(ResourceId scratch) {
-    return network.doctor().prepareCleanup(shardOf(scratch));
+    return new RedisDoctor(network).prepareCleanup(shardOf(scratch));
   }
 
   @Override
@@ -198,12 +199,12 @@ final class RedisStore implements LockStore {
   }
 
   private CompletionStage<LockView> inspectNative(ResourceId resource) {
-    return shards.get(shardOf(resource)).inspect(resource);
+    return shards.get(shardOf(resource)).admin().inspect(resource);
   }
 
   @Override
   public CompletionStage<QueueHead> inspectHead(ResourceId resource) {
-    CompletionStage<QueueHead> head = shards.get(shardOf(resource)).inspectHead(resource);
+    CompletionStage<QueueHead> head = shards.get(shardOf(resource)).admin().inspectHead(resource);
     return hashes == null
         ? head
         : new RedissonViews(hashes, this::inspectNative).inspectHead(resource, head);
@@ -211,7 +212,7 @@ final class RedisStore implements LockStore {
 
   @Override
   public CompletionStage<Optional<Permits>> permits(ResourceId semaphore) {
-    return shards.get(shardOf(semaphore)).permits(semaphore);
+    return shards.get(shardOf(semaphore)).admin().permits(semaphore);
   }
 
   @Override
@@ -227,6 +228,7 @@ final class RedisStore implements LockStore {
     int shard = space < 0 ? 0 : Integer.parseInt(cursor.substring(0, space));
     return shards
         .get(shard)
+        .admin()
         .list(pattern, cursor.substring(space + 1))
         .thenApply(page -> new ListPage(page.found(), nextCursor(shard, page.next())));
   }
@@ -244,6 +246,7 @@ final class RedisStore implements LockStore {
       ResourceId resource, long sequence, OptionalLong token, boolean force) {
     return shards
         .get(shardOf(resource))
+        .admin()
         .revoke(resource, sequence, token, force)
         .thenCompose(
             reply ->

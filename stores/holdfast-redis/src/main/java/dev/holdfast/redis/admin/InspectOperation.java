@@ -9,7 +9,6 @@ import dev.holdfast.redis.script.InspectHead;
 import dev.holdfast.redis.script.InspectLock;
 import dev.holdfast.redis.script.InspectLock.Row;
 import dev.holdfast.redis.script.ReadLatch;
-import dev.holdfast.redis.session.ShardContext;
 import dev.holdfast.spi.ResourceId;
 import dev.holdfast.spi.ResourceKind;
 import java.time.Instant;
@@ -25,12 +24,12 @@ import java.util.concurrent.CompletionStage;
  *
  * <p>Each instance is used once. Replies update its fields one after another.
  */
-public final class InspectOperation {
+final class InspectOperation {
 
   static final int ROWS_PER_PAGE = 500;
   static final int ROWS_MAX = 100_000;
 
-  private final ShardContext shard;
+  private final ShardAdmin shard;
   private final ShardConnection connection;
   private final ResourceId resource;
   private final LockKeys keys;
@@ -41,7 +40,7 @@ public final class InspectOperation {
   // Whether some shared holders were not read.
   private boolean partial;
 
-  public InspectOperation(ShardContext shard, ShardConnection connection, ResourceId resource) {
+  InspectOperation(ShardAdmin shard, ShardConnection connection, ResourceId resource) {
     this.shard = shard;
     this.connection = connection;
     this.resource = resource;
@@ -49,7 +48,7 @@ public final class InspectOperation {
   }
 
   /** Reads all holders and waiters, up to {@link #ROWS_MAX}. */
-  public CompletionStage<LockView> readAll() {
+  CompletionStage<LockView> readAll() {
     return toView(isLatch() ? readLatchCount() : readPages(0));
   }
 
@@ -60,7 +59,7 @@ public final class InspectOperation {
   }
 
   /** Reads the first holders and waiters of a lock or semaphore, and counts the others. */
-  public CompletionStage<QueueHead> readHead() {
+  CompletionStage<QueueHead> readHead() {
     CompletionStage<InspectHead.Reply> call =
         InspectHead.call(connection, keys, QueueHead.LISTED_MAX);
     return toView(call.thenAccept(this::addHead))
@@ -97,7 +96,7 @@ public final class InspectOperation {
         (done, failure) -> {
           if (failure != null) {
             throw new CompletionException(
-                shard.errors.forServer(connection).translate(failure, resource.name()));
+                shard.errors.forServer(connection.server()).translate(failure, resource.name()));
           }
           mergeMinimumHolds();
           return new LockView(resource.name(), resource.kind().shown(), capacity, holders, queue);

@@ -5,7 +5,6 @@ import dev.holdfast.LockView;
 import dev.holdfast.redis.connection.ScanPage;
 import dev.holdfast.redis.connection.ShardConnection;
 import dev.holdfast.redis.error.RedisErrors;
-import dev.holdfast.redis.session.ShardContext;
 import dev.holdfast.spi.ListPage;
 import dev.holdfast.spi.NamePattern;
 import dev.holdfast.spi.ResourceId;
@@ -21,17 +20,17 @@ import java.util.concurrent.CompletionStage;
  * Lists resources: scans the server's keys, a few hundred at a time, and inspects each record that
  * it finds. Records with a dead holder and no waiters are omitted.
  */
-public final class ListOperation {
+final class ListOperation {
 
   private static final Logger LOGGER = System.getLogger(ListOperation.class.getName());
 
   private static final String FIRST_CURSOR = "0";
 
-  private final ShardContext shard;
+  private final ShardAdmin shard;
   private final ShardConnection connection;
   private final NamePattern pattern;
 
-  public ListOperation(ShardContext shard, ShardConnection connection, NamePattern pattern) {
+  ListOperation(ShardAdmin shard, ShardConnection connection, NamePattern pattern) {
     this.shard = shard;
     this.connection = connection;
     this.pattern = pattern;
@@ -43,7 +42,7 @@ public final class ListOperation {
    * @param cursor the connection's epoch and the {@code SCAN} cursor; a cursor is valid on one
    *     server only, so the scan restarts on a new connection
    */
-  public CompletionStage<ListPage> readPage(String cursor) {
+  CompletionStage<ListPage> readPage(String cursor) {
     String epochPrefix = connection.epoch() + " ";
     return connection
         .scan(
@@ -54,7 +53,7 @@ public final class ListOperation {
             (page, failure) -> {
               if (failure != null) {
                 throw new CompletionException(
-                    shard.errors.forServer(connection).translate(failure, ""));
+                    shard.errors.forServer(connection.server()).translate(failure, ""));
               }
               return page;
             });

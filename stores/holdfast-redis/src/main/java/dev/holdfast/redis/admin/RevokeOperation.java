@@ -2,16 +2,17 @@ package dev.holdfast.redis.admin;
 
 import dev.holdfast.redis.connection.ShardConnection;
 import dev.holdfast.redis.layout.LockKeys;
+import dev.holdfast.redis.layout.PartyText;
 import dev.holdfast.redis.layout.RevocationText;
 import dev.holdfast.redis.layout.ViewText;
 import dev.holdfast.redis.script.EndHold;
 import dev.holdfast.redis.script.InspectLock;
 import dev.holdfast.redis.script.InspectLock.Row;
 import dev.holdfast.redis.script.RevokeLease;
-import dev.holdfast.redis.session.ShardContext;
 import dev.holdfast.spi.RequestId;
 import dev.holdfast.spi.ResourceId;
 import dev.holdfast.spi.RevokeAnswer;
+import dev.holdfast.spi.StoreContext;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
@@ -25,21 +26,21 @@ import java.util.concurrent.CompletionStage;
  * <p>The last two steps are separate calls. If the holder releases between them, its client
  * receives a revocation of a finished request and acknowledges it; no other request is affected.
  */
-public final class RevokeOperation {
+final class RevokeOperation {
 
-  private final ShardContext shard;
+  private final ShardAdmin shard;
   private final ShardConnection connection;
   private final LockKeys keys;
   private final ResourceId resource;
 
-  public RevokeOperation(ShardContext shard, ShardConnection connection, ResourceId resource) {
+  RevokeOperation(ShardAdmin shard, ShardConnection connection, ResourceId resource) {
     this.shard = shard;
     this.connection = connection;
     this.resource = resource;
     this.keys = shard.keys.lock(resource);
   }
 
-  public CompletionStage<RevokeAnswer> run(long sequence, OptionalLong token, boolean force) {
+  CompletionStage<RevokeAnswer> run(long sequence, OptionalLong token, boolean force) {
     return EndHold.call(connection, keys, sequence)
         .thenCompose(
             holdEnded ->
@@ -53,7 +54,10 @@ public final class RevokeOperation {
             (answer, failure) -> {
               if (failure != null) {
                 throw new CompletionException(
-                    shard.errors.forServer(connection).translate(failure, resource.name()));
+                    shard
+                        .errors
+                        .forServer(connection.server())
+                        .translate(failure, resource.name()));
               }
               return answer;
             });
@@ -95,8 +99,9 @@ public final class RevokeOperation {
     String text = row.text();
     String request = isExclusiveHolder(row) ? ViewText.request(text) : row.request();
     String session = isExclusiveHolder(row) ? ViewText.session(text) : ViewText.sharerSession(text);
-    String revocation =
-        RevocationText.of(request, token, force, keys.record(), shard.clientDescription());
+    StoreContext context = shard.context;
+    String revoker = PartyText.ofClient(context.pid(), context.host(), context.clientName());
+    String revocation = RevocationText.of(request, token, force, keys.record(), revoker);
     return RevokeLease.call(connection, shard.keys, session, revocation)
         .thenApply(
             answer ->

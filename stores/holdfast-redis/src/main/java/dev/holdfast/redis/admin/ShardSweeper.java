@@ -96,7 +96,7 @@ public final class ShardSweeper {
               }
               running.set(false);
               if (failure != null) {
-                logFailure(errors.forServer(connection).translate(failure, ""));
+                logFailure(errors.forServer(connection.server()).translate(failure, ""));
               }
             });
   }
@@ -105,7 +105,7 @@ public final class ShardSweeper {
    * For a full server: sweeps recently used names too, until a step removes nothing. Joins such a
    * series if one is running, and never fails.
    */
-  public CompletionStage<Void> reclaimMemory(ShardConnection connection) {
+  CompletionStage<Void> reclaimMemory(ShardConnection connection) {
     CompletableFuture<Void> candidate = new CompletableFuture<>();
     CompletableFuture<Void> current =
         Objects.requireNonNull(reclaiming.updateAndGet(last -> last.isDone() ? candidate : last));
@@ -128,7 +128,7 @@ public final class ShardSweeper {
               }
               done.complete(null);
               if (failure != null) {
-                logFailure(errors.forServer(connection).translate(failure, ""));
+                logFailure(errors.forServer(connection.server()).translate(failure, ""));
               }
             });
   }

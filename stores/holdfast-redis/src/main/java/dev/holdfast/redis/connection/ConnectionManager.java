@@ -1,6 +1,5 @@
 package dev.holdfast.redis.connection;
 
-import dev.holdfast.redis.doctor.RedisDoctor;
 import dev.holdfast.redis.driver.OneShotQueries;
 import dev.holdfast.redis.error.RedisErrors;
 import dev.holdfast.redis.options.RedisOptions;
@@ -48,7 +47,20 @@ public final class ConnectionManager {
         };
   }
 
-  private OneShotQueries oneShotQueries() {
+  public RedisOptions options() {
+    return options;
+  }
+
+  public StoreContext context() {
+    return context;
+  }
+
+  public RedisErrors errors() {
+    return errors;
+  }
+
+  /** Returns a way to query any server over a separate connection. */
+  public OneShotQueries oneShotQueries() {
     return new OneShotQueries(
         connector.resp2Client(), connector.dialer(), context.scheduler(), options.timeout());
   }
@@ -141,9 +153,9 @@ public final class ConnectionManager {
     return warnings.current();
   }
 
-  /** Checks the servers of all shards. */
-  public RedisDoctor doctor() {
-    return new RedisDoctor(options, context, errors, oneShotQueries(), reconnectors);
+  /** Returns the reconnector of each shard, by shard number. */
+  public List<ShardReconnector> reconnectors() {
+    return List.copyOf(reconnectors);
   }
 
   /** Handles the Cluster redirects of one shard. */

@@ -271,7 +271,7 @@ public final class ShardReconnector {
         current.waiting(
             stable ? 0 : current.failures() + 1,
             errors
-                .forServer(connection)
+                .forServer(connection.server())
                 .translate(
                     cause == null ? new ConnectionDownException("unknown cause") : cause, ""));
     if (state.compareAndSet(current, waiting)) {

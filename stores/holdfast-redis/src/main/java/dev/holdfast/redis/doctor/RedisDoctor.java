@@ -2,6 +2,7 @@ package dev.holdfast.redis.doctor;
 
 import dev.holdfast.StoreFinding;
 import dev.holdfast.StoreFinding.Status;
+import dev.holdfast.redis.connection.ConnectionManager;
 import dev.holdfast.redis.connection.NodeConnection;
 import dev.holdfast.redis.connection.ShardReconnector;
 import dev.holdfast.redis.driver.Dialer;
@@ -52,17 +53,12 @@ public final class RedisDoctor {
    */
   public record Limits(Duration ttl, Duration timeout, Duration quarantine) {}
 
-  public RedisDoctor(
-      RedisOptions options,
-      StoreContext context,
-      RedisErrors errors,
-      OneShotQueries queries,
-      List<ShardReconnector> shards) {
-    this.options = options;
-    this.context = context;
-    this.errors = errors;
-    this.queries = queries;
-    this.shards = shards;
+  public RedisDoctor(ConnectionManager network) {
+    this.options = network.options();
+    this.context = network.context();
+    this.errors = network.errors();
+    this.queries = network.oneShotQueries();
+    this.shards = network.reconnectors();
   }
 
   static boolean hasFailover(RedisOptions options) {

@@ -67,6 +67,6 @@ final class ScratchCleanup {
                     .exceptionallyCompose(
                         failure ->
                             CompletableFuture.failedFuture(
-                                errors.forServer(connection).translate(failure, ""))));
+                                errors.forServer(connection.server()).translate(failure, ""))));
   }
 }

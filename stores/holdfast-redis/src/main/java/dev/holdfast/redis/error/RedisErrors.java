@@ -3,7 +3,6 @@ package dev.holdfast.redis.error;
 import dev.holdfast.HoldfastException;
 import dev.holdfast.StoreRefusedException;
 import dev.holdfast.StoreUnavailableException;
-import dev.holdfast.redis.connection.ShardConnection;
 import dev.holdfast.redis.options.RedisOptions;
 import dev.holdfast.redis.script.Script;
 import dev.holdfast.spi.Endpoint;
@@ -73,11 +72,6 @@ public final class RedisErrors {
   /** Returns a translator whose messages name one server. */
   public RedisErrors forServer(Endpoint server) {
     return new RedisErrors(options, server.toString(), connectErrors);
-  }
-
-  /** Returns a translator whose messages name the server of a connection. */
-  public RedisErrors forServer(ShardConnection connection) {
-    return forServer(connection.server());
   }
 
   /** Returns a translator whose messages name the server at an index of the address. */

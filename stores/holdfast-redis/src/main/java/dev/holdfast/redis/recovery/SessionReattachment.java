@@ -30,12 +30,10 @@ public final class SessionReattachment {
 
   private final ShardContext shard;
   private final RedisSession session;
-  private final Duration ttl;
 
-  public SessionReattachment(ShardContext shard, RedisSession session, Duration ttl) {
+  public SessionReattachment(ShardContext shard, RedisSession session) {
     this.shard = shard;
     this.session = session;
-    this.ttl = ttl;
   }
 
   /** Starts reattaching a session that is in the given state. */
@@ -88,7 +86,7 @@ public final class SessionReattachment {
     String newChannel = shard.keys.channel(newId);
     shard.sessionsByChannel.put(newChannel, session);
     FailoverRecovery recovery =
-        new FailoverRecovery(shard, attaching.connection(), session.events(), ttl);
+        new FailoverRecovery(shard, attaching.connection(), session.events(), session.ttl());
     session
         .subscription()
         .subscribe(attaching.connection(), newId)
@@ -166,7 +164,11 @@ public final class SessionReattachment {
         Level.WARNING,
         "Verifying session {0} failed and will be retried: {1}",
         attaching.id(),
-        shard.errors.forServer(attaching.connection()).translate(failure, "").getMessage());
+        shard
+            .errors
+            .forServer(attaching.connection().server())
+            .translate(failure, "")
+            .getMessage());
     Scheduler.Timer unused =
         shard
             .context

@@ -58,7 +58,7 @@ public final class HashCommands {
                       }
                       if (reply == AcquireHash.Answer.Plain.NO_LOCK) {
                         throw errors
-                            .forServer(connection)
+                            .forServer(connection.server())
                             .refused(
                                 "layout=redisson uses the lock's name as a key, and the key '"
                                     + name
@@ -147,7 +147,8 @@ public final class HashCommands {
     return translateErrors(connectionFor(name), errors, name)
         .thenCompose(
             connection ->
-                translateErrors(call.apply(connection), errors.forServer(connection), name));
+                translateErrors(
+                    call.apply(connection), errors.forServer(connection.server()), name));
   }
 
   private static <T> CompletionStage<T> translateErrors(

@@ -5,6 +5,7 @@ import dev.holdfast.LockView;
 import dev.holdfast.StoreFinding;
 import dev.holdfast.StoreRefusedException;
 import dev.holdfast.redis.connection.ConnectionManager;
+import dev.holdfast.redis.doctor.RedisDoctor;
 import dev.holdfast.redis.error.RedisErrors;
 import dev.holdfast.spi.ListPage;
 import dev.holdfast.spi.LockStore;
@@ -104,13 +105,13 @@ final class RedlockStore implements LockStore {
 
   @Override
   public CompletionStage<List<StoreFinding>> diagnose(Duration ttl) {
-    return new RedlockDoctor(redlock, network.doctor()).diagnose(ttl);
+    return new RedlockDoctor(redlock, new RedisDoctor(network)).diagnose(ttl);
   }
 
   @Override
   public CompletionStage<Supplier<CompletionStage<Void>>> prepareCleanup(ResourceId scratch) {
     return CompletableFuture.completedFuture(
-        () -> new RedlockDoctor(redlock, network.doctor()).cleanUp(scratch));
+        () -> new RedlockDoctor(redlock, new RedisDoctor(network)).cleanUp(scratch));
   }
 
   @Override

@@ -5,7 +5,6 @@ import dev.holdfast.redis.connection.ShardConnection;
 import dev.holdfast.redis.latch.LatchOperations;
 import dev.holdfast.redis.layout.LockKeys;
 import dev.holdfast.redis.layout.PartyText;
-import dev.holdfast.redis.recovery.SessionReattachment;
 import dev.holdfast.redis.script.AcknowledgeRevocation;
 import dev.holdfast.redis.script.CloseSession;
 import dev.holdfast.redis.script.HoldLock;
@@ -267,6 +266,7 @@ public final class RedisSession implements StoreSession {
   /** The request ended with the session. Only whether another client holds the lock is unknown. */
   private CompletionStage<ReleaseAnswer> answerReleaseOfEndedSession(ResourceId resource) {
     return shard
+        .admin
         .inspectHead(resource)
         .thenApply(
             head ->
@@ -407,7 +407,8 @@ public final class RedisSession implements StoreSession {
       SessionState stateAtSend, String lockName, CompletionStage<T> reply) {
     return Futures.mapFailure(
         reply,
-        cause -> shard.errors.forServer(stateAtSend.connection()).translate(cause, lockName));
+        cause ->
+            shard.errors.forServer(stateAtSend.connection().server()).translate(cause, lockName));
   }
 
   public HoldfastException staleConnectionError(String lockName) {
@@ -442,22 +443,21 @@ public final class RedisSession implements StoreSession {
     }
   }
 
-  /** Starts reattaching the session to a newer connection. */
-  public void onConnected(ShardConnection connection) {
+  /** Switches to a newer connection. Returns the state to reattach from, or empty if not needed. */
+  public Optional<SessionState> beginAttaching(ShardConnection connection) {
     while (true) {
       SessionState current = state();
       if (current.isEnded()
           || current.phase() == Phase.OPENING
           || connection.epoch() <= current.connection().epoch()) {
-        return;
+        return Optional.empty();
       }
       SessionState attaching = current.attachingTo(connection);
       if (state.compareAndSet(current, attaching)) {
         if (current.phase() == Phase.ATTACHED) {
           events.onDetached();
         }
-        new SessionReattachment(shard, this, ttl).start(attaching);
-        return;
+        return Optional.of(attaching);
       }
     }
   }

@@ -1,28 +1,15 @@
 package dev.holdfast.redis.session;
 
-import dev.holdfast.LockView;
-import dev.holdfast.QueueHead;
 import dev.holdfast.StoreUnavailableException;
-import dev.holdfast.redis.admin.InspectOperation;
-import dev.holdfast.redis.admin.ListOperation;
-import dev.holdfast.redis.admin.RevokeOperation;
+import dev.holdfast.redis.admin.ShardAdmin;
 import dev.holdfast.redis.admin.ShardSweeper;
 import dev.holdfast.redis.connection.ShardConnection;
 import dev.holdfast.redis.error.RedisErrors;
 import dev.holdfast.redis.layout.PartyText;
 import dev.holdfast.redis.layout.ShardKeys;
-import dev.holdfast.redis.script.ReadPermits;
-import dev.holdfast.spi.ListPage;
-import dev.holdfast.spi.NamePattern;
-import dev.holdfast.spi.Permits;
-import dev.holdfast.spi.ResourceId;
-import dev.holdfast.spi.RevokeAnswer;
 import dev.holdfast.spi.StoreContext;
 import java.time.Duration;
 import java.util.Map;
-import java.util.Optional;
-import java.util.OptionalLong;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
@@ -40,7 +27,8 @@ public final class ShardContext {
   final boolean requiresReplicas;
 
   final ClockStepDetector clockStepDetector;
-  public final ShardSweeper sweeper;
+  public final ShardAdmin admin;
+  final ShardSweeper sweeper;
   final OutOfMemoryRetry outOfMemoryRetry;
   public final ClosedSessionCleanup closedSessionCleanup = new ClosedSessionCleanup();
   public final SessionIds sessionIds = new SessionIds();
@@ -67,6 +55,7 @@ public final class ShardContext {
     this.requiresReplicas = requiresReplicas;
     this.clockStepDetector = clockStepDetector;
     this.sweeper = new ShardSweeper(keys, errors, context);
+    this.admin = new ShardAdmin(keys, errors, context, sweeper, currentConnection);
     this.outOfMemoryRetry = outOfMemoryRetry;
     this.currentConnection = currentConnection;
   }
@@ -81,18 +70,6 @@ public final class ShardContext {
     if (sequence > highestSequence.get()) {
       highestSequence.accumulateAndGet(sequence, Math::max);
     }
-  }
-
-  public CompletionStage<LockView> inspect(ResourceId resource) {
-    return currentConnection
-        .get()
-        .thenCompose(connection -> new InspectOperation(this, connection, resource).readAll());
-  }
-
-  public CompletionStage<QueueHead> inspectHead(ResourceId resource) {
-    return currentConnection
-        .get()
-        .thenCompose(connection -> new InspectOperation(this, connection, resource).readHead());
   }
 
   /** Returns the error for a call that was not sent because its session is not attached. */
@@ -113,39 +90,8 @@ public final class ShardContext {
         .getNow(notVerified);
   }
 
-  public CompletionStage<Optional<Permits>> permits(ResourceId semaphore) {
-    return currentConnection
-        .get()
-        .thenCompose(
-            connection ->
-                ReadPermits.call(connection, keys.lock(semaphore))
-                    .handle(
-                        (found, failure) -> {
-                          if (failure != null) {
-                            throw new CompletionException(
-                                errors.forServer(connection).translate(failure, semaphore.name()));
-                          }
-                          return found.map(counts -> new Permits(counts.permits(), counts.free()));
-                        }));
-  }
-
-  public CompletionStage<ListPage> list(NamePattern pattern, String cursor) {
-    return currentConnection
-        .get()
-        .thenCompose(connection -> new ListOperation(this, connection, pattern).readPage(cursor));
-  }
-
-  public CompletionStage<RevokeAnswer> revoke(
-      ResourceId resource, long sequence, OptionalLong token, boolean force) {
-    return currentConnection
-        .get()
-        .thenCompose(
-            connection ->
-                new RevokeOperation(this, connection, resource).run(sequence, token, force));
-  }
-
   /** Returns the human-readable description of this client. */
-  public String clientDescription() {
+  String clientDescription() {
     return PartyText.ofClient(context.pid(), context.host(), context.clientName());
   }
 }

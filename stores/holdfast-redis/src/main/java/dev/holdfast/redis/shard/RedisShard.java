@@ -1,7 +1,6 @@
 package dev.holdfast.redis.shard;
 
-import dev.holdfast.LockView;
-import dev.holdfast.QueueHead;
+import dev.holdfast.redis.admin.ShardAdmin;
 import dev.holdfast.redis.connection.ConnectionManager;
 import dev.holdfast.redis.connection.ShardConnection;
 import dev.holdfast.redis.connection.ShardReconnector;
@@ -9,6 +8,7 @@ import dev.holdfast.redis.error.RedisErrors;
 import dev.holdfast.redis.layout.ShardKeys;
 import dev.holdfast.redis.options.RedisOptions;
 import dev.holdfast.redis.options.RedisOptions.Topology;
+import dev.holdfast.redis.recovery.SessionReattachment;
 import dev.holdfast.redis.session.ClockStepDetector;
 import dev.holdfast.redis.session.OutOfMemoryRetry;
 import dev.holdfast.redis.session.RedisSession;
@@ -17,20 +17,12 @@ import dev.holdfast.redis.session.SessionOpener;
 import dev.holdfast.redis.session.SessionState;
 import dev.holdfast.redis.session.SessionState.Phase;
 import dev.holdfast.redis.session.ShardContext;
-import dev.holdfast.spi.ListPage;
-import dev.holdfast.spi.NamePattern;
-import dev.holdfast.spi.Permits;
-import dev.holdfast.spi.ResourceId;
-import dev.holdfast.spi.RevokeAnswer;
 import dev.holdfast.spi.SessionListener;
 import dev.holdfast.spi.StoreContext;
 import dev.holdfast.spi.StoreSession;
 import dev.holdfast.store.support.SessionEventDispatcher;
 import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
-import java.util.OptionalLong;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 
@@ -81,35 +73,8 @@ public final class RedisShard {
     return reconnector.connect();
   }
 
-  /** Removes the keys of dead sessions if the named server has this shard. */
-  public CompletionStage<Void> reclaimMemory(String server) {
-    return connection()
-        .thenCompose(
-            connection ->
-                connection.serverName().equals(server)
-                    ? shardContext.sweeper.reclaimMemory(connection)
-                    : CompletableFuture.completedFuture(null));
-  }
-
-  public CompletionStage<LockView> inspect(ResourceId resource) {
-    return shardContext.inspect(resource);
-  }
-
-  public CompletionStage<QueueHead> inspectHead(ResourceId resource) {
-    return shardContext.inspectHead(resource);
-  }
-
-  public CompletionStage<Optional<Permits>> permits(ResourceId semaphore) {
-    return shardContext.permits(semaphore);
-  }
-
-  public CompletionStage<ListPage> list(NamePattern pattern, String cursor) {
-    return shardContext.list(pattern, cursor);
-  }
-
-  public CompletionStage<RevokeAnswer> revoke(
-      ResourceId resource, long sequence, OptionalLong token, boolean force) {
-    return shardContext.revoke(resource, sequence, token, force);
+  public ShardAdmin admin() {
+    return shardContext.admin;
   }
 
   public CompletionStage<StoreSession> openSession(Duration ttl, SessionListener listener) {
@@ -146,9 +111,9 @@ public final class RedisShard {
                   failure == null
                       ? shardContext
                           .errors
-                          .forServer(connection)
+                          .forServer(connection.server())
                           .unavailable("disconnected while a session was being opened", "", null)
-                      : shardContext.errors.forServer(connection).translate(failure, ""));
+                      : shardContext.errors.forServer(connection.server()).translate(failure, ""));
             });
   }
 
@@ -161,7 +126,12 @@ public final class RedisShard {
 
     @Override
     public void onConnected(ShardConnection connection) {
-      shardContext.sessionsByChannel.values().forEach(session -> session.onConnected(connection));
+      for (RedisSession session : shardContext.sessionsByChannel.values()) {
+        session
+            .beginAttaching(connection)
+            .ifPresent(
+                attaching -> new SessionReattachment(shardContext, session).start(attaching));
+      }
     }
 
     @Override
