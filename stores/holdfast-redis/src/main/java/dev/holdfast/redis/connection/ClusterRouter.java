@@ -120,7 +120,7 @@ final class ClusterRouter implements KeyRouter {
     }
 
     @Override
-    public void onDown(ShardConnection connection) {
+    public void onDisconnected(ShardConnection connection) {
       if (connections.remove(connection.server(), connection)) {
         cached = null;
       }

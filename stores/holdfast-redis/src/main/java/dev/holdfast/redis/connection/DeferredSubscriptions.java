@@ -62,6 +62,7 @@ final class DeferredSubscriptions {
 
   private void retry(String channel) {
     connection
+        .subscriptions()
         .resubscribe(channel)
         .whenComplete(
             (subscribed, failure) -> {

@@ -114,18 +114,22 @@ public final class NodeConnection {
           @Override
           public void message(String channel, String message) {
             shardConnections()
-                .forEach(shardConnection -> shardConnection.onMessage(channel, message));
+                .forEach(
+                    shardConnection -> shardConnection.subscriptions().onMessage(channel, message));
           }
 
           @Override
           public void smessage(String channel, String message) {
             shardConnections()
-                .forEach(shardConnection -> shardConnection.onMessage(channel, message));
+                .forEach(
+                    shardConnection -> shardConnection.subscriptions().onMessage(channel, message));
           }
 
           @Override
           public void sunsubscribed(String channel, long count) {
-            shardConnections().forEach(shardConnection -> shardConnection.onUnsubscribed(channel));
+            shardConnections()
+                .forEach(
+                    shardConnection -> shardConnection.subscriptions().onUnsubscribed(channel));
           }
         });
     RedisConnectionStateListener disconnectListener =

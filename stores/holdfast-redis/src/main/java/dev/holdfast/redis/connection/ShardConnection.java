@@ -2,7 +2,6 @@ package dev.holdfast.redis.connection;
 
 import dev.holdfast.redis.driver.ScriptCall;
 import dev.holdfast.redis.error.ConnectionDownException;
-import dev.holdfast.redis.error.RedisErrors;
 import dev.holdfast.redis.error.TooFewReplicasException;
 import dev.holdfast.redis.replication.ReplicaWaitConnection;
 import dev.holdfast.redis.script.Caller;
@@ -13,7 +12,6 @@ import dev.holdfast.spi.Endpoint;
 import io.lettuce.core.KeyScanArgs;
 import io.lettuce.core.RedisCommandExecutionException;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -44,7 +42,7 @@ public final class ShardConnection implements ScriptRunner {
     void onMessage(String channel, String message);
 
     /** Called once when the connection fails. */
-    void onDown(ShardConnection connection);
+    void onDisconnected(ShardConnection connection);
   }
 
   /** Handles Cluster redirects. */
@@ -63,15 +61,8 @@ public final class ShardConnection implements ScriptRunner {
   private final Listener listener;
   private final RedirectHandler redirectHandler;
   private final ScriptBatcher batcher;
+  private final ShardSubscriptions subscriptions;
   private final AtomicReference<@Nullable Throwable> failure = new AtomicReference<>();
-
-  /** Tracked here because the node connection may outlive this one. */
-  private final Set<String> subscribedChannels = ConcurrentHashMap.newKeySet();
-
-  private final DeferredSubscriptions deferred = new DeferredSubscriptions(this);
-
-  /** The callbacks of {@link #watch}, by channel. */
-  private final Map<String, Runnable> watchers = new ConcurrentHashMap<>();
 
   /** Node connections that {@code ASK} redirects have led to. */
   private final Set<NodeConnection> redirectNodes = ConcurrentHashMap.newKeySet();
@@ -87,6 +78,7 @@ public final class ShardConnection implements ScriptRunner {
     this.listener = listener;
     this.redirectHandler = redirectHandler;
     this.batcher = new ScriptBatcher(new UnbatchedRunner(), node::execute);
+    this.subscriptions = new ShardSubscriptions(this, node, listener);
   }
 
   /** Creates a shard connection on a node connection; returns null if that has closed. */
@@ -112,7 +104,7 @@ public final class ShardConnection implements ScriptRunner {
   }
 
   /** Identifies the server process, regardless of its data set. */
-  public String run() {
+  public String runId() {
     return node.serverInfo().runId();
   }
 
@@ -124,6 +116,10 @@ public final class ShardConnection implements ScriptRunner {
   /** Whether the server uses sharded pub/sub. */
   public boolean isSharded() {
     return node.isSharded();
+  }
+
+  public ShardSubscriptions subscriptions() {
+    return subscriptions;
   }
 
   public NodeConnection node() {
@@ -257,7 +253,7 @@ public final class ShardConnection implements ScriptRunner {
   }
 
   /** Fails this connection on {@code MOVED}, so that its successor connects to the new primary. */
-  private void failIfMoved(Throwable error) {
+  void failIfMoved(Throwable error) {
     Optional<ClusterRedirect> redirect = ClusterRedirect.of(error, node.server());
     if (redirect.isPresent() && redirect.get().permanent() && !isDown()) {
       redirectHandler.onMoved(redirect.get().server());
@@ -279,13 +275,13 @@ public final class ShardConnection implements ScriptRunner {
   }
 
   private CompletionStage<Void> awaitReplication(
-      NodeConnection target, ReplicaWaitConnection.Marker markerKey) {
+      NodeConnection target, ReplicaWaitConnection.Marker marker) {
     Throwable causeBefore = failure.get();
     if (causeBefore != null) {
       return CompletableFuture.failedFuture(causeBefore);
     }
     return target
-        .awaitReplication(markerKey)
+        .awaitReplication(marker)
         .thenAccept(
             confirmed -> {
               // The shard may have moved to another server, whose replicas were not checked.
@@ -372,124 +368,17 @@ public final class ShardConnection implements ScriptRunner {
     return node.scan(cursor, KeyScanArgs.Builder.matches(pattern).type("hash"));
   }
 
-  /**
-   * Runs a callback, on a network or timer thread, for each message of a channel and when the
-   * connection fails. It replaces an earlier one. Unlike {@link #subscribe}, this is best effort:
-   * the connection stays up if the server ends the subscription.
-   */
-  public CompletionStage<Void> watch(String channel, Runnable watcher) {
-    watchers.put(channel, watcher);
-    return CompletableFuture.allOf(
-        node.subscribe(channel), node.setUnshardedSubscription(channel, true));
-  }
-
-  /** Ends a {@link #watch}, unless another callback has replaced it. */
-  public void unwatch(String channel, Runnable watcher) {
-    if (watchers.remove(channel, watcher)) {
-      node.unsubscribe(channel);
-      var unused = node.setUnshardedSubscription(channel, false);
-    }
-  }
-
-  /** Subscribes to a channel. Messages are delivered once the stage completes. */
-  public CompletionStage<Void> subscribe(String channel) {
-    subscribedChannels.add(channel);
-    return sendSubscribe(channel);
-  }
-
-  /**
-   * Like {@link #subscribe}, but also succeeds if the server refuses for lack of memory. The
-   * subscription is then retried, and the callback runs on a network thread once it succeeds.
-   */
-  public CompletionStage<Void> subscribeOrDefer(String channel, Runnable onSubscribedLate) {
-    return subscribe(channel)
-        .exceptionallyCompose(
-            error -> {
-              if (!RedisErrors.isOutOfMemory(error)) {
-                return CompletableFuture.failedFuture(error);
-              }
-              deferred.add(channel, onSubscribedLate);
-              if (!subscribedChannels.contains(channel)) {
-                deferred.remove(channel);
-              }
-              return CompletableFuture.completedFuture(null);
-            });
-  }
-
-  /** Whether messages may be missed because of {@link #subscribeOrDefer}. */
-  public boolean hasDeferredSubscriptions() {
-    return !deferred.isEmpty();
-  }
-
-  /** Retries a deferred subscription, and undoes it if it was cancelled meanwhile. */
-  CompletionStage<Void> resubscribe(String channel) {
-    return sendSubscribe(channel)
-        .thenRun(
-            () -> {
-              if (!subscribedChannels.contains(channel)) {
-                node.unsubscribe(channel);
-              }
-            });
-  }
-
-  private CompletionStage<Void> sendSubscribe(String channel) {
-    return node.subscribe(channel)
-        .whenComplete(
-            (subscribed, error) -> {
-              if (error != null) {
-                failIfMoved(error);
-              }
-            });
-  }
-
-  /**
-   * Unsubscribes from a channel. A failure closes the node connection, so it is not reported here.
-   */
-  public void unsubscribe(String channel) {
-    subscribedChannels.remove(channel);
-    deferred.remove(channel);
-    node.unsubscribe(channel);
-  }
-
-  /** Called for every message on the node connection; ignores those of other shards. */
-  void onMessage(String channel, String message) {
-    if (subscribedChannels.contains(channel)) {
-      listener.onMessage(channel, message);
-    }
-    Runnable watcher = watchers.get(channel);
-    if (watcher != null) {
-      watcher.run();
-    }
-  }
-
-  /** Fails the connection if the server, not this client, ended the subscription. */
-  void onUnsubscribed(String channel) {
-    if (subscribedChannels.contains(channel)) {
-      fail(new ConnectionDownException(node.server() + " no longer serves the shard"));
-    }
-  }
-
-  /** Verifies that messages can still arrive, and fails the connection if not. */
-  public void checkMessageChannel() {
-    var unused = node.checkMessageChannel();
-  }
-
-  /** Completes when the messages published before the last reply have arrived, or are lost. */
-  public CompletionStage<Void> awaitMessages() {
-    return node.checkMessageChannel().exceptionally(ignored -> "").thenAccept(reply -> {});
-  }
-
   // ---- failure -----------------------------------------------------------------------------
 
   /** Fails this connection. Its node connection stays open if other shards use it. */
   public void fail(Throwable cause) {
     if (failure.compareAndSet(null, cause)) {
       if (node.detach(this, cause)) {
-        subscribedChannels.forEach(node::unsubscribe);
+        subscriptions.unsubscribeAll();
       }
       redirectNodes.forEach(targetNode -> targetNode.detach(this, cause));
-      listener.onDown(this);
-      watchers.values().forEach(Runnable::run);
+      listener.onDisconnected(this);
+      subscriptions.notifyWatchers();
     }
   }
 
@@ -506,6 +395,6 @@ public final class ShardConnection implements ScriptRunner {
 
   @Override
   public String toString() {
-    return "link " + epoch + " to " + node.server();
+    return "shard connection " + epoch + " to " + node.server();
   }
 }

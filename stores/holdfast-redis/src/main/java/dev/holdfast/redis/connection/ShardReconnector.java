@@ -43,7 +43,7 @@ public final class ShardReconnector {
     void onConnected(ShardConnection connection);
 
     /** Called when a connection fails, possibly before {@link #onConnected} has returned. */
-    void onDown(ShardConnection connection);
+    void onDisconnected(ShardConnection connection);
 
     /** Called for each message on a subscribed channel. */
     void onMessage(String channel, String message);
@@ -276,7 +276,7 @@ public final class ShardReconnector {
                     cause == null ? new ConnectionDownException("unknown cause") : cause, ""));
     if (state.compareAndSet(current, waiting)) {
       LOGGER.log(Level.DEBUG, "The {0} is down", connection);
-      listener.onDown(connection);
+      listener.onDisconnected(connection);
       scheduleReconnect(waiting, backoffMillis(waiting.failures()));
     }
   }
@@ -330,7 +330,7 @@ public final class ShardReconnector {
     }
 
     @Override
-    public void onDown(ShardConnection connection) {
+    public void onDisconnected(ShardConnection connection) {
       onConnectionLost(connection);
     }
   }

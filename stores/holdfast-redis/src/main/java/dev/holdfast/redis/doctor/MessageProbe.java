@@ -47,6 +47,7 @@ final class MessageProbe implements ShardConnection.Listener, ShardConnection.Re
             () -> error.complete("a published message did not arrive"),
             2 * options.timeout().toNanos());
     connection
+        .subscriptions()
         .subscribe(channel)
         .thenCompose(
             subscribed -> runInScript(node.isSharded() ? "SPUBLISH" : "PUBLISH", channel, ""))
@@ -111,7 +112,7 @@ final class MessageProbe implements ShardConnection.Listener, ShardConnection.Re
   }
 
   @Override
-  public void onDown(ShardConnection connection) {
+  public void onDisconnected(ShardConnection connection) {
     error.complete("the connection was closed");
   }
 

@@ -95,7 +95,7 @@ public final class SessionReattachment {
             (missing, failure) -> {
               if (failure != null) {
                 shard.sessionsByChannel.remove(newChannel);
-                attaching.connection().unsubscribe(newChannel);
+                attaching.connection().subscriptions().unsubscribe(newChannel);
                 retryLater(migrating, failure);
                 return;
               }

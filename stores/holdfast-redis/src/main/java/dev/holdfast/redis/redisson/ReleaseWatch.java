@@ -35,7 +35,7 @@ final class ReleaseWatch {
     stop();
     connection = current;
     // The release may have come before the subscription.
-    return current.watch(channel, wake).thenRun(wake);
+    return current.subscriptions().watch(channel, wake).thenRun(wake);
   }
 
   /** Subscribes on the connection that found the hash busy, and polls. */
@@ -53,7 +53,7 @@ final class ReleaseWatch {
   void stop() {
     timer.cancel();
     if (connection != null) {
-      connection.unwatch(channel, wake);
+      connection.subscriptions().unwatch(channel, wake);
       connection = null;
     }
   }

@@ -200,8 +200,8 @@ final class RedlockNode implements ShardReconnector.Listener {
       long known = same ? before.startedNanos() : lastReplyNanos;
       started = same == known - started < 0 ? known : started;
     }
-    server = new ServerProcess(connection.serverIdentity(), connection.run(), started);
-    if (!connection.run().isEmpty()) {
+    server = new ServerProcess(connection.serverIdentity(), connection.runId(), started);
+    if (!connection.runId().isEmpty()) {
       redlock.warnIfDuplicate(this);
     }
     lastReplyNanos = redlock.now();
@@ -212,7 +212,7 @@ final class RedlockNode implements ShardReconnector.Listener {
   }
 
   @Override
-  public void onDown(ShardConnection connection) {
+  public void onDisconnected(ShardConnection connection) {
     // Failed releases are retried on the next connection.
   }
 

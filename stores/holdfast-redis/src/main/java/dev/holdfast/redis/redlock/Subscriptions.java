@@ -87,7 +87,8 @@ final class Subscriptions {
     subscribed.add(channel);
     if (redlock.hasWaiters(channel)) {
       Runnable onLateSubscription = () -> redlock.onReleased(channel, node.index());
-      return node.track(node.connection().subscribeOrDefer(channel, onLateSubscription))
+      return node.track(
+              node.connection().subscriptions().subscribeOrDefer(channel, onLateSubscription))
           .thenApply(done -> true);
     }
     subscribed.remove(channel);
@@ -96,9 +97,9 @@ final class Subscriptions {
     // backpressure.
     CompletionStage<?> pace =
         ++unsubscribes % UNSUBSCRIBES_PER_REPLY == 0
-            ? node.track(connection.subscribe(channel))
+            ? node.track(connection.subscriptions().subscribe(channel))
             : completedFuture(true);
-    connection.unsubscribe(channel);
+    connection.subscriptions().unsubscribe(channel);
     return pace.thenApply(done -> false);
   }
 }

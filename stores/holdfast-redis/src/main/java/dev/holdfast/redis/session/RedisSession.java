@@ -384,10 +384,11 @@ public final class RedisSession implements StoreSession {
                   if (reply == CloseSession.Answer.STALE) {
                     throw staleConnectionError("");
                   }
-                  return connection.awaitMessages();
+                  return connection.subscriptions().awaitMessages();
                 })
             .whenComplete(
-                (closed, failure) -> connection.unsubscribe(shard.keys.channel(before.id())))
+                (closed, failure) ->
+                    connection.subscriptions().unsubscribe(shard.keys.channel(before.id())))
             .thenCompose(
                 closed -> shard.closedSessionCleanup.cleanUp(shard, connection, unreleased)));
   }
@@ -436,7 +437,7 @@ public final class RedisSession implements StoreSession {
       if (state.compareAndSet(current, current.withPhase(Phase.ENDED))) {
         String channel = shard.keys.channel(current.id());
         shard.sessionsByChannel.remove(channel);
-        current.connection().unsubscribe(channel);
+        current.connection().subscriptions().unsubscribe(channel);
         events.onGone();
         return;
       }

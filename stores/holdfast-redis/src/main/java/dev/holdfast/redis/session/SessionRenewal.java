@@ -37,7 +37,7 @@ final class SessionRenewal {
         state -> {
           ShardConnection connection = state.connection();
           long sentNanos = shard.context.time().nanos();
-          connection.checkMessageChannel();
+          connection.subscriptions().checkMessageChannel();
           CompletableFuture<ExtendSession.Answer> reply =
               ExtendSession.call(connection, shard.keys, state.caller(), held)
                   .toCompletableFuture();

@@ -28,13 +28,15 @@ public final class SessionSubscription {
   /** To be called before the session is opened or attached under this id. */
   public CompletionStage<Void> subscribe(ShardConnection connection, String id) {
     long beforeAttachNanos = shard.context.time().nanos();
-    return connection.subscribeOrDefer(
-        shard.keys.channel(id), () -> reportMissedMessages(connection, id, beforeAttachNanos));
+    return connection
+        .subscriptions()
+        .subscribeOrDefer(
+            shard.keys.channel(id), () -> reportMissedMessages(connection, id, beforeAttachNanos));
   }
 
   /** Adjusts an answer if the session may be missing messages. */
   RequestAnswer compensateIfUnsubscribed(ShardConnection connection, RequestAnswer answer) {
-    if (!connection.hasDeferredSubscriptions()) {
+    if (!connection.subscriptions().hasDeferredSubscriptions()) {
       return answer;
     }
     if (answer instanceof RequestAnswer.Granted granted) {

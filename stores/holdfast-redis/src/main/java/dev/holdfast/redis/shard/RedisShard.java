@@ -106,7 +106,7 @@ public final class RedisShard {
                 return session;
               }
               shardContext.sessionsByChannel.remove(channel);
-              connection.unsubscribe(channel);
+              connection.subscriptions().unsubscribe(channel);
               throw new CompletionException(
                   failure == null
                       ? shardContext
@@ -135,7 +135,7 @@ public final class RedisShard {
     }
 
     @Override
-    public void onDown(ShardConnection connection) {
+    public void onDisconnected(ShardConnection connection) {
       shardContext
           .sessionsByChannel
           .values()
