@@ -7,20 +7,23 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** Checks that the classes, methods and artifacts that pages mention exist. */
 final class CodeReferences {
 
   /** Matches names that can only refer to this project's test classes and contracts. */
   private static final Pattern TEST_CLASS =
-      Pattern.compile("([A-Z]\\w*(?:Test|Contract|Contracts)|C\\d{3}_\\w+)(?:#(\\w+))?");
+      Pattern.compile("([A-Z]\\w*(?:Test|Contract|Contracts))(?:#(\\w+))?");
 
   private static final Pattern MEMBER = Pattern.compile("([A-Z]\\w+)\\.([a-z]\\w+)(?:\\(.*\\))?");
 
   private static final Pattern MAVEN_COORDINATES =
       Pattern.compile(
           "<artifactId>([\\w-]+)</artifactId>\\s*<version>([^<]+)</version>", Pattern.DOTALL);
+
+  private static final Pattern GRADLE_COORDINATES =
+      Pattern.compile("dev\\.holdfast:([\\w-]+):([\\w.-]+)");
 
   private final Set<String> javaFiles =
       new TreeSet<>(Repository.files(name -> name.endsWith(".java")));
@@ -58,22 +61,20 @@ final class CodeReferences {
     return files.stream().anyMatch(file -> pattern.matcher(Repository.read(file)).find());
   }
 
-  /** Reports Maven coordinates that the build does not produce. */
+  /** Reports Maven and Gradle coordinates that the build does not produce. */
   static List<String> invalidCoordinates(MarkdownPage page) {
-    String version = projectVersion();
-    List<String> problems = new ArrayList<>();
-    for (CodeBlock block : page.blocks()) {
-      String text = block.lines().stream().map(Line::text).collect(Collectors.joining("\n"));
-      Matcher coordinates = MAVEN_COORDINATES.matcher(text);
-      while (block.language().equals("xml") && coordinates.find()) {
-        String pom = "/" + coordinates.group(1) + "/pom.xml";
-        boolean isModule = !Repository.files(name -> ("/" + name).endsWith(pom)).isEmpty();
-        if (!isModule || !coordinates.group(2).equals(version)) {
-          problems.add(block.location() + "the build does not produce " + coordinates.group());
-        }
-      }
-    }
-    return problems;
+    String text = String.join("\n", page.lines());
+    return Stream.of(MAVEN_COORDINATES, GRADLE_COORDINATES)
+        .flatMap(pattern -> pattern.matcher(text).results())
+        .filter(coordinates -> !isBuilt(coordinates.group(1), coordinates.group(2)))
+        .map(coordinates -> page.name() + ": the build does not produce " + coordinates.group())
+        .toList();
+  }
+
+  private static boolean isBuilt(String artifact, String version) {
+    String pom = "/" + artifact + "/pom.xml";
+    return version.equals(projectVersion())
+        && !Repository.files(name -> ("/" + name).endsWith(pom)).isEmpty();
   }
 
   static String projectVersion() {

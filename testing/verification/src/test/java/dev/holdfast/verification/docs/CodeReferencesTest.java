@@ -73,7 +73,7 @@ class CodeReferencesTest {
     String sources =
         Repository.files(
                 name ->
-                    name.matches("holdfast-(core|redis|etcd|zookeeper|guard)/src/main/.*\\.java"))
+                    name.matches("(stores/)?holdfast-(core|redis|etcd|zookeeper|guard)/src/main/.*\\.java"))
             .stream()
             .map(Repository::read)
             .map(text -> text.replaceAll("\"\\s*\\+\\s*\"", "").replace("''", "'"))

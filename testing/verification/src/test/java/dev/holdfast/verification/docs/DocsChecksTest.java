@@ -130,6 +130,8 @@ class DocsChecksTest {
             "```xml", "<artifactId>holdfast-redis</artifactId>", "<version>0.0.9</version>", "```");
 
     assertThat(CodeReferences.invalidCoordinates(page)).hasSize(1);
+    assertThat(CodeReferences.invalidCoordinates(page("`dev.holdfast:holdfast-redis:0.0.9`")))
+        .hasSize(1);
   }
 
   @Test
