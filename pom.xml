@@ -722,7 +722,7 @@
             <artifactId>maven-javadoc-plugin</artifactId>
             <version>3.12.0</version>
             <configuration>
-              <excludePackageNames>*.engine:*.engine.*:*.memory:*.memory.*:dev.holdfast.store.*:dev.holdfast.redis.*:*.etcd.*:*.zookeeper.*:*.cli.*:*.demo.*</excludePackageNames>
+              <excludePackageNames>*.engine:*.engine.*:*.memory:*.memory.*:dev.holdfast.store.*:dev.holdfast.redis.*:*.etcd.*:*.zookeeper.*:*.cli.*:*.demo.*:*.tck.*:*.spring.fence:*.spring.intercept:*.spring.jpa</excludePackageNames>
               <!-- The compiler checks the comments. -->
               <doclint>none</doclint>
               <detectOfflineLinks>false</detectOfflineLinks>
