@@ -3,6 +3,7 @@ package dev.holdfast.verification.docs;
 import dev.holdfast.verification.docs.CodeBlock.Line;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Function;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -28,30 +29,52 @@ record JavaProgram(String location, String className, List<Line> lines, boolean 
 
   private static final Pattern CLASS = Pattern.compile(".*\\bclass (\\w+) .*");
 
-  /** The programs of a page in order. */
+  /** The method with which hidden lines assert a condition. */
+  private static final String CHECK =
+      "static void check(boolean holds) { if (!holds) throw new AssertionError(\"check failed\"); }";
+
+  /** The name of the client that the examples of a page may share. */
+  private static final String CLIENT = "locks";
+
+  /** The programs of a page in order, including their hidden lines. */
   static List<JavaProgram> of(MarkdownPage page) {
-    List<JavaProgram> programs = new ArrayList<>();
-    List<CodeBlock> group = new ArrayList<>();
+    return groups(page).stream()
+        .map(blocks -> assemble(blocks, CodeBlock::linesWithHidden, CHECK))
+        .toList();
+  }
+
+  /**
+   * The programs as a reader would copy them, for compiling only. They have no hidden lines and no
+   * {@code check}. A client is declared if the page's prose names it.
+   */
+  static List<JavaProgram> visibleOf(MarkdownPage page) {
+    boolean introduced = page.codeSpans().stream().anyMatch(span -> span.text().equals(CLIENT));
+    String members = introduced ? "static LockClient " + CLIENT + ";" : "";
+    return groups(page).stream()
+        .map(blocks -> assemble(blocks, CodeBlock::lines, members))
+        .toList();
+  }
+
+  /** Groups each Java block with its continuations. */
+  private static List<List<CodeBlock>> groups(MarkdownPage page) {
+    List<List<CodeBlock>> groups = new ArrayList<>();
     for (CodeBlock block : page.blocks()) {
       if (!block.language().equals("java")) {
         continue;
       }
-      if (!block.hasDirective("continues") && !group.isEmpty()) {
-        programs.add(of(group));
-        group.clear();
+      if (!block.hasDirective("continues") || groups.isEmpty()) {
+        groups.add(new ArrayList<>());
       }
-      group.add(block);
+      groups.get(groups.size() - 1).add(block);
     }
-    if (!group.isEmpty()) {
-      programs.add(of(group));
-    }
-    return programs;
+    return groups;
   }
 
-  private static JavaProgram of(List<CodeBlock> blocks) {
+  private static JavaProgram assemble(
+      List<CodeBlock> blocks, Function<CodeBlock, List<Line>> linesOf, String members) {
     CodeBlock first = blocks.get(0);
     boolean run = blocks.stream().allMatch(block -> block.skipReason().isEmpty());
-    List<Line> body = blocks.stream().flatMap(block -> block.linesWithHidden().stream()).toList();
+    List<Line> body = blocks.stream().flatMap(block -> linesOf.apply(block).stream()).toList();
     if (first.hasDirective("main")) {
       return new JavaProgram(first.location(), mainClass(first), body, run);
     }
@@ -59,8 +82,7 @@ record JavaProgram(String location, String className, List<Line> lines, boolean 
     IMPORTS.forEach(text -> lines.add(new Line(0, text)));
     body.stream().filter(JavaProgram::isImport).forEach(lines::add);
     lines.add(new Line(0, "class Snippet {"));
-    lines.add(new Line(0, "static void check(boolean holds) {"));
-    lines.add(new Line(0, "if (!holds) { throw new AssertionError(\"check failed\"); } }"));
+    lines.add(new Line(0, members));
     lines.add(new Line(0, "public static void main(String[] args) throws Exception {"));
     body.stream().filter(line -> !isImport(line)).forEach(lines::add);
     lines.add(new Line(0, "} }"));

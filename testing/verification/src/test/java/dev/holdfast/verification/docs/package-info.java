@@ -24,6 +24,9 @@
  *   <li>{@code not run, REASON}: the block is only compiled, or only parsed
  * </ul>
  *
+ * <p>Hidden lines may assert with {@code check(condition)}. The visible lines of a Java block must
+ * compile without them; they may use a client named {@code locks} if the page's prose names it.
+ *
  * <p>The addresses {@code redis://localhost:6379} and {@code localhost:2379} are replaced with
  * those of a Redis and an etcd server that the test starts.
  */

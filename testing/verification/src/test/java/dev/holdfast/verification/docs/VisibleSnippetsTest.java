@@ -1,0 +1,49 @@
+package dev.holdfast.verification.docs;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Checks that every Java block compiles as readers see it, without its hidden test lines. */
+class VisibleSnippetsTest {
+
+  @TempDir Path folder;
+
+  @Test
+  void everyJavaBlock_compilesWhenCopied() {
+    assertThat(Repository.pages().stream().flatMap(page -> problems(page).stream())).isEmpty();
+  }
+
+  @Test
+  void callOfTheHarness_isFound() {
+    assertThat(problems("```java", "check(true);", "```")).singleElement().asString().contains("check");
+  }
+
+  @Test
+  void variableOfHiddenLines_isFound() {
+    assertThat(problems("<!-- test:", "int rounds = 2;", "-->", "```java", "rounds--;", "```"))
+        .singleElement()
+        .asString()
+        .contains("rounds");
+  }
+
+  @Test
+  void sharedClient_mustBeIntroduced() {
+    assertThat(problems("```java", "locks.close();", "```")).hasSize(1);
+    assertThat(problems("`locks` is a client.", "```java", "locks.close();", "```")).isEmpty();
+  }
+
+  private List<String> problems(String... lines) {
+    return problems(MarkdownPage.parse("docs/sample.md", List.of(lines)));
+  }
+
+  private List<String> problems(MarkdownPage page) {
+    JavaRunner runner = new JavaRunner(folder);
+    return JavaProgram.visibleOf(page).stream()
+        .flatMap(program -> runner.compile(program, program.source()).stream())
+        .toList();
+  }
+}
