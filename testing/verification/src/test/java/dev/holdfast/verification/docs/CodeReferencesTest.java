@@ -73,7 +73,8 @@ class CodeReferencesTest {
     String sources =
         Repository.files(
                 name ->
-                    name.matches("(stores/)?holdfast-(core|redis|etcd|zookeeper|guard)/src/main/.*\\.java"))
+                    name.matches(
+                        "(stores/)?holdfast-(core|redis|etcd|zookeeper|guard)/src/main/.*\\.java"))
             .stream()
             .map(Repository::read)
             .map(text -> text.replaceAll("\"\\s*\\+\\s*\"", "").replace("''", "'"))
@@ -104,7 +105,8 @@ class CodeReferencesTest {
       })
   void everyAddressOption_isInTheReference(String options) {
     String source = Repository.read(options);
-    Matcher known = Pattern.compile("KNOWN =\\s*List\\.of\\(([^)]*)\\)").matcher(source);
+    // The list of all options starts with "ttl".
+    Matcher known = Pattern.compile("List\\.of\\(\\s*(\"ttl\"[^)]*)\\)").matcher(source);
 
     assertThat(known.find()).isTrue();
     assertThat(codeSpans("docs/reference/configuration.md"))

@@ -10,7 +10,8 @@ final class PageFormat {
   private static final int COLUMNS_MAX = 100;
 
   /** Every block must declare a language, so that no command goes untested. */
-  private static final List<String> LANGUAGES = List.of("java", "kotlin", "sh", "text", "xml", "json", "lua");
+  private static final List<String> LANGUAGES =
+      List.of("java", "kotlin", "sh", "text", "xml", "json", "lua");
 
   /** The pages whose console transcripts are executed by their store's tests. */
   private static final Set<String> PROTOCOL_PAGES =

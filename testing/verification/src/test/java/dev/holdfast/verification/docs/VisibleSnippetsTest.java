@@ -19,7 +19,10 @@ class VisibleSnippetsTest {
 
   @Test
   void callOfTheHarness_isFound() {
-    assertThat(problems("```java", "check(true);", "```")).singleElement().asString().contains("check");
+    assertThat(problems("```java", "check(true);", "```"))
+        .singleElement()
+        .asString()
+        .contains("check");
   }
 
   @Test
