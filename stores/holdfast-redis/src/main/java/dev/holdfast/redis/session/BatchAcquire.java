@@ -1,5 +1,6 @@
 package dev.holdfast.redis.session;
 
+import dev.holdfast.redis.layout.LeaseMillis;
 import dev.holdfast.redis.layout.PartyText;
 import dev.holdfast.redis.script.RequestLocks;
 import dev.holdfast.redis.script.RequestLocks.Answer;

@@ -3,6 +3,7 @@ package dev.holdfast.redis.session;
 import dev.holdfast.HoldfastException;
 import dev.holdfast.redis.connection.ShardConnection;
 import dev.holdfast.redis.latch.LatchOperations;
+import dev.holdfast.redis.layout.LeaseMillis;
 import dev.holdfast.redis.layout.LockKeys;
 import dev.holdfast.redis.layout.PartyText;
 import dev.holdfast.redis.script.AcknowledgeRevocation;

@@ -1,16 +1,16 @@
-package dev.holdfast.redis.session;
+package dev.holdfast.redis.layout;
 
 import java.time.Duration;
 
 /** Converts lease times to the milliseconds that the scripts expect. */
-final class LeaseMillis {
+public final class LeaseMillis {
 
   private static final long MAX = 1_000_000_000_000L;
 
   private LeaseMillis() {}
 
   /** Rounds up, so that a lease never ends early. */
-  static long of(Duration lease) {
+  public static long of(Duration lease) {
     long millis =
         lease.compareTo(Duration.ofMillis(MAX)) > 0 ? MAX : lease.plusNanos(999_999).toMillis();
     return Math.max(1, millis);
