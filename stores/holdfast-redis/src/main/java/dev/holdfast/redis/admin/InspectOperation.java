@@ -5,10 +5,9 @@ import dev.holdfast.QueueHead;
 import dev.holdfast.redis.connection.ShardConnection;
 import dev.holdfast.redis.layout.LockKeys;
 import dev.holdfast.redis.layout.ViewText;
-import dev.holdfast.redis.script.InspectHead;
-import dev.holdfast.redis.script.InspectLock;
-import dev.holdfast.redis.script.InspectLock.Row;
-import dev.holdfast.redis.script.ReadLatch;
+import dev.holdfast.redis.script.AdminScripts;
+import dev.holdfast.redis.script.AdminScripts.Row;
+import dev.holdfast.redis.script.LatchScripts;
 import dev.holdfast.spi.ResourceId;
 import dev.holdfast.spi.ResourceKind;
 import java.time.Instant;
@@ -55,24 +54,26 @@ final class InspectOperation {
   /** Reads only the holders and waiters that one call returns. */
   CompletionStage<LockView> readFirstPage() {
     return toView(
-        isLatch() ? readLatchCount() : InspectLock.call(connection, keys, 0).thenAccept(this::add));
+        isLatch()
+            ? readLatchCount()
+            : AdminScripts.inspect(connection, keys, 0).thenAccept(this::add));
   }
 
   /** Reads the first holders and waiters of a lock or semaphore, and counts the others. */
   CompletionStage<QueueHead> readHead() {
-    CompletionStage<InspectHead.Reply> call =
-        InspectHead.call(connection, keys, QueueHead.LISTED_MAX);
+    CompletionStage<AdminScripts.Head> call =
+        AdminScripts.inspectHead(connection, keys, QueueHead.LISTED_MAX);
     return toView(call.thenAccept(this::addHead))
         .thenCompose(view -> call.thenApply(reply -> readHead(view, reply)));
   }
 
-  private void addHead(InspectHead.Reply reply) {
+  private void addHead(AdminScripts.Head reply) {
     capacity = reply.capacity();
     partial = reply.omittedHolders() > 0;
     reply.rows().forEach(this::add);
   }
 
-  private static QueueHead readHead(LockView view, InspectHead.Reply reply) {
+  private static QueueHead readHead(LockView view, AdminScripts.Head reply) {
     QueueHead listed = QueueHead.of(view);
     return new QueueHead(
         listed.view(),
@@ -87,7 +88,7 @@ final class InspectOperation {
   }
 
   private CompletionStage<Void> readLatchCount() {
-    return ReadLatch.call(connection, shard.keys.latch(resource))
+    return LatchScripts.readCount(connection, shard.keys.latch(resource))
         .thenAccept(count -> capacity = count);
   }
 
@@ -104,7 +105,7 @@ final class InspectOperation {
   }
 
   private CompletionStage<Void> readPages(int offset) {
-    return InspectLock.call(connection, keys, offset)
+    return AdminScripts.inspect(connection, keys, offset)
         .thenCompose(
             page -> {
               add(page);
@@ -115,7 +116,7 @@ final class InspectOperation {
             });
   }
 
-  private void add(InspectLock.Page page) {
+  private void add(AdminScripts.Page page) {
     capacity = page.capacity();
     page.rows().forEach(this::add);
   }

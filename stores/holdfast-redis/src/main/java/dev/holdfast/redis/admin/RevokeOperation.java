@@ -5,10 +5,8 @@ import dev.holdfast.redis.layout.LockKeys;
 import dev.holdfast.redis.layout.PartyText;
 import dev.holdfast.redis.layout.RevocationText;
 import dev.holdfast.redis.layout.ViewText;
-import dev.holdfast.redis.script.EndHold;
-import dev.holdfast.redis.script.InspectLock;
-import dev.holdfast.redis.script.InspectLock.Row;
-import dev.holdfast.redis.script.RevokeLease;
+import dev.holdfast.redis.script.AdminScripts;
+import dev.holdfast.redis.script.AdminScripts.Row;
 import dev.holdfast.spi.RequestId;
 import dev.holdfast.spi.ResourceId;
 import dev.holdfast.spi.RevokeAnswer;
@@ -41,7 +39,7 @@ final class RevokeOperation {
   }
 
   CompletionStage<RevokeAnswer> run(long sequence, OptionalLong token, boolean force) {
-    return EndHold.call(connection, keys, sequence)
+    return AdminScripts.endHold(connection, keys, sequence)
         .thenCompose(
             holdEnded ->
                 notifyHolder(sequence, token, force)
@@ -75,7 +73,7 @@ final class RevokeOperation {
   }
 
   private CompletionStage<Optional<Row>> findHolder(long sequence, int offset) {
-    return InspectLock.call(connection, keys, offset)
+    return AdminScripts.inspect(connection, keys, offset)
         .thenCompose(
             page -> {
               Optional<Row> holder =
@@ -102,7 +100,7 @@ final class RevokeOperation {
     StoreContext context = shard.context;
     String revoker = PartyText.ofClient(context.pid(), context.host(), context.clientName());
     String revocation = RevocationText.of(request, token, force, keys.record(), revoker);
-    return RevokeLease.call(connection, shard.keys, session, revocation)
+    return AdminScripts.revoke(connection, shard.keys, session, revocation)
         .thenApply(
             answer ->
                 switch (answer) {

@@ -5,17 +5,17 @@ import dev.holdfast.QueueHead;
 import dev.holdfast.redis.connection.ShardConnection;
 import dev.holdfast.redis.error.RedisErrors;
 import dev.holdfast.redis.layout.ShardKeys;
-import dev.holdfast.redis.script.ReadPermits;
+import dev.holdfast.redis.script.AdminScripts;
 import dev.holdfast.spi.ListPage;
 import dev.holdfast.spi.NamePattern;
 import dev.holdfast.spi.Permits;
 import dev.holdfast.spi.ResourceId;
 import dev.holdfast.spi.RevokeAnswer;
 import dev.holdfast.spi.StoreContext;
+import dev.holdfast.store.support.Futures;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 
@@ -58,17 +58,10 @@ public final class ShardAdmin {
         .get()
         .thenCompose(
             connection ->
-                ReadPermits.call(connection, keys.lock(semaphore))
-                    .handle(
-                        (found, failure) -> {
-                          if (failure != null) {
-                            throw new CompletionException(
-                                errors
-                                    .forServer(connection.server())
-                                    .translate(failure, semaphore.name()));
-                          }
-                          return found.map(counts -> new Permits(counts.permits(), counts.free()));
-                        }));
+                Futures.mapFailure(
+                    AdminScripts.readPermits(connection, keys.lock(semaphore)),
+                    cause ->
+                        errors.forServer(connection.server()).translate(cause, semaphore.name())));
   }
 
   public CompletionStage<ListPage> list(NamePattern pattern, String cursor) {

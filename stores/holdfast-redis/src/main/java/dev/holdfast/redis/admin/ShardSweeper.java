@@ -5,12 +5,9 @@ import dev.holdfast.StoreRefusedException;
 import dev.holdfast.redis.connection.ShardConnection;
 import dev.holdfast.redis.error.RedisErrors;
 import dev.holdfast.redis.layout.ShardKeys;
-import dev.holdfast.redis.script.SampleIndex;
-import dev.holdfast.redis.script.SweepLatch;
-import dev.holdfast.redis.script.SweepLock;
-import dev.holdfast.redis.script.SweepReply;
+import dev.holdfast.redis.script.SweepScripts;
+import dev.holdfast.redis.script.SweepScripts.SweepReply;
 import dev.holdfast.spi.ResourceId;
-import dev.holdfast.spi.ResourceKind;
 import dev.holdfast.spi.StoreContext;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -80,7 +77,7 @@ public final class ShardSweeper {
   }
 
   private void runStep(ShardConnection connection) {
-    SampleIndex.call(connection, keys)
+    SweepScripts.sample(connection, keys, /* includeRecent= */ false)
         .thenCompose(due -> sweepAll(connection, due))
         .whenComplete(
             (replies, failure) -> {
@@ -116,7 +113,7 @@ public final class ShardSweeper {
   }
 
   private void runReclaimStep(ShardConnection connection, CompletableFuture<Void> done) {
-    SampleIndex.callIncludingRecent(connection, keys)
+    SweepScripts.sample(connection, keys, /* includeRecent= */ true)
         .thenCompose(sample -> sweepAll(connection, sample))
         .whenComplete(
             (replies, failure) -> {
@@ -136,15 +133,11 @@ public final class ShardSweeper {
   private CompletionStage<List<SweepReply>> sweepAll(
       ShardConnection connection, List<ResourceId> due) {
     List<CompletableFuture<SweepReply>> calls =
-        due.stream().map(resource -> sweep(connection, resource).toCompletableFuture()).toList();
+        due.stream()
+            .map(resource -> SweepScripts.sweep(connection, keys, resource).toCompletableFuture())
+            .toList();
     return CompletableFuture.allOf(calls.toArray(CompletableFuture<?>[]::new))
         .thenApply(all -> calls.stream().map(CompletableFuture::join).toList());
-  }
-
-  private CompletionStage<SweepReply> sweep(ShardConnection connection, ResourceId resource) {
-    return resource.kind() == ResourceKind.LATCH
-        ? SweepLatch.call(connection, keys.latch(resource))
-        : SweepLock.call(connection, keys.lock(resource));
   }
 
   private static boolean shouldContinue(List<SweepReply> replies) {

@@ -1,16 +1,17 @@
 package dev.holdfast.redis.recovery;
 
 import dev.holdfast.redis.connection.ShardConnection;
+import dev.holdfast.redis.layout.LockKeys;
 import dev.holdfast.redis.script.Caller;
-import dev.holdfast.redis.script.CloseSession;
-import dev.holdfast.redis.script.RebaseLock;
-import dev.holdfast.redis.script.ReleaseLock;
-import dev.holdfast.redis.script.ShrinkLock;
+import dev.holdfast.redis.script.LockScripts;
+import dev.holdfast.redis.script.LockScripts.MovedRequest;
+import dev.holdfast.redis.script.ScriptResult;
+import dev.holdfast.redis.script.SessionScripts;
 import dev.holdfast.redis.session.SessionOpener;
 import dev.holdfast.redis.session.ShardContext;
-import dev.holdfast.spi.Request;
 import dev.holdfast.spi.RequestId;
 import dev.holdfast.spi.SessionListener.Known;
+import dev.holdfast.spi.ShrinkAnswer;
 import dev.holdfast.store.support.SessionEventDispatcher;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -71,7 +72,7 @@ final class FailoverRecovery {
   private CompletionStage<Void> closeOldSessions(List<String> oldIds, String newId) {
     return CompletableFuture.allOf(
         oldIds.stream()
-            .map(id -> CloseSession.call(connection, shard.keys, connection.caller(id), newId))
+            .map(id -> SessionScripts.close(connection, shard.keys, connection.caller(id), newId))
             .map(CompletionStage::toCompletableFuture)
             .toArray(CompletableFuture<?>[]::new));
   }
@@ -91,66 +92,51 @@ final class FailoverRecovery {
   }
 
   private CompletionStage<Void> moveRequests(Caller caller, List<String> oldIds, Known request) {
-    return RebaseLock.call(
-            connection, shard.keys.lock(request.resource()), caller, request.id().value(), oldIds)
-        .thenCompose(reply -> reconcile(caller, request, reply));
+    return LockScripts.move(
+            connection, shard.keys.lock(request.resource()), caller, request.id(), oldIds)
+        .thenCompose(result -> reconcile(caller, request, valueOf(result)));
   }
 
-  private CompletionStage<Void> reconcile(Caller caller, Known request, RebaseLock.Answer reply) {
-    if (reply instanceof RebaseLock.Answer.Shared shared) {
-      return shared.units() > request.units()
-          ? releaseExcessUnits(caller, request)
-          : CompletableFuture.completedFuture(null);
+  private CompletionStage<Void> reconcile(Caller caller, Known request, MovedRequest stored) {
+    if (stored.heldUnits() > request.units()) {
+      return releaseExcessUnits(caller, request);
     }
-    switch ((RebaseLock.Answer.Plain) reply) {
-      case HELD -> {
-        if (request.units() < Request.ALL) {
-          return releaseExcessUnits(caller, request);
-        }
+    if (request.held() && stored.heldUnits() == 0) {
+      missing.add(request.id());
+      if (stored.found()) {
+        // The server lost the grant and still has the request queued. The client will drop the
+        // request, so it must not be granted again.
+        cancelQueuedRequest(caller, request);
       }
-      case QUEUED -> {
-        if (request.held()) {
-          // The server lost the grant and still has the request queued. The client will drop the
-          // request, so it must not be granted again.
-          missing.add(request.id());
-          cancelQueuedRequest(caller, request);
-        }
-      }
-      case MISSING -> {
-        if (request.held()) {
-          missing.add(request.id());
-        }
-      }
-      case GONE, STALE ->
-          throw new IllegalStateException("The new session expired during recovery");
     }
     return CompletableFuture.completedFuture(null);
   }
 
   /** The server lost a partial release, and still counts the released units as held. */
   private CompletionStage<Void> releaseExcessUnits(Caller caller, Known request) {
-    return ShrinkLock.call(
-            connection,
-            shard.keys.lock(request.resource()),
-            caller,
-            request.id().value(),
-            request.units())
+    LockKeys keys = shard.keys.lock(request.resource());
+    return LockScripts.shrink(connection, keys, caller, request.id(), request.units())
         .thenCompose(
-            reply ->
-                switch (reply) {
-                  case SHRUNK -> CompletableFuture.completedFuture(null);
-                  case MORE -> releaseExcessUnits(caller, request);
-                  case NOT_HOLDING -> {
-                    missing.add(request.id());
-                    yield CompletableFuture.completedFuture(null);
-                  }
-                  case GONE, STALE ->
-                      throw new IllegalStateException("The new session expired during recovery");
-                });
+            result -> {
+              if (result.hasMore()) {
+                return releaseExcessUnits(caller, request);
+              }
+              if (valueOf(result) == ShrinkAnswer.NOT_HOLDING) {
+                missing.add(request.id());
+              }
+              return CompletableFuture.completedFuture(null);
+            });
+  }
+
+  private static <T> T valueOf(ScriptResult<T> result) {
+    if (result.status() != ScriptResult.Status.DONE) {
+      throw new IllegalStateException("The new session expired during recovery");
+    }
+    return result.get();
   }
 
   private void cancelQueuedRequest(Caller caller, Known request) {
-    ReleaseLock.call(connection, shard.keys.lock(request.resource()), caller, request.id().value())
+    LockScripts.release(connection, shard.keys.lock(request.resource()), caller, request.id())
         .whenComplete(
             (reply, failure) -> {
               if (failure != null) {

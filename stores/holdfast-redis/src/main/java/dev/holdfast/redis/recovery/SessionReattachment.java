@@ -2,8 +2,8 @@ package dev.holdfast.redis.recovery;
 
 import dev.holdfast.redis.connection.ShardConnection;
 import dev.holdfast.redis.error.ConnectionDownException;
-import dev.holdfast.redis.script.CloseSession;
-import dev.holdfast.redis.script.ExtendSession;
+import dev.holdfast.redis.script.ScriptResult;
+import dev.holdfast.redis.script.SessionScripts;
 import dev.holdfast.redis.session.RedisSession;
 import dev.holdfast.redis.session.SessionState;
 import dev.holdfast.redis.session.ShardContext;
@@ -12,6 +12,7 @@ import dev.holdfast.spi.Scheduler;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
+import java.util.List;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
 
@@ -52,12 +53,14 @@ public final class SessionReattachment {
     session
         .subscription()
         .subscribe(connection, attaching.id())
-        .thenCompose(subscribed -> ExtendSession.call(connection, shard.keys, attaching.caller()))
+        .thenCompose(
+            subscribed ->
+                SessionScripts.renew(connection, shard.keys, attaching.caller(), List.of()))
         .whenComplete(
             (reply, failure) -> {
               if (failure != null) {
                 retryLater(attaching, failure);
-              } else if (reply instanceof ExtendSession.Answer.Extended extended) {
+              } else if (reply.status() == ScriptResult.Status.DONE) {
                 SessionState attached = attaching.attachedAs(attaching.id());
                 completeAttach(
                     () -> session.compareAndSetState(attaching, attached),
@@ -65,8 +68,8 @@ public final class SessionReattachment {
                     sentNanos,
                     false,
                     Set.of());
-                session.messages().reportRevocations(extended.notes());
-              } else if (reply == ExtendSession.Answer.Plain.GONE) {
+                session.messages().reportRevocations(reply.get().revocations());
+              } else if (reply.status() == ScriptResult.Status.GONE) {
                 session.markGone(attaching);
               } else {
                 connection.fail(
@@ -147,7 +150,7 @@ public final class SessionReattachment {
     if (!session.state().isEnded()) {
       return;
     }
-    CloseSession.call(connection, shard.keys, connection.caller(newId))
+    SessionScripts.close(connection, shard.keys, connection.caller(newId), "")
         .whenComplete(
             (reply, failure) -> {
               if (failure != null) {

@@ -6,10 +6,9 @@ import dev.holdfast.redis.connection.KeyRouter;
 import dev.holdfast.redis.connection.ShardConnection;
 import dev.holdfast.redis.error.RedisErrors;
 import dev.holdfast.redis.options.RedisOptions;
-import dev.holdfast.redis.script.AcquireHash;
-import dev.holdfast.redis.script.ExpireHash;
-import dev.holdfast.redis.script.ExpireHash.Expiry;
-import dev.holdfast.redis.script.InspectHash;
+import dev.holdfast.redis.script.HashScripts;
+import dev.holdfast.redis.script.HashScripts.ExpireReply;
+import dev.holdfast.redis.script.HashScripts.Expiry;
 import dev.holdfast.spi.RequestId;
 import dev.holdfast.spi.RevokeAnswer;
 import java.time.Duration;
@@ -49,14 +48,14 @@ public final class HashCommands {
     return call(
         name,
         connection ->
-            AcquireHash.call(connection, name, field(id.value()), sequence, millis)
+            HashScripts.acquire(connection, name, field(id.value()), sequence, millis)
                 .thenCompose(
                     reply -> {
-                      if (reply instanceof AcquireHash.Answer.Busy busy) {
+                      if (reply instanceof HashScripts.Busy busy) {
                         return completedFuture(
                             new Attempt(connection, Optional.of(busy.remaining())));
                       }
-                      if (reply == AcquireHash.Answer.Plain.NO_LOCK) {
+                      if (reply instanceof HashScripts.NotALock) {
                         throw errors
                             .forServer(connection.server())
                             .refused(
@@ -85,7 +84,7 @@ public final class HashCommands {
   }
 
   /** Releases the hash of one native grant of a request, or of any if the sequence is 0. */
-  CompletionStage<ExpireHash.Answer> release(String name, RequestId id, long sequence) {
+  CompletionStage<ExpireReply> release(String name, RequestId id, long sequence) {
     return call(
         name, connection -> expire(connection, name, field(id.value()), sequence, Expiry.RELEASE));
   }
@@ -104,14 +103,14 @@ public final class HashCommands {
         .thenApply(done -> reply);
   }
 
-  private CompletionStage<ExpireHash.Answer> expire(
+  private CompletionStage<ExpireReply> expire(
       ShardConnection connection, String name, String field, long sequence, Expiry expiry) {
-    return ExpireHash.call(
+    return HashScripts.expire(
         connection, name, field, sequence, expiry, channel(name), connection.isSharded());
   }
 
-  CompletionStage<Optional<InspectHash.Owner>> inspect(String name) {
-    return call(name, connection -> InspectHash.call(connection, name));
+  CompletionStage<Optional<HashScripts.Owner>> inspect(String name) {
+    return call(name, connection -> HashScripts.inspect(connection, name));
   }
 
   /** Runs a call that needs all primaries. */

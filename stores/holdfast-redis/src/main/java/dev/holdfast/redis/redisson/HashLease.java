@@ -2,8 +2,8 @@ package dev.holdfast.redis.redisson;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
-import dev.holdfast.redis.script.ExpireHash;
-import dev.holdfast.redis.script.ExpireHash.Expiry;
+import dev.holdfast.redis.script.HashScripts.ExpireReply;
+import dev.holdfast.redis.script.HashScripts.Expiry;
 import dev.holdfast.spi.Request;
 import dev.holdfast.spi.RequestId;
 import java.time.Duration;
@@ -94,7 +94,7 @@ final class HashLease {
     return expiryMillis() == 0;
   }
 
-  CompletionStage<ExpireHash.Answer> release() {
+  CompletionStage<ExpireReply> release() {
     held = false;
     return state.onDispatcher(state.hashes.release(name, id, sequence));
   }

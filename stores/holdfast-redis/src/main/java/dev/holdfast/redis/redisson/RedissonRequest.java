@@ -4,7 +4,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import dev.holdfast.redis.flow.KeyRenewals;
-import dev.holdfast.redis.script.ExpireHash;
+import dev.holdfast.redis.script.HashScripts.ExpireReply;
 import dev.holdfast.spi.Grant;
 import dev.holdfast.spi.ReleaseAnswer;
 import dev.holdfast.spi.Request;
@@ -302,12 +302,10 @@ final class RedissonRequest {
     return enqueue(
         () -> {
           // A hash that was never granted is left to expire if its release fails.
-          CompletionStage<ExpireHash.Answer> first =
-              granted
-                  ? releaseHash()
-                  : releaseHash().exceptionally(failure -> ExpireHash.Answer.NONE);
+          CompletionStage<ExpireReply> first =
+              granted ? releaseHash() : releaseHash().exceptionally(failure -> ExpireReply.NONE);
           return first
-              .handle((answer, failure) -> answer == ExpireHash.Answer.NOTIFIED)
+              .handle((answer, failure) -> answer == ExpireReply.NOTIFIED)
               .thenCompose(notified -> notified ? yieldToRedisson() : completedFuture(true))
               .thenCompose(ready -> releaseNative())
               .thenCombine(first, this::released);
@@ -319,13 +317,13 @@ final class RedissonRequest {
     renewals.onRemoved(this);
   }
 
-  private ReleaseAnswer released(ReleaseAnswer answer, ExpireHash.Answer hashReply) {
+  private ReleaseAnswer released(ReleaseAnswer answer, ExpireReply hashReply) {
     forget();
     boolean lost =
         granted && !hashReply.found() && answer.outcome() == ReleaseAnswer.Outcome.RELEASED;
     return new ReleaseAnswer(
         lost ? ReleaseAnswer.Outcome.NOT_HOLDING : answer.outcome(),
-        answer.heldByOther() || hashReply == ExpireHash.Answer.OTHER);
+        answer.heldByOther() || hashReply == ExpireReply.OTHER);
   }
 
   private CompletionStage<Boolean> yieldToRedisson() {
@@ -353,8 +351,8 @@ final class RedissonRequest {
     state.cancel(watch);
   }
 
-  private CompletionStage<ExpireHash.Answer> releaseHash() {
-    return hash == null ? completedFuture(ExpireHash.Answer.NONE) : hash.release();
+  private CompletionStage<ExpireReply> releaseHash() {
+    return hash == null ? completedFuture(ExpireReply.NONE) : hash.release();
   }
 
   private CompletionStage<ReleaseAnswer> releaseNative() {

@@ -9,7 +9,7 @@ import dev.holdfast.QueueHead;
 import dev.holdfast.redis.connection.ShardConnection;
 import dev.holdfast.redis.error.RedisErrors;
 import dev.holdfast.redis.layout.GlobText;
-import dev.holdfast.redis.script.InspectHash;
+import dev.holdfast.redis.script.HashScripts;
 import dev.holdfast.spi.ListPage;
 import dev.holdfast.spi.NamePattern;
 import dev.holdfast.spi.ResourceId;
@@ -55,14 +55,14 @@ public final class RedissonViews {
         (head, owner) -> owner.map(it -> heldBy(it, head)).orElse(head));
   }
 
-  private static QueueHead heldBy(InspectHash.Owner owner, QueueHead head) {
+  private static QueueHead heldBy(HashScripts.Owner owner, QueueHead head) {
     QueueHead listed = QueueHead.of(heldBy(owner, head.view()));
     return new QueueHead(
         listed.view(), 0, 0, listed.omittedWaiters() + head.omittedWaiters(), true);
   }
 
   /** While Redisson has the hash, the native holder is only the first waiter. */
-  private static LockView heldBy(InspectHash.Owner owner, LockView view) {
+  private static LockView heldBy(HashScripts.Owner owner, LockView view) {
     var party = new LockView.Party("Redisson " + owner.client(), "", 0, owner.thread(), "");
     Stream<LockView.Waiter> first =
         view.holders().stream()

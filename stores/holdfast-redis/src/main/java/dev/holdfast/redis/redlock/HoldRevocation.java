@@ -1,6 +1,6 @@
 package dev.holdfast.redis.redlock;
 
-import dev.holdfast.redis.script.HoldPlain;
+import dev.holdfast.redis.script.PlainLockScripts;
 import dev.holdfast.spi.RevokeAnswer;
 import dev.holdfast.spi.Serial;
 import java.util.BitSet;
@@ -38,9 +38,10 @@ final class HoldRevocation {
           lockName,
           redlock.options().toString());
     }
-    HoldPlain.Target target = redlock.target(redlock.key(lockName), found.value(), sequence);
+    PlainLockScripts.Target target = redlock.target(redlock.key(lockName), found.value(), sequence);
     RedlockNode.Release release =
-        connection -> HoldPlain.release(connection, target, HoldPlain.Hold.REVOKED);
+        connection ->
+            PlainLockScripts.releaseWithHold(connection, target, PlainLockScripts.Hold.REVOKED);
     BitSet all = new BitSet();
     all.set(0, redlock.nodes().size());
     Serial serial = new Serial();

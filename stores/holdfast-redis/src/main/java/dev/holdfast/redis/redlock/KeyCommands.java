@@ -1,9 +1,9 @@
 package dev.holdfast.redis.redlock;
 
 import dev.holdfast.redis.connection.ShardConnection;
-import dev.holdfast.redis.script.ExtendPlain;
-import dev.holdfast.redis.script.FreePlain;
-import dev.holdfast.redis.script.HoldPlain;
+import dev.holdfast.redis.script.PlainLockScripts;
+import dev.holdfast.redis.script.PlainLockScripts.ExtendReply;
+import dev.holdfast.redis.script.PlainLockScripts.ReleaseReply;
 import java.time.Duration;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
@@ -58,23 +58,23 @@ record KeyCommands(
             earlier.ceilingMillis);
   }
 
-  CompletionStage<ExtendPlain.Answer> extend(
-      ShardConnection connection, long millis, boolean restore) {
+  CompletionStage<ExtendReply> extend(ShardConnection connection, long millis, boolean restore) {
     return edition == 0
-        ? ExtendPlain.call(
+        ? PlainLockScripts.extend(
             connection, key, redlock.counterKey(key), value, millis, sequence, restore)
-        : HoldPlain.extend(
+        : PlainLockScripts.extendWithHold(
             connection, redlock.target(key, value, sequence), hold(), millis, restore);
   }
 
-  CompletionStage<FreePlain.Answer> release(ShardConnection connection) {
+  CompletionStage<ReleaseReply> release(ShardConnection connection) {
     return edition == 0
-        ? FreePlain.call(connection, key, value)
-        : HoldPlain.release(connection, redlock.target(key, value, sequence), hold());
+        ? PlainLockScripts.release(connection, key, value)
+        : PlainLockScripts.releaseWithHold(
+            connection, redlock.target(key, value, sequence), hold());
   }
 
-  private HoldPlain.Hold hold() {
-    return new HoldPlain.Hold(
+  private PlainLockScripts.Hold hold() {
+    return new PlainLockScripts.Hold(
         edition, roundUp(Math.max(0, holdEndNanos - redlock.now())), ceilingMillis);
   }
 

@@ -1,7 +1,8 @@
 package dev.holdfast.redis.redlock;
 
-import dev.holdfast.redis.script.FreePlain;
-import dev.holdfast.redis.script.TakePlain;
+import dev.holdfast.redis.script.PlainLockScripts;
+import dev.holdfast.redis.script.PlainLockScripts.AcquireReply;
+import dev.holdfast.redis.script.PlainLockScripts.ReleaseReply;
 import dev.holdfast.spi.Serial;
 import java.util.ArrayList;
 import java.util.List;
@@ -26,10 +27,10 @@ final class PendingDeletions {
   }
 
   /** Deletes the key on a node if it has the value of a round. */
-  CompletionStage<FreePlain.Answer> delete(
+  CompletionStage<ReleaseReply> delete(
       RedlockNode node, QuorumAcquire round, RedlockNode.Release release) {
     inFlight++;
-    CompletionStage<FreePlain.Answer> deleted = deleteAfterRequest(node, round, release);
+    CompletionStage<ReleaseReply> deleted = deleteAfterRequest(node, round, release);
     deleted.whenComplete((reply, failure) -> serial.run(this::onReply));
     return deleted;
   }
@@ -38,17 +39,17 @@ final class PendingDeletions {
    * A deletion can overtake the request that it undoes: an unknown script is sent again, and Netty
    * writes a command from its own thread ahead of those that other threads have queued.
    */
-  private CompletionStage<FreePlain.Answer> deleteAfterRequest(
+  private CompletionStage<ReleaseReply> deleteAfterRequest(
       RedlockNode node, QuorumAcquire round, RedlockNode.Release release) {
     String value = round.value();
-    CompletionStage<TakePlain.Answer> request = round.inFlight(node);
-    CompletionStage<FreePlain.Answer> first = node.release(release, value);
+    CompletionStage<AcquireReply> request = round.inFlight(node);
+    CompletionStage<ReleaseReply> first = node.release(release, value);
     if (request == null) {
       return first;
     }
     return request
-        .handle((reply, failure) -> reply instanceof TakePlain.Answer.Held)
-        .thenCombine(first, (refused, reply) -> refused || reply == FreePlain.Answer.FREED)
+        .handle((reply, failure) -> reply instanceof PlainLockScripts.Held)
+        .thenCombine(first, (refused, reply) -> refused || reply == ReleaseReply.FREED)
         .thenCompose(gone -> gone ? first : node.release(release, value));
   }
 

@@ -2,8 +2,9 @@ package dev.holdfast.redis.redlock;
 
 import dev.holdfast.HoldfastException;
 import dev.holdfast.redis.connection.ShardConnection;
-import dev.holdfast.redis.script.RaisePlain;
-import dev.holdfast.redis.script.TakePlain;
+import dev.holdfast.redis.script.PlainLockScripts;
+import dev.holdfast.redis.script.PlainLockScripts.AcquireReply;
+import dev.holdfast.redis.script.PlainLockScripts.RaiseReply;
 import dev.holdfast.spi.Serial;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -56,9 +57,9 @@ final class QuorumAcquire {
   private final long startNanos;
   private final Consumer<Result> onResult;
   private final QuorumVotes votes;
-  private final List<TakePlain.Answer.Held> refusals = new ArrayList<>();
+  private final List<PlainLockScripts.Held> refusals = new ArrayList<>();
   private final List<HoldfastException> failures = new ArrayList<>();
-  private final Map<RedlockNode, CompletionStage<TakePlain.Answer>> inFlight = new HashMap<>();
+  private final Map<RedlockNode, CompletionStage<AcquireReply>> inFlight = new HashMap<>();
   private final CompletableFuture<Boolean> stopped = new CompletableFuture<>();
   private @Nullable ShardConnection[] connections;
   private NodeTimeouts.Timeout timeout;
@@ -118,8 +119,9 @@ final class QuorumAcquire {
       ShardConnection connection = connections[node.index()];
       if (connection != null) {
         votes.onSent(node.index(), node.hasVote(connection));
-        CompletionStage<TakePlain.Answer> request =
-            node.track(TakePlain.call(connection, key, redlock.counterKey(key), value, millis));
+        CompletionStage<AcquireReply> request =
+            node.track(
+                PlainLockScripts.acquire(connection, key, redlock.counterKey(key), value, millis));
         inFlight.put(node, request);
         request.whenComplete((reply, failure) -> serial.run(() -> onReply(node, reply, failure)));
       }
@@ -142,15 +144,15 @@ final class QuorumAcquire {
   }
 
   private void onReply(
-      RedlockNode node, TakePlain.@Nullable Answer reply, @Nullable Throwable failure) {
+      RedlockNode node, @Nullable AcquireReply reply, @Nullable Throwable failure) {
     inFlight.remove(node);
-    contested |= reply instanceof TakePlain.Answer.Held;
+    contested |= reply instanceof PlainLockScripts.Held;
     if (ended) {
       return;
     }
-    if (reply instanceof TakePlain.Answer.Granted granted) {
+    if (reply instanceof PlainLockScripts.Granted granted) {
       votes.onGranted(node.index(), granted.number());
-    } else if (reply instanceof TakePlain.Answer.Held held) {
+    } else if (reply instanceof PlainLockScripts.Held held) {
       refusals.add(held);
       votes.onHeldByOther(node.index());
     } else {
@@ -199,21 +201,20 @@ final class QuorumAcquire {
         throw new IllegalStateException("Node " + node + " was never asked");
       }
       long sequence = votes.sequence();
-      node.track(RaisePlain.call(connection, key, redlock.counterKey(key), value, sequence))
+      node.track(
+              PlainLockScripts.raiseCounter(
+                  connection, key, redlock.counterKey(key), value, sequence))
           .whenComplete(
               (reply, failure) -> serial.run(() -> onRaiseReply(node, sequence, reply, failure)));
     }
   }
 
   private void onRaiseReply(
-      RedlockNode node,
-      long sequence,
-      RaisePlain.@Nullable Answer reply,
-      @Nullable Throwable failure) {
+      RedlockNode node, long sequence, @Nullable RaiseReply reply, @Nullable Throwable failure) {
     if (ended) {
       return;
     }
-    if (reply == RaisePlain.Answer.RAISED) {
+    if (reply == RaiseReply.RAISED) {
       votes.onRaised(node.index(), sequence);
     } else {
       votes.onFailed(node.index());
@@ -264,7 +265,7 @@ final class QuorumAcquire {
             .toList();
     int needed = Math.max(1, redlock.quorum() - votes.grants());
     long wait = expiries.isEmpty() ? 0 : expiries.get(Math.min(needed, expiries.size()) - 1);
-    long published = refusals.stream().filter(TakePlain.Answer.Held::published).count();
+    long published = refusals.stream().filter(PlainLockScripts.Held::published).count();
     return new Result.Contended(wait, 2 * published > refusals.size(), !otherHolderHasQuorum());
   }
 
@@ -303,7 +304,7 @@ final class QuorumAcquire {
   }
 
   /** The request to a node, if it is still in flight. */
-  @Nullable CompletionStage<TakePlain.Answer> inFlight(RedlockNode node) {
+  @Nullable CompletionStage<AcquireReply> inFlight(RedlockNode node) {
     return inFlight.get(node);
   }
 

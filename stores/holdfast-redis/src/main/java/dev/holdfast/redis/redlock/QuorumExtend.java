@@ -2,7 +2,7 @@ package dev.holdfast.redis.redlock;
 
 import dev.holdfast.HoldfastException;
 import dev.holdfast.redis.connection.ShardConnection;
-import dev.holdfast.redis.script.ExtendPlain;
+import dev.holdfast.redis.script.PlainLockScripts.ExtendReply;
 import dev.holdfast.spi.Serial;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -101,7 +101,7 @@ final class QuorumExtend {
   private void onReply(
       RedlockNode node,
       ShardConnection connection,
-      ExtendPlain.@Nullable Answer reply,
+      @Nullable ExtendReply reply,
       @Nullable Throwable failure) {
     boolean missing = isMissing(node, reply);
     if (missing) {
@@ -123,7 +123,7 @@ final class QuorumExtend {
           failure == null
               ? redlock.unavailable(node.name() + " did not answer")
               : redlock.nodeFailure(node, failure, lockName));
-    } else if (missing || reply == ExtendPlain.Answer.OTHER) {
+    } else if (missing || reply == ExtendReply.OTHER) {
       denied++;
     } else if (node.hasVote(connection)) {
       confirmed++;
@@ -133,9 +133,9 @@ final class QuorumExtend {
     decide();
   }
 
-  private boolean isMissing(RedlockNode node, ExtendPlain.@Nullable Answer reply) {
-    return reply == ExtendPlain.Answer.NONE
-        || (reply == ExtendPlain.Answer.EXTENDED && unverified.test(node.index()));
+  private boolean isMissing(RedlockNode node, @Nullable ExtendReply reply) {
+    return reply == ExtendReply.NONE
+        || (reply == ExtendReply.EXTENDED && unverified.test(node.index()));
   }
 
   private void onTimeout() {

@@ -2,7 +2,7 @@ package dev.holdfast.redis.redlock;
 
 import dev.holdfast.HoldfastException;
 import dev.holdfast.LockView;
-import dev.holdfast.redis.script.LookPlain;
+import dev.holdfast.redis.script.PlainLockScripts;
 import dev.holdfast.spi.Request;
 import dev.holdfast.spi.Serial;
 import dev.holdfast.spi.Token;
@@ -33,7 +33,7 @@ final class QuorumInspect {
   private final Serial serial = new Serial();
   private final NodeTimeouts.Timeout timeout;
   private final CompletableFuture<Optional<HeldLock>> done = new CompletableFuture<>();
-  private final Map<String, List<LookPlain.Holder>> holders = new HashMap<>();
+  private final Map<String, List<PlainLockScripts.Holder>> holders = new HashMap<>();
   private final List<HoldfastException> failures = new ArrayList<>();
   private int replies;
   private int pending;
@@ -53,7 +53,7 @@ final class QuorumInspect {
             try {
               pending++;
               node.track(
-                      LookPlain.call(
+                      PlainLockScripts.inspect(
                           node.connectionWithCapacity(),
                           key,
                           redlock.counterKey(key),
@@ -78,7 +78,7 @@ final class QuorumInspect {
   }
 
   private void onReply(
-      RedlockNode node, Optional<LookPlain.Holder> found, @Nullable Throwable failure) {
+      RedlockNode node, Optional<PlainLockScripts.Holder> found, @Nullable Throwable failure) {
     pending--;
     if (failure != null) {
       failures.add(redlock.nodeFailure(node, failure, lockName));
@@ -103,7 +103,7 @@ final class QuorumInspect {
   }
 
   private void decide() {
-    Optional<List<LookPlain.Holder>> majority =
+    Optional<List<PlainLockScripts.Holder>> majority =
         holders.values().stream().filter(matching -> matching.size() >= redlock.quorum()).findAny();
     boolean certain = majority.filter(this::isUnanimous).isPresent();
     boolean enough = timedOut && replies >= redlock.quorum();
@@ -119,26 +119,26 @@ final class QuorumInspect {
   }
 
   /** False while a minimum hold or a release has reached only some of these nodes. */
-  private boolean isUnanimous(List<LookPlain.Holder> matching) {
-    LookPlain.Holder first = matching.get(0);
+  private boolean isUnanimous(List<PlainLockScripts.Holder> matching) {
+    PlainLockScripts.Holder first = matching.get(0);
     return matching.stream()
         .allMatch(
             entry ->
                 entry.value().equals(first.value()) && entry.leaseEnded() == first.leaseEnded());
   }
 
-  private HeldLock describe(List<LookPlain.Holder> matching) {
+  private HeldLock describe(List<PlainLockScripts.Holder> matching) {
     String value = matching.get(0).leaseValue();
-    Duration hold = onQuorum(matching, LookPlain.Holder::holdMillis);
+    Duration hold = onQuorum(matching, PlainLockScripts.Holder::holdMillis);
     // A hold stores the lease's own sequence; a node's counter may be higher.
     long sequence =
         matching.stream()
             .filter(entry -> hold.isZero() || entry.holdMillis() > 0)
-            .mapToLong(LookPlain.Holder::number)
+            .mapToLong(PlainLockScripts.Holder::number)
             .max()
             .orElse(0);
     // A node without the key proves nothing: it may have lost the key of a live lease.
-    long endedOn = matching.stream().filter(LookPlain.Holder::leaseEnded).count();
+    long endedOn = matching.stream().filter(PlainLockScripts.Holder::leaseEnded).count();
     boolean ended = redlock.nodes().size() - endedOn < redlock.quorum();
     Duration remaining =
         onQuorum(
@@ -154,7 +154,7 @@ final class QuorumInspect {
   }
 
   private Duration onQuorum(
-      List<LookPlain.Holder> matching, ToLongFunction<LookPlain.Holder> millis) {
+      List<PlainLockScripts.Holder> matching, ToLongFunction<PlainLockScripts.Holder> millis) {
     return Duration.ofMillis(
         matching.stream().mapToLong(millis).sorted().toArray()[matching.size() - redlock.quorum()]);
   }

@@ -1,7 +1,7 @@
 package dev.holdfast.redis.redlock;
 
 import dev.holdfast.HoldfastException;
-import dev.holdfast.redis.script.FreePlain;
+import dev.holdfast.redis.script.PlainLockScripts.ReleaseReply;
 import dev.holdfast.spi.ReleaseAnswer;
 import dev.holdfast.spi.Serial;
 import java.util.ArrayList;
@@ -46,7 +46,7 @@ final class QuorumRelease {
 
   /** Sends the releases. The result fails if the release cannot be confirmed in time. */
   CompletableFuture<ReleaseAnswer> start(
-      BitSet nodes, Function<RedlockNode, CompletionStage<FreePlain.Answer>> release) {
+      BitSet nodes, Function<RedlockNode, CompletionStage<ReleaseReply>> release) {
     for (RedlockNode node : redlock.nodes()) {
       if (nodes.get(node.index())) {
         sent++;
@@ -61,11 +61,11 @@ final class QuorumRelease {
   }
 
   private void onReply(
-      RedlockNode node, FreePlain.@Nullable Answer reply, @Nullable Throwable failure) {
+      RedlockNode node, @Nullable ReleaseReply reply, @Nullable Throwable failure) {
     pending.clear(node.index());
-    if (reply == FreePlain.Answer.FREED && !unverified.test(node.index())) {
+    if (reply == ReleaseReply.FREED && !unverified.test(node.index())) {
       deleted++;
-    } else if (reply == FreePlain.Answer.OTHER) {
+    } else if (reply == ReleaseReply.OTHER) {
       heldByOther++;
     } else if (reply != null) {
       missing++;

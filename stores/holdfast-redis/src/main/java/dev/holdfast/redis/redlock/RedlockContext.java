@@ -5,7 +5,7 @@ import dev.holdfast.StoreRefusedException;
 import dev.holdfast.StoreUnavailableException;
 import dev.holdfast.redis.error.RedisErrors;
 import dev.holdfast.redis.flow.Window;
-import dev.holdfast.redis.script.HoldPlain;
+import dev.holdfast.redis.script.PlainLockScripts;
 import dev.holdfast.spi.DurationText;
 import dev.holdfast.spi.Scheduler;
 import dev.holdfast.spi.StoreContext;
@@ -156,8 +156,8 @@ final class RedlockContext {
     return counterKey(counterKey(key));
   }
 
-  HoldPlain.Target target(String key, String value, long sequence) {
-    return new HoldPlain.Target(key, counterKey(key), holdStateKey(key), value, sequence);
+  PlainLockScripts.Target target(String key, String value, long sequence) {
+    return new PlainLockScripts.Target(key, counterKey(key), holdStateKey(key), value, sequence);
   }
 
   // ---- errors ----------------------------------------------------------------------------------

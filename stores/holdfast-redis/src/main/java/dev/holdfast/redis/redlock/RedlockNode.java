@@ -4,7 +4,7 @@ import dev.holdfast.HoldfastException;
 import dev.holdfast.redis.connection.ShardConnection;
 import dev.holdfast.redis.connection.ShardReconnector;
 import dev.holdfast.redis.flow.Window;
-import dev.holdfast.redis.script.FreePlain;
+import dev.holdfast.redis.script.PlainLockScripts.ReleaseReply;
 import dev.holdfast.spi.DurationText;
 import java.time.Duration;
 import java.util.Map;
@@ -43,7 +43,7 @@ final class RedlockNode implements ShardReconnector.Listener {
 
   /** A command that releases one value; idempotent, and may be sent by any thread. */
   interface Release {
-    CompletionStage<FreePlain.Answer> send(ShardConnection connection);
+    CompletionStage<ReleaseReply> send(ShardConnection connection);
   }
 
   private final int index;
@@ -57,8 +57,7 @@ final class RedlockNode implements ShardReconnector.Listener {
   private final Map<String, Release> deferredReleases = new ConcurrentHashMap<>();
 
   /** Releases that await their reply. */
-  private final Set<CompletionStage<FreePlain.Answer>> releasesInFlight =
-      ConcurrentHashMap.newKeySet();
+  private final Set<CompletionStage<ReleaseReply>> releasesInFlight = ConcurrentHashMap.newKeySet();
 
   // Written once before anything is connected.
   private volatile @Nullable ShardReconnector reconnector;
@@ -224,7 +223,7 @@ final class RedlockNode implements ShardReconnector.Listener {
   /**
    * Deletes a lock's key if it has this value. If the node is down, retries after the reconnect.
    */
-  CompletionStage<FreePlain.Answer> release(Release release, String value) {
+  CompletionStage<ReleaseReply> release(Release release, String value) {
     ShardConnection connection;
     try {
       connection = connection();
@@ -235,9 +234,9 @@ final class RedlockNode implements ShardReconnector.Listener {
     return release(connection, release, value);
   }
 
-  private CompletionStage<FreePlain.Answer> release(
+  private CompletionStage<ReleaseReply> release(
       ShardConnection connection, Release release, String value) {
-    CompletionStage<FreePlain.Answer> released =
+    CompletionStage<ReleaseReply> released =
         track(release.send(connection))
             .whenComplete(
                 (reply, failure) -> {
@@ -268,7 +267,7 @@ final class RedlockNode implements ShardReconnector.Listener {
     try {
       ShardConnection current = connection();
       if (current != failed && deferredReleases.remove(value) != null) {
-        CompletionStage<FreePlain.Answer> unused = release(current, release, value);
+        CompletionStage<ReleaseReply> unused = release(current, release, value);
       }
     } catch (HoldfastException unavailable) {
       // The release is retried on the next connection.

@@ -3,9 +3,9 @@ package dev.holdfast.redis.replication;
 import dev.holdfast.redis.driver.DriverChannel;
 import dev.holdfast.redis.driver.ScriptCall;
 import dev.holdfast.redis.error.ConnectionDownException;
-import dev.holdfast.redis.script.MarkWrite;
 import dev.holdfast.redis.script.Script;
 import dev.holdfast.redis.script.ScriptRunner;
+import dev.holdfast.redis.script.SessionScripts;
 import dev.holdfast.redis.server.ServerInfo;
 import dev.holdfast.spi.StoreContext;
 import io.lettuce.core.RedisChannelHandler;
@@ -91,8 +91,9 @@ public final class ReplicaWaitConnection {
   }
 
   /** Writes a marker. A replica that has it also has every earlier write. */
-  CompletableFuture<MarkWrite.Answer> writeMarker(Marker marker) {
-    return MarkWrite.call(new MarkerRunner(marker.asking()), marker.key()).toCompletableFuture();
+  CompletableFuture<Boolean> writeMarker(Marker marker) {
+    return SessionScripts.markWrite(new MarkerRunner(marker.asking()), marker.key())
+        .toCompletableFuture();
   }
 
   /**

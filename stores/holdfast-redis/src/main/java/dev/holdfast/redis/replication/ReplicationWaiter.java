@@ -3,7 +3,6 @@ package dev.holdfast.redis.replication;
 import dev.holdfast.redis.error.ConnectionDownException;
 import dev.holdfast.redis.error.TooFewReplicasException;
 import dev.holdfast.redis.options.RedisOptions;
-import dev.holdfast.redis.script.MarkWrite;
 import dev.holdfast.redis.server.ServerInfo;
 import dev.holdfast.spi.DurationText;
 import dev.holdfast.spi.TimeSource;
@@ -183,7 +182,7 @@ public final class ReplicationWaiter {
   }
 
   private void sendRound(ReplicaWaitConnection connection, List<Waiter> waiters) {
-    Map<ReplicaWaitConnection.Marker, CompletableFuture<MarkWrite.Answer>> writes = new HashMap<>();
+    Map<ReplicaWaitConnection.Marker, CompletableFuture<Boolean>> writes = new HashMap<>();
     waiters.forEach(waiter -> writes.computeIfAbsent(waiter.marker(), connection::writeMarker));
     CompletableFuture<ServerInfo> replication = connection.replicationInfo();
     CompletableFuture<ReplicaCount> count = new CompletableFuture<>();
@@ -242,12 +241,12 @@ public final class ReplicationWaiter {
   /** Completes the waiters of a round, or carries them over to the next. */
   private void finishRound(
       List<Waiter> waiters,
-      Map<ReplicaWaitConnection.Marker, CompletableFuture<MarkWrite.Answer>> writes,
+      Map<ReplicaWaitConnection.Marker, CompletableFuture<Boolean>> writes,
       @Nullable ReplicaCount count,
       @Nullable Throwable failure) {
     List<Waiter> retries = new ArrayList<>();
     for (Waiter waiter : waiters) {
-      CompletableFuture<MarkWrite.Answer> write = writes.get(waiter.marker());
+      CompletableFuture<Boolean> write = writes.get(waiter.marker());
       if (failure != null || count == null || write == null) {
         waiter.result().completeExceptionally(failure == null ? unknownOutcome() : failure);
       } else if (write.isCompletedExceptionally()) {

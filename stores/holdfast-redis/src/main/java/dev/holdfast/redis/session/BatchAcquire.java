@@ -1,11 +1,6 @@
 package dev.holdfast.redis.session;
 
-import dev.holdfast.redis.layout.LeaseMillis;
-import dev.holdfast.redis.layout.PartyText;
-import dev.holdfast.redis.script.RequestLocks;
-import dev.holdfast.redis.script.RequestLocks.Answer;
-import dev.holdfast.redis.script.RequestLocks.Goal;
-import dev.holdfast.redis.script.RequestLocks.Part;
+import dev.holdfast.redis.script.LockScripts;
 import dev.holdfast.spi.Grant;
 import dev.holdfast.spi.Request;
 import dev.holdfast.spi.RequestAnswer;
@@ -31,21 +26,21 @@ final class BatchAcquire {
   }
 
   CompletionStage<List<RequestAnswer>> acquire(List<Request> requests, boolean allOrNone) {
-    return new Batch(requests, allOrNone ? Goal.ALL : Goal.SOME).acquireRemaining();
+    return new Batch(requests, allOrNone).acquireRemaining();
   }
 
   /** The progress of one call. Its steps run sequentially. */
   private final class Batch {
 
     private final List<Request> requests;
-    private final Goal goal;
+    private final boolean allOrNone;
     // Parallel to requests. The pending indexes are those without an answer, in order.
     private final List<RequestAnswer> answers;
     private final List<Integer> pendingIndexes = new ArrayList<>();
 
-    Batch(List<Request> requests, Goal goal) {
+    Batch(List<Request> requests, boolean allOrNone) {
       this.requests = requests;
-      this.goal = goal;
+      this.allOrNone = allOrNone;
       this.answers =
           new ArrayList<>(Collections.nCopies(requests.size(), new RequestAnswer.Refused()));
       for (int i = 0; i < requests.size(); i++) {
@@ -57,45 +52,32 @@ final class BatchAcquire {
       if (pendingIndexes.isEmpty()) {
         return firstAnswers(requests.size());
       }
-      List<Part> entries =
-          pendingIndexes.stream().map(index -> toEntry(requests.get(index))).toList();
-      String name = requests.get(pendingIndexes.get(0)).resource().name();
+      List<Request> pending = pendingIndexes.stream().map(requests::get).toList();
+      String name = pending.get(0).resource().name();
+      List<RequestAnswer> gone = List.of(new RequestAnswer.Gone());
       return session.call(
           name,
-          List.of(new RequestAnswer.Gone()),
+          gone,
           state ->
-              RequestLocks.call(
-                      state.connection(), shard.keys.sessions(), state.caller(), goal, entries)
-                  .thenCompose(reply -> onReply(state, name, reply)));
+              LockScripts.requestMany(
+                      state.connection(), shard.keys, state.caller(), pending, allOrNone)
+                  .thenCompose(
+                      result ->
+                          session.resolve(
+                              state,
+                              name,
+                              CompletableFuture.completedFuture(gone),
+                              result.map(this::onReply))));
     }
 
-    private Part toEntry(Request request) {
-      return new Part(
-          shard.keys.lock(request.resource()).record(),
-          request.id().value(),
-          request.leaseTime().map(LeaseMillis::of).orElse(0L),
-          PartyText.ofRequest(request.thread(), request.note()));
-    }
-
-    private CompletionStage<List<RequestAnswer>> onReply(
-        SessionState state, String name, Answer reply) {
-      if (reply instanceof Answer.All all) {
-        recordGrants(all.sequences());
+    private CompletionStage<List<RequestAnswer>> onReply(LockScripts.MultiGrant reply) {
+      if (reply.stoppedAt() < 0) {
+        recordGrants(reply.sequences());
         return firstAnswers(requests.size());
       }
-      if (reply instanceof Answer.Stopped stopped) {
-        int index = pendingIndexes.get(stopped.place());
-        recordGrants(stopped.sequences());
-        return stopped.held() ? stopAt(index) : acquireIndividually(index);
-      }
-      return switch ((Answer.Plain) reply) {
-        case GONE -> {
-          session.markGone(state);
-          yield CompletableFuture.completedFuture(List.of(new RequestAnswer.Gone()));
-        }
-        case EXHAUSTED -> throw shard.errors.sequenceExhausted(name);
-        case STALE -> throw session.staleConnectionError(name);
-      };
+      int index = pendingIndexes.get(reply.stoppedAt());
+      recordGrants(reply.sequences());
+      return reply.held() ? stopAt(index) : acquireIndividually(index);
     }
 
     private void recordGrants(List<Long> sequences) {
@@ -123,7 +105,7 @@ final class BatchAcquire {
     /** Stops at a request that was not granted. An all-or-none batch releases its grants. */
     private CompletionStage<List<RequestAnswer>> stopAt(int index) {
       CompletionStage<Boolean> released = CompletableFuture.completedFuture(true);
-      for (int i = 0; goal == Goal.ALL && i < requests.size(); i++) {
+      for (int i = 0; allOrNone && i < requests.size(); i++) {
         if (answers.get(i) instanceof RequestAnswer.Granted) {
           Request granted = requests.get(i);
           answers.set(i, new RequestAnswer.Refused());

@@ -2,8 +2,8 @@ package dev.holdfast.redis.session;
 
 import dev.holdfast.redis.connection.ShardConnection;
 import dev.holdfast.redis.script.Caller;
-import dev.holdfast.redis.script.CloseSession;
-import dev.holdfast.redis.script.ReleaseLock;
+import dev.holdfast.redis.script.LockScripts;
+import dev.holdfast.redis.script.SessionScripts;
 import dev.holdfast.spi.SessionListener.Known;
 import dev.holdfast.store.support.Futures;
 import java.lang.System.Logger;
@@ -67,7 +67,7 @@ public final class ClosedSessionCleanup {
     Releases releases = new Releases(shard, connection, caller, deadlineNanos);
     return SessionOpener.open(shard, connection, caller.session(), Duration.ofSeconds(30))
         .thenCompose(opened -> releases.releaseInChunks(locks))
-        .thenCompose(released -> CloseSession.call(connection, shard.keys, caller))
+        .thenCompose(released -> SessionScripts.close(connection, shard.keys, caller, ""))
         .handle(
             (closed, failure) -> {
               if (failure != null) {
@@ -95,13 +95,10 @@ public final class ClosedSessionCleanup {
     }
 
     private CompletionStage<Void> release(Known held) {
-      return ReleaseLock.call(
-              connection, shard.keys.lock(held.resource()), caller, held.id().value())
+      return LockScripts.release(connection, shard.keys.lock(held.resource()), caller, held.id())
           .thenCompose(
-              reply ->
-                  reply instanceof ReleaseLock.Answer.Done done
-                          && done.after() == ReleaseLock.After.MORE
-                          && hasTimeLeft()
+              result ->
+                  result.hasMore() && hasTimeLeft()
                       ? release(held)
                       : CompletableFuture.completedFuture(null));
     }

@@ -5,23 +5,17 @@ import dev.holdfast.redis.connection.ShardConnection;
 import dev.holdfast.redis.latch.LatchOperations;
 import dev.holdfast.redis.layout.LeaseMillis;
 import dev.holdfast.redis.layout.LockKeys;
-import dev.holdfast.redis.layout.PartyText;
-import dev.holdfast.redis.script.AcknowledgeRevocation;
-import dev.holdfast.redis.script.CloseSession;
-import dev.holdfast.redis.script.HoldLock;
-import dev.holdfast.redis.script.ReleaseLock;
-import dev.holdfast.redis.script.RequestLock;
-import dev.holdfast.redis.script.RequestLock.Units;
-import dev.holdfast.redis.script.RequestLock.WaitMode;
-import dev.holdfast.redis.script.SettleLock;
+import dev.holdfast.redis.script.LockScripts;
+import dev.holdfast.redis.script.ScriptResult;
+import dev.holdfast.redis.script.SessionScripts;
 import dev.holdfast.redis.session.SessionState.Phase;
-import dev.holdfast.spi.Grant;
 import dev.holdfast.spi.HoldAnswer;
 import dev.holdfast.spi.LatchAnswer;
 import dev.holdfast.spi.LatchRequest;
 import dev.holdfast.spi.PermitsAnswer;
 import dev.holdfast.spi.PermitsChange;
 import dev.holdfast.spi.ReleaseAnswer;
+import dev.holdfast.spi.ReleaseAnswer.Outcome;
 import dev.holdfast.spi.RenewAnswer;
 import dev.holdfast.spi.Request;
 import dev.holdfast.spi.RequestAnswer;
@@ -127,82 +121,40 @@ public final class RedisSession implements StoreSession {
   }
 
   private CompletionStage<RequestAnswer> acquire(Request request) {
-    Units units = PermitOperations.unitsOf(request);
-    boolean mayWait = request.mayWait() && units != Units.FREE;
-    WaitMode waitMode = mayWait ? request.fair() ? WaitMode.FAIR : WaitMode.WAIT : WaitMode.ONCE;
-    LockKeys keys = shard.keys.lock(request.resource());
     long leaseMillis = request.leaseTime().map(LeaseMillis::of).orElse(0L);
-    String description = PartyText.ofRequest(request.thread(), request.note());
     return replicaConfirmation.track(
-        this,
-        request,
-        leaseMillis,
-        sentLeaseMillis ->
-            sendAcquire(request, keys, units, sentLeaseMillis, waitMode, description));
+        this, request, leaseMillis, millis -> sendAcquire(request, millis));
   }
 
-  private CompletionStage<RequestAnswer> sendAcquire(
-      Request request,
-      LockKeys keys,
-      Units units,
-      long leaseMillis,
-      WaitMode waitMode,
-      String description) {
-    String id = request.id().value();
-    return this.<RequestAnswer>call(
+  private CompletionStage<RequestAnswer> sendAcquire(Request request, long leaseMillis) {
+    LockKeys keys = shard.keys.lock(request.resource());
+    return call(
         request.resource().name(),
         new RequestAnswer.Gone(),
         current ->
-            RequestLock.call(
-                    current.connection(),
-                    keys,
-                    current.caller(),
-                    id,
-                    units,
-                    leaseMillis,
-                    waitMode,
-                    description)
+            LockScripts.request(current.connection(), keys, current.caller(), request, leaseMillis)
                 .thenCompose(
-                    reply ->
-                        reply == RequestLock.Answer.Plain.MORE
-                            ? sendAcquire(request, keys, units, leaseMillis, waitMode, description)
-                            : replicaConfirmation.confirmGrant(
-                                current,
-                                request.id(),
-                                subscription.compensateIfUnsubscribed(
-                                    current.connection(),
-                                    toRequestAnswer(current, request.resource(), reply)),
-                                () -> release(request.resource(), keys, request.id(), false))));
+                    result ->
+                        result.hasMore()
+                            ? sendAcquire(request, leaseMillis)
+                            : onAcquireResult(current, request, keys, result)));
   }
 
-  private RequestAnswer toRequestAnswer(
-      SessionState stateAtSend, ResourceId resource, RequestLock.Answer reply) {
-    if (reply instanceof RequestLock.Answer.Granted granted) {
-      shard.observeSequence(granted.sequence());
-      return new RequestAnswer.Granted(new Grant(granted.sequence(), granted.othersWait()));
+  private CompletionStage<RequestAnswer> onAcquireResult(
+      SessionState stateAtSend,
+      Request request,
+      LockKeys keys,
+      ScriptResult<RequestAnswer> result) {
+    RequestAnswer answer =
+        resolve(stateAtSend, request.resource().name(), new RequestAnswer.Gone(), result);
+    if (answer instanceof RequestAnswer.Granted granted) {
+      shard.observeSequence(granted.grant().sequence());
     }
-    if (reply instanceof RequestLock.Answer.Shared shared) {
-      shard.observeSequence(shared.sequence());
-      return new RequestAnswer.Granted(
-          new Grant(shared.sequence(), shared.othersWait()), shared.units());
-    }
-    if (reply instanceof RequestLock.Answer.TooLarge tooLarge) {
-      return new RequestAnswer.TooLarge(tooLarge.permits());
-    }
-    if (reply instanceof RequestLock.Answer.Queued queued) {
-      return new RequestAnswer.Queued(queued.place(), queued.holderRemaining());
-    }
-    return switch ((RequestLock.Answer.Plain) reply) {
-      case REFUSED -> new RequestAnswer.Refused();
-      case NOT_SET -> new RequestAnswer.NotSet();
-      case GONE -> {
-        markGone(stateAtSend);
-        yield new RequestAnswer.Gone();
-      }
-      case EXHAUSTED -> throw shard.errors.sequenceExhausted(resource.name());
-      case STALE -> throw staleConnectionError(resource.name());
-      case MORE -> throw new IllegalStateException("Handled before");
-    };
+    return replicaConfirmation.confirmGrant(
+        stateAtSend,
+        request.id(),
+        subscription.compensateIfUnsubscribed(stateAtSend.connection(), answer),
+        () -> release(request.resource(), keys, request.id(), false));
   }
 
   @Override
@@ -231,37 +183,25 @@ public final class RedisSession implements StoreSession {
     if (state().isEnded()) {
       return answerReleaseOfEndedSession(resource);
     }
+    ReleaseAnswer gone = new ReleaseAnswer(Outcome.GONE, false);
     return call(
         resource.name(),
-        new ReleaseAnswer(ReleaseAnswer.Outcome.GONE, false),
+        gone,
         current ->
-            ReleaseLock.call(current.connection(), keys, current.caller(), id.value())
+            LockScripts.release(current.connection(), keys, current.caller(), id)
                 .thenCompose(
-                    reply -> onReleaseReply(current, resource, keys, id, foundBefore, reply)));
-  }
-
-  private CompletionStage<ReleaseAnswer> onReleaseReply(
-      SessionState stateAtSend,
-      ResourceId resource,
-      LockKeys keys,
-      RequestId id,
-      boolean foundBefore,
-      ReleaseLock.Answer reply) {
-    if (reply instanceof ReleaseLock.Answer.Done done) {
-      boolean found = foundBefore || done.found();
-      if (done.after() == ReleaseLock.After.MORE) {
-        return release(resource, keys, id, found);
-      }
-      return CompletableFuture.completedFuture(
-          new ReleaseAnswer(
-              found ? ReleaseAnswer.Outcome.RELEASED : ReleaseAnswer.Outcome.NOT_HOLDING,
-              done.after() == ReleaseLock.After.HELD));
-    }
-    if (reply == ReleaseLock.Answer.Plain.STALE) {
-      throw staleConnectionError(resource.name());
-    }
-    markGone(stateAtSend);
-    return answerReleaseOfEndedSession(resource);
+                    result -> {
+                      ReleaseAnswer answer = resolve(current, resource.name(), gone, result);
+                      if (answer.outcome() == Outcome.GONE) {
+                        return answerReleaseOfEndedSession(resource);
+                      }
+                      boolean found = foundBefore || answer.outcome() == Outcome.RELEASED;
+                      Outcome outcome = found ? Outcome.RELEASED : Outcome.NOT_HOLDING;
+                      return result.hasMore()
+                          ? release(resource, keys, id, found)
+                          : CompletableFuture.completedFuture(
+                              new ReleaseAnswer(outcome, answer.heldByOther()));
+                    }));
   }
 
   /** The request ended with the session. Only whether another client holds the lock is unknown. */
@@ -269,36 +209,18 @@ public final class RedisSession implements StoreSession {
     return shard
         .admin
         .inspectHead(resource)
-        .thenApply(
-            head ->
-                new ReleaseAnswer(ReleaseAnswer.Outcome.GONE, !head.view().holders().isEmpty()));
+        .thenApply(head -> new ReleaseAnswer(Outcome.GONE, !head.view().holders().isEmpty()));
   }
 
   @Override
   public CompletionStage<SettleAnswer> settle(
       ResourceId resource, RequestId id, Duration leaseTime) {
     LockKeys keys = shard.keys.lock(resource);
-    return call(
+    long millis = LeaseMillis.of(leaseTime);
+    return runScript(
         resource.name(),
         SettleAnswer.NOT_HOLDING,
-        current ->
-            SettleLock.call(
-                    current.connection(),
-                    keys,
-                    current.caller(),
-                    id.value(),
-                    LeaseMillis.of(leaseTime))
-                .thenApply(
-                    reply ->
-                        switch (reply) {
-                          case SETTLED -> SettleAnswer.SETTLED;
-                          case NOT_HOLDING -> SettleAnswer.NOT_HOLDING;
-                          case GONE -> {
-                            markGone(current);
-                            yield SettleAnswer.NOT_HOLDING;
-                          }
-                          case STALE -> throw staleConnectionError(resource.name());
-                        }));
+        current -> LockScripts.settle(current.connection(), keys, current.caller(), id, millis));
   }
 
   @Override
@@ -310,8 +232,9 @@ public final class RedisSession implements StoreSession {
         resource.name(),
         HoldAnswer.NOT_HOLDING,
         current ->
-            HoldLock.call(current.connection(), keys, current.caller(), id.value(), millis)
-                .thenApply(reply -> toHoldAnswer(current, resource, reply))
+            LockScripts.holdAtLeast(current.connection(), keys, current.caller(), id, millis)
+                .thenApply(
+                    result -> resolve(current, resource.name(), HoldAnswer.NOT_HOLDING, result))
                 .thenCompose(
                     reply ->
                         shard.requiresReplicas && millis > 0 && reply == HoldAnswer.STORED
@@ -320,17 +243,6 @@ public final class RedisSession implements StoreSession {
                                 .awaitReplication(shard.keys.replicationMarker())
                                 .thenApply(confirmed -> reply)
                             : CompletableFuture.completedFuture(reply)));
-  }
-
-  private HoldAnswer toHoldAnswer(
-      SessionState stateAtSend, ResourceId resource, HoldLock.Answer reply) {
-    if (reply == HoldLock.Answer.STALE) {
-      throw staleConnectionError(resource.name());
-    }
-    if (reply == HoldLock.Answer.GONE) {
-      markGone(stateAtSend);
-    }
-    return reply == HoldLock.Answer.STORED ? HoldAnswer.STORED : HoldAnswer.NOT_HOLDING;
   }
 
   @Override
@@ -345,18 +257,13 @@ public final class RedisSession implements StoreSession {
 
   @Override
   public CompletionStage<Void> acknowledge(RequestId id) {
-    return this.<AcknowledgeRevocation.Answer>call(
+    return runScript(
             "",
-            AcknowledgeRevocation.Answer.GONE,
+            false,
             current ->
-                AcknowledgeRevocation.call(
-                    current.connection(), shard.keys, current.caller(), id.value()))
-        .thenAccept(
-            reply -> {
-              if (reply == AcknowledgeRevocation.Answer.STALE) {
-                throw staleConnectionError("");
-              }
-            });
+                SessionScripts.acknowledgeRevocation(
+                    current.connection(), shard.keys, current.caller(), id))
+        .thenAccept(acknowledged -> {});
   }
 
   @Override
@@ -379,14 +286,9 @@ public final class RedisSession implements StoreSession {
     return translateFailure(
         before,
         "",
-        CloseSession.call(connection, shard.keys, before.caller())
-            .thenCompose(
-                reply -> {
-                  if (reply == CloseSession.Answer.STALE) {
-                    throw staleConnectionError("");
-                  }
-                  return connection.subscriptions().awaitMessages();
-                })
+        SessionScripts.close(connection, shard.keys, before.caller(), "")
+            .thenApply(result -> resolve(before, "", false, result))
+            .thenCompose(closed -> connection.subscriptions().awaitMessages())
             .whenComplete(
                 (closed, failure) ->
                     connection.subscriptions().unsubscribe(shard.keys.channel(before.id())))
@@ -405,17 +307,47 @@ public final class RedisSession implements StoreSession {
     };
   }
 
+  /** Like {@link #call}, for a single script. Repeats it while it reports remaining work. */
+  public <T> CompletionStage<T> runScript(
+      String lockName, T ifEnded, Function<SessionState, CompletionStage<ScriptResult<T>>> script) {
+    return call(
+        lockName,
+        ifEnded,
+        current ->
+            script
+                .apply(current)
+                .thenCompose(
+                    result ->
+                        result.hasMore()
+                            ? runScript(lockName, ifEnded, script)
+                            : CompletableFuture.completedFuture(
+                                resolve(current, lockName, ifEnded, result))));
+  }
+
+  /**
+   * Returns a script's value. If the script reported the session gone, ends the session and returns
+   * {@code ifGone}; throws if it rejected the call for another reason.
+   */
+  <T> T resolve(SessionState stateAtSend, String lockName, T ifGone, ScriptResult<T> result) {
+    return switch (result.status()) {
+      case DONE, MORE -> result.get();
+      case GONE -> {
+        markGone(stateAtSend);
+        yield ifGone;
+      }
+      case STALE ->
+          throw shard.errors.unavailable(
+              "rejected a command from a replaced connection", lockName, null);
+      case EXHAUSTED -> throw shard.errors.sequenceExhausted(lockName);
+    };
+  }
+
   private <T> CompletionStage<T> translateFailure(
       SessionState stateAtSend, String lockName, CompletionStage<T> reply) {
     return Futures.mapFailure(
         reply,
         cause ->
             shard.errors.forServer(stateAtSend.connection().server()).translate(cause, lockName));
-  }
-
-  public HoldfastException staleConnectionError(String lockName) {
-    return shard.errors.unavailable(
-        "rejected a command from a replaced connection", lockName, null);
   }
 
   public SessionState state() {

@@ -2,7 +2,7 @@ package dev.holdfast.redis.session;
 
 import dev.holdfast.redis.connection.ShardConnection;
 import dev.holdfast.redis.layout.ShardKeys;
-import dev.holdfast.redis.script.OpenSession;
+import dev.holdfast.redis.script.SessionScripts;
 import java.time.Duration;
 import java.util.concurrent.CompletionStage;
 
@@ -15,7 +15,7 @@ public final class SessionOpener {
   public static CompletionStage<Void> open(
       ShardContext shard, ShardConnection connection, String id, Duration ttl) {
     long sentNanos = shard.context.time().nanos();
-    return OpenSession.call(
+    return SessionScripts.open(
             connection,
             shard.keys,
             connection.caller(id),
@@ -24,13 +24,13 @@ public final class SessionOpener {
             shard.clientDescription())
         .thenAccept(
             reply -> {
-              if (reply instanceof OpenSession.Answer.Opened opened) {
+              if (reply instanceof SessionScripts.Opened opened) {
                 shard.clockStepDetector.observe(
                     connection, opened.serverMillis(), sentNanos, shard.context.time().nanos());
                 if (opened.sweepDue()) {
                   shard.sweeper.start(connection);
                 }
-              } else if (reply instanceof OpenSession.Answer.OtherLayout other) {
+              } else if (reply instanceof SessionScripts.OtherLayout other) {
                 throw shard.errors.layoutMismatch(
                     shard.keys.layout(), other.version(), ShardKeys.LAYOUT_VERSION);
               } else {

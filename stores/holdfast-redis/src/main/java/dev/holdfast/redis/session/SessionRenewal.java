@@ -4,7 +4,9 @@ import static java.util.stream.Collectors.toSet;
 
 import dev.holdfast.redis.connection.ShardConnection;
 import dev.holdfast.redis.error.ConnectionDownException;
-import dev.holdfast.redis.script.ExtendSession;
+import dev.holdfast.redis.script.ScriptResult;
+import dev.holdfast.redis.script.SessionScripts;
+import dev.holdfast.redis.script.SessionScripts.Renewed;
 import dev.holdfast.spi.DurationText;
 import dev.holdfast.spi.RenewAnswer;
 import dev.holdfast.spi.Scheduler;
@@ -38,12 +40,14 @@ final class SessionRenewal {
           ShardConnection connection = state.connection();
           long sentNanos = shard.context.time().nanos();
           connection.subscriptions().checkMessageChannel();
-          CompletableFuture<ExtendSession.Answer> reply =
-              ExtendSession.call(connection, shard.keys, state.caller(), held)
+          CompletableFuture<ScriptResult<Renewed>> reply =
+              SessionScripts.renew(connection, shard.keys, state.caller(), held)
                   .toCompletableFuture();
           failConnectionIfSilent(connection, reply);
           return reply
-              .thenApply(result -> toRenewAnswer(state, result, sentNanos, held))
+              .thenApply(
+                  result -> result.map(renewed -> onRenewed(state, renewed, sentNanos, held)))
+              .thenApply(result -> session.resolve(state, "", RenewAnswer.GONE, result))
               .thenCompose(result -> replicaConfirmation.confirmRenewal(state, sentNanos, result));
         });
   }
@@ -71,26 +75,19 @@ final class SessionRenewal {
     var unused = reply.whenComplete((result, failure) -> timer.cancel());
   }
 
-  private RenewAnswer toRenewAnswer(
-      SessionState state, ExtendSession.Answer result, long sentNanos, List<Known> held) {
-    if (result instanceof ExtendSession.Answer.Extended extended) {
-      shard.clockStepDetector.observe(
-          state.connection(), extended.serverMillis(), sentNanos, shard.context.time().nanos());
-      // Reported first, because a forcibly revoked lease is also listed as missing.
-      session.messages().reportRevocations(extended.notes());
-      if (!extended.missing().isEmpty()) {
-        session
-            .events()
-            .onMissing(
-                extended.missing().stream().map(index -> held.get(index).id()).collect(toSet()));
-      }
-      shard.sweeper.startIfDue(state.connection());
-      return RenewAnswer.RENEWED;
+  private RenewAnswer onRenewed(
+      SessionState state, Renewed renewed, long sentNanos, List<Known> held) {
+    shard.clockStepDetector.observe(
+        state.connection(), renewed.serverMillis(), sentNanos, shard.context.time().nanos());
+    // Reported first, because a forcibly revoked lease is also listed as missing.
+    session.messages().reportRevocations(renewed.revocations());
+    if (!renewed.missing().isEmpty()) {
+      session
+          .events()
+          .onMissing(
+              renewed.missing().stream().map(index -> held.get(index).id()).collect(toSet()));
     }
-    if (result == ExtendSession.Answer.Plain.GONE) {
-      session.markGone(state);
-      return RenewAnswer.GONE;
-    }
-    throw session.staleConnectionError("");
+    shard.sweeper.startIfDue(state.connection());
+    return RenewAnswer.RENEWED;
   }
 }

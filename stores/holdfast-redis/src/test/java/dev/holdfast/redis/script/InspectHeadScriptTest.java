@@ -30,17 +30,17 @@ class InspectHeadScriptTest {
     fixture.close();
   }
 
-  private InspectHead.Reply inspectFirstTwo() {
+  private AdminScripts.Head inspectFirstTwo() {
     Map<String, String> before = fixture.snapshot();
     Object reply = fixture.run(Script.INSPECT_HEAD, fixture.lock().forInspection(), "2");
     assertThat(fixture.snapshot()).isEqualTo(before);
-    return InspectHead.parse(((List<?>) reply).stream().map(String::valueOf).toList());
+    return AdminScripts.parseHead(((List<?>) reply).stream().map(String::valueOf).toList());
   }
 
   @Test
   void aFreeLockHasNoRows() {
     assertThat(inspectFirstTwo())
-        .isEqualTo(new InspectHead.Reply(0, 0, 0, Integer.MAX_VALUE, List.of()));
+        .isEqualTo(new AdminScripts.Head(0, 0, 0, Integer.MAX_VALUE, List.of()));
   }
 
   @Test
@@ -50,9 +50,9 @@ class InspectHeadScriptTest {
 
     fixture.waiter("r3", "s");
 
-    InspectHead.Reply reply = inspectFirstTwo();
+    AdminScripts.Head reply = inspectFirstTwo();
     assertThat(reply.omittedWaiters()).isEqualTo(1);
-    assertThat(reply.rows()).extracting(InspectLock.Row::request).containsExactly("", "r2");
+    assertThat(reply.rows()).extracting(AdminScripts.Row::request).containsExactly("", "r2");
   }
 
   @Test
@@ -63,9 +63,9 @@ class InspectHeadScriptTest {
       fixture.sharer("r" + i, "s", 3);
     }
 
-    InspectHead.Reply reply = inspectFirstTwo();
+    AdminScripts.Head reply = inspectFirstTwo();
 
-    assertThat(reply).isEqualTo(new InspectHead.Reply(3, 9, 0, 20, reply.rows()));
+    assertThat(reply).isEqualTo(new AdminScripts.Head(3, 9, 0, 20, reply.rows()));
     assertThat(reply.rows()).hasSize(2);
   }
 }

@@ -3,9 +3,10 @@ package dev.holdfast.redis.script;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 
+import dev.holdfast.spi.Grant;
+import dev.holdfast.spi.RequestAnswer;
 import dev.holdfast.spi.Token;
 import java.util.List;
-import java.util.function.Function;
 import net.jqwik.api.Arbitraries;
 import net.jqwik.api.Arbitrary;
 import net.jqwik.api.ForAll;
@@ -23,31 +24,31 @@ class ReplyPropertiesTest {
       @ForAll @IntRange(min = 1) int units) {
     String digits = "%016d".formatted(sequence);
 
-    assertThat(RequestLock.parse("granted " + digits + " others"))
-        .isEqualTo(new RequestLock.Answer.Granted(sequence, true));
-    assertThat(RequestLock.parse("shared " + digits + " alone " + units))
-        .isEqualTo(new RequestLock.Answer.Shared(sequence, false, units));
-    assertThat(RequestLocks.parse("all 1," + digits))
-        .isEqualTo(new RequestLocks.Answer.All(List.of(1L, sequence)));
-    assertThat(TakePlain.parse("granted " + sequence))
-        .isEqualTo(new TakePlain.Answer.Granted(sequence));
+    assertThat(value(Script.REQUEST_LOCK, "granted " + digits + " others"))
+        .isEqualTo(new RequestAnswer.Granted(new Grant(sequence, true)));
+    assertThat(value(Script.REQUEST_LOCK, "shared " + digits + " alone " + units))
+        .isEqualTo(new RequestAnswer.Granted(new Grant(sequence, false), units));
+    assertThat(value(Script.REQUEST_LOCKS, "all 1," + digits))
+        .isEqualTo(new LockScripts.MultiGrant(List.of(1L, sequence), -1, false));
+    assertThat(StubbedCalls.parse(Script.TAKE_PLAIN, "granted " + sequence))
+        .isEqualTo(new PlainLockScripts.Granted(sequence));
   }
 
   @Property(seed = "2")
   void malformedSequence_isAnError(@ForAll("malformedSequences") String word) {
-    assertRejected(RequestLock::parse, "granted " + word + " alone");
-    assertRejected(RequestLock::parse, "shared " + word + " alone 1");
-    assertRejected(RequestLocks::parse, "all 1," + word);
-    assertRejected(RequestLocks::parse, "held 3 1," + word);
-    assertRejected(TakePlain::parse, "granted " + word);
+    assertRejected(Script.REQUEST_LOCK, "granted " + word + " alone");
+    assertRejected(Script.REQUEST_LOCK, "shared " + word + " alone 1");
+    assertRejected(Script.REQUEST_LOCKS, "all 1," + word);
+    assertRejected(Script.REQUEST_LOCKS, "held 3 1," + word);
+    assertRejected(Script.TAKE_PLAIN, "granted " + word);
   }
 
   @Property(seed = "3")
   void unknownReply_isAnError(@ForAll String text) {
-    assertRejected(RequestLock::parse, "?" + text);
-    assertRejected(RequestLock::parse, "granted 1 alone?" + text);
-    assertRejected(RequestLocks::parse, "?" + text);
-    assertRejected(TakePlain::parse, "?" + text);
+    assertRejected(Script.REQUEST_LOCK, "?" + text);
+    assertRejected(Script.REQUEST_LOCK, "granted 1 alone?" + text);
+    assertRejected(Script.REQUEST_LOCKS, "?" + text);
+    assertRejected(Script.TAKE_PLAIN, "?" + text);
   }
 
   @Provide
@@ -58,12 +59,13 @@ class ReplyPropertiesTest {
         Arbitraries.strings().withChars("019-.e ").filter(word -> !word.matches("\\d+")));
   }
 
-  private static void assertRejected(Function<String, ?> parser, String reply) {
+  private static Object value(Script script, String reply) {
+    return ((ScriptResult<?>) StubbedCalls.parse(script, reply)).get();
+  }
+
+  private static void assertRejected(Script script, String reply) {
     assertThatIllegalStateException()
-        .isThrownBy(
-            () -> {
-              var unused = parser.apply(reply);
-            })
+        .isThrownBy(() -> StubbedCalls.parse(script, reply))
         .withMessageContaining("unexpected reply");
   }
 }

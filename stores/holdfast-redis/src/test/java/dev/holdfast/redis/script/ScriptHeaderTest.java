@@ -6,8 +6,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
-import java.lang.reflect.InvocationTargetException;
-import java.lang.reflect.Method;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -159,18 +157,6 @@ class ScriptHeaderTest {
     return replies;
   }
 
-  private static Object parse(Script script, String line) throws Exception {
-    Matcher caller = Pattern.compile("\nCalled by   (\\w+)\n").matcher(header(script));
-    assertThat(caller.find()).isTrue();
-    Class<?> type = Class.forName("dev.holdfast.redis.script." + caller.group(1));
-    Method parse = type.getDeclaredMethod("parse", String.class);
-    try {
-      return parse.invoke(null, line);
-    } catch (InvocationTargetException thrown) {
-      throw (Exception) thrown.getCause();
-    }
-  }
-
   private static Stream<Script> scriptsWithAStringReply() {
     return scripts()
         .filter(
@@ -183,12 +169,12 @@ class ScriptHeaderTest {
 
   @ParameterizedTest
   @MethodSource("scriptsWithAStringReply")
-  void documentedReplies_parseToDistinctResults(Script script) throws Exception {
+  void documentedReplies_parseToDistinctResults(Script script) {
     Set<String> lines = documentedReplies(script);
     assertThat(lines).isNotEmpty();
     Set<Object> parsed = new LinkedHashSet<>();
     for (String line : lines) {
-      parsed.add(parse(script, line));
+      parsed.add(StubbedCalls.parse(script, line));
     }
     assertThat(parsed).hasSameSizeAs(lines);
   }
@@ -197,7 +183,7 @@ class ScriptHeaderTest {
   @MethodSource("scriptsWithAStringReply")
   void unknownReply_throwsIllegalStateException(Script script) {
     for (String line : List.of("", "unheard-of", "unheard-of 7", "granted", "queued x y")) {
-      assertThatThrownBy(() -> parse(script, line))
+      assertThatThrownBy(() -> StubbedCalls.parse(script, line))
           .isInstanceOf(IllegalStateException.class)
           .hasMessageContaining(script.file());
     }

@@ -1,0 +1,120 @@
+package dev.holdfast.redis.script;
+
+import static dev.holdfast.redis.script.ScriptReply.enumParser;
+import static dev.holdfast.redis.script.ScriptReply.run;
+
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+
+/** Calls the scripts for the hash in which Redisson stores a lock. */
+public final class HashScripts {
+
+  private HashScripts() {}
+
+  /** The reply to an acquire. */
+  public sealed interface AcquireReply {}
+
+  /** The request holds the hash. */
+  public record Acquired() implements AcquireReply {}
+
+  /** Another holder has the hash, which expires after {@code remaining} unless renewed. */
+  public record Busy(Duration remaining) implements AcquireReply {}
+
+  /** The key holds other data. */
+  public record NotALock() implements AcquireReply {}
+
+  /** The reply to a change of the expiry. */
+  public enum ExpireReply {
+    /** The request held the hash. */
+    DONE,
+    /** The request held the hash, and a waiter was notified. */
+    NOTIFIED,
+    /** The key does not belong to the request. */
+    OTHER,
+    /** The key is missing. */
+    NONE;
+
+    /** Whether the request held the hash. */
+    public boolean found() {
+      return this == DONE || this == NOTIFIED;
+    }
+  }
+
+  /**
+   * The expiry to set, in milliseconds.
+   *
+   * @param lease how long the lease needs the hash; -1 if unknown
+   * @param minimum the minimum hold; -1 keeps the current one
+   */
+  public record Expiry(long lease, long minimum) {
+    /** Ends the lease and keeps its minimum hold. */
+    public static final Expiry RELEASE = of(0);
+
+    /** Ends the minimum hold and keeps the lease. */
+    public static final Expiry NO_MINIMUM = new Expiry(-1, 0);
+
+    /** Changes nothing, and only checks the holder. */
+    public static final Expiry UNCHANGED = of(-1);
+
+    /** Ends both the lease and the minimum hold. */
+    public static final Expiry DELETE = new Expiry(0, 0);
+
+    /** Renews the lease and keeps its minimum hold. */
+    public static Expiry of(long lease) {
+      return new Expiry(lease, -1);
+    }
+  }
+
+  /** A Redisson client's id and thread id, and the time until its lock expires. */
+  public record Owner(String client, String thread, Duration remaining) {}
+
+  /** Acquires the hash for the native grant with the given sequence. */
+  public static CompletionStage<AcquireReply> acquire(
+      ScriptRunner runner, String key, String field, long sequence, long millis) {
+    String[] keys = {key};
+    return run(
+        runner, Script.ACQUIRE_HASH, HashScripts::parseAcquire, keys, field, sequence, millis);
+  }
+
+  private static AcquireReply parseAcquire(ScriptReply reply) {
+    return switch (reply.prefix()) {
+      case "acquired" -> new Acquired();
+      case "busy " -> new Busy(reply.toDuration(reply.rest(1)));
+      case "no-lock" -> new NotALock();
+      default -> throw reply.unexpected();
+    };
+  }
+
+  /**
+   * Sets the expiry of the hash.
+   *
+   * @param sequence the sequence of the native grant; 0 for any
+   * @param sharded whether the server is sent the script's sharded variant
+   */
+  public static CompletionStage<ExpireReply> expire(
+      ScriptRunner runner,
+      String key,
+      String field,
+      long sequence,
+      Expiry expiry,
+      String channel,
+      boolean sharded) {
+    Object[] arguments = {
+      field, sequence, expiry.lease(), expiry.minimum(), channel, sharded ? "PUBLISH" : ""
+    };
+    String[] keys = {key};
+    return run(runner, Script.EXPIRE_HASH, enumParser(ExpireReply.class), keys, arguments);
+  }
+
+  /** Reads the holder; empty unless the key is a lock that Redisson holds. */
+  public static CompletionStage<Optional<Owner>> inspect(ScriptRunner runner, String key) {
+    return run(runner, Script.INSPECT_HASH, HashScripts::parseOwner, new String[] {key});
+  }
+
+  private static Optional<Owner> parseOwner(ScriptReply reply) {
+    return reply.toBoolean(reply.prefix(), "held ", "none")
+        ? Optional.of(new Owner(reply.word(2), reply.rest(3), reply.toDuration(reply.word(1))))
+        : Optional.empty();
+  }
+}

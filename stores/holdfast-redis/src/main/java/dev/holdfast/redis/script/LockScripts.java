@@ -1,0 +1,249 @@
+package dev.holdfast.redis.script;
+
+import static dev.holdfast.redis.script.ScriptReply.enumParser;
+import static dev.holdfast.redis.script.ScriptResult.run;
+
+import dev.holdfast.redis.layout.LeaseMillis;
+import dev.holdfast.redis.layout.LockKeys;
+import dev.holdfast.redis.layout.PartyText;
+import dev.holdfast.redis.layout.ShardKeys;
+import dev.holdfast.spi.Grant;
+import dev.holdfast.spi.HoldAnswer;
+import dev.holdfast.spi.PermitsAnswer;
+import dev.holdfast.spi.PermitsChange;
+import dev.holdfast.spi.ReleaseAnswer;
+import dev.holdfast.spi.Request;
+import dev.holdfast.spi.RequestAnswer;
+import dev.holdfast.spi.RequestId;
+import dev.holdfast.spi.ResourceKind;
+import dev.holdfast.spi.SettleAnswer;
+import dev.holdfast.spi.ShrinkAnswer;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.List;
+import java.util.Locale;
+import java.util.concurrent.CompletionStage;
+import java.util.stream.Stream;
+
+/** Calls the scripts that acquire, change and release a lock or a semaphore's permits. */
+public final class LockScripts {
+
+  /** The age to send for a change of permits that is known to be applied. */
+  public static final long ALREADY_APPLIED = -1;
+
+  private static final String ALL_UNITS = "all";
+  private static final String WAIT = "wait";
+
+  private LockScripts() {}
+
+  /**
+   * The reply to a request for several locks.
+   *
+   * @param sequences the sequences of the granted locks, in order
+   * @param stoppedAt the index of the first lock that could not be granted; -1 if all are granted
+   * @param held whether that lock has another live holder; otherwise it must be requested alone
+   */
+  public record MultiGrant(List<Long> sequences, int stoppedAt, boolean held) {}
+
+  /**
+   * The state of a request after it was moved to another session.
+   *
+   * @param found whether the store has the request
+   * @param heldUnits the units that it holds; 0 if it waits or was not found
+   */
+  public record MovedRequest(boolean found, int heldUnits) {}
+
+  /**
+   * Sends a request, or polls it if it was sent before.
+   *
+   * @param leaseMillis the lease time if it is granted immediately; 0 for none
+   */
+  public static CompletionStage<ScriptResult<RequestAnswer>> request(
+      ScriptRunner runner, LockKeys keys, Caller caller, Request request, long leaseMillis) {
+    boolean mayWait = request.mayWait() && request.units() != Request.WHAT_IS_FREE;
+    String waitMode = !mayWait ? "once" : request.fair() ? "fair" : WAIT;
+    String units = units(request);
+    Object[] arguments = {request.id().value(), description(request), units, waitMode, leaseMillis};
+    // Trailing defaults are omitted.
+    int count =
+        leaseMillis != 0 ? 5 : !waitMode.equals(WAIT) ? 4 : !units.equals(ALL_UNITS) ? 3 : 2;
+    return run(
+        runner,
+        caller,
+        Script.REQUEST_LOCK,
+        LockScripts::parseRequest,
+        keys.forRequests(),
+        Arrays.copyOf(arguments, count));
+  }
+
+  private static String units(Request request) {
+    if (request.units() == Request.WHAT_IS_FREE) {
+      return "free";
+    }
+    boolean exclusive =
+        request.units() == Request.ALL && request.resource().kind() == ResourceKind.LOCK;
+    return exclusive ? ALL_UNITS : Integer.toString(request.units());
+  }
+
+  private static String description(Request request) {
+    return PartyText.ofRequest(request.thread(), request.note());
+  }
+
+  private static RequestAnswer parseRequest(ScriptReply reply) {
+    return switch (reply.prefix()) {
+      case "granted " -> new RequestAnswer.Granted(parseGrant(reply, reply.rest(2)));
+      case "shared " ->
+          new RequestAnswer.Granted(parseGrant(reply, reply.word(2)), reply.toInt(reply.rest(3)));
+      case "queued " ->
+          new RequestAnswer.Queued(
+              (int) Math.min(reply.toLong(reply.word(1)), Integer.MAX_VALUE),
+              reply.toDuration(reply.rest(2)));
+      case "too-large " -> new RequestAnswer.TooLarge(reply.toInt(reply.rest(1)));
+      case "refused" -> new RequestAnswer.Refused();
+      case "not-set" -> new RequestAnswer.NotSet();
+      default -> throw reply.unexpected();
+    };
+  }
+
+  private static Grant parseGrant(ScriptReply reply, String waiters) {
+    return new Grant(reply.toSequence(reply.word(1)), reply.toBoolean(waiters, "others", "alone"));
+  }
+
+  /**
+   * Requests several locks in order, without waiting.
+   *
+   * @param allOrNone if false, the locks before the first unavailable one are granted
+   */
+  public static CompletionStage<ScriptResult<MultiGrant>> requestMany(
+      ScriptRunner runner,
+      ShardKeys shard,
+      Caller caller,
+      List<Request> requests,
+      boolean allOrNone) {
+    List<String> keys = new ArrayList<>(List.of(shard.sessions()));
+    List<Object> arguments = new ArrayList<>(List.of(allOrNone ? "all" : "some"));
+    for (Request request : requests) {
+      keys.add(shard.lock(request.resource()).record());
+      long leaseMillis = request.leaseTime().map(LeaseMillis::of).orElse(0L);
+      Collections.addAll(arguments, request.id().value(), leaseMillis, description(request));
+    }
+    return run(
+        runner,
+        caller,
+        Script.REQUEST_LOCKS,
+        LockScripts::parseMultiGrant,
+        keys.toArray(String[]::new),
+        arguments.toArray());
+  }
+
+  private static MultiGrant parseMultiGrant(ScriptReply reply) {
+    if (reply.prefix().equals("all ")) {
+      return new MultiGrant(parseSequences(reply, reply.rest(1)), -1, false);
+    }
+    boolean held = reply.toBoolean(reply.word(0), "held", "used");
+    return new MultiGrant(
+        parseSequences(reply, reply.rest(2)), reply.toInt(reply.word(1)) - 1, held);
+  }
+
+  private static List<Long> parseSequences(ScriptReply reply, String list) {
+    return list.equals("-")
+        ? List.of()
+        : Stream.of(list.split(",", -1)).map(reply::toSequence).toList();
+  }
+
+  /** Releases or cancels a request. The result has a value also with the status {@code MORE}. */
+  public static CompletionStage<ScriptResult<ReleaseAnswer>> release(
+      ScriptRunner runner, LockKeys keys, Caller caller, RequestId id) {
+    return run(
+        runner,
+        caller,
+        Script.RELEASE_LOCK,
+        LockScripts::parseRelease,
+        keys.forRequests(),
+        id.value());
+  }
+
+  private static ReleaseAnswer parseRelease(ScriptReply reply) {
+    boolean found = reply.toBoolean(reply.word(0), "released", "not-holding");
+    String lockState = reply.rest(1);
+    return new ReleaseAnswer(
+        found ? ReleaseAnswer.Outcome.RELEASED : ReleaseAnswer.Outcome.NOT_HOLDING,
+        !lockState.equals("more") && reply.toBoolean(lockState, "held", "free"));
+  }
+
+  /** Releases all but {@code kept} of a request's units. */
+  public static CompletionStage<ScriptResult<ShrinkAnswer>> shrink(
+      ScriptRunner runner, LockKeys keys, Caller caller, RequestId id, int kept) {
+    var parser = enumParser(ShrinkAnswer.class);
+    return run(runner, caller, Script.SHRINK_LOCK, parser, keys.forRequests(), id.value(), kept);
+  }
+
+  /** Starts the lease time of a granted request. */
+  public static CompletionStage<ScriptResult<SettleAnswer>> settle(
+      ScriptRunner runner, LockKeys keys, Caller caller, RequestId id, long millis) {
+    var parser = enumParser(SettleAnswer.class);
+    return run(runner, caller, Script.SETTLE_LOCK, parser, keys.forHolders(), id.value(), millis);
+  }
+
+  /** Sets the minimum hold of a request; 0 removes it. */
+  public static CompletionStage<ScriptResult<HoldAnswer>> holdAtLeast(
+      ScriptRunner runner, LockKeys keys, Caller caller, RequestId id, long millis) {
+    var parser = enumParser(HoldAnswer.class);
+    return run(runner, caller, Script.HOLD_LOCK, parser, keys.forInspection(), id.value(), millis);
+  }
+
+  /** Moves a request from any of the client's former sessions to the caller's session. */
+  public static CompletionStage<ScriptResult<MovedRequest>> move(
+      ScriptRunner runner,
+      LockKeys keys,
+      Caller caller,
+      RequestId id,
+      List<String> formerSessions) {
+    String former = " " + String.join(" ", formerSessions) + " ";
+    return run(
+        runner,
+        caller,
+        Script.REBASE_LOCK,
+        LockScripts::parseMove,
+        keys.forRebase(),
+        id.value(),
+        former);
+  }
+
+  private static MovedRequest parseMove(ScriptReply reply) {
+    return switch (reply.prefix()) {
+      case "held" -> new MovedRequest(true, Request.ALL);
+      case "shared " -> new MovedRequest(true, reply.toInt(reply.rest(1)));
+      case "queued" -> new MovedRequest(true, 0);
+      case "missing" -> new MovedRequest(false, 0);
+      default -> throw reply.unexpected();
+    };
+  }
+
+  /**
+   * Changes the permits of a semaphore. With the status {@code MORE}, the change is applied.
+   *
+   * @param ageMillis the time since the change was first sent, or {@link #ALREADY_APPLIED}
+   */
+  public static CompletionStage<ScriptResult<PermitsAnswer>> changePermits(
+      ScriptRunner runner, LockKeys keys, Caller caller, PermitsChange change, long ageMillis) {
+    String action = change.action().name().toLowerCase(Locale.ROOT);
+    Object[] arguments = {change.id().value(), action, change.permits(), ageMillis};
+    return run(
+        runner,
+        caller,
+        Script.CHANGE_PERMITS,
+        LockScripts::parseChange,
+        keys.forRequests(),
+        arguments);
+  }
+
+  private static PermitsAnswer parseChange(ScriptReply reply) {
+    var outcome = reply.toEnum(reply.word(0), PermitsAnswer.Outcome.class);
+    return switch (reply.text()) {
+      case "not-set", "unknown" -> new PermitsAnswer(outcome, 0);
+      default -> new PermitsAnswer(outcome, reply.toInt(reply.rest(1)));
+    };
+  }
+}

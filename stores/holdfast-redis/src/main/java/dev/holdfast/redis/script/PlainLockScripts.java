@@ -1,0 +1,228 @@
+package dev.holdfast.redis.script;
+
+import static dev.holdfast.redis.script.ScriptReply.enumParser;
+import static dev.holdfast.redis.script.ScriptReply.run;
+
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/**
+ * Calls the scripts of the plain format on one node. A lock is a key with a TTL whose value
+ * identifies the lease. A separate counter key holds the node's last sequence number for the lock.
+ */
+public final class PlainLockScripts {
+
+  /** A minimum hold wraps the lease's value in a second prefix. */
+  private static final Pattern WITH_HOLD = Pattern.compile("hf:[0-9]+:(hf:.*)");
+
+  private PlainLockScripts() {}
+
+  /** The reply to an acquire. */
+  public sealed interface AcquireReply {}
+
+  /** The lock is acquired, with this node's sequence number for the grant. */
+  public record Granted(long number) implements AcquireReply {}
+
+  /**
+   * Another owner holds the lock.
+   *
+   * @param published whether the holder publishes its release
+   * @param millisLeft the key's remaining TTL; negative for none
+   * @param value a prefix of the holder's value, long enough to distinguish holders
+   */
+  public record Held(boolean published, long millisLeft, String value) implements AcquireReply {}
+
+  /** No sequence number is left. */
+  public record Exhausted() implements AcquireReply {}
+
+  /** The reply to raising the counter. */
+  public enum RaiseReply {
+    /** The key has the lease's value, and the counter is now at least its sequence number. */
+    RAISED,
+    /** The key has another value. */
+    OTHER,
+    /** The key is missing. */
+    NONE
+  }
+
+  /** The reply to an extension. */
+  public enum ExtendReply {
+    /** The lease is extended. */
+    EXTENDED,
+    /** The key was missing and has been recreated. */
+    RESTORED,
+    /** The key has another value. */
+    OTHER,
+    /** The key is missing and was not recreated. */
+    NONE
+  }
+
+  /** The reply to a release. */
+  public enum ReleaseReply {
+    /** The key had the lease's value, and is released. */
+    FREED,
+    /** The key has another value. */
+    OTHER,
+    /** The key is missing. */
+    NONE
+  }
+
+  /** The keys of a lock, and the value and sequence number that identify a lease. */
+  public record Target(String key, String counter, String state, String value, long number) {}
+
+  /**
+   * A minimum hold.
+   *
+   * @param version orders the holds of one lease; a node keeps the highest
+   * @param millisLeft the remaining time of the hold; 0 for none
+   * @param ceilingMillis the upper limit of the key's TTL
+   */
+  public record Hold(int version, long millisLeft, long ceilingMillis) {
+    /** Removes any other hold. */
+    public static final Hold REVOKED = new Hold(Integer.MAX_VALUE, 0, 0);
+  }
+
+  /**
+   * The holder of a lock on one node.
+   *
+   * @param millisLeft the key's remaining TTL; negative for none
+   * @param number the node's last sequence number for the lock; 0 for none
+   * @param value the holder's value
+   * @param leaseEnded whether only the minimum hold is left
+   * @param holdMillis the remaining time of the minimum hold; 0 for none
+   */
+  public record Holder(
+      long millisLeft, long number, String value, boolean leaseEnded, long holdMillis) {
+
+    /** Returns the value that the lease was granted with, without a minimum hold's prefix. */
+    public String leaseValue() {
+      Matcher wrapped = WITH_HOLD.matcher(value);
+      return wrapped.matches() ? wrapped.group(1) : value;
+    }
+  }
+
+  /** Tries to acquire a lock. */
+  public static CompletionStage<AcquireReply> acquire(
+      ScriptRunner runner, String key, String counter, String value, long millis) {
+    String[] keys = {key, counter};
+    return run(runner, Script.TAKE_PLAIN, PlainLockScripts::parseAcquire, keys, value, millis);
+  }
+
+  private static AcquireReply parseAcquire(ScriptReply reply) {
+    return switch (reply.prefix()) {
+      case "granted " -> new Granted(reply.toSequence(reply.rest(1)));
+      case "held " ->
+          new Held(
+              reply.toBoolean(reply.word(1), "ours", "others"),
+              reply.toLong(reply.word(2)),
+              reply.rest(3));
+      case "exhausted" -> new Exhausted();
+      default -> throw reply.unexpected();
+    };
+  }
+
+  /** Raises the counter to {@code number} if the key has the given value. */
+  public static CompletionStage<RaiseReply> raiseCounter(
+      ScriptRunner runner, String key, String counter, String value, long number) {
+    String[] keys = {key, counter};
+    return run(runner, Script.RAISE_PLAIN, enumParser(RaiseReply.class), keys, value, number);
+  }
+
+  /** Extends a lease; recreates a missing key only if {@code restore} is set. */
+  public static CompletionStage<ExtendReply> extend(
+      ScriptRunner runner,
+      String key,
+      String counter,
+      String value,
+      long millis,
+      long number,
+      boolean restore) {
+    String[] keys = {key, counter};
+    var parser = enumParser(ExtendReply.class);
+    return run(runner, Script.EXTEND_PLAIN, parser, keys, value, millis, number, restore ? 1 : 0);
+  }
+
+  /** Releases a lock if its key has the given value. */
+  public static CompletionStage<ReleaseReply> release(
+      ScriptRunner runner, String key, String value) {
+    return run(
+        runner, Script.FREE_PLAIN, enumParser(ReleaseReply.class), new String[] {key}, value);
+  }
+
+  /**
+   * Extends a lease with a minimum hold; recreates an ended lease only if {@code restore} is set.
+   */
+  public static CompletionStage<ExtendReply> extendWithHold(
+      ScriptRunner runner, Target target, Hold hold, long millis, boolean restore) {
+    String[] keys = {target.key, target.counter, target.state};
+    Object[] arguments = {
+      target.value,
+      millis,
+      target.number,
+      restore ? 1 : 0,
+      hold.version,
+      hold.millisLeft,
+      hold.ceilingMillis
+    };
+    return run(runner, Script.HOLD_PLAIN, PlainLockScripts::parseHold, keys, arguments);
+  }
+
+  private static ExtendReply parseHold(ScriptReply reply) {
+    return reply.text().equals("updated")
+        ? ExtendReply.EXTENDED
+        : reply.toEnum(reply.text(), ExtendReply.class);
+  }
+
+  /** Releases a lease, and leaves its key for the rest of the minimum hold. */
+  public static CompletionStage<ReleaseReply> releaseWithHold(
+      ScriptRunner runner, Target target, Hold hold) {
+    return extendWithHold(runner, target, hold, 0, /* restore= */ false)
+        .thenApply(
+            reply ->
+                switch (reply) {
+                  case EXTENDED, RESTORED -> ReleaseReply.FREED;
+                  case OTHER -> ReleaseReply.OTHER;
+                  case NONE -> ReleaseReply.NONE;
+                });
+  }
+
+  /** Reads the holder. A lock with a minimum hold needs a second call, for its state key. */
+  public static CompletionStage<Optional<Holder>> inspect(
+      ScriptRunner runner, String key, String counter, String state) {
+    return read(runner, key, counter)
+        .thenCompose(
+            first ->
+                hasHold(first)
+                    ? read(runner, key, state).thenApply(second -> hasHold(second) ? second : first)
+                    : CompletableFuture.completedFuture(first));
+  }
+
+  private static boolean hasHold(Optional<Holder> holder) {
+    return holder.isPresent() && WITH_HOLD.matcher(holder.get().value()).matches();
+  }
+
+  private static CompletionStage<Optional<Holder>> read(ScriptRunner runner, String... keys) {
+    return run(runner, Script.LOOK_PLAIN, PlainLockScripts::parseHolder, keys);
+  }
+
+  private static Optional<Holder> parseHolder(ScriptReply reply) {
+    if (reply.toBoolean(reply.prefix(), "free", "held ")) {
+      return Optional.empty();
+    }
+    long ttl = reply.toLong(reply.word(1));
+    long[] state = Stream.of(reply.word(2).split(":", -1)).mapToLong(reply::toLong).toArray();
+    boolean hasState = state.length >= 3;
+    boolean leaseEnded = hasState && remaining(ttl, state[1]) == 0;
+    long holdMillis = hasState ? remaining(ttl, state[2]) : 0;
+    return Optional.of(new Holder(ttl, state[0], reply.rest(3), leaseEnded, holdMillis));
+  }
+
+  /** The state key stores a deadline as its distance before the key's expiry; negative for none. */
+  private static long remaining(long ttlMillis, long millisBeforeExpiry) {
+    return millisBeforeExpiry < 0 ? 0 : Math.max(0, ttlMillis - millisBeforeExpiry);
+  }
+}

@@ -1,0 +1,141 @@
+package dev.holdfast.redis.script;
+
+import static dev.holdfast.redis.script.ScriptResult.run;
+
+import dev.holdfast.redis.layout.ShardKeys;
+import dev.holdfast.redis.script.ScriptResult.Status;
+import dev.holdfast.spi.RequestId;
+import dev.holdfast.spi.SessionListener.Known;
+import java.util.List;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+import java.util.stream.Stream;
+
+/** Calls the scripts that open, renew and close a session, and that write to the session table. */
+public final class SessionScripts {
+
+  private SessionScripts() {}
+
+  /** The reply to opening a session. */
+  public sealed interface OpenReply {}
+
+  /**
+   * The session is open.
+   *
+   * @param serverMillis the server time, in Unix milliseconds
+   * @param sweepDue whether the sweep has work
+   */
+  public record Opened(long serverMillis, boolean sweepDue) implements OpenReply {}
+
+  /** The session id was used before. */
+  public record IdInUse() implements OpenReply {}
+
+  /** The key prefix holds data of another layout version. */
+  public record OtherLayout(String version) implements OpenReply {}
+
+  /**
+   * The session is renewed for its full TTL.
+   *
+   * @param serverMillis the server time, in Unix milliseconds
+   * @param missing the indexes of the verified requests that no longer hold their locks
+   * @param revocations the encoded revocations that the client has not acknowledged
+   */
+  public record Renewed(long serverMillis, List<Integer> missing, List<String> revocations) {}
+
+  /**
+   * Opens a session under a fresh id.
+   *
+   * @param highestSequence the highest sequence that the client has seen; 0 for none
+   * @param description the human-readable description of the client
+   */
+  public static CompletionStage<OpenReply> open(
+      ScriptRunner runner,
+      ShardKeys keys,
+      Caller caller,
+      long highestSequence,
+      long ttlMillis,
+      String description) {
+    Object[] arguments = {
+      caller.session(),
+      caller.epoch(),
+      highestSequence,
+      ttlMillis,
+      description,
+      ShardKeys.LAYOUT_VERSION
+    };
+    return ScriptReply.run(
+        runner, Script.OPEN_SESSION, SessionScripts::parseOpen, keys.forOpening(), arguments);
+  }
+
+  private static OpenReply parseOpen(ScriptReply reply) {
+    return switch (reply.prefix()) {
+      case "opened " -> new Opened(reply.toLong(reply.rest(1)), false);
+      case "sweep " -> new Opened(reply.toLong(reply.rest(1)), true);
+      case "layout " -> new OtherLayout(reply.rest(1));
+      case "exists" -> new IdInUse();
+      default -> throw reply.unexpected();
+    };
+  }
+
+  /**
+   * Renews a session and attaches it to the caller's connection.
+   *
+   * @param held the requests whose locks are to be verified
+   */
+  public static CompletionStage<ScriptResult<Renewed>> renew(
+      ScriptRunner runner, ShardKeys shard, Caller caller, List<Known> held) {
+    String[] keys = shard.forSession(held.stream().map(Known::resource).toList());
+    Object[] ids = held.stream().map(known -> known.id().value()).toArray();
+    return run(runner, caller, Script.EXTEND_SESSION, SessionScripts::parseRenewal, keys, ids);
+  }
+
+  private static Renewed parseRenewal(ScriptReply reply) {
+    if (!reply.prefix().equals("extended ")) {
+      throw reply.unexpected();
+    }
+    List<String> lines = List.of(reply.rest(1).split("\n", -1));
+    String[] numbers = lines.get(0).split(" ", -1);
+    List<Integer> missing = Stream.of(numbers).skip(1).map(word -> reply.toInt(word) - 1).toList();
+    return new Renewed(reply.toLong(numbers[0]), missing, lines.subList(1, lines.size()));
+  }
+
+  /**
+   * Closes a session.
+   *
+   * @param successor the session that inherits the pending revocations; empty for none
+   */
+  public static CompletionStage<ScriptResult<Boolean>> close(
+      ScriptRunner runner, ShardKeys keys, Caller caller, String successor) {
+    return run(
+        runner, caller, Script.CLOSE_SESSION, expect("closed"), keys.forClosing(), successor);
+  }
+
+  /** Removes the pending revocation of a request. The value is false if the session has ended. */
+  public static CompletionStage<ScriptResult<Boolean>> acknowledgeRevocation(
+      ScriptRunner runner, ShardKeys keys, Caller caller, RequestId id) {
+    return run(
+            runner,
+            caller,
+            Script.ACKNOWLEDGE_REVOCATION,
+            expect("acknowledged"),
+            keys.forSession(),
+            id.value())
+        .thenApply(
+            result ->
+                result.status() == Status.GONE ? new ScriptResult<>(Status.DONE, false) : result);
+  }
+
+  /** Performs a write without a lasting effect, for {@code WAIT} to confirm. */
+  public static CompletionStage<Boolean> markWrite(ScriptRunner runner, String key) {
+    return ScriptReply.run(runner, Script.MARK_WRITE, expect("marked"), new String[] {key});
+  }
+
+  private static Function<ScriptReply, Boolean> expect(String text) {
+    return reply -> {
+      if (!reply.text().equals(text)) {
+        throw reply.unexpected();
+      }
+      return true;
+    };
+  }
+}
