@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 class AcquireHashScriptTest extends HashScriptTestBase {
 
   private String acquire() {
-    return (String) fixture.run(Script.ACQUIRE_HASH, KEY, OWN_FIELD, "5", "60000");
+    return run(Script.ACQUIRE_HASH, KEY, OWN_FIELD, "5", "60000");
   }
 
   @Test

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.spi.ResourceId;
 import dev.holdfast.spi.ResourceKind;
-import dev.holdfast.testing.server.RedisVersion;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -14,27 +13,14 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.Parameter;
-import org.junit.jupiter.params.ParameterizedClass;
-import org.junit.jupiter.params.provider.EnumSource;
 
-@ParameterizedClass
-@EnumSource(RedisVersion.class)
-class BatchLocksScriptTest {
-  @Parameter RedisVersion version;
-  private ScriptFixture fixture;
+class BatchLocksScriptTest extends ScriptTestBase {
 
   @BeforeEach
-  void open() {
-    fixture = ScriptFixture.on(version.assumeAvailable()).session("s");
-  }
-
-  @AfterEach
-  void close() {
-    fixture.close();
+  void setUp() {
+    fixture.session("s");
   }
 
   /**
@@ -77,11 +63,10 @@ class BatchLocksScriptTest {
 
   private String runUnbatched(String operation) {
     String[] arguments = arguments("s 3", operation);
-    return (String)
-        fixture.run(
-            arguments.length == 3 ? Script.RELEASE_LOCK : Script.REQUEST_LOCK,
-            keys(operation),
-            arguments);
+    return run(
+        arguments.length == 3 ? Script.RELEASE_LOCK : Script.REQUEST_LOCK,
+        keys(operation),
+        arguments);
   }
 
   /**

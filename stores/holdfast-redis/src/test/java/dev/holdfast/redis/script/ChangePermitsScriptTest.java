@@ -6,36 +6,17 @@ import static org.awaitility.Awaitility.await;
 
 import dev.holdfast.testing.server.RawRedis;
 import dev.holdfast.testing.server.RedisErrorException;
-import dev.holdfast.testing.server.RedisVersion;
-import java.time.Duration;
 import java.util.Map;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.Parameter;
-import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.EnumSource;
 
-@ParameterizedClass
-@EnumSource(RedisVersion.class)
-class ChangePermitsScriptTest {
-
-  private static final Duration TIMEOUT = Duration.ofSeconds(5);
-
-  @Parameter RedisVersion version;
-
-  private ScriptFixture fixture;
+class ChangePermitsScriptTest extends ScriptTestBase {
 
   @BeforeEach
-  void open() {
-    fixture = ScriptFixture.on(version.assumeAvailable()).semaphore().session("s");
-  }
-
-  @AfterEach
-  void close() {
-    fixture.close();
+  void setUp() {
+    fixture.semaphore().session("s");
   }
 
   private String change(String id, String action, int permits) {
@@ -50,9 +31,7 @@ class ChangePermitsScriptTest {
       String session, String epoch, String id, String action, int permits, long age) {
     String[] keys = fixture.lock().forRequests();
     String number = Integer.toString(permits);
-    return (String)
-        fixture.run(
-            Script.CHANGE_PERMITS, keys, session, epoch, id, action, number, Long.toString(age));
+    return run(Script.CHANGE_PERMITS, keys, session, epoch, id, action, number, Long.toString(age));
   }
 
   /** The record without the times of the changes. */
@@ -61,9 +40,7 @@ class ChangePermitsScriptTest {
   }
 
   private void assertUnchanged(String reply, String id, String action, int permits) {
-    Map<String, String> before = fixture.snapshot();
-    assertThat(change(id, action, permits)).isEqualTo(reply);
-    assertThat(fixture.snapshot()).isEqualTo(before);
+    assertThat(withoutChange(() -> change(id, action, permits))).isEqualTo(reply);
   }
 
   @Test
@@ -105,9 +82,8 @@ class ChangePermitsScriptTest {
     for (int i = 0; i < 100; i++) {
       change("c" + i, "add", 1);
     }
-    Map<String, String> before = fixture.snapshot();
-    assertThat(change("s", "3", "lost", "add", 1, 60_000)).isEqualTo("unknown");
-    assertThat(fixture.snapshot()).isEqualTo(before);
+    assertThat(withoutChange(() -> change("s", "3", "lost", "add", 1, 60_000)))
+        .isEqualTo("unknown");
     assertThat(change("s", "3", "c50", "add", 1, 60_000)).isEqualTo("changed 101");
     await().until(() -> System.currentTimeMillis() - oldestChangeMillis() > 20);
     assertThat(change("s", "3", "never-arrived", "add", 1, 10)).isEqualTo("changed 102");
@@ -136,8 +112,7 @@ class ChangePermitsScriptTest {
     fixture.permits(1).session("w").sharer("r", "s", 1).waiter("r1", "w", 1).waiter("r2", "w", 2);
     try (RawRedis waiter = fixture.subscribe("w")) {
       assertThat(change("c", "add", 2)).isEqualTo("changed 3");
-      assertThat(waiter.awaitPush(TIMEOUT).orElseThrow().get(2).toString())
-          .matches("grants 1 others r1 [0-9]{16} \\{hf:0}:m:n");
+      assertThat(nextMessage(waiter)).matches("grants 1 others r1 [0-9]{16} \\{hf:0}:m:n");
     }
     assertThat(fixture.sharers()).containsOnlyKeys("r", "r1");
     assertThat(fixture.queued()).containsExactly("r2");
@@ -149,8 +124,8 @@ class ChangePermitsScriptTest {
     fixture.waiter("r1", "w", 3).waiter("r2", "v", 2).waiter("r3", "w", 3).waiter("r4", "dead", 3);
     try (RawRedis waiter = fixture.subscribe("w")) {
       assertThat(change("c", "add", -1)).isEqualTo("changed 2");
-      assertThat(waiter.awaitPush(TIMEOUT).orElseThrow().get(2)).isEqualTo("refused r1 r3");
-      assertThat(waiter.awaitPush(Duration.ofMillis(100))).isEmpty();
+      assertThat(nextMessage(waiter)).isEqualTo("refused r1 r3");
+      assertNoMessage(waiter);
     }
     assertThat(fixture.queued()).containsExactly("r2");
     assertThat(fixture.sharers()).isEqualTo(Map.of("r", 2));
@@ -161,7 +136,7 @@ class ChangePermitsScriptTest {
     fixture.permits(3).session("w").sharer("r", "s", 2).waiter("r1", "w", 2);
     try (RawRedis waiter = fixture.subscribe("w")) {
       assertThat(change("c", "delete", 0)).isEqualTo("changed 0");
-      assertThat(waiter.awaitPush(TIMEOUT).orElseThrow().get(2)).isEqualTo("refused r1");
+      assertThat(nextMessage(waiter)).isEqualTo("refused r1");
     }
     assertThat(fixture.snapshot()).containsOnlyKeys("{hf:0}:s", "{hf:0}:mw:n", "{hf:0}:mh:n");
     assertThat(fixture.sharers()).isEqualTo(Map.of("r", 2));
@@ -194,10 +169,9 @@ class ChangePermitsScriptTest {
     assertThat(fixture.sharers()).hasSize(150);
   }
 
-  @ParameterizedTest
-  @CsvSource({"missing, 3, gone", "over, 3, gone", "s, 2, stale"})
+  @ForEachRejectedCaller
   void expiredOrStaleCaller_changesNothing(String session, String epoch, String reply) {
-    fixture.expiredSession("over").permits(3);
+    fixture.expiredSession("expired").permits(3);
     Map<String, String> before = fixture.snapshot();
     for (String action : new String[] {"set", "add", "delete"}) {
       assertThat(change(session, epoch, "c", action, 1)).isEqualTo(reply);

@@ -2,34 +2,9 @@ package dev.holdfast.redis.script;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.holdfast.testing.server.RedisVersion;
-import java.util.Map;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.Parameter;
-import org.junit.jupiter.params.ParameterizedClass;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.EnumSource;
 
-@ParameterizedClass
-@EnumSource(RedisVersion.class)
-class CloseSessionScriptTest {
-
-  @Parameter RedisVersion version;
-
-  private ScriptFixture fixture;
-
-  @BeforeEach
-  void open() {
-    fixture = ScriptFixture.on(version.assumeAvailable());
-  }
-
-  @AfterEach
-  void close() {
-    fixture.close();
-  }
+class CloseSessionScriptTest extends ScriptTestBase {
 
   private String close(String session, String epoch) {
     return close(session, epoch, "");
@@ -37,7 +12,7 @@ class CloseSessionScriptTest {
 
   private String close(String session, String epoch, String successor) {
     String[] keys = ScriptFixture.KEYS.forClosing();
-    return (String) fixture.run(Script.CLOSE_SESSION, keys, session, epoch, successor);
+    return run(Script.CLOSE_SESSION, keys, session, epoch, successor);
   }
 
   @Test
@@ -48,9 +23,7 @@ class CloseSessionScriptTest {
     assertThat(fixture.field("{hf:0}:s", "s")).isEqualTo("null");
     assertThat(fixture.snapshot().get("{hf:0}:i")).isEqualTo("[other=1 host b]");
     assertThat(fixture.currentHolder()).isEqualTo("r s");
-    Map<String, String> before = fixture.snapshot();
-    assertThat(close("s", "3")).isEqualTo("gone");
-    assertThat(fixture.snapshot()).isEqualTo(before);
+    assertThat(withoutChange(() -> close("s", "3"))).isEqualTo("gone");
   }
 
   @Test
@@ -59,13 +32,10 @@ class CloseSessionScriptTest {
     assertThat(close("s", "4")).isEqualTo("closed");
   }
 
-  @ParameterizedTest
-  @CsvSource({"missing, 3, gone", "over, 3, gone", "s, 2, stale"})
+  @ForEachRejectedCaller
   void expiredOrStaleCaller_changesNothing(String session, String epoch, String reply) {
-    fixture.session("s").expiredSession("over");
-    Map<String, String> before = fixture.snapshot();
-    assertThat(close(session, epoch)).isEqualTo(reply);
-    assertThat(fixture.snapshot()).isEqualTo(before);
+    fixture.session("s").expiredSession("expired");
+    assertThat(withoutChange(() -> close(session, epoch))).isEqualTo(reply);
   }
 
   @Test

@@ -4,45 +4,34 @@ import static dev.holdfast.redis.script.HoldLockScriptTest.HOLD;
 import static dev.holdfast.redis.script.HoldLockScriptTest.hold;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.holdfast.testing.server.RedisVersion;
 import java.util.Map;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.api.Test;
 
-class EndHoldScriptTest {
+class EndHoldScriptTest extends ScriptTestBase {
 
   private static Object endHold(ScriptFixture fixture) {
     return fixture.run(Script.END_HOLD, fixture.lock().forInspection(), HOLD);
   }
 
-  @ParameterizedTest
-  @EnumSource
-  void liveHolder_keepsTheLock(RedisVersion version) {
-    try (ScriptFixture fixture = ScriptFixture.on(version.assumeAvailable())) {
-      hold(fixture.session("s").holder("r", "s").fairWaiter("r1", "s"), "s", "3", "r");
-      assertThat(endHold(fixture)).isEqualTo("ended");
-      assertThat(endHold(fixture)).isEqualTo("none");
-      assertThat(fixture.text(fixture.record())).contains(" r s ");
-    }
+  @Test
+  void liveHolder_keepsTheLock() {
+    hold(fixture.session("s").holder("r", "s").fairWaiter("r1", "s"), "s", "3", "r");
+    assertThat(endHold(fixture)).isEqualTo("ended");
+    assertThat(endHold(fixture)).isEqualTo("none");
+    assertThat(fixture.text(fixture.record())).contains(" r s ");
   }
 
-  @ParameterizedTest
-  @EnumSource
-  void afterADeadHolder_theWaiterIsGranted_evenWhenOutOfMemory(RedisVersion version) {
-    try (ScriptFixture fixture = ScriptFixture.on(version.assumeAvailable())) {
-      hold(fixture.session("s").session("t").holder("r", "s").fairWaiter("r1", "t"), "s", "3", "r");
-      assertThat(endHold(fixture.expiredSession("s").outOfMemory())).isEqualTo("ended");
-      assertThat(fixture.text(fixture.record())).contains(" r1 t ");
-    }
+  @Test
+  void afterADeadHolder_theWaiterIsGranted_evenWhenOutOfMemory() {
+    hold(fixture.session("s").session("t").holder("r", "s").fairWaiter("r1", "t"), "s", "3", "r");
+    assertThat(endHold(fixture.expiredSession("s").outOfMemory())).isEqualTo("ended");
+    assertThat(fixture.text(fixture.record())).contains(" r1 t ");
   }
 
-  @ParameterizedTest
-  @EnumSource
-  void holdOfAnotherLock_stays(RedisVersion version) {
-    try (ScriptFixture fixture = ScriptFixture.on(version.assumeAvailable())) {
-      Map<String, String> before = fixture.session(HOLD).snapshot();
-      assertThat(endHold(fixture)).isEqualTo("none");
-      assertThat(fixture.snapshot()).isEqualTo(before);
-    }
+  @Test
+  void holdOfAnotherLock_stays() {
+    Map<String, String> before = fixture.session(HOLD).snapshot();
+    assertThat(endHold(fixture)).isEqualTo("none");
+    assertThat(fixture.snapshot()).isEqualTo(before);
   }
 }

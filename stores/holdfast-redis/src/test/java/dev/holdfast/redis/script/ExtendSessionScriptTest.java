@@ -4,41 +4,18 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.spi.ResourceId;
 import dev.holdfast.spi.ResourceKind;
-import dev.holdfast.testing.server.RedisVersion;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.Parameter;
-import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-@ParameterizedClass
-@EnumSource(RedisVersion.class)
-class ExtendSessionScriptTest {
-
-  @Parameter RedisVersion version;
-
-  private ScriptFixture fixture;
-
-  @BeforeEach
-  void open() {
-    fixture = ScriptFixture.on(version.assumeAvailable());
-  }
-
-  @AfterEach
-  void close() {
-    fixture.close();
-  }
+class ExtendSessionScriptTest extends ScriptTestBase {
 
   private String extend(String session, String epoch) {
     String[] keys = ScriptFixture.KEYS.forSession(List.of());
-    return (String) fixture.run(Script.EXTEND_SESSION, keys, session, epoch);
+    return run(Script.EXTEND_SESSION, keys, session, epoch);
   }
 
   /** Renews session {@code s} and verifies the given pairs of request id and lock name. */
@@ -50,7 +27,7 @@ class ExtendSessionScriptTest {
       locks.add(new ResourceId(ResourceKind.LOCK, requestsAndLocks[i + 1]));
     }
     String[] keys = ScriptFixture.KEYS.forSession(locks);
-    return (String) fixture.run(Script.EXTEND_SESSION, keys, arguments.toArray(String[]::new));
+    return run(Script.EXTEND_SESSION, keys, arguments.toArray(String[]::new));
   }
 
   @ParameterizedTest
@@ -69,12 +46,10 @@ class ExtendSessionScriptTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"missing, 3, gone", "over, 9, gone", "s, 2, stale"})
+  @CsvSource({"missing, 3, gone", "expired, 9, gone", "s, 2, stale"})
   void expiredOrStaleCaller_changesNothing(String session, String epoch, String reply) {
-    fixture.session("s").expiredSession("over");
-    Map<String, String> before = fixture.snapshot();
-    assertThat(extend(session, epoch)).isEqualTo(reply);
-    assertThat(fixture.snapshot()).isEqualTo(before);
+    fixture.session("s").expiredSession("expired");
+    assertThat(withoutChange(() -> extend(session, epoch))).isEqualTo(reply);
   }
 
   @Test

@@ -3,35 +3,12 @@ package dev.holdfast.redis.script;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.testing.server.RawRedis;
-import dev.holdfast.testing.server.RedisVersion;
-import java.time.Duration;
 import java.util.List;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.Parameter;
-import org.junit.jupiter.params.ParameterizedClass;
-import org.junit.jupiter.params.provider.EnumSource;
 
-@ParameterizedClass
-@EnumSource(RedisVersion.class)
-class FreePlainScriptTest {
+class FreePlainScriptTest extends ScriptTestBase {
 
   private static final String COUNTER = "holdfast:fence:n";
-
-  @Parameter RedisVersion version;
-
-  private ScriptFixture fixture;
-
-  @BeforeEach
-  void open() {
-    fixture = ScriptFixture.on(version.assumeAvailable());
-  }
-
-  @AfterEach
-  void close() {
-    fixture.close();
-  }
 
   private Object release(String value) {
     return fixture.run(Script.FREE_PLAIN, new String[] {"n"}, value);
@@ -44,9 +21,9 @@ class FreePlainScriptTest {
     try (RawRedis subscriber = fixture.server().raw()) {
       subscriber.command("HELLO", "3");
       subscriber.send("SUBSCRIBE", "holdfast:free:n");
-      assertThat(subscriber.awaitPush(Duration.ofSeconds(5))).isPresent();
+      assertThat(subscriber.awaitPush(TIMEOUT)).isPresent();
       assertThat(release("v1")).isEqualTo("freed");
-      List<?> push = subscriber.awaitPush(Duration.ofSeconds(5)).orElseThrow();
+      List<?> push = subscriber.awaitPush(TIMEOUT).orElseThrow();
       assertThat(String.valueOf(push.get(1))).isEqualTo("holdfast:free:n");
     }
     assertThat(fixture.snapshot()).containsOnlyKeys(COUNTER);

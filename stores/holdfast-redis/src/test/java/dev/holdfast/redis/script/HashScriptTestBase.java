@@ -2,33 +2,17 @@ package dev.holdfast.redis.script;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.holdfast.testing.server.RedisVersion;
 import java.util.List;
 import java.util.function.Supplier;
-import org.junit.jupiter.api.AutoClose;
-import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.params.Parameter;
-import org.junit.jupiter.params.ParameterizedClass;
-import org.junit.jupiter.params.provider.EnumSource;
 
 /**
  * Base class for tests of the scripts that use the key {@code n} as the hash of a Redisson lock.
  */
-@ParameterizedClass
-@EnumSource(RedisVersion.class)
-abstract class HashScriptTestBase {
+abstract class HashScriptTestBase extends ScriptTestBase {
 
   static final String CLIENT = "0f8fad5b-d9cb-469f-a165-70867728950e";
   static final String OWN_FIELD = "holdfast hf r1";
   static final String[] KEY = {"n"};
-
-  @Parameter RedisVersion version;
-  @AutoClose ScriptFixture fixture;
-
-  @BeforeEach
-  void open() {
-    fixture = ScriptFixture.on(version.assumeAvailable());
-  }
 
   void writeHash(String field, String value) {
     writeWithTtl("HSET", "n", field, value);

@@ -2,30 +2,18 @@ package dev.holdfast.redis.script;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.holdfast.testing.server.RedisVersion;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedClass;
-import org.junit.jupiter.params.provider.EnumSource;
 
-@ParameterizedClass
-@EnumSource(RedisVersion.class)
-class HoldPlainScriptTest {
+class HoldPlainScriptTest extends ScriptTestBase {
 
   private static final String VALUE = "hf:90000:id";
   private static final long TTL = 90_000;
   private static final long HOUR = 3_600_000;
 
-  private final ScriptFixture fixture;
-
-  HoldPlainScriptTest(RedisVersion version) {
-    fixture = ScriptFixture.on(version.assumeAvailable());
+  @BeforeEach
+  void setUp() {
     fixture.redis().command("SET", "n", VALUE, "PX", "90000");
-  }
-
-  @AfterEach
-  void close() {
-    fixture.close();
   }
 
   private String hold(long lease, int revision, long minimum) {

@@ -7,7 +7,7 @@ import org.junit.jupiter.api.Test;
 class InspectHashScriptTest extends HashScriptTestBase {
 
   private String inspect() {
-    return (String) fixture.run(Script.INSPECT_HASH, KEY);
+    return run(Script.INSPECT_HASH, KEY);
   }
 
   @Test

@@ -2,38 +2,14 @@ package dev.holdfast.redis.script;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.holdfast.testing.server.RedisVersion;
 import java.util.List;
-import java.util.Map;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.Parameter;
-import org.junit.jupiter.params.ParameterizedClass;
-import org.junit.jupiter.params.provider.EnumSource;
 
-@ParameterizedClass
-@EnumSource(RedisVersion.class)
-class InspectHeadScriptTest {
-
-  @Parameter RedisVersion version;
-
-  private ScriptFixture fixture;
-
-  @BeforeEach
-  void open() {
-    fixture = ScriptFixture.on(version.assumeAvailable());
-  }
-
-  @AfterEach
-  void close() {
-    fixture.close();
-  }
+class InspectHeadScriptTest extends ScriptTestBase {
 
   private AdminScripts.Head inspectFirstTwo() {
-    Map<String, String> before = fixture.snapshot();
-    Object reply = fixture.run(Script.INSPECT_HEAD, fixture.lock().forInspection(), "2");
-    assertThat(fixture.snapshot()).isEqualTo(before);
+    Object reply =
+        withoutChange(() -> fixture.run(Script.INSPECT_HEAD, fixture.lock().forInspection(), "2"));
     return AdminScripts.parseHead(((List<?>) reply).stream().map(String::valueOf).toList());
   }
 

@@ -2,39 +2,19 @@ package dev.holdfast.redis.script;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.holdfast.testing.server.RedisVersion;
 import java.util.List;
-import java.util.Map;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.Parameter;
-import org.junit.jupiter.params.ParameterizedClass;
-import org.junit.jupiter.params.provider.EnumSource;
 
-@ParameterizedClass
-@EnumSource(RedisVersion.class)
-class InspectLockScriptTest {
-
-  @Parameter RedisVersion version;
-
-  private ScriptFixture fixture;
-
-  @BeforeEach
-  void open() {
-    fixture = ScriptFixture.on(version.assumeAvailable());
-  }
-
-  @AfterEach
-  void close() {
-    fixture.close();
-  }
+class InspectLockScriptTest extends ScriptTestBase {
 
   private List<String> inspect(int skipped) {
-    Map<String, String> before = fixture.snapshot();
     Object reply =
-        fixture.run(Script.INSPECT_LOCK, fixture.lock().forInspection(), Integer.toString(skipped));
-    assertThat(fixture.snapshot()).isEqualTo(before);
+        withoutChange(
+            () ->
+                fixture.run(
+                    Script.INSPECT_LOCK,
+                    fixture.lock().forInspection(),
+                    Integer.toString(skipped)));
     return ((List<?>) reply).stream().map(String::valueOf).toList();
   }
 
@@ -65,9 +45,9 @@ class InspectLockScriptTest {
   void deadHoldersAndWaiters_areOmitted() {
     fixture
         .session("w")
-        .expiredSession("over")
-        .holder("r0", "over")
-        .waiter("r1", "over")
+        .expiredSession("expired")
+        .holder("r0", "expired")
+        .waiter("r1", "expired")
         .waiter("r2", "w");
     assertThat(inspect(0)).hasSize(6).contains("r2");
     fixture.holder("r0", "w", fixture.nowMillis() - 1);

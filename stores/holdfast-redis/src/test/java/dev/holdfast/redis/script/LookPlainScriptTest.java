@@ -2,33 +2,11 @@ package dev.holdfast.redis.script;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.holdfast.testing.server.RedisVersion;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.Parameter;
-import org.junit.jupiter.params.ParameterizedClass;
-import org.junit.jupiter.params.provider.EnumSource;
 
-@ParameterizedClass
-@EnumSource(RedisVersion.class)
-class LookPlainScriptTest {
+class LookPlainScriptTest extends ScriptTestBase {
 
   private static final String COUNTER = "holdfast:fence:n";
-
-  @Parameter RedisVersion version;
-
-  private ScriptFixture fixture;
-
-  @BeforeEach
-  void open() {
-    fixture = ScriptFixture.on(version.assumeAvailable());
-  }
-
-  @AfterEach
-  void close() {
-    fixture.close();
-  }
 
   private String inspect() {
     return String.valueOf(fixture.run(Script.LOOK_PLAIN, new String[] {"n", COUNTER}));

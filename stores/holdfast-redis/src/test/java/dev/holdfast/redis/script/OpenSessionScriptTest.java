@@ -2,46 +2,23 @@ package dev.holdfast.redis.script;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.holdfast.testing.server.RedisVersion;
 import java.util.Map;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.Parameter;
-import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.EnumSource;
 
-@ParameterizedClass
-@EnumSource(RedisVersion.class)
-class OpenSessionScriptTest {
-
-  @Parameter RedisVersion version;
-
-  private ScriptFixture fixture;
-
-  @BeforeEach
-  void open() {
-    fixture = ScriptFixture.on(version.assumeAvailable());
-  }
-
-  @AfterEach
-  void close() {
-    fixture.close();
-  }
+class OpenSessionScriptTest extends ScriptTestBase {
 
   private String open(String session, String highestSeen) {
-    return (String)
-        fixture.run(
-            Script.OPEN_SESSION,
-            ScriptFixture.KEYS.forOpening(),
-            session,
-            "5",
-            highestSeen,
-            "30000",
-            "42 host client",
-            "1");
+    return run(
+        Script.OPEN_SESSION,
+        ScriptFixture.KEYS.forOpening(),
+        session,
+        "5",
+        highestSeen,
+        "30000",
+        "42 host client",
+        "1");
   }
 
   @Test
@@ -60,9 +37,9 @@ class OpenSessionScriptTest {
 
   @Test
   void idThatExists_isNotOverwritten_evenIfItHasExpired() {
-    fixture.expiredSession("over").session("s");
+    fixture.expiredSession("expired").session("s");
     Map<String, String> before = fixture.snapshot();
-    assertThat(open("over", "0")).isEqualTo("exists");
+    assertThat(open("expired", "0")).isEqualTo("exists");
     assertThat(open("s", "9")).isEqualTo("exists");
     assertThat(fixture.snapshot()).isEqualTo(before);
   }
@@ -70,17 +47,13 @@ class OpenSessionScriptTest {
   @Test
   void secondOpen_isRefused() {
     open("s", "0");
-    Map<String, String> before = fixture.snapshot();
-    assertThat(open("s", "0")).isEqualTo("exists");
-    assertThat(fixture.snapshot()).isEqualTo(before);
+    assertThat(withoutChange(() -> open("s", "0"))).isEqualTo("exists");
   }
 
   @Test
   void anotherLayout_isRefused() {
     fixture.redis().command("SET", "{hf:0}:v", "2");
-    Map<String, String> before = fixture.snapshot();
-    assertThat(open("s", "0")).isEqualTo("layout 2");
-    assertThat(fixture.snapshot()).isEqualTo(before);
+    assertThat(withoutChange(() -> open("s", "0"))).isEqualTo("layout 2");
   }
 
   @ParameterizedTest
@@ -106,8 +79,8 @@ class OpenSessionScriptTest {
     fixture.counter(1).session("live");
     fixture.redis().command("HSET", "{hf:0}:i", "live", "1 host a");
     for (int i = 0; i < 100; i++) {
-      fixture.expiredSession("over-" + i).revoked("over-" + i, "r 1 record by");
-      fixture.redis().command("HSET", "{hf:0}:i", "over-" + i, "1 host b");
+      fixture.expiredSession("expired-" + i).revoked("expired-" + i, "r 1 record by");
+      fixture.redis().command("HSET", "{hf:0}:i", "expired-" + i, "1 host b");
     }
     for (int i = 0; i < 200; i++) {
       open("s" + i, "0");
@@ -121,7 +94,7 @@ class OpenSessionScriptTest {
   @Test
   void oneOpen_removesABoundedNumberOfSessions() {
     for (int i = 0; i < 100; i++) {
-      fixture.expiredSession("over-" + i);
+      fixture.expiredSession("expired-" + i);
     }
     open("s", "0");
     assertThat((Long) fixture.redis().command("HLEN", "{hf:0}:s")).isEqualTo(81);

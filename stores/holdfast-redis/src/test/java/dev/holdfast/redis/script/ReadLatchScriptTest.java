@@ -2,38 +2,12 @@ package dev.holdfast.redis.script;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.holdfast.testing.server.RedisVersion;
-import java.util.Map;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.Parameter;
-import org.junit.jupiter.params.ParameterizedClass;
-import org.junit.jupiter.params.provider.EnumSource;
 
-@ParameterizedClass
-@EnumSource(RedisVersion.class)
-class ReadLatchScriptTest {
-
-  @Parameter RedisVersion version;
-
-  private LatchFixture fixture;
-
-  @BeforeEach
-  void open() {
-    fixture = new LatchFixture(version);
-  }
-
-  @AfterEach
-  void close() {
-    fixture.close();
-  }
+class ReadLatchScriptTest extends LatchScriptTestBase {
 
   private String read() {
-    Map<String, String> before = fixture.snapshot();
-    String reply = fixture.read();
-    assertThat(fixture.snapshot()).isEqualTo(before);
-    return reply;
+    return withoutChange(() -> latch.read());
   }
 
   @Test
@@ -43,13 +17,13 @@ class ReadLatchScriptTest {
 
   @Test
   void openRound_returnsTheRemainingCount() {
-    fixture.openRound(3, "c1");
+    latch.openRound(3, "c1");
     assertThat(read()).isEqualTo("applied 7 5 2");
   }
 
   @Test
   void endedRound_returnsCountZero() {
-    fixture.endedRound();
+    latch.endedRound();
     assertThat(read()).isEqualTo("applied 7 5 0");
   }
 }

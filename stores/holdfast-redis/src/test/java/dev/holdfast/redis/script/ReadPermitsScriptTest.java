@@ -2,38 +2,18 @@ package dev.holdfast.redis.script;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.holdfast.testing.server.RedisVersion;
-import java.util.Map;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.Parameter;
-import org.junit.jupiter.params.ParameterizedClass;
-import org.junit.jupiter.params.provider.EnumSource;
 
-@ParameterizedClass
-@EnumSource(RedisVersion.class)
-class ReadPermitsScriptTest {
-
-  @Parameter RedisVersion version;
-
-  private ScriptFixture fixture;
+class ReadPermitsScriptTest extends ScriptTestBase {
 
   @BeforeEach
-  void open() {
-    fixture = ScriptFixture.on(version.assumeAvailable()).semaphore();
-  }
-
-  @AfterEach
-  void close() {
-    fixture.close();
+  void setUp() {
+    fixture.semaphore();
   }
 
   private String read() {
-    Map<String, String> before = fixture.snapshot();
-    String reply = (String) fixture.run(Script.READ_PERMITS, fixture.lock().forHolders());
-    assertThat(fixture.snapshot()).isEqualTo(before);
-    return reply;
+    return withoutChange(() -> run(Script.READ_PERMITS, fixture.lock().forHolders()));
   }
 
   @Test
@@ -45,9 +25,9 @@ class ReadPermitsScriptTest {
 
   @Test
   void permitsOfDeadHolders_countAsAvailable() {
-    fixture.permits(9).session("s").expiredSession("over");
+    fixture.permits(9).session("s").expiredSession("expired");
     assertThat(read()).isEqualTo("permits 9 9");
-    fixture.sharer("r1", "s", 3).sharer("r2", "over", 2).sharer("r3", "gone", 1);
+    fixture.sharer("r1", "s", 3).sharer("r2", "expired", 2).sharer("r3", "gone", 1);
     fixture.sharer("r4", "s", 1, fixture.nowMillis() - 1, fixture.nowMillis() - 1);
     assertThat(read()).isEqualTo("permits 9 6");
   }

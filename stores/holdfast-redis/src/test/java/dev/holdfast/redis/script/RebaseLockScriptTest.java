@@ -2,39 +2,16 @@ package dev.holdfast.redis.script;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.holdfast.testing.server.RedisVersion;
-import java.util.Map;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.Parameter;
-import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-@ParameterizedClass
-@EnumSource(RedisVersion.class)
-class RebaseLockScriptTest {
-
-  @Parameter RedisVersion version;
-
-  private ScriptFixture fixture;
-
-  @BeforeEach
-  void open() {
-    fixture = ScriptFixture.on(version.assumeAvailable());
-  }
-
-  @AfterEach
-  void close() {
-    fixture.close();
-  }
+class RebaseLockScriptTest extends ScriptTestBase {
 
   private String rebase(String session, String epoch, String request, String formerSessions) {
     String[] keys = fixture.lock().forRebase();
-    return (String) fixture.run(Script.REBASE_LOCK, keys, session, epoch, request, formerSessions);
+    return run(Script.REBASE_LOCK, keys, session, epoch, request, formerSessions);
   }
 
   @Test
@@ -44,9 +21,7 @@ class RebaseLockScriptTest {
     assertThat(fixture.text(fixture.record()))
         .isEqualTo("w 0000000000000 0000000000000007 r fresh thread\tnote");
     assertThat(fixture.millisLeft(fixture.record())).isEqualTo(-1);
-    Map<String, String> after = fixture.snapshot();
-    assertThat(rebase("fresh", "3", "r", " x old ")).isEqualTo("held");
-    assertThat(fixture.snapshot()).isEqualTo(after);
+    assertThat(withoutChange(() -> rebase("fresh", "3", "r", " x old "))).isEqualTo("held");
   }
 
   @Test
@@ -61,9 +36,7 @@ class RebaseLockScriptTest {
     assertThat(fixture.queued()).containsExactly("r", "r1");
     assertThat(fixture.field(fixture.waiters(), "r"))
         .isEqualTo("f fresh 1700000000000 all thread\tnote");
-    Map<String, String> after = fixture.snapshot();
-    assertThat(rebase("fresh", "3", "r", " old ")).isEqualTo("queued");
-    assertThat(fixture.snapshot()).isEqualTo(after);
+    assertThat(withoutChange(() -> rebase("fresh", "3", "r", " old "))).isEqualTo("queued");
   }
 
   @Test
@@ -73,9 +46,7 @@ class RebaseLockScriptTest {
     assertThat(fixture.field(fixture.waiters(), "r"))
         .isEqualTo("h fresh 0000000000000007 3 0000000000000 thread\tnote");
     assertThat(fixture.field(fixture.waiters(), "r1")).startsWith("h old ");
-    Map<String, String> after = fixture.snapshot();
-    assertThat(rebase("fresh", "3", "r", " old ")).isEqualTo("shared 3");
-    assertThat(fixture.snapshot()).isEqualTo(after);
+    assertThat(withoutChange(() -> rebase("fresh", "3", "r", " old "))).isEqualTo("shared 3");
   }
 
   @Test
@@ -104,9 +75,9 @@ class RebaseLockScriptTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"absent, 3, gone", "over, 3, gone", "fresh, 2, stale"})
+  @CsvSource({"absent, 3, gone", "expired, 3, gone", "fresh, 2, stale"})
   void expiredOrStaleCaller_changesNothing(String session, String epoch, String reply) {
-    fixture.session("fresh").expiredSession("over").holder("r", "old").waiter("r1", "old");
+    fixture.session("fresh").expiredSession("expired").holder("r", "old").waiter("r1", "old");
     assertUnchanged(reply, session, epoch, "r");
     assertUnchanged(reply, session, epoch, "r1");
   }
@@ -119,8 +90,6 @@ class RebaseLockScriptTest {
   }
 
   private void assertUnchanged(String reply, String session, String epoch, String request) {
-    Map<String, String> before = fixture.snapshot();
-    assertThat(rebase(session, epoch, request, " old ")).isEqualTo(reply);
-    assertThat(fixture.snapshot()).isEqualTo(before);
+    assertThat(withoutChange(() -> rebase(session, epoch, request, " old "))).isEqualTo(reply);
   }
 }

@@ -3,39 +3,14 @@ package dev.holdfast.redis.script;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.testing.server.RawRedis;
-import dev.holdfast.testing.server.RedisVersion;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.Parameter;
-import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-@ParameterizedClass
-@EnumSource(RedisVersion.class)
-class ReleaseLockScriptTest {
-
-  private static final Duration TIMEOUT = Duration.ofSeconds(5);
-
-  @Parameter RedisVersion version;
-
-  private ScriptFixture fixture;
-
-  @BeforeEach
-  void open() {
-    fixture = ScriptFixture.on(version.assumeAvailable());
-  }
-
-  @AfterEach
-  void close() {
-    fixture.close();
-  }
+class ReleaseLockScriptTest extends ScriptTestBase {
 
   private String release(String session, String request) {
     return release(session, "3", request);
@@ -43,14 +18,12 @@ class ReleaseLockScriptTest {
 
   private String release(String session, String epoch, String request) {
     String[] keys = fixture.lock().forRequests();
-    return (String) fixture.run(Script.RELEASE_LOCK, keys, session, epoch, request);
+    return run(Script.RELEASE_LOCK, keys, session, epoch, request);
   }
 
   /** Asserts that a release does not find the request and changes nothing. */
   private void assertReleaseIsANoOp(String session, String request, String after) {
-    Map<String, String> before = fixture.snapshot();
-    assertThat(release(session, request)).isEqualTo("not-holding " + after);
-    assertThat(fixture.snapshot()).isEqualTo(before);
+    assertThat(withoutChange(() -> release(session, request))).isEqualTo("not-holding " + after);
   }
 
   @ParameterizedTest
@@ -58,11 +31,15 @@ class ReleaseLockScriptTest {
     "missing, 3, gone, r missing",
     "s, 2, stale, r s",
     "s, 4, released free, nobody",
-    "over, 3, released free, nobody"
+    "expired, 3, released free, nobody"
   })
   void uncontendedRelease_checksSessionAndEpoch_butNotTheClock(
       String session, String epoch, String reply, String holder) {
-    fixture.session("s").expiredSession("over").holder("r", session).indexed(fixture.record(), 0);
+    fixture
+        .session("s")
+        .expiredSession("expired")
+        .holder("r", session)
+        .indexed(fixture.record(), 0);
     assertThat(release(session, epoch, "r")).isEqualTo(reply);
     assertThat(fixture.currentHolder()).isEqualTo(holder);
     assertThat(fixture.isIndexed(fixture.record())).isEqualTo(!holder.equals("nobody"));
@@ -81,9 +58,8 @@ class ReleaseLockScriptTest {
     fixture.session("s").session("w").holder("r", "s").waiter("r1", "w").waiter("r2", "w");
     try (RawRedis waiter = fixture.subscribe("w")) {
       assertThat(release("s", "r")).isEqualTo("released held");
-      assertThat(waiter.awaitPush(TIMEOUT).orElseThrow().get(2).toString())
-          .matches("grant r1 [0-9]{16} others \\{hf:0}:l:n");
-      assertThat(waiter.awaitPush(Duration.ofMillis(100))).isEmpty();
+      assertThat(nextMessage(waiter)).matches("grant r1 [0-9]{16} others \\{hf:0}:l:n");
+      assertNoMessage(waiter);
     }
     assertThat(fixture.currentHolder()).isEqualTo("r1 w");
     assertThat(fixture.text(fixture.record())).startsWith("w 0000000000000 ");
@@ -108,7 +84,7 @@ class ReleaseLockScriptTest {
     fixture.session("s").session("w").holder("r", "s").waiter("r1", "w");
     try (RawRedis waiter = fixture.subscribe("w")) {
       release("s", "r");
-      assertThat(waiter.awaitPush(TIMEOUT).orElseThrow().get(2).toString()).contains(" alone ");
+      assertThat(nextMessage(waiter)).contains(" alone ");
     }
     assertThat(fixture.text(fixture.record())).startsWith("- ");
     assertThat(fixture.snapshot()).containsOnlyKeys("{hf:0}:s", "{hf:0}:l:n");
@@ -167,8 +143,8 @@ class ReleaseLockScriptTest {
 
   @Test
   void unsubscribedWaiters_areSkipped_andTheLockStaysFreeIfAllAre() {
-    fixture.session("s").session("silent").session("w").holder("r", "s");
-    fixture.waiter("r1", "silent").waiter("r2", "silent").waiter("r3", "w");
+    fixture.session("s").session("unsubscribed").session("w").holder("r", "s");
+    fixture.waiter("r1", "unsubscribed").waiter("r2", "unsubscribed").waiter("r3", "w");
     try (RawRedis waiter = fixture.subscribe("w")) {
       release("s", "r");
       assertThat(waiter.awaitPush(TIMEOUT)).isPresent();
@@ -179,18 +155,18 @@ class ReleaseLockScriptTest {
     assertThat(fixture.text(fixture.record())).isEqualTo("w 0000000000000 0000000000000000   ");
     assertThat(fixture.queued()).containsExactly("r1", "r2");
     assertReleaseIsANoOp("w", "r3", "free");
-    assertThat(release("silent", "r1")).isEqualTo("released free");
-    assertThat(release("silent", "r2")).isEqualTo("released free");
+    assertThat(release("unsubscribed", "r1")).isEqualTo("released free");
+    assertThat(release("unsubscribed", "r2")).isEqualTo("released free");
     assertThat(fixture.snapshot()).containsOnlyKeys("{hf:0}:s");
   }
 
   @Test
   void fairWaiter_isNotSkipped_butOvertakesUnsubscribedWaiters() {
-    fixture.session("s").session("silent").session("fair").session("w").holder("r", "s");
-    fixture.waiter("r1", "silent").fairWaiter("r2", "fair").waiter("r3", "w");
+    fixture.session("s").session("unsubscribed").session("fair").session("w").holder("r", "s");
+    fixture.waiter("r1", "unsubscribed").fairWaiter("r2", "fair").waiter("r3", "w");
     try (RawRedis waiter = fixture.subscribe("w")) {
       release("s", "r");
-      assertThat(waiter.awaitPush(Duration.ofMillis(100))).isEmpty();
+      assertNoMessage(waiter);
     }
     assertThat(fixture.currentHolder()).isEqualTo("r2 fair");
     assertThat(fixture.queued()).containsExactly("r1", "r3");
@@ -210,10 +186,9 @@ class ReleaseLockScriptTest {
     assertThat(fixture.currentHolder()).isEqualTo("r1 w");
   }
 
-  @ParameterizedTest
-  @CsvSource({"missing, 3, gone", "over, 3, gone", "s, 2, stale"})
+  @ForEachRejectedCaller
   void expiredOrStaleCaller_changesNothing(String session, String epoch, String reply) {
-    fixture.session("s").expiredSession("over").holder("r", "s").waiter("r1", "s");
+    fixture.session("s").expiredSession("expired").holder("r", "s").waiter("r1", "s");
     Map<String, String> before = fixture.snapshot();
     for (String request : List.of("r", "r1", "r2")) {
       assertThat(release(session, epoch, request)).isEqualTo(reply);

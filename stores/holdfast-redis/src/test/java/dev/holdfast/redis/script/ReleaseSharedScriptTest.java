@@ -3,39 +3,14 @@ package dev.holdfast.redis.script;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.testing.server.RawRedis;
-import dev.holdfast.testing.server.RedisVersion;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.Parameter;
-import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.EnumSource;
 
 /** {@code release-lock} for shared holders: readers and semaphore permits. */
-@ParameterizedClass
-@EnumSource(RedisVersion.class)
-class ReleaseSharedScriptTest {
-
-  private static final Duration TIMEOUT = Duration.ofSeconds(5);
-
-  @Parameter RedisVersion version;
-
-  private ScriptFixture fixture;
-
-  @BeforeEach
-  void open() {
-    fixture = ScriptFixture.on(version.assumeAvailable());
-  }
-
-  @AfterEach
-  void close() {
-    fixture.close();
-  }
+class ReleaseSharedScriptTest extends ScriptTestBase {
 
   private String release(String session, String request) {
     return release(session, "3", request);
@@ -43,13 +18,11 @@ class ReleaseSharedScriptTest {
 
   private String release(String session, String epoch, String request) {
     String[] keys = fixture.lock().forRequests();
-    return (String) fixture.run(Script.RELEASE_LOCK, keys, session, epoch, request);
+    return run(Script.RELEASE_LOCK, keys, session, epoch, request);
   }
 
   private void assertReleaseIsANoOp(String session, String request, String after) {
-    Map<String, String> before = fixture.snapshot();
-    assertThat(release(session, request)).isEqualTo("not-holding " + after);
-    assertThat(fixture.snapshot()).isEqualTo(before);
+    assertThat(withoutChange(() -> release(session, request))).isEqualTo("not-holding " + after);
   }
 
   @Test
@@ -74,8 +47,7 @@ class ReleaseSharedScriptTest {
     fixture.session("s").session("w").sharer("r", "s", 1).waiter("r1", "w").waiter("r2", "w", 1);
     try (RawRedis waiter = fixture.subscribe("w")) {
       assertThat(release("s", "r")).isEqualTo("released held");
-      assertThat(waiter.awaitPush(TIMEOUT).orElseThrow().get(2).toString())
-          .matches("grant r1 [0-9]{16} others \\{hf:0}:l:n");
+      assertThat(nextMessage(waiter)).matches("grant r1 [0-9]{16} others \\{hf:0}:l:n");
     }
     assertThat(fixture.currentHolder()).isEqualTo("r1 w");
     assertThat(fixture.queued()).containsExactly("r2");
@@ -92,11 +64,9 @@ class ReleaseSharedScriptTest {
     try (RawRedis a = fixture.subscribe("a");
         RawRedis b = fixture.subscribe("b")) {
       assertThat(release("s", "r")).isEqualTo("released held");
-      assertThat(a.awaitPush(TIMEOUT).orElseThrow().get(2).toString())
-          .matches("grants 2 others r1 [0-9]{16} r3 [0-9]{16} \\{hf:0}:l:n");
-      assertThat(b.awaitPush(TIMEOUT).orElseThrow().get(2).toString())
-          .matches("grants 1 others r2 [0-9]{16} \\{hf:0}:l:n");
-      assertThat(a.awaitPush(Duration.ofMillis(100))).isEmpty();
+      assertThat(nextMessage(a)).matches("grants 2 others r1 [0-9]{16} r3 [0-9]{16} \\{hf:0}:l:n");
+      assertThat(nextMessage(b)).matches("grants 1 others r2 [0-9]{16} \\{hf:0}:l:n");
+      assertNoMessage(a);
     }
     assertThat(fixture.sharers()).containsOnlyKeys("r1", "r2", "r3");
     assertThat(fixture.queued()).containsExactly("r4", "r5");
@@ -107,8 +77,8 @@ class ReleaseSharedScriptTest {
 
   @Test
   void unsubscribedReaders_areSkipped_andStayQueued() {
-    fixture.session("s").session("silent").session("a").holder("r", "s");
-    fixture.waiter("r1", "silent", 1).waiter("r2", "a", 1).waiter("r3", "silent", 1);
+    fixture.session("s").session("unsubscribed").session("a").holder("r", "s");
+    fixture.waiter("r1", "unsubscribed", 1).waiter("r2", "a", 1).waiter("r3", "unsubscribed", 1);
     try (RawRedis a = fixture.subscribe("a")) {
       release("s", "r");
       assertThat(a.awaitPush(TIMEOUT)).isPresent();
@@ -171,10 +141,9 @@ class ReleaseSharedScriptTest {
     assertThat(fixture.sharers()).isEqualTo(Map.of("r1", 1));
   }
 
-  @ParameterizedTest
-  @CsvSource({"missing, 3, gone", "over, 3, gone", "s, 2, stale"})
+  @ForEachRejectedCaller
   void expiredOrStaleCaller_changesNothing(String session, String epoch, String reply) {
-    fixture.session("s").expiredSession("over").sharer("r", "s", 1).waiter("r1", "s", 1);
+    fixture.session("s").expiredSession("expired").sharer("r", "s", 1).waiter("r1", "s", 1);
     Map<String, String> before = fixture.snapshot();
     for (String request : List.of("r", "r1", "r2")) {
       assertThat(release(session, epoch, request)).isEqualTo(reply);
@@ -205,16 +174,11 @@ class ReleaseSharedScriptTest {
       fixture.semaphore().permits(1);
     }
     fixture.session("s").session("t").sharer("r", "s", 1).expiredSession("s");
-    assertThat(
-            (String)
-                fixture.run(
-                    Script.REQUEST_LOCK, fixture.lock().forRequests(), "t", "3", "q", "", units))
+    assertThat(run(Script.REQUEST_LOCK, fixture.lock().forRequests(), "t", "3", "q", "", units))
         .matches("(granted|shared) .*");
     if (releasedAgain) {
       assertThat(release("t", "q")).isEqualTo("released free");
     }
-    Map<String, String> before = fixture.snapshot();
-    assertThat(release("s", "r")).isEqualTo("gone");
-    assertThat(fixture.snapshot()).isEqualTo(before);
+    assertThat(withoutChange(() -> release("s", "r"))).isEqualTo("gone");
   }
 }

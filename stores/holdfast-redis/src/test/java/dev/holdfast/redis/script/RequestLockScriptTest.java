@@ -5,40 +5,16 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.holdfast.testing.server.RawRedis;
 import dev.holdfast.testing.server.RedisErrorException;
-import dev.holdfast.testing.server.RedisVersion;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.Parameter;
-import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-@ParameterizedClass
-@EnumSource(RedisVersion.class)
-class RequestLockScriptTest {
+class RequestLockScriptTest extends ScriptTestBase {
 
-  private static final Duration TIMEOUT = Duration.ofSeconds(5);
   private static final long SEQUENCE_MAX = (1L << 53) - 1;
-
-  @Parameter RedisVersion version;
-
-  private ScriptFixture fixture;
-
-  @BeforeEach
-  void open() {
-    fixture = ScriptFixture.on(version.assumeAvailable());
-  }
-
-  @AfterEach
-  void close() {
-    fixture.close();
-  }
 
   private String request(String session, String request, String waitMode) {
     return request(session, "3", request, "0", waitMode);
@@ -47,25 +23,15 @@ class RequestLockScriptTest {
   private String request(
       String session, String epoch, String request, String lease, String waitMode) {
     String[] keys = fixture.lock().forRequests();
-    return (String)
-        fixture.run(
-            Script.REQUEST_LOCK,
-            keys,
-            session,
-            epoch,
-            request,
-            "thread\tnote",
-            "all",
-            waitMode,
-            lease);
+    return run(
+        Script.REQUEST_LOCK, keys, session, epoch, request, "thread\tnote", "all", waitMode, lease);
   }
 
   /** Sends a request twice, and asserts that the second call is idempotent. */
   private String requestTwice(String session, String request, String waitMode) {
     String reply = request(session, request, waitMode);
-    Map<String, String> after = fixture.snapshot();
-    assertThat(word(0, request(session, request, waitMode))).isEqualTo(word(0, reply));
-    assertThat(fixture.snapshot()).isEqualTo(after);
+    assertThat(withoutChange(() -> word(0, request(session, request, waitMode))))
+        .isEqualTo(word(0, reply));
     return reply;
   }
 
@@ -115,9 +81,7 @@ class RequestLockScriptTest {
     fixture.session("s").counter(SEQUENCE_MAX - 1);
     assertThat(sequence(request("s", "r", "wait"))).isEqualTo(SEQUENCE_MAX);
     fixture.redis().command("DEL", fixture.record());
-    Map<String, String> before = fixture.snapshot();
-    assertThat(request("s", "r2", "wait")).isEqualTo("exhausted");
-    assertThat(fixture.snapshot()).isEqualTo(before);
+    assertThat(withoutChange(() -> request("s", "r2", "wait"))).isEqualTo("exhausted");
   }
 
   @Test
@@ -128,9 +92,7 @@ class RequestLockScriptTest {
       assertThat(reply).matches("queued 1 (1[0-9]|20)[0-9]{3}");
       assertThat(holder.awaitPush(TIMEOUT).orElseThrow())
           .isEqualTo(List.of("message", "{hf:0}:c:h", "wait r0"));
-      Map<String, String> after = fixture.snapshot();
-      assertThat(request("s", "r", "wait")).startsWith("queued 1 ");
-      assertThat(fixture.snapshot()).isEqualTo(after);
+      assertThat(withoutChange(() -> request("s", "r", "wait"))).startsWith("queued 1 ");
       assertThat(holder.awaitPush(TIMEOUT)).isPresent();
     }
     assertThat(fixture.text(fixture.record()))
@@ -145,7 +107,7 @@ class RequestLockScriptTest {
     fixture.session("s").session("h").holder("r0", "h").waiter("r1", "h");
     try (RawRedis holder = fixture.subscribe("h")) {
       assertThat(requestTwice("s", "r", "fair")).startsWith("queued 2 ");
-      assertThat(holder.awaitPush(Duration.ofMillis(100))).isEmpty();
+      assertNoMessage(holder);
     }
     assertThat(fixture.queued()).containsExactly("r1", "r");
     assertThat(fixture.field(fixture.waiters(), "r")).startsWith("f s ");
@@ -158,9 +120,7 @@ class RequestLockScriptTest {
     if (queue) {
       fixture.waiter("r1", "h");
     }
-    Map<String, String> before = fixture.snapshot();
-    assertThat(request("s", "r", "once")).isEqualTo("refused");
-    assertThat(fixture.snapshot()).isEqualTo(before);
+    assertThat(withoutChange(() -> request("s", "r", "once"))).isEqualTo("refused");
   }
 
   @Test
@@ -198,9 +158,9 @@ class RequestLockScriptTest {
     try (RawRedis waiter = fixture.subscribe("w")) {
       assertThat(request("s", "r", "wait")).startsWith("queued 1 ");
       assertThat(fixture.currentHolder()).isEqualTo("r1 w");
-      String granted = waiter.awaitPush(TIMEOUT).orElseThrow().get(2).toString();
+      String granted = nextMessage(waiter);
       assertThat(granted).matches("grant r1 [0-9]{16} alone \\{hf:0}:l:n");
-      assertThat(waiter.awaitPush(TIMEOUT).orElseThrow().get(2)).isEqualTo("wait r1");
+      assertThat(nextMessage(waiter)).isEqualTo("wait r1");
     }
     assertThat(fixture.queued()).containsExactly("r");
     assertThat(fixture.text(fixture.record())).startsWith("w ");
@@ -211,7 +171,7 @@ class RequestLockScriptTest {
     fixture.session("s").session("w").holder("r0", "h").waiter("r", "s").waiter("r1", "w");
     try (RawRedis requester = fixture.subscribe("s")) {
       assertThat(request("s", "r", "wait")).startsWith("granted ").endsWith(" others");
-      assertThat(requester.awaitPush(Duration.ofMillis(100))).isEmpty();
+      assertNoMessage(requester);
     }
     assertThat(fixture.currentHolder()).isEqualTo("r s");
     assertThat(fixture.queued()).containsExactly("r1");
@@ -222,9 +182,9 @@ class RequestLockScriptTest {
   void unsubscribedWaiter_isSkippedAndKeepsItsPosition() {
     fixture
         .session("s")
-        .session("silent")
+        .session("unsubscribed")
         .holder("r0", "h")
-        .waiter("r1", "silent")
+        .waiter("r1", "unsubscribed")
         .waiter("r", "s");
     assertThat(request("s", "r", "wait")).startsWith("granted ").endsWith(" others");
     assertThat(fixture.queued()).containsExactly("r1");
@@ -234,12 +194,12 @@ class RequestLockScriptTest {
   void unsubscribedFairWaiter_isNotSkipped() {
     fixture
         .session("s")
-        .session("silent")
+        .session("unsubscribed")
         .holder("r0", "h")
-        .fairWaiter("r1", "silent")
+        .fairWaiter("r1", "unsubscribed")
         .waiter("r", "s");
     assertThat(request("s", "r", "wait")).startsWith("queued 1 ");
-    assertThat(fixture.currentHolder()).isEqualTo("r1 silent");
+    assertThat(fixture.currentHolder()).isEqualTo("r1 unsubscribed");
   }
 
   @ParameterizedTest
@@ -264,21 +224,21 @@ class RequestLockScriptTest {
 
   @Test
   void fairWaiter_isNotSkipped_behindASkippedWaiterOfItsSession() {
-    fixture.session("s").session("silent").placeholder();
-    fixture.waiter("r1", "silent").fairWaiter("r2", "silent").waiter("r", "s");
+    fixture.session("s").session("unsubscribed").placeholder();
+    fixture.waiter("r1", "unsubscribed").fairWaiter("r2", "unsubscribed").waiter("r", "s");
     assertThat(request("s", "r", "wait")).startsWith("queued 2 ");
-    assertThat(fixture.currentHolder()).isEqualTo("r2 silent");
+    assertThat(fixture.currentHolder()).isEqualTo("r2 unsubscribed");
     assertThat(fixture.queued()).containsExactly("r1", "r");
   }
 
   @Test
   void moreThanAHundredUnsubscribedWaiters_theFirstIsGranted() {
-    fixture.session("s").session("silent").placeholder();
+    fixture.session("s").session("unsubscribed").placeholder();
     for (int i = 0; i < 101; i++) {
-      fixture.waiter("r" + i, "silent");
+      fixture.waiter("r" + i, "unsubscribed");
     }
     assertThat(request("s", "r", "once")).isEqualTo("refused");
-    assertThat(fixture.currentHolder()).isEqualTo("r0 silent");
+    assertThat(fixture.currentHolder()).isEqualTo("r0 unsubscribed");
     assertThat(fixture.queued()).hasSize(100);
   }
 
@@ -314,14 +274,9 @@ class RequestLockScriptTest {
     assertThat(deadline).isBetween(fixture.nowMillis() + 20_000, fixture.nowMillis() + 30_001);
   }
 
-  @ParameterizedTest
-  @CsvSource({
-    "missing, 3, gone",
-    "over, 3, gone",
-    "s, 2, stale",
-  })
+  @ForEachRejectedCaller
   void expiredOrStaleCaller_changesNothing(String session, String epoch, String reply) {
-    fixture.session("s").expiredSession("over").session("h").waiter("r1", "h");
+    fixture.session("s").expiredSession("expired").session("h").waiter("r1", "h");
     Map<String, String> before = fixture.snapshot();
     for (String request : List.of("r", "r1")) {
       assertThat(request(session, epoch, request, "0", "wait")).isEqualTo(reply);

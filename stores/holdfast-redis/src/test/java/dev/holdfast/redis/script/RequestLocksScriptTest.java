@@ -6,40 +6,18 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.holdfast.spi.ResourceId;
 import dev.holdfast.spi.ResourceKind;
 import dev.holdfast.testing.server.RedisErrorException;
-import dev.holdfast.testing.server.RedisVersion;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.Parameter;
-import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.EnumSource;
 
 /** Requests three locks: {@code a}, the fixture's lock, and {@code z}. */
-@ParameterizedClass
-@EnumSource(RedisVersion.class)
-class RequestLocksScriptTest {
+class RequestLocksScriptTest extends ScriptTestBase {
 
   private static final long SEQUENCE_MAX = (1L << 53) - 1;
   private static final List<String> LOCKS = List.of("a", ScriptFixture.LOCK, "z");
-
-  @Parameter RedisVersion version;
-
-  private ScriptFixture fixture;
-
-  @BeforeEach
-  void open() {
-    fixture = ScriptFixture.on(version.assumeAvailable());
-  }
-
-  @AfterEach
-  void close() {
-    fixture.close();
-  }
 
   private static String record(String lock) {
     return ScriptFixture.KEYS.lock(new ResourceId(ResourceKind.LOCK, lock)).record();
@@ -56,9 +34,7 @@ class RequestLocksScriptTest {
       keys.add(record(lock));
       arguments.addAll(List.of("r-" + lock, lease, "thread\tnote"));
     }
-    return (String)
-        fixture.run(
-            Script.REQUEST_LOCKS, keys.toArray(String[]::new), arguments.toArray(String[]::new));
+    return run(Script.REQUEST_LOCKS, keys.toArray(String[]::new), arguments.toArray(String[]::new));
   }
 
   private static List<Long> sequences(String reply) {
@@ -110,9 +86,7 @@ class RequestLocksScriptTest {
   @Test
   void oneLockHeld_goalAllGrantsNone_andGoalSomeGrantsTheLocksBeforeIt() {
     fixture.session("s").session("o").holder("theirs", "o");
-    Map<String, String> before = fixture.snapshot();
-    assertThat(request("all")).isEqualTo("held 2 -");
-    assertThat(fixture.snapshot()).isEqualTo(before);
+    assertThat(withoutChange(() -> request("all"))).isEqualTo("held 2 -");
     assertThat(request("some")).matches("held 2 [0-9]{16}");
     assertThat(fixture.text(record("a"))).contains("r-a s");
     assertThat(fixture.text(record("z"))).isEqualTo("null");
@@ -130,9 +104,7 @@ class RequestLocksScriptTest {
       case "nobody" -> fixture.placeholder();
       default -> fixture.holder("r-" + ScriptFixture.LOCK, "s");
     }
-    Map<String, String> before = fixture.snapshot();
-    assertThat(request("all")).isEqualTo("used 2 -");
-    assertThat(fixture.snapshot()).isEqualTo(before);
+    assertThat(withoutChange(() -> request("all"))).isEqualTo("used 2 -");
     assertThat(request("some")).matches("used 2 [0-9]{16}");
   }
 
@@ -151,9 +123,7 @@ class RequestLocksScriptTest {
     LOCKS.forEach(lock -> fixture.redis().command("DEL", record(lock)));
     for (long counter = SEQUENCE_MAX - 2; counter <= SEQUENCE_MAX; counter++) {
       fixture.counter(counter);
-      Map<String, String> before = fixture.snapshot();
-      assertThat(request("some")).isEqualTo("exhausted");
-      assertThat(fixture.snapshot()).isEqualTo(before);
+      assertThat(withoutChange(() -> request("some"))).isEqualTo("exhausted");
     }
   }
 

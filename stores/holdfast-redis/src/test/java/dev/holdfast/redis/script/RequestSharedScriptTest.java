@@ -5,40 +5,15 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.holdfast.testing.server.RawRedis;
 import dev.holdfast.testing.server.RedisErrorException;
-import dev.holdfast.testing.server.RedisVersion;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.Parameter;
-import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.EnumSource;
 
 /** {@code request-lock} for shared holders: readers and semaphore permits. */
-@ParameterizedClass
-@EnumSource(RedisVersion.class)
-class RequestSharedScriptTest {
-
-  private static final Duration TIMEOUT = Duration.ofSeconds(5);
-
-  @Parameter RedisVersion version;
-
-  private ScriptFixture fixture;
-
-  @BeforeEach
-  void open() {
-    fixture = ScriptFixture.on(version.assumeAvailable());
-  }
-
-  @AfterEach
-  void close() {
-    fixture.close();
-  }
+class RequestSharedScriptTest extends ScriptTestBase {
 
   private String request(String session, String request, String units) {
     return request(session, "3", request, "0", "wait", units);
@@ -47,17 +22,8 @@ class RequestSharedScriptTest {
   private String request(
       String session, String epoch, String request, String lease, String waitMode, String units) {
     String[] keys = fixture.lock().forRequests();
-    return (String)
-        fixture.run(
-            Script.REQUEST_LOCK,
-            keys,
-            session,
-            epoch,
-            request,
-            "thread\tnote",
-            units,
-            waitMode,
-            lease);
+    return run(
+        Script.REQUEST_LOCK, keys, session, epoch, request, "thread\tnote", units, waitMode, lease);
   }
 
   private static long sequence(String shared) {
@@ -92,9 +58,8 @@ class RequestSharedScriptTest {
     assertThat(sequence(request("t", "r2", "3"))).isGreaterThan(first);
     assertThat(fixture.sharers()).isEqualTo(Map.of("r1", 1, "r2", 3));
     assertThat(fixture.field(fixture.waiters(), "#")).isEqualTo("4");
-    Map<String, String> before = fixture.snapshot();
-    assertThat(request("s", "3", "r3", "0", "once", "all")).isEqualTo("refused");
-    assertThat(fixture.snapshot()).isEqualTo(before);
+    assertThat(withoutChange(() -> request("s", "3", "r3", "0", "once", "all")))
+        .isEqualTo("refused");
   }
 
   @Test
@@ -125,14 +90,13 @@ class RequestSharedScriptTest {
         RawRedis a = fixture.subscribe("a");
         RawRedis b = fixture.subscribe("b")) {
       assertThat(request("s", "r", "all")).matches("queued 1 (1[0-9]|20)[0-9]{3}");
-      assertThat(a.awaitPush(TIMEOUT).orElseThrow().get(2).toString())
-          .matches("wait (r1 r3|r3 r1)");
-      assertThat(b.awaitPush(TIMEOUT).orElseThrow().get(2)).isEqualTo("wait r2");
+      assertThat(nextMessage(a)).matches("wait (r1 r3|r3 r1)");
+      assertThat(nextMessage(b)).isEqualTo("wait r2");
       assertThat(request("s", "r", "all")).startsWith("queued 1 ");
       assertThat(b.awaitPush(TIMEOUT)).isPresent();
       assertThat(request("b", "r4", "1")).startsWith("queued 2 ");
-      assertThat(b.awaitPush(Duration.ofMillis(100))).isEmpty();
-      assertThat(writer.awaitPush(Duration.ofMillis(100))).isEmpty();
+      assertNoMessage(b);
+      assertNoMessage(writer);
     }
     assertThat(request("a", "r1", "1")).isEqualTo("shared 0000000000000007 others 1");
   }
@@ -141,28 +105,27 @@ class RequestSharedScriptTest {
   void readerBehindASubscribedWriter_isQueuedOrRefused() {
     fixture.session("s").session("a").session("w").sharer("r1", "a", 1).waiter("r2", "w");
     try (RawRedis writer = fixture.subscribe("w")) {
-      Map<String, String> before = fixture.snapshot();
-      assertThat(request("s", "3", "r", "0", "once", "1")).isEqualTo("refused");
-      assertThat(fixture.snapshot()).isEqualTo(before);
+      assertThat(withoutChange(() -> request("s", "3", "r", "0", "once", "1")))
+          .isEqualTo("refused");
       assertThat(request("s", "r", "1")).startsWith("queued 2 ");
-      assertThat(writer.awaitPush(Duration.ofMillis(100))).isEmpty();
+      assertNoMessage(writer);
     }
   }
 
   @Test
   void unsubscribedWriter_isSkipped_unlessItIsFair() {
-    fixture.session("s").session("a").session("silent").sharer("r1", "a", 1);
-    fixture.waiter("r2", "silent");
+    fixture.session("s").session("a").session("unsubscribed").sharer("r1", "a", 1);
+    fixture.waiter("r2", "unsubscribed");
     assertThat(request("s", "r3", "1")).startsWith("shared ").endsWith(" others 1");
     assertThat(fixture.queued()).containsExactly("r2");
-    fixture.fairWaiter("r4", "silent");
+    fixture.fairWaiter("r4", "unsubscribed");
     assertThat(request("s", "r5", "1")).startsWith("queued 3 ");
   }
 
   @Test
   void deadReaders_areReplacedByAWriter() {
-    fixture.session("s").expiredSession("over").session("a");
-    fixture.sharer("r1", "over", 1).sharer("r2", "missing", 1);
+    fixture.session("s").expiredSession("expired").session("a");
+    fixture.sharer("r1", "expired", 1).sharer("r2", "missing", 1);
     fixture.sharer("r3", "a", 1, fixture.nowMillis() - 1, fixture.nowMillis() - 1);
     assertThat(request("s", "r", "all")).startsWith("granted ").endsWith(" alone");
     assertThat(fixture.currentHolder()).isEqualTo("r s");
@@ -195,9 +158,9 @@ class RequestSharedScriptTest {
     fixture.session("s").session("w").holder("r0", "h").waiter("r1", "w", 1).waiter("r2", "w", 1);
     try (RawRedis waiter = fixture.subscribe("w")) {
       assertThat(request("s", "r", "1")).startsWith("shared ").endsWith(" alone 1");
-      assertThat(waiter.awaitPush(TIMEOUT).orElseThrow().get(2).toString())
+      assertThat(nextMessage(waiter))
           .matches("grants 2 alone r1 [0-9]{16} r2 [0-9]{16} \\{hf:0}:l:n");
-      assertThat(waiter.awaitPush(Duration.ofMillis(100))).isEmpty();
+      assertNoMessage(waiter);
     }
     assertThat(fixture.sharers()).containsOnlyKeys("r", "r1", "r2");
     assertThat(fixture.queued()).isEmpty();
@@ -254,7 +217,7 @@ class RequestSharedScriptTest {
     try (RawRedis waiter = fixture.subscribe("t")) {
       assertThat(request("t", "r2", "2")).startsWith("queued 1 ");
       assertThat(request("t", "3", "r3", "0", "once", "1")).isEqualTo("refused");
-      assertThat(waiter.awaitPush(Duration.ofMillis(100))).isEmpty();
+      assertNoMessage(waiter);
     }
     assertThat(fixture.text(fixture.record())).isEqualTo("3 1000000000000:change-0");
     assertThat(fixture.millisLeft(fixture.record())).isEqualTo(-1);
@@ -306,17 +269,15 @@ class RequestSharedScriptTest {
     try (RawRedis w = fixture.subscribe("w");
         RawRedis v = fixture.subscribe("v")) {
       assertThat(request("s", "r", "1")).startsWith("shared ");
-      assertThat(w.awaitPush(TIMEOUT).orElseThrow().get(2)).isEqualTo("refused r1");
-      assertThat(v.awaitPush(TIMEOUT).orElseThrow().get(2).toString())
-          .matches("grants 1 alone r2 [0-9]{16} \\{hf:0}:m:n");
+      assertThat(nextMessage(w)).isEqualTo("refused r1");
+      assertThat(nextMessage(v)).matches("grants 1 alone r2 [0-9]{16} \\{hf:0}:m:n");
     }
     assertThat(fixture.sharers()).containsOnlyKeys("r", "r2");
   }
 
-  @ParameterizedTest
-  @CsvSource({"missing, 3, gone", "over, 3, gone", "s, 2, stale"})
+  @ForEachRejectedCaller
   void expiredOrStaleCaller_changesNothing(String session, String epoch, String reply) {
-    fixture.session("s").expiredSession("over").sharer("r", "s", 1);
+    fixture.session("s").expiredSession("expired").sharer("r", "s", 1);
     Map<String, String> before = fixture.snapshot();
     for (String request : List.of("r", "r1")) {
       assertThat(request(session, epoch, request, "0", "wait", "1")).isEqualTo(reply);

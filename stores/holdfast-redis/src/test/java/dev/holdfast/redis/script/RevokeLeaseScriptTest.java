@@ -3,39 +3,15 @@ package dev.holdfast.redis.script;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.testing.server.RawRedis;
-import dev.holdfast.testing.server.RedisVersion;
-import java.time.Duration;
-import java.util.Map;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.Parameter;
-import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-@ParameterizedClass
-@EnumSource(RedisVersion.class)
-class RevokeLeaseScriptTest {
-
-  @Parameter RedisVersion version;
-
-  private ScriptFixture fixture;
-
-  @BeforeEach
-  void open() {
-    fixture = ScriptFixture.on(version.assumeAvailable());
-  }
-
-  @AfterEach
-  void close() {
-    fixture.close();
-  }
+class RevokeLeaseScriptTest extends ScriptTestBase {
 
   private String revoke(String session, String revocation) {
     String[] keys = ScriptFixture.KEYS.forSession();
-    return (String) fixture.run(Script.REVOKE_LEASE, keys, session, revocation);
+    return run(Script.REVOKE_LEASE, keys, session, revocation);
   }
 
   @Test
@@ -52,7 +28,7 @@ class RevokeLeaseScriptTest {
       assertThat(revoke("s", "r 7168 record by")).isEqualTo("pending");
       assertThat(fixture.revocations("s")).isEqualTo(revocations);
       for (int i = 0; i < 2; i++) {
-        assertThat(subscriber.awaitPush(Duration.ofSeconds(10)).orElseThrow().toString())
+        assertThat(subscriber.awaitPush(TIMEOUT).orElseThrow().toString())
             .contains("revoke r 7168 record by");
       }
     }
@@ -76,20 +52,16 @@ class RevokeLeaseScriptTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"missing", "over"})
+  @ValueSource(strings = {"missing", "expired"})
   void sessionThatHasEnded_isGone_andNothingIsChanged(String session) {
-    fixture.session("s").expiredSession("over");
-    Map<String, String> before = fixture.snapshot();
-    assertThat(revoke(session, "r 7 record by")).isEqualTo("gone");
-    assertThat(fixture.snapshot()).isEqualTo(before);
+    fixture.session("s").expiredSession("expired");
+    assertThat(withoutChange(() -> revoke(session, "r 7 record by"))).isEqualTo("gone");
   }
 
   @Test
   void revocationBeyondTheSizeLimit_isRefused() {
     fixture.session("s").revoked("s", "a 1 record " + "x".repeat(50_000));
-    Map<String, String> before = fixture.snapshot();
-    assertThat(revoke("s", "r 7 record by")).isEqualTo("full");
-    assertThat(fixture.snapshot()).isEqualTo(before);
+    assertThat(withoutChange(() -> revoke("s", "r 7 record by"))).isEqualTo("full");
   }
 
   @Test

@@ -2,36 +2,20 @@ package dev.holdfast.redis.script;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.holdfast.testing.server.RedisVersion;
 import java.util.List;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.Parameter;
-import org.junit.jupiter.params.ParameterizedClass;
-import org.junit.jupiter.params.provider.EnumSource;
 
-@ParameterizedClass
-@EnumSource(RedisVersion.class)
-class SampleIndexScriptTest {
-
-  @Parameter RedisVersion version;
-
-  private ScriptFixture fixture;
+class SampleIndexScriptTest extends ScriptTestBase {
 
   @BeforeEach
-  void open() {
-    fixture = ScriptFixture.on(version.assumeAvailable()).session("s").expiredSession("over");
-  }
-
-  @AfterEach
-  void close() {
-    fixture.close();
+  void setUp() {
+    fixture.session("s").expiredSession("expired");
   }
 
   @Test
   void recordsIdleForAMinute_areDue_andExpiredSessionsAreRemoved() {
-    fixture.counter(7).revoked("s", "note").revoked("over", "note");
+    fixture.counter(7).revoked("s", "note").revoked("expired", "note");
     fixture.indexed("{hf:0}:l:old", 61_000).indexed("{hf:0}:l:new", 0).outOfMemory();
     assertThat(fixture.dueForSweep()).containsExactly("{hf:0}:l:old");
     assertThat((List<?>) fixture.redis().command("HKEYS", "{hf:0}:s"))

@@ -2,39 +2,15 @@ package dev.holdfast.redis.script;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.holdfast.testing.server.RedisVersion;
-import java.util.Map;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.Parameter;
-import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-@ParameterizedClass
-@EnumSource(RedisVersion.class)
-class SettleLockScriptTest {
-
-  @Parameter RedisVersion version;
-
-  private ScriptFixture fixture;
-
-  @BeforeEach
-  void open() {
-    fixture = ScriptFixture.on(version.assumeAvailable());
-  }
-
-  @AfterEach
-  void close() {
-    fixture.close();
-  }
+class SettleLockScriptTest extends ScriptTestBase {
 
   private String settle(String session, String epoch, String request, String lease) {
     String[] keys = fixture.lock().forHolders();
-    return (String) fixture.run(Script.SETTLE_LOCK, keys, session, epoch, request, lease);
+    return run(Script.SETTLE_LOCK, keys, session, epoch, request, lease);
   }
 
   private long leaseDeadline() {
@@ -48,9 +24,7 @@ class SettleLockScriptTest {
     assertThat(settle("s", "3", "r", "12000")).isEqualTo("settled");
     assertThat(leaseDeadline()).isBetween(before + 12_000, fixture.nowMillis() + 12_001);
     assertThat(fixture.text(fixture.record())).endsWith(" 0000000000000007 r s thread\tnote");
-    Map<String, String> after = fixture.snapshot();
-    assertThat(settle("s", "3", "r", "9000")).isEqualTo("settled");
-    assertThat(fixture.snapshot()).isEqualTo(after);
+    assertThat(withoutChange(() -> settle("s", "3", "r", "9000"))).isEqualTo("settled");
   }
 
   @Test
@@ -65,9 +39,7 @@ class SettleLockScriptTest {
     assertThat(fixture.redis().command("ZSCORE", fixture.holders(), "r").toString())
         .isEqualTo(Long.toString(deadline));
     assertThat(fixture.field(fixture.waiters(), "r1")).contains(" 1 0000000000000 ");
-    Map<String, String> after = fixture.snapshot();
-    assertThat(settle("s", "3", "r", "9000")).isEqualTo("settled");
-    assertThat(fixture.snapshot()).isEqualTo(after);
+    assertThat(withoutChange(() -> settle("s", "3", "r", "9000"))).isEqualTo("settled");
   }
 
   @Test
@@ -95,10 +67,9 @@ class SettleLockScriptTest {
     assertUnchanged("not-holding", "s", "3", "r");
   }
 
-  @ParameterizedTest
-  @CsvSource({"missing, 3, gone", "over, 3, gone", "s, 2, stale"})
+  @ForEachRejectedCaller
   void expiredOrStaleCaller_changesNothing(String session, String epoch, String reply) {
-    fixture.session("s").expiredSession("over").holder("r", "s");
+    fixture.session("s").expiredSession("expired").holder("r", "s");
     assertUnchanged(reply, session, epoch, "r");
   }
 
@@ -116,8 +87,6 @@ class SettleLockScriptTest {
   }
 
   private void assertUnchanged(String reply, String session, String epoch, String request) {
-    Map<String, String> before = fixture.snapshot();
-    assertThat(settle(session, epoch, request, "2000")).isEqualTo(reply);
-    assertThat(fixture.snapshot()).isEqualTo(before);
+    assertThat(withoutChange(() -> settle(session, epoch, request, "2000"))).isEqualTo(reply);
   }
 }

@@ -3,39 +3,16 @@ package dev.holdfast.redis.script;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.testing.server.RawRedis;
-import dev.holdfast.testing.server.RedisVersion;
-import java.time.Duration;
 import java.util.Map;
 import java.util.TreeMap;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.Parameter;
-import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * The number of Redis commands per operation does not grow with the number of holders or waiters.
  */
-@ParameterizedClass
-@EnumSource(RedisVersion.class)
-class SharedCostTest {
-
-  @Parameter RedisVersion version;
-
-  private ScriptFixture fixture;
-
-  @BeforeEach
-  void open() {
-    fixture = ScriptFixture.on(version.assumeAvailable());
-  }
-
-  @AfterEach
-  void close() {
-    fixture.close();
-  }
+class SharedCostTest extends ScriptTestBase {
 
   private void resetWithReaders(int count) {
     fixture.redis().command("FLUSHALL");
@@ -94,7 +71,7 @@ class SharedCostTest {
       assertThat(sum(request("s", "r1", "all"))).isEqualTo(4);
       assertThat(sum(request("w", "r2", "all"))).isEqualTo(11);
       assertThat(sum(release("s", "r1"))).isEqualTo(13);
-      assertThat(waiter.awaitPush(Duration.ofSeconds(10))).isPresent();
+      assertThat(waiter.awaitPush(TIMEOUT)).isPresent();
       assertThat(sum(release("w", "r2"))).isEqualTo(4);
     }
   }

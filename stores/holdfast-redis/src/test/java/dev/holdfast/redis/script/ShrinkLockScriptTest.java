@@ -2,47 +2,22 @@ package dev.holdfast.redis.script;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.holdfast.testing.server.RedisVersion;
 import java.util.Map;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.Parameter;
-import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-@ParameterizedClass
-@EnumSource(RedisVersion.class)
-class ShrinkLockScriptTest {
-
-  @Parameter RedisVersion version;
-
-  private ScriptFixture fixture;
-
-  @BeforeEach
-  void open() {
-    fixture = ScriptFixture.on(version.assumeAvailable());
-  }
-
-  @AfterEach
-  void close() {
-    fixture.close();
-  }
+class ShrinkLockScriptTest extends ScriptTestBase {
 
   private String shrink(String session, String epoch, String request, String kept) {
     String[] keys = fixture.lock().forRequests();
-    return (String) fixture.run(Script.SHRINK_LOCK, keys, session, epoch, request, kept);
+    return run(Script.SHRINK_LOCK, keys, session, epoch, request, kept);
   }
 
   /** Shrinks twice, and asserts that the second call changes nothing. */
   private void shrinkTwice(String request, String kept) {
     assertThat(shrink("s", "3", request, kept)).isEqualTo("shrunk");
-    Map<String, String> after = fixture.snapshot();
-    assertThat(shrink("s", "3", request, kept)).isEqualTo("shrunk");
-    assertThat(fixture.snapshot()).isEqualTo(after);
+    assertThat(withoutChange(() -> shrink("s", "3", request, kept))).isEqualTo("shrunk");
   }
 
   @Test
@@ -128,10 +103,9 @@ class ShrinkLockScriptTest {
     assertUnchanged("not-holding", "s", "3", "r");
   }
 
-  @ParameterizedTest
-  @CsvSource({"missing, 3, gone", "over, 3, gone", "s, 2, stale"})
+  @ForEachRejectedCaller
   void expiredOrStaleCaller_changesNothing(String session, String epoch, String reply) {
-    fixture.session("s").expiredSession("over").holder("r", "s");
+    fixture.session("s").expiredSession("expired").holder("r", "s");
     assertUnchanged(reply, session, epoch, "r");
   }
 
@@ -143,8 +117,6 @@ class ShrinkLockScriptTest {
   }
 
   private void assertUnchanged(String reply, String session, String epoch, String request) {
-    Map<String, String> before = fixture.snapshot();
-    assertThat(shrink(session, epoch, request, "1")).isEqualTo(reply);
-    assertThat(fixture.snapshot()).isEqualTo(before);
+    assertThat(withoutChange(() -> shrink(session, epoch, request, "1"))).isEqualTo(reply);
   }
 }

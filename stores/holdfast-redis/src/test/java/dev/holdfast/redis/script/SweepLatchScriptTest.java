@@ -2,34 +2,17 @@ package dev.holdfast.redis.script;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.holdfast.testing.server.RedisVersion;
 import java.util.Map;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.Parameter;
-import org.junit.jupiter.params.ParameterizedClass;
-import org.junit.jupiter.params.provider.EnumSource;
 
-@ParameterizedClass
-@EnumSource(RedisVersion.class)
-class SweepLatchScriptTest {
+class SweepLatchScriptTest extends LatchScriptTestBase {
 
-  @Parameter RedisVersion version;
-
-  private final String record = LatchFixture.KEYS[1];
-  private LatchFixture latch;
-  private ScriptFixture fixture;
+  private final String record = LatchFixture.RECORD;
 
   @BeforeEach
-  void open() {
-    latch = new LatchFixture(version);
-    fixture = latch.base().indexed(record, 61_000);
-  }
-
-  @AfterEach
-  void close() {
-    fixture.close();
+  void setUp() {
+    fixture.indexed(record, 61_000);
   }
 
   private String sweep() {
@@ -51,7 +34,7 @@ class SweepLatchScriptTest {
   void openRound_losesOnlyItsDeadWaiters() {
     latch.openRound(3, "c1").waiter("live", "s");
     Map<String, String> before = fixture.snapshot();
-    latch.waiter("dead", "over");
+    latch.waiter("dead", "expired");
     assertThat(sweep()).isEqualTo("kept");
     assertThat(fixture.snapshot()).isEqualTo(before);
     assertThat(latch.waitersMillisLeft()).isEqualTo(-1);
@@ -85,7 +68,7 @@ class SweepLatchScriptTest {
 
   @Test
   void roundThatEndedOverADayAgo_isRemoved() {
-    latch.endedRound().waiter("w", "over");
+    latch.endedRound().waiter("w", "expired");
     endedOverADayAgo(7);
     assertThat(fixture.dueForSweep()).containsExactly(record);
     assertThat(sweep()).isEqualTo("removed");
@@ -98,7 +81,7 @@ class SweepLatchScriptTest {
     latch.endedRound();
     endedOverADayAgo(6);
     assertThat(sweep()).isEqualTo("kept");
-    assertThat(latch.latchMillisLeft()).isEqualTo(-1);
+    assertThat(latch.recordMillisLeft()).isEqualTo(-1);
     assertThat(fixture.dueForSweep()).isEmpty();
   }
 }

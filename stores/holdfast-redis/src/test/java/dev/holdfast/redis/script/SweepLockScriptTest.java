@@ -2,31 +2,15 @@ package dev.holdfast.redis.script;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.holdfast.testing.server.RedisVersion;
 import java.util.Map;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.Parameter;
-import org.junit.jupiter.params.ParameterizedClass;
-import org.junit.jupiter.params.provider.EnumSource;
 
-@ParameterizedClass
-@EnumSource(RedisVersion.class)
-class SweepLockScriptTest {
-
-  @Parameter RedisVersion version;
-
-  private ScriptFixture fixture;
+class SweepLockScriptTest extends ScriptTestBase {
 
   @BeforeEach
-  void open() {
-    fixture = ScriptFixture.on(version.assumeAvailable()).session("s").expiredSession("over");
-  }
-
-  @AfterEach
-  void close() {
-    fixture.close();
+  void setUp() {
+    fixture.session("s").expiredSession("expired");
   }
 
   /** Always runs out of memory, which is when the sweep is needed most. */
@@ -45,7 +29,7 @@ class SweepLockScriptTest {
 
   @Test
   void deadHolderAndWaiters_areRemoved() {
-    fixture.holder("r", "over").waiter("r1", "over").fairWaiter("r2", "absent");
+    fixture.holder("r", "expired").waiter("r1", "expired").fairWaiter("r2", "absent");
     assertRemoved();
   }
 
@@ -65,14 +49,14 @@ class SweepLockScriptTest {
 
   @Test
   void semaphore_keepsItsPermits() {
-    fixture.semaphore().permits(2).sharer("r", "over", 2).waiter("r1", "over", 1);
+    fixture.semaphore().permits(2).sharer("r", "expired", 2).waiter("r1", "expired", 1);
     assertThat(sweep()).isEqualTo("removed");
     assertThat(fixture.snapshot()).containsOnlyKeys("{hf:0}:s", fixture.record());
   }
 
   @Test
   void liveHolder_isKept_andIsNoLongerDue() {
-    fixture.holder("r", "s").waiter("r1", "over");
+    fixture.holder("r", "s").waiter("r1", "expired");
     assertThat(sweep()).isEqualTo("kept");
     assertThat(fixture.currentHolder()).isEqualTo("r s");
     assertThat(fixture.dueForSweep()).isEmpty();
@@ -83,10 +67,8 @@ class SweepLockScriptTest {
 
   @Test
   void liveWaiterOfADeadHolder_keepsItsPosition() {
-    fixture.holder("r", "over").waiter("r1", "s");
-    Map<String, String> before = fixture.snapshot();
-    assertThat(sweep()).isEqualTo("kept");
-    assertThat(fixture.snapshot()).isEqualTo(before);
+    fixture.holder("r", "expired").waiter("r1", "s");
+    assertThat(withoutChange(() -> sweep())).isEqualTo("kept");
   }
 
   @Test
@@ -101,7 +83,7 @@ class SweepLockScriptTest {
   void manyDeadSharers_areRemovedInSteps_andTheCountStaysExact() {
     fixture.semaphore().permits(1_000).sharer("live", "s", 3);
     for (int i = 0; i < 120; i++) {
-      fixture.sharer("dead-" + i, "over", 2);
+      fixture.sharer("dead-" + i, "expired", 2);
     }
     assertThat(sweep()).isEqualTo("more");
     assertThat(fixture.dueForSweep()).containsExactly(fixture.record());

@@ -1,0 +1,19 @@
+package dev.holdfast.redis.script;
+
+import java.lang.annotation.ElementType;
+import java.lang.annotation.Retention;
+import java.lang.annotation.RetentionPolicy;
+import java.lang.annotation.Target;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/**
+ * Runs a test with the session, epoch and expected reply of each caller that a script rejects: a
+ * missing session, the ended session {@code expired}, and the live session {@code s} with an old
+ * epoch.
+ */
+@Target(ElementType.METHOD)
+@Retention(RetentionPolicy.RUNTIME)
+@ParameterizedTest
+@CsvSource({"missing, 3, gone", "expired, 3, gone", "s, 2, stale"})
+@interface ForEachRejectedCaller {}
