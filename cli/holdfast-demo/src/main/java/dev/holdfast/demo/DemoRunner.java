@@ -29,7 +29,7 @@ import java.util.List;
 import java.util.Optional;
 
 /** Runs the requested demos in sequence. */
-public final class ShownDemos implements Demos {
+public final class DemoRunner implements Demos {
 
   private static final int SIGINT = 2;
 
@@ -37,11 +37,11 @@ public final class ShownDemos implements Demos {
   private final PrintStream err;
 
   /** Called by the service loader. Prints to the standard streams. */
-  public ShownDemos() {
+  public DemoRunner() {
     this(System.out, System.err);
   }
 
-  ShownDemos(PrintStream out, PrintStream err) {
+  DemoRunner(PrintStream out, PrintStream err) {
     this.out = out;
     this.err = err;
   }
