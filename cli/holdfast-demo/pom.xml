@@ -26,7 +26,7 @@
       <artifactId>holdfast-core</artifactId>
     </dependency>
     <dependency>
-      <!-- Its interface for demos, its exit codes; and by it the store, without a logging library. -->
+      <!-- The demo interface and the exit codes; also brings the stores and their logging. -->
       <groupId>dev.holdfast</groupId>
       <artifactId>holdfast-cli</artifactId>
     </dependency>
@@ -37,6 +37,17 @@
     <dependency>
       <groupId>dev.holdfast</groupId>
       <artifactId>holdfast-guard</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.lettuce</groupId>
+      <artifactId>lettuce-core</artifactId>
+      <exclusions>
+        <exclusion>
+          <!-- Older than the one that holdfast-cli needs. -->
+          <groupId>org.slf4j</groupId>
+          <artifactId>slf4j-api</artifactId>
+        </exclusion>
+      </exclusions>
     </dependency>
     <dependency>
       <groupId>com.h2database</groupId>

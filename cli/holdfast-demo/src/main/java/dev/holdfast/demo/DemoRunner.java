@@ -12,11 +12,12 @@ import dev.holdfast.cli.report.NoticeLoggerFinder;
 import dev.holdfast.cli.report.TextNotices;
 import dev.holdfast.cli.report.Verbosity;
 import dev.holdfast.demo.event.DemoFailedException;
-import dev.holdfast.demo.redis.PlainRedis;
 import dev.holdfast.demo.redis.RedisAddress;
+import dev.holdfast.demo.redis.RedisConnections;
 import dev.holdfast.demo.scenario.Demo;
 import dev.holdfast.demo.scenario.DemoResult;
 import dev.holdfast.embedded.EmbeddedRedisException;
+import io.lettuce.core.RedisException;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.PrintStream;
@@ -26,6 +27,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 
 /** Runs the requested demos in sequence. */
@@ -65,6 +67,8 @@ public final class DemoRunner implements Demos {
       return fail(ExitCode.INTERNAL, "the demo did not finish: " + e.getMessage());
     } catch (StoreUnavailableException | StoreRefusedException | EmbeddedRedisException e) {
       return fail(ExitCode.UNAVAILABLE, String.valueOf(e.getMessage()));
+    } catch (RedisException e) {
+      return fail(ExitCode.INTERNAL, "the demo did not finish: " + e);
     } catch (InterruptedException | RuntimeException e) {
       if (isShuttingDown()) {
         return ExitCode.ofSignal(SIGINT);
@@ -162,15 +166,17 @@ public final class DemoRunner implements Demos {
     if (store.isEmpty()) {
       return Optional.empty();
     }
-    RedisAddress address = RedisAddress.parse(store.get());
-    try (PlainRedis redis = PlainRedis.connect(address)) {
-      redis.command("PING");
-      // Holdfast has further requirements, such as a minimum server version.
-      LockClient.connect(store.get()).close();
-      return Optional.empty();
-    } catch (IOException e) {
-      return Optional.of("The store at " + address + " can't be used: " + e.getMessage());
+    try {
+      RedisConnections.open(store.get()).close();
+    } catch (RedisException e) {
+      Throwable cause = Objects.requireNonNullElse(e.getCause(), e);
+      return Optional.of(
+          "The store at %s can't be used: %s"
+              .formatted(RedisAddress.parse(store.get()), cause.getMessage()));
     }
+    // Holdfast has further requirements, such as a minimum server version.
+    LockClient.connect(store.get()).close();
+    return Optional.empty();
   }
 
   private static Optional<Path> prepareFolder(Optional<Path> requested) {

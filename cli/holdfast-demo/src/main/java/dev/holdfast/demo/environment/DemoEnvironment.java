@@ -112,7 +112,7 @@ public final class DemoEnvironment implements AutoCloseable {
   }
 
   /** Starts recording the lock's holder in a store, as a lane of the timeline. */
-  public void pollHolder(String lane, String uri) throws IOException {
+  public void pollHolder(String lane, String uri) {
     closeables.push(
         variant().isNaive()
             ? HolderPoller.naive(lane, log, uri, lockName)

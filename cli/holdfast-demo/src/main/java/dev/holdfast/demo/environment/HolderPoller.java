@@ -6,11 +6,11 @@ import dev.holdfast.LockView;
 import dev.holdfast.demo.event.Event;
 import dev.holdfast.demo.event.EventLog;
 import dev.holdfast.demo.event.EventType;
-import dev.holdfast.demo.redis.PlainRedis;
-import dev.holdfast.demo.redis.RedisAddress;
-import java.io.IOException;
+import dev.holdfast.demo.redis.RedisConnections;
+import io.lettuce.core.RedisException;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
+import java.util.Objects;
+import java.util.function.Supplier;
 
 /** Polls a store for the lock's holder on its own thread, and records each change. */
 final class HolderPoller implements AutoCloseable {
@@ -19,66 +19,33 @@ final class HolderPoller implements AutoCloseable {
 
   private final String lane;
   private final EventLog log;
-  private final HolderQuery query;
+  private final Runnable disconnect;
   private final Thread thread;
   private volatile boolean closed;
 
-  /** Reads the holder, in the format of one lock implementation. */
-  private interface HolderQuery extends AutoCloseable {
-
-    /** The holder's name; empty if there is none. */
-    String holder() throws IOException;
-
-    @Override
-    void close() throws IOException;
-  }
-
-  private HolderPoller(String lane, EventLog log, HolderQuery query) {
+  /** The query returns the holder's name, or an empty string if there is none. */
+  private HolderPoller(String lane, EventLog log, Supplier<String> query, Runnable disconnect) {
     this.lane = lane;
     this.log = log;
-    this.query = query;
-    this.thread = new Thread(this::run, "demo-watch-" + lane);
+    this.disconnect = disconnect;
+    this.thread = new Thread(() -> poll(query), "demo-watch-" + lane);
     thread.setDaemon(true);
   }
 
-  static HolderPoller naive(String lane, EventLog log, String uri, String lock) throws IOException {
-    PlainRedis redis = PlainRedis.connect(RedisAddress.parse(uri));
-    return started(
-        new HolderPoller(
-            lane,
-            log,
-            new HolderQuery() {
-              @Override
-              public String holder() throws IOException {
-                @Nullable String value = redis.command("GET", lock);
-                return value == null ? "" : value;
-              }
-
-              @Override
-              public void close() throws IOException {
-                redis.close();
-              }
-            }));
+  static HolderPoller naive(String lane, EventLog log, String uri, String lock) {
+    var redis = RedisConnections.open(uri);
+    Supplier<String> query = () -> Objects.requireNonNullElse(redis.sync().get(lock), "");
+    return started(new HolderPoller(lane, log, query, redis::close));
   }
 
   static HolderPoller holdfast(String lane, EventLog log, String uri, String lock) {
     LockClient locks = LockClient.builder(uri).clientName("watch").connect();
-    return started(
-        new HolderPoller(
-            lane,
-            log,
-            new HolderQuery() {
-              @Override
-              public String holder() {
-                List<LockView.Holder> holders = locks.lock(lock).inspect().holders();
-                return holders.isEmpty() ? "" : holders.get(0).party().client();
-              }
-
-              @Override
-              public void close() {
-                locks.close();
-              }
-            }));
+    Supplier<String> query =
+        () -> {
+          List<LockView.Holder> holders = locks.lock(lock).inspect().holders();
+          return holders.isEmpty() ? "" : holders.get(0).party().client();
+        };
+    return started(new HolderPoller(lane, log, query, locks::close));
   }
 
   private static HolderPoller started(HolderPoller poller) {
@@ -86,18 +53,18 @@ final class HolderPoller implements AutoCloseable {
     return poller;
   }
 
-  private void run() {
+  private void poll(Supplier<String> query) {
     String previous = "";
     try {
       while (!closed) {
-        String holder = query.holder();
+        String holder = query.get();
         if (!holder.equals(previous)) {
           log.add(Event.now(lane, EventType.HOLDER, holder));
           previous = holder;
         }
         Thread.sleep(POLL_MILLIS);
       }
-    } catch (IOException | HoldfastException e) {
+    } catch (RedisException | HoldfastException e) {
       // The server was killed, so it no longer records a holder.
       if (!previous.isEmpty()) {
         log.add(Event.now(lane, EventType.HOLDER, ""));
@@ -109,9 +76,9 @@ final class HolderPoller implements AutoCloseable {
 
   /** Stops polling and disconnects. */
   @Override
-  public void close() throws IOException, InterruptedException {
+  public void close() throws InterruptedException {
     closed = true;
     thread.join();
-    query.close();
+    disconnect.run();
   }
 }

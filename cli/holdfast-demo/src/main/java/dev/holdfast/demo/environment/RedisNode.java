@@ -1,16 +1,15 @@
 package dev.holdfast.demo.environment;
 
 import dev.holdfast.demo.event.DemoFailedException;
-import dev.holdfast.demo.redis.PlainRedis;
-import dev.holdfast.demo.redis.RedisAddress;
+import dev.holdfast.demo.redis.RedisConnections;
 import dev.holdfast.embedded.RedisBinary;
+import io.lettuce.core.RedisException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BooleanSupplier;
-import org.jspecify.annotations.Nullable;
 
 /** A temporary redis-server on a free loopback port. */
 public final class RedisNode {
@@ -101,8 +100,10 @@ public final class RedisNode {
   }
 
   /** Makes it a primary. */
-  public void promote() throws IOException {
-    execute("REPLICAOF", "NO", "ONE");
+  public void promote() {
+    try (var redis = RedisConnections.open(uri())) {
+      redis.sync().replicaofNoOne();
+    }
   }
 
   /** Waits until it has synchronized with its primary. */
@@ -120,17 +121,10 @@ public final class RedisNode {
   }
 
   private String info(String section) {
-    try {
-      return execute("INFO", section);
-    } catch (IOException e) {
+    try (var redis = RedisConnections.open(uri())) {
+      return redis.sync().info(section);
+    } catch (RedisException e) {
       return "";
-    }
-  }
-
-  private String execute(String... args) throws IOException {
-    try (PlainRedis redis = PlainRedis.connect(RedisAddress.parse(uri()))) {
-      @Nullable String reply = redis.command(args);
-      return reply == null ? "" : reply;
     }
   }
 

@@ -15,8 +15,9 @@ import dev.holdfast.demo.environment.WorkerProcess;
 import dev.holdfast.demo.event.Event;
 import dev.holdfast.demo.event.EventLog;
 import dev.holdfast.demo.picture.QueuePicture;
-import dev.holdfast.demo.redis.PlainRedis;
-import dev.holdfast.demo.redis.RedisAddress;
+import dev.holdfast.demo.redis.RedisConnections;
+import io.lettuce.core.SetArgs;
+import io.lettuce.core.api.sync.RedisCommands;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.time.Duration;
@@ -24,9 +25,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
-import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Many clients wait for one lock. Measures the load on the store and the handoff latency.
@@ -100,7 +99,11 @@ final class QueueDemo implements Demo {
     EventLog log = new EventLog(event -> {});
     try (DemoEnvironment env =
             DemoEnvironment.open(new EnvironmentOptions(variant, store, true, TTL), log);
-        InitialHolder holder = InitialHolder.of(variant, env)) {
+        var redis = RedisConnections.open(env.store());
+        InitialHolder holder =
+            variant.isNaive()
+                ? InitialHolder.naive(env, redis.sync())
+                : InitialHolder.holdfast(env)) {
       List<WorkerProcess> processes = new ArrayList<>();
       for (int i = 1; i <= PROCESSES; i++) {
         processes.add(env.waiters("P" + i, THREADS));
@@ -118,14 +121,14 @@ final class QueueDemo implements Demo {
           COUNT_PERIOD.toSeconds());
 
       long startNanos = System.nanoTime();
-      long before = commandCount(env.store());
+      long before = commandCount(redis.sync());
       env.sleep(COUNT_PERIOD);
-      long commands = commandCount(env.store()) - before;
+      long commands = commandCount(redis.sync()) - before;
       double seconds = (System.nanoTime() - startNanos) / 1e9;
       printProgress(out, "%d commands, %.0f per second", commands, commands / seconds);
 
       long releasedMicros = Event.nowMicros();
-      holder.release();
+      holder.release().run();
       log.awaitCount(DONE, PROCESSES, TIMEOUT);
       QueueMeasurement measurement =
           evaluate(variant, commands, seconds, releasedMicros, log.events());
@@ -165,64 +168,34 @@ final class QueueDemo implements Demo {
     return new QueueMeasurement(variant, commands, seconds, handoffs, acquisitions, exclusive);
   }
 
-  /** The number of commands executed so far, excluding those of this query. */
-  private static long commandCount(String store) throws IOException {
-    try (PlainRedis redis = PlainRedis.connect(RedisAddress.parse(store))) {
-      @Nullable String info = redis.command("INFO", "commandstats");
-      long sum = 0;
-      Matcher calls = CALLS.matcher(info == null ? "" : info);
-      while (calls.find()) {
-        boolean ours = List.of("info", "auth", "select").contains(calls.group(1));
-        sum += ours ? 0 : Long.parseLong(calls.group(2));
-      }
-      return sum;
-    }
+  /** The number of commands executed so far, excluding these queries. */
+  private static long commandCount(RedisCommands<String, String> redis) {
+    return CALLS
+        .matcher(redis.info("commandstats"))
+        .results()
+        .filter(calls -> !calls.group(1).equals("info"))
+        .mapToLong(calls -> Long.parseLong(calls.group(2)))
+        .sum();
   }
 
   /** Holds the lock while the waiters queue. */
-  private interface InitialHolder extends AutoCloseable {
+  private record InitialHolder(Runnable release, Runnable disconnect) implements AutoCloseable {
 
-    void release() throws IOException;
-
-    static InitialHolder of(Variant variant, DemoEnvironment env)
-        throws IOException, InterruptedException {
-      return variant.isNaive() ? naive(env) : holdfast(env);
+    static InitialHolder naive(DemoEnvironment env, RedisCommands<String, String> redis) {
+      redis.set(env.lockName(), "demo", SetArgs.Builder.px(INITIAL_LOCK_TTL));
+      return new InitialHolder(() -> redis.del(env.lockName()), () -> {});
     }
 
-    private static InitialHolder naive(DemoEnvironment env)
-        throws IOException, InterruptedException {
-      PlainRedis redis = PlainRedis.connect(RedisAddress.parse(env.store()));
-      redis.command(
-          "SET", env.lockName(), "demo", "PX", Long.toString(INITIAL_LOCK_TTL.toMillis()));
-      return new InitialHolder() {
-        @Override
-        public void release() throws IOException {
-          redis.command("DEL", env.lockName());
-        }
-
-        @Override
-        public void close() throws IOException {
-          redis.close();
-        }
-      };
-    }
-
-    private static InitialHolder holdfast(DemoEnvironment env)
-        throws IOException, InterruptedException {
+    static InitialHolder holdfast(DemoEnvironment env) throws IOException, InterruptedException {
       LockClient locks =
           LockClient.builder(env.store()).clientName("demo").sessionTtl(TTL).connect();
       Lease lease = locks.lock(env.lockName()).acquire();
-      return new InitialHolder() {
-        @Override
-        public void release() {
-          lease.close();
-        }
+      return new InitialHolder(lease::close, locks::close);
+    }
 
-        @Override
-        public void close() {
-          locks.close();
-        }
-      };
+    @Override
+    public void close() {
+      disconnect.run();
     }
   }
 }

@@ -1,6 +1,5 @@
 package dev.holdfast.demo.worker;
 
-import java.io.IOException;
 
 /** A worker's lock: either the naive one or Holdfast's. Not thread-safe. */
 interface DemoLock extends AutoCloseable {
@@ -18,7 +17,7 @@ interface DemoLock extends AutoCloseable {
   void release();
 
   /** Cleans up after a restart, as tutorials for this kind of lock recommend. */
-  void clear() throws IOException;
+  void clear();
 
   @Override
   void close();

@@ -1,10 +1,11 @@
 package dev.holdfast.demo.worker;
 
 import dev.holdfast.demo.event.EventType;
-import dev.holdfast.demo.redis.PlainRedis;
-import dev.holdfast.demo.redis.RedisAddress;
-import java.io.IOException;
-import org.jspecify.annotations.Nullable;
+import dev.holdfast.demo.redis.RedisConnections;
+import io.lettuce.core.RedisException;
+import io.lettuce.core.SetArgs;
+import io.lettuce.core.api.StatefulRedisConnection;
+import io.lettuce.core.api.sync.RedisCommands;
 
 /**
  * The common tutorial lock: it retries {@code SET name value NX PX ttl} with a sleep, and releases
@@ -16,48 +17,34 @@ final class NaiveDemoLock implements DemoLock {
 
   private final WorkerOptions options;
   private final Reporter reporter;
-  private final RedisAddress address;
-  private @Nullable PlainRedis redis;
+  private StatefulRedisConnection<String, String> connection;
 
-  NaiveDemoLock(WorkerOptions options, Reporter reporter) throws IOException {
+  NaiveDemoLock(WorkerOptions options, Reporter reporter) {
     this.options = options;
     this.reporter = reporter;
-    this.address = RedisAddress.parse(options.store());
-    this.redis = PlainRedis.connect(address);
+    this.connection = RedisConnections.open(options.store());
   }
 
   @Override
   public void acquire() throws InterruptedException {
-    String ttl = Long.toString(options.ttlMillis());
+    SetArgs ifAbsent = SetArgs.Builder.nx().px(options.ttlMillis());
     while (true) {
       try {
-        if (call("SET", options.lock(), options.name(), "NX", "PX", ttl) != null) {
+        if (redis().set(options.lock(), options.name(), ifAbsent) != null) {
           return;
         }
-      } catch (IOException e) {
-        // Reconnect and retry.
-        disconnect();
+      } catch (RedisException e) {
+        // Retry until the failover has completed.
       }
       Thread.sleep(RETRY_MILLIS);
     }
   }
 
-  private @Nullable String call(String... args) throws IOException {
-    if (redis == null) {
-      redis = PlainRedis.connect(address);
+  private RedisCommands<String, String> redis() {
+    if (!connection.isOpen()) {
+      connection = RedisConnections.open(options.store());
     }
-    return redis.command(args);
-  }
-
-  private void disconnect() {
-    try {
-      if (redis != null) {
-        redis.close();
-      }
-    } catch (IOException e) {
-      // The connection is discarded either way.
-    }
-    redis = null;
+    return connection.sync();
   }
 
   @Override
@@ -75,21 +62,20 @@ final class NaiveDemoLock implements DemoLock {
   public void release() {
     reporter.report(EventType.RELEASING);
     try {
-      call("DEL", options.lock());
-    } catch (IOException e) {
+      redis().del(options.lock());
+    } catch (RedisException e) {
       // The lock will expire.
-      disconnect();
     }
   }
 
   @Override
-  public void clear() throws IOException {
-    call("DEL", options.lock());
+  public void clear() {
+    redis().del(options.lock());
     reporter.report(EventType.CLEARED);
   }
 
   @Override
   public void close() {
-    disconnect();
+    connection.close();
   }
 }

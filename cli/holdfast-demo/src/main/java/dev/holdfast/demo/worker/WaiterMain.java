@@ -2,7 +2,6 @@ package dev.holdfast.demo.worker;
 
 import dev.holdfast.cli.report.DriverLog;
 import dev.holdfast.demo.event.EventType;
-import java.io.IOException;
 import java.io.OutputStream;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
@@ -43,7 +42,7 @@ public final class WaiterMain {
   }
 
   /** Keeps class loading out of the measured latencies. */
-  private static void warmUp(WorkerOptions options) throws IOException, InterruptedException {
+  private static void warmUp(WorkerOptions options) throws InterruptedException {
     Reporter silent =
         new Reporter(
             "", new PrintStream(OutputStream.nullOutputStream(), false, StandardCharsets.UTF_8));
@@ -99,7 +98,7 @@ public final class WaiterMain {
       this.reporter = reporter;
     }
 
-    DemoLock next() throws IOException {
+    DemoLock next() {
       DemoLock lock;
       if (options.naive()) {
         lock = new NaiveDemoLock(options, reporter);
