@@ -47,8 +47,7 @@ final class ContestantRun {
   private final boolean reused;
   private final List<DriverProcess> drivers;
 
-  ContestantRun(ContestantKind kind, BenchCase benchCase, Scenario.Cycles cycles, Testbed testbed)
-      throws IOException {
+  ContestantRun(ContestantKind kind, BenchCase benchCase, Scenario.Cycles cycles, Testbed testbed) {
     this.kind = kind;
     this.benchCase = benchCase;
     this.cycles = cycles;

@@ -1,119 +1,88 @@
 package dev.holdfast.benchmarks.run;
 
 import dev.holdfast.benchmarks.driver.Driver;
-import java.io.BufferedReader;
+import dev.holdfast.testing.process.LineProcess;
 import java.io.IOException;
-import java.io.InputStreamReader;
-import java.io.Writer;
+import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.BlockingQueue;
-import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * A measured process, spoken to in lines as {@link Driver} says. For one thread.
- *
- * <p>It ends when its standard input does, and so also when this process is killed.
+ * Implements the command protocol of {@link Driver} on a {@link LineProcess}, and reports every
+ * failure of that process as a {@link DriverFailedException}. Not thread-safe.
  */
 final class DriverProcess implements AutoCloseable {
 
-  private static final Duration END_WAIT_MAX = Duration.ofSeconds(20);
-  private static final Duration ANSWER_WAIT_MAX = Duration.ofMinutes(2);
+  private static final Duration EXIT_TIMEOUT = Duration.ofSeconds(20);
+  private static final Duration REPLY_TIMEOUT = Duration.ofMinutes(2);
   private static final String DONE = "done ";
-  private static final String END_OF_OUTPUT = "";
 
   /** The JVM itself may write other lines, as it does when a recording begins. */
-  private static final Pattern ANSWER = Pattern.compile("(done|failed)( .*)?");
+  private static final Pattern REPLY = Pattern.compile("(done|failed)( .*)?");
 
   private final String name;
-  private final Process process;
-  private final Writer orders;
+  private final LineProcess process;
   private final Path log;
-  private final BlockingQueue<String> replies = new LinkedBlockingQueue<>();
 
-  private DriverProcess(String name, Process process, Path log) {
+  private DriverProcess(String name, LineProcess process, Path log) {
     this.name = name;
     this.process = process;
     this.log = log;
-    this.orders = process.outputWriter(StandardCharsets.UTF_8);
-    Thread reader = new Thread(this::readAnswers, "answers-of-" + name);
-    reader.setDaemon(true);
-    reader.start();
   }
 
-  static DriverProcess start(String name, List<String> jvmOptions, Path folder) throws IOException {
+  /** Does not use {@code ChildJvm}, whose options for fast startup would distort the results. */
+  static DriverProcess start(String name, List<String> jvmOptions, Path folder) {
     List<String> command = new ArrayList<>();
     command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
     command.addAll(jvmOptions);
-    command.add("-cp");
-    command.add(System.getProperty("java.class.path"));
-    command.add(Driver.class.getName());
+    command.addAll(List.of("-cp", System.getProperty("java.class.path"), Driver.class.getName()));
 
     Path log = folder.resolve(name + ".log");
     ProcessBuilder builder = new ProcessBuilder(command).redirectError(log.toFile());
-    return new DriverProcess(name, builder.start(), log);
+    return new DriverProcess(name, LineProcess.start(name, builder), log);
   }
 
-  private void readAnswers() {
-    try (BufferedReader lines =
-        new BufferedReader(
-            new InputStreamReader(process.getInputStream(), StandardCharsets.UTF_8))) {
-      for (String line = lines.readLine(); line != null; line = lines.readLine()) {
-        if (ANSWER.matcher(line).matches()) {
-          replies.add(line);
-        }
-      }
-    } catch (IOException e) {
-      // The same as the end of the output.
-    }
-    replies.add(END_OF_OUTPUT);
-  }
-
-  void send(Object... words) {
+  void send(Object... args) {
     try {
-      orders.write(
-          Stream.of(words).map(String::valueOf).collect(Collectors.joining(" ", "", "\n")));
-      orders.flush();
-    } catch (IOException e) {
-      throw new DriverFailedException(name + " accepts no commands: " + e + logTail());
+      process.send(Stream.of(args).map(String::valueOf).collect(Collectors.joining(" ")));
+    } catch (UncheckedIOException e) {
+      throw new DriverFailedException(name + " accepts no commands: " + e.getCause() + logTail());
     }
   }
 
   /** Sends a command and returns its result. */
-  String call(Object... words) throws InterruptedException {
-    send(words);
+  String call(Object... args) throws InterruptedException {
+    send(args);
     return await();
   }
 
   String await() throws InterruptedException {
-    return await(ANSWER_WAIT_MAX);
+    return await(REPLY_TIMEOUT);
   }
 
-  /**
-   * Awaits the next answer.
-   *
-   * @return the result
-   * @throws DriverFailedException if another answer comes, or none in time
-   */
-  String await(Duration max) throws InterruptedException {
-    String reply = replies.poll(max.toMillis(), TimeUnit.MILLISECONDS);
-    if (reply == null) {
+  /** Waits for the next reply, and returns its result. */
+  String await(Duration timeout) throws InterruptedException {
+    String reply;
+    try {
+      reply = process.await(REPLY.asMatchPredicate(), timeout);
+    } catch (AssertionError noReply) {
+      if (Thread.interrupted()) {
+        throw new InterruptedException();
+      }
       throw new DriverFailedException(
-          name + " has not answered within " + max.toSeconds() + "s" + logTail());
+          name + " exited or did not reply within " + timeout.toSeconds() + "s" + logTail());
     }
-    if (reply.startsWith(DONE)) {
-      return reply.substring(DONE.length());
+    if (!reply.startsWith(DONE)) {
+      throw new DriverFailedException(name + ": " + reply);
     }
-    throw new DriverFailedException(
-        reply.equals(END_OF_OUTPUT) ? name + " has ended" + logTail() : name + ": " + reply);
+    return reply.substring(DONE.length());
   }
 
   private String logTail() {
@@ -126,32 +95,28 @@ final class DriverProcess implements AutoCloseable {
     }
   }
 
-  /** Sends SIGKILL. */
+  /** Sends SIGKILL, and waits for the process to exit. */
   void kill() {
-    process.destroyForcibly();
+    process.kill();
   }
 
-  /** Asks the process to end, without waiting for it. */
-  void endInput() {
+  /** Closes its standard input, which makes it exit. Does not wait. */
+  void closeInput() {
     try {
-      orders.close();
-    } catch (IOException e) {
+      process.closeInput();
+    } catch (UncheckedIOException e) {
       kill();
     }
   }
 
-  /** Lets the process end, and kills it if it does not. */
+  /** Lets the process exit, and kills it if it does not. */
   @Override
   public void close() {
-    endInput();
+    closeInput();
     try {
-      if (!process.waitFor(END_WAIT_MAX.toMillis(), TimeUnit.MILLISECONDS)) {
-        process.destroyForcibly();
-      }
-
-    } catch (InterruptedException e) {
-      process.destroyForcibly();
-      Thread.currentThread().interrupt();
+      process.awaitExit(EXIT_TIMEOUT);
+    } catch (AssertionError stillRunning) {
+      kill();
     }
   }
 }

@@ -5,7 +5,6 @@ import dev.holdfast.LockClient;
 import dev.holdfast.benchmarks.BenchStore;
 import dev.holdfast.benchmarks.contestant.ContestantKind;
 import dev.holdfast.benchmarks.contestant.HoldfastContestant;
-import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -23,8 +22,7 @@ public final class RecoveryRun {
    *
    * @return the recovery time of each round
    */
-  public static List<Duration> run(BenchStore store, Testbed testbed)
-      throws IOException, InterruptedException {
+  public static List<Duration> run(BenchStore store, Testbed testbed) throws InterruptedException {
     Duration ttl = testbed.settings().recoveryTtl();
     int rounds = testbed.settings().rounds();
     String uri = HoldfastContestant.address(testbed.server(store).uri());

@@ -4,7 +4,6 @@ import dev.holdfast.benchmarks.BenchStore;
 import dev.holdfast.benchmarks.Scenario;
 import dev.holdfast.benchmarks.Settings;
 import dev.holdfast.benchmarks.contestant.ContestantKind;
-import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -71,7 +70,7 @@ public final class Testbed implements AutoCloseable {
   }
 
   /** Returns a contestant's JVMs, starting those that are missing. */
-  List<DriverProcess> drivers(ContestantKind kind, Scenario.Cycles cycles) throws IOException {
+  List<DriverProcess> drivers(ContestantKind kind, Scenario.Cycles cycles) {
     List<String> options = new ArrayList<>(COMMON_OPTIONS);
     if (cycles.hasHandoffs()) {
       options.addAll(EARLY_C1);
@@ -86,7 +85,7 @@ public final class Testbed implements AutoCloseable {
   }
 
   /** Starts a JVM that the caller closes. The user's options come last, so they override ours. */
-  DriverProcess start(ContestantKind kind, List<String> defaults) throws IOException {
+  DriverProcess start(ContestantKind kind, List<String> defaults) {
     String name = kind + "-" + ++started;
     List<String> options = new ArrayList<>(defaults);
     settings.jvmOptions().forEach(option -> options.add(option.replace("{name}", name)));
@@ -106,7 +105,7 @@ public final class Testbed implements AutoCloseable {
   public void close() {
     List<DriverProcess> drivers = pools.values().stream().flatMap(List::stream).toList();
     pools.clear();
-    drivers.forEach(DriverProcess::endInput);
+    drivers.forEach(DriverProcess::closeInput);
     drivers.forEach(DriverProcess::close);
     BenchServer running = server;
     server = null;
