@@ -95,6 +95,7 @@
     <awaitility.version>4.3.0</awaitility.version>
     <jqwik.version>1.9.3</jqwik.version>
     <jackson.version>2.21.0</jackson.version>
+    <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <curator.version>5.9.0</curator.version>
     <archunit.version>1.5.1</archunit.version>
     <mybatis.version>3.5.19</mybatis.version>

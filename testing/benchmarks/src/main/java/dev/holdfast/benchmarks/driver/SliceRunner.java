@@ -2,7 +2,7 @@ package dev.holdfast.benchmarks.driver;
 
 import dev.holdfast.benchmarks.contestant.BenchLock;
 import dev.holdfast.benchmarks.contestant.Contestant;
-import dev.holdfast.benchmarks.measure.Histogram;
+import dev.holdfast.benchmarks.measure.Histograms;
 import dev.holdfast.benchmarks.measure.HoldLog;
 import dev.holdfast.benchmarks.measure.ProcessUsage;
 import dev.holdfast.benchmarks.measure.SliceResult;
@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
+import org.HdrHistogram.Histogram;
 
 /** Runs a workload for one time slice at a time, with new threads on the same locks. */
 final class SliceRunner {
@@ -58,9 +59,9 @@ final class SliceRunner {
   }
 
   private static SliceResult result(List<Worker> workers, long start, ProcessUsage usage) {
-    Histogram acquire = new Histogram();
-    Histogram release = new Histogram();
-    Histogram cycle = new Histogram();
+    Histogram acquire = Histograms.create();
+    Histogram release = Histograms.create();
+    Histogram cycle = Histograms.create();
     long lastEnd = start;
     for (Worker worker : workers) {
       acquire.add(worker.acquire);
@@ -70,7 +71,7 @@ final class SliceRunner {
         lastEnd = worker.lastEnd;
       }
     }
-    return new SliceResult(cycle.count(), lastEnd - start, acquire, release, cycle, usage);
+    return new SliceResult(cycle.getTotalCount(), lastEnd - start, acquire, release, cycle, usage);
   }
 
   private static ProcessUsage usage(

@@ -1,9 +1,10 @@
 package dev.holdfast.benchmarks.driver;
 
 import dev.holdfast.benchmarks.contestant.BenchLock;
-import dev.holdfast.benchmarks.measure.Histogram;
+import dev.holdfast.benchmarks.measure.Histograms;
 import dev.holdfast.benchmarks.measure.HoldLog;
 import java.util.concurrent.locks.LockSupport;
+import org.HdrHistogram.Histogram;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,9 +19,9 @@ final class Worker implements Runnable {
   private final long end;
   private final @Nullable HoldLog holds;
 
-  final Histogram acquire = new Histogram();
-  final Histogram release = new Histogram();
-  final Histogram cycle = new Histogram();
+  final Histogram acquire = Histograms.create();
+  final Histogram release = Histograms.create();
+  final Histogram cycle = Histograms.create();
   long lastEnd;
   long cpuNanos;
   long allocatedBytes;
@@ -68,9 +69,9 @@ final class Worker implements Runnable {
       }
       lock.release();
       long releaseEnd = System.nanoTime();
-      acquire.add(acquired - begin);
-      release.add(releaseEnd - releaseBegin);
-      cycle.add(releaseEnd - begin);
+      acquire.recordValue(acquired - begin);
+      release.recordValue(releaseEnd - releaseBegin);
+      cycle.recordValue(releaseEnd - begin);
       if (holds != null) {
         holds.add(acquired, releaseBegin, releaseEnd);
       }

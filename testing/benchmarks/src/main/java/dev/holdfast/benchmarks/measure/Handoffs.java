@@ -2,6 +2,7 @@ package dev.holdfast.benchmarks.measure;
 
 import java.util.ArrayList;
 import java.util.List;
+import org.HdrHistogram.Histogram;
 
 /**
  * Measures the latency of lock handoffs between processes.
@@ -11,8 +12,8 @@ import java.util.List;
  */
 public final class Handoffs {
 
-  private final Histogram fromBegin = new Histogram();
-  private final Histogram fromEnd = new Histogram();
+  private final Histogram fromBegin = Histograms.create();
+  private final Histogram fromEnd = Histograms.create();
   private long overlaps;
 
   /**
@@ -58,8 +59,8 @@ public final class Handoffs {
       overlaps++;
     }
     if (previous.process != next.process) {
-      fromBegin.add(acquired - begin);
-      fromEnd.add(acquired - previous.holds.releaseEnd(previousIndex));
+      fromBegin.recordValue(Math.max(0, acquired - begin));
+      fromEnd.recordValue(Math.max(0, acquired - previous.holds.releaseEnd(previousIndex)));
     }
   }
 

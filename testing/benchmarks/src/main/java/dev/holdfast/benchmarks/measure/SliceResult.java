@@ -3,6 +3,7 @@ package dev.holdfast.benchmarks.measure;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.TreeMap;
+import org.HdrHistogram.Histogram;
 
 /**
  * The measurements of one process in one time slice.
@@ -56,9 +57,9 @@ public record SliceResult(
     Map<String, String> fields = new LinkedHashMap<>();
     fields.put("cycles", Long.toString(cycles));
     fields.put("elapsed", Long.toString(elapsedNanos));
-    fields.put("acquire", acquire.encode());
-    fields.put("release", release.encode());
-    fields.put("cycle", cycle.encode());
+    fields.put("acquire", Histograms.encode(acquire));
+    fields.put("release", Histograms.encode(release));
+    fields.put("cycle", Histograms.encode(cycle));
     fields.put("process", Long.toString(usage.cpuNanos()));
     fields.put("jit", Long.toString(usage.jitNanos()));
     fields.put("allocated", Long.toString(usage.allocatedBytes()));
@@ -87,9 +88,9 @@ public record SliceResult(
     return new SliceResult(
         number(fields, "cycles"),
         number(fields, "elapsed"),
-        Histogram.decode(text(fields, "acquire")),
-        Histogram.decode(text(fields, "release")),
-        Histogram.decode(text(fields, "cycle")),
+        Histograms.decode(text(fields, "acquire")),
+        Histograms.decode(text(fields, "release")),
+        Histograms.decode(text(fields, "cycle")),
         new ProcessUsage(
             number(fields, "process"), cpu, number(fields, "allocated"), number(fields, "jit")));
   }
@@ -107,7 +108,7 @@ public record SliceResult(
   }
 
   private static Histogram sum(Histogram first, Histogram other) {
-    Histogram sum = new Histogram();
+    Histogram sum = Histograms.create();
     sum.add(first);
     sum.add(other);
     return sum;

@@ -4,12 +4,13 @@ import dev.holdfast.benchmarks.BenchCase;
 import dev.holdfast.benchmarks.Comparison;
 import dev.holdfast.benchmarks.Scenario;
 import dev.holdfast.benchmarks.measure.Handoffs;
-import dev.holdfast.benchmarks.measure.Histogram;
+import dev.holdfast.benchmarks.measure.Histograms;
 import dev.holdfast.benchmarks.measure.Round;
 import dev.holdfast.benchmarks.run.ContestantResult;
 import java.util.ArrayList;
 import java.util.DoubleSummaryStatistics;
 import java.util.List;
+import org.HdrHistogram.Histogram;
 
 /** Formats the results of one case as text. */
 public final class CaseReport {
@@ -112,9 +113,9 @@ public final class CaseReport {
       Histogram begin = handoffs.fromReleaseBegin();
       List<String> row = new ArrayList<>();
       row.add(result.kind().id());
-      row.add(Numbers.text(begin.count() * 1e9 / total.clients().elapsedNanos()));
+      row.add(Numbers.text(begin.getTotalCount() * 1e9 / total.clients().elapsedNanos()));
       addPercentiles(row, begin);
-      row.add(Numbers.micros(begin.meanNanos()));
+      row.add(Numbers.micros(begin.getMean()));
       addPercentiles(row, handoffs.fromReleaseEnd());
       row.add(Long.toString(handoffs.overlaps()));
       table.add(row);
@@ -129,7 +130,7 @@ public final class CaseReport {
   }
 
   private static void addPercentiles(List<String> row, Histogram histogram) {
-    row.add(Numbers.micros(histogram.percentileNanos(0.5)));
-    row.add(Numbers.micros(histogram.percentileNanos(0.99)));
+    row.add(Numbers.micros(Histograms.percentileNanos(histogram, 50)));
+    row.add(Numbers.micros(Histograms.percentileNanos(histogram, 99)));
   }
 }

@@ -5,7 +5,7 @@ import dev.holdfast.benchmarks.BenchStore;
 import dev.holdfast.benchmarks.Comparison;
 import dev.holdfast.benchmarks.Scenario;
 import dev.holdfast.benchmarks.contestant.ContestantKind;
-import dev.holdfast.benchmarks.measure.Histogram;
+import dev.holdfast.benchmarks.measure.Histograms;
 import dev.holdfast.benchmarks.measure.Round;
 import dev.holdfast.benchmarks.run.ContestantResult;
 import dev.holdfast.benchmarks.run.ManyLocksRun;
@@ -18,6 +18,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.stream.DoubleStream;
 import java.util.stream.Stream;
+import org.HdrHistogram.Histogram;
 
 /** Collects the results of a run into the tables and the chart of docs/performance.md. */
 public final class Summary {
@@ -146,8 +147,8 @@ public final class Summary {
 
   private static DoubleStream medianMicros(Stream<Histogram> rounds) {
     return rounds
-        .filter(times -> times.count() > 0)
-        .mapToDouble(times -> times.percentileNanos(0.5) / 1_000);
+        .filter(times -> times.getTotalCount() > 0)
+        .mapToDouble(times -> Histograms.percentileNanos(times, 50) / 1_000);
   }
 
   private static String seconds(Duration time) {

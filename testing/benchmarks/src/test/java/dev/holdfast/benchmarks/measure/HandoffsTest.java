@@ -11,15 +11,17 @@ import org.junit.jupiter.api.io.TempDir;
 
 class HandoffsTest {
 
+  private static final Percentage ACCURACY = Percentage.withPercentage(1);
+
   private final Handoffs handoffs = new Handoffs();
 
   @Test
   void nextHoldInAnotherProcess_isAHandoff() {
     handoffs.add(List.of(List.of(holds(1_000, 2_000, 2_300)), List.of(holds(2_500, 3_000, 3_100))));
 
-    assertThat(handoffs.fromReleaseBegin().count()).isEqualTo(1);
-    assertThat(handoffs.fromReleaseBegin().meanNanos()).isEqualTo(500);
-    assertThat(handoffs.fromReleaseEnd().meanNanos()).isEqualTo(200);
+    assertThat(handoffs.fromReleaseBegin().getTotalCount()).isEqualTo(1);
+    assertThat(handoffs.fromReleaseBegin().getMean()).isCloseTo(500, ACCURACY);
+    assertThat(handoffs.fromReleaseEnd().getMean()).isCloseTo(200, ACCURACY);
     assertThat(handoffs.overlaps()).isZero();
   }
 
@@ -27,7 +29,7 @@ class HandoffsTest {
   void nextHoldInTheSameProcess_isNotAHandoff() {
     handoffs.add(List.of(List.of(holds(1_000, 2_000, 2_300), holds(2_400, 2_500, 2_600))));
 
-    assertThat(handoffs.fromReleaseBegin().count()).isZero();
+    assertThat(handoffs.fromReleaseBegin().getTotalCount()).isZero();
   }
 
   @Test
@@ -37,8 +39,8 @@ class HandoffsTest {
 
     handoffs.add(List.of(List.of(twice), List.of(holds(2_400, 9_000, 9_100))));
 
-    assertThat(handoffs.fromReleaseBegin().count()).isEqualTo(1);
-    assertThat(handoffs.fromReleaseBegin().meanNanos()).isEqualTo(100);
+    assertThat(handoffs.fromReleaseBegin().getTotalCount()).isEqualTo(1);
+    assertThat(handoffs.fromReleaseBegin().getMean()).isCloseTo(100, ACCURACY);
   }
 
   @Test
@@ -53,7 +55,7 @@ class HandoffsTest {
     handoffs.add(List.of(List.of(holds(1_000, 2_000, 2_300)), List.of(holds(2_200, 3_000, 3_100))));
 
     assertThat(handoffs.overlaps()).isZero();
-    assertThat(handoffs.fromReleaseEnd().percentileNanos(1)).isZero();
+    assertThat(Histograms.percentileNanos(handoffs.fromReleaseEnd(), 100)).isZero();
   }
 
   @Test
@@ -63,7 +65,7 @@ class HandoffsTest {
             List.of(holds(Long.MAX_VALUE - 1_000, Long.MAX_VALUE - 100, Long.MAX_VALUE)),
             List.of(holds(Long.MIN_VALUE + 899, Long.MIN_VALUE + 2_000, Long.MIN_VALUE + 3_000))));
 
-    assertThat(handoffs.fromReleaseBegin().meanNanos()).isEqualTo(1_000);
+    assertThat(handoffs.fromReleaseBegin().getMean()).isCloseTo(1_000, ACCURACY);
   }
 
   @Test
@@ -94,9 +96,8 @@ class HandoffsTest {
             List.of(holds(1_000, 1_100, 1_200), holds(3_000, 3_100, 3_200)),
             List.of(holds(2_000, 2_100, 2_200), holds(4_000, 4_100, 4_200))));
 
-    assertThat(result.fromReleaseBegin().count()).isEqualTo(3);
-    assertThat(result.fromReleaseBegin().percentileNanos(0.5))
-        .isCloseTo(900, Percentage.withPercentage(1.6));
+    assertThat(result.fromReleaseBegin().getTotalCount()).isEqualTo(3);
+    assertThat(Histograms.percentileNanos(result.fromReleaseBegin(), 50)).isCloseTo(900, ACCURACY);
   }
 
   private static HoldLog holds(long acquired, long releaseBegin, long releaseEnd) {

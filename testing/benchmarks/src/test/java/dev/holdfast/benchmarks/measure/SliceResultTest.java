@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
 import java.util.Map;
+import org.HdrHistogram.Histogram;
 import org.junit.jupiter.api.Test;
 
 class SliceResultTest {
@@ -15,6 +16,8 @@ class SliceResultTest {
     SliceResult copy = SliceResult.decode(result.encode());
 
     assertThat(copy.encode()).isEqualTo(result.encode());
+    assertThat(copy.acquire()).isEqualTo(result.acquire());
+    assertThat(Histograms.percentileNanos(copy.release(), 99)).isZero();
     assertThat(copy.usage()).isEqualTo(result.usage());
     assertThat(copy.cyclesPerSecond()).isEqualTo(3);
   }
@@ -25,7 +28,7 @@ class SliceResultTest {
 
     assertThat(sum.cycles()).isEqualTo(80);
     assertThat(sum.cyclesPerSecond()).isEqualTo(40);
-    assertThat(sum.acquire().count()).isEqualTo(2);
+    assertThat(sum.acquire().getTotalCount()).isEqualTo(2);
     assertThat(sum.usage().cpuNanos()).isEqualTo(1_200);
     assertThat(sum.usage().cpuNanosByGroup()).containsEntry("worker", 1_200L);
   }
@@ -45,9 +48,9 @@ class SliceResultTest {
   }
 
   private static SliceResult result(long cycles, long elapsed, long cpu) {
-    Histogram histogram = new Histogram();
-    histogram.add(100);
+    Histogram histogram = Histograms.create();
+    histogram.recordValue(100);
     ProcessUsage usage = new ProcessUsage(cpu, Map.of("worker", cpu), 64, 7);
-    return new SliceResult(cycles, elapsed, histogram, new Histogram(), histogram, usage);
+    return new SliceResult(cycles, elapsed, histogram, Histograms.create(), histogram, usage);
   }
 }

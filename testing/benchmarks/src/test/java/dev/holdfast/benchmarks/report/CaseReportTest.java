@@ -6,7 +6,7 @@ import dev.holdfast.benchmarks.BenchCase;
 import dev.holdfast.benchmarks.contestant.ContestantKind;
 import dev.holdfast.benchmarks.measure.CommandStats;
 import dev.holdfast.benchmarks.measure.Handoffs;
-import dev.holdfast.benchmarks.measure.Histogram;
+import dev.holdfast.benchmarks.measure.Histograms;
 import dev.holdfast.benchmarks.measure.ProcessUsage;
 import dev.holdfast.benchmarks.measure.Round;
 import dev.holdfast.benchmarks.measure.ServerUsage;
@@ -15,6 +15,7 @@ import dev.holdfast.benchmarks.run.ContestantResult;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import org.HdrHistogram.Histogram;
 import org.junit.jupiter.api.Test;
 
 class CaseReportTest {
@@ -79,8 +80,8 @@ class CaseReportTest {
   }
 
   static Round round(long cyclesPerSecond, long serverMicrosPerCycle) {
-    Histogram histogram = new Histogram();
-    histogram.add(1_000_000_000 / cyclesPerSecond);
+    Histogram histogram = Histograms.create();
+    histogram.recordValue(1_000_000_000 / cyclesPerSecond);
     ProcessUsage usage =
         new ProcessUsage(
             9_000 * cyclesPerSecond, Map.of("worker", 4_000 * cyclesPerSecond), cyclesPerSecond, 0);
