@@ -55,7 +55,7 @@ final class WaitProgress {
     intervalNanos = Math.min(2 * intervalNanos, INTERVAL_MAX_NANOS);
     nextNanos = nowNanos + intervalNanos;
     Thread thread =
-        new Thread(() -> events.add(new RunEvent.Inspected(inspect())), "holdfast-look");
+        new Thread(() -> events.add(new RunEvent.Inspected(inspect())), "holdfast-inspect");
     thread.setDaemon(true);
     thread.start();
   }

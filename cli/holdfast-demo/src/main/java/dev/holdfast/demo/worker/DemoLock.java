@@ -1,6 +1,5 @@
 package dev.holdfast.demo.worker;
 
-
 /** A worker's lock: either the naive one or Holdfast's. Not thread-safe. */
 interface DemoLock extends AutoCloseable {
 
