@@ -1,15 +1,13 @@
 package dev.holdfast.etcd.connection;
 
-import dev.holdfast.spi.AddressOptions;
 import dev.holdfast.spi.Endpoint;
 import dev.holdfast.spi.StoreAddress;
-import java.nio.file.Path;
-import java.time.Duration;
+import dev.holdfast.store.support.StoreOptions;
 import java.util.List;
-import java.util.Optional;
+import java.util.Set;
 
-/** A validated etcd address. Not a record, so that {@code toString} cannot reveal the password. */
-public final class EtcdOptions {
+/** A validated etcd address. */
+public final class EtcdOptions extends StoreOptions {
 
   private static final List<String> KNOWN_OPTIONS =
       List.of("ttl", "timeout", "connectTimeout", "layout", "prefix", "ca", "cert", "key");
@@ -17,27 +15,22 @@ public final class EtcdOptions {
   private static final int PREFIX_MAX = 64;
   private static final String SHARED = "concurrency";
 
-  private final StoreAddress address;
-  private final AddressOptions options;
   private final List<Endpoint> endpoints;
   private final boolean shared;
   private final String prefix;
 
   private EtcdOptions(StoreAddress address, boolean hasSupplier) {
-    this.address = address;
-    this.options = AddressOptions.of(address, tls(), "etcd", KNOWN_OPTIONS);
-    if (!address.path().isEmpty()) {
-      throw new IllegalArgumentException(
-          "An etcd address has no path; to change the key prefix, use ?prefix=NAME");
-    }
-    if (!hasSupplier && address.user().isEmpty() != address.password().isEmpty()) {
-      throw new IllegalArgumentException(
-          "Specify both user and password, as in etcd://user:password@host:2379");
-    }
+    super(address, address.scheme().equals("etcds"), "etcd", KNOWN_OPTIONS);
+    require(
+        address.path().isEmpty(),
+        "An etcd address has no path; to change the key prefix, use ?prefix=NAME");
+    require(
+        hasSupplier || user().isEmpty() == password().isEmpty(),
+        "Specify both user and password, as in etcd://user:password@host:2379");
     this.endpoints = address.endpoints(DEFAULT_PORT);
-    if (endpoints.stream().distinct().count() < endpoints.size()) {
-      throw new IllegalArgumentException("The address lists a cluster member twice");
-    }
+    require(
+        Set.copyOf(endpoints).size() == endpoints.size(),
+        "The address lists a cluster member twice");
     this.shared = options.text("layout").isPresent();
     if (!options.text("layout").orElse(SHARED).equals(SHARED)) {
       throw new IllegalArgumentException(
@@ -82,52 +75,9 @@ public final class EtcdOptions {
     return text;
   }
 
-  /** The file named by an option. */
-  Optional<Path> file(String option) {
-    return options.file(option);
-  }
-
-  /** The address without secrets, for messages. */
-  public String address() {
-    return address.withoutSecrets();
-  }
-
-  /** All hosts and ports, for messages. */
-  public String hosts() {
-    return String.join(",", endpoints.stream().map(Endpoint::toString).toList());
-  }
-
-  List<Endpoint> endpoints() {
+  @Override
+  public List<Endpoint> endpoints() {
     return endpoints;
-  }
-
-  /** Empty if the address has no user. */
-  String user() {
-    return address.user();
-  }
-
-  String password() {
-    return address.password().orElse("");
-  }
-
-  /** A hint for a rejected login; see {@link AddressOptions#strayCharacterHint}. */
-  String loginHint() {
-    return AddressOptions.strayCharacterHint("the user", address.user())
-        + AddressOptions.strayCharacterHint("the password", address.password().orElse(""));
-  }
-
-  boolean tls() {
-    return address.scheme().equals("etcds");
-  }
-
-  /** The timeout of a call, including retries. */
-  public Duration timeout() {
-    return options.timeout();
-  }
-
-  /** The timeout of the first connection, including its checks. */
-  public Duration connectTimeout() {
-    return options.connectTimeout();
   }
 
   /** Whether the keys follow etcd's own lock recipe, which other programs also use. */
@@ -138,10 +88,5 @@ public final class EtcdOptions {
   /** The prefix of all keys. */
   public String prefix() {
     return prefix;
-  }
-
-  @Override
-  public String toString() {
-    return address();
   }
 }

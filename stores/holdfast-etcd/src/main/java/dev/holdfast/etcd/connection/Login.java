@@ -110,7 +110,9 @@ final class Login {
         .credentials()
         .map(CredentialsSource::fetch)
         .orElseGet(
-            () -> CompletableFuture.completedFuture(Credentials.ofPassword(options.password())));
+            () ->
+                CompletableFuture.completedFuture(
+                    Credentials.ofPassword(options.password().orElse(""))));
   }
 
   private Rpc<String> request(Credentials credentials) {

@@ -28,7 +28,7 @@ class EtcdOptionsTest {
   void userAndPassword_areParsed_andNeverPrinted() {
     EtcdOptions options = options("etcds://me:s%2Fecret@a?timeout=500ms&prefix=my/app");
     assertThat(options.user()).isEqualTo("me");
-    assertThat(options.password()).isEqualTo("s/ecret");
+    assertThat(options.password()).hasValue("s/ecret");
     assertThat(options.tls()).isTrue();
     assertThat(options.prefix()).isEqualTo("my/app");
     assertThat(options.toString()).isEqualTo("etcds://a").isEqualTo(options.address());

@@ -41,9 +41,9 @@ public final class ConnectionManager {
           case SENTINEL -> sentinelLocator();
           case CLUSTER ->
               new ClusterPrimaryLocator(
-                  oneShotQueries(), errors, context.scheduler(), options.servers());
-          case SINGLE -> PrimaryLocator.fixed(options.servers().get(0));
-          case INDEPENDENT -> PrimaryLocator.fixedPerShard(options.servers());
+                  oneShotQueries(), errors, context.scheduler(), options.endpoints());
+          case SINGLE -> PrimaryLocator.fixed(options.endpoints().get(0));
+          case INDEPENDENT -> PrimaryLocator.fixedPerShard(options.endpoints());
         };
   }
 
@@ -110,7 +110,7 @@ public final class ConnectionManager {
                         }),
             context,
             options.topology() == RedisOptions.Topology.INDEPENDENT
-                ? errors.forServer(options.servers().get(shard))
+                ? errors.forServer(options.endpoints().get(shard))
                 : errors,
             listener);
     reconnectors.add(reconnector);

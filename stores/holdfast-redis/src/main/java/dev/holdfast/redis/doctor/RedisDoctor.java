@@ -101,7 +101,7 @@ public final class RedisDoctor {
                               .unusable(errors.translate(failure, "")))));
     }
     if (options.topology() == Topology.SENTINEL) {
-      options.servers().forEach(sentinel -> checks.add(checkSentinel(sentinel)));
+      options.endpoints().forEach(sentinel -> checks.add(checkSentinel(sentinel)));
     }
     return Probes.all(checks).thenApply(findings -> findings.stream().distinct().toList());
   }

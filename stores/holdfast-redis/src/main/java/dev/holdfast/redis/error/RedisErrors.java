@@ -76,7 +76,7 @@ public final class RedisErrors {
 
   /** Returns a translator whose messages name the server at an index of the address. */
   public RedisErrors forServer(int server) {
-    return forServer(options.servers().get(server));
+    return forServer(options.endpoints().get(server));
   }
 
   /** Returns the server or servers that messages name. */

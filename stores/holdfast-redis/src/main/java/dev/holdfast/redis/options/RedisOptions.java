@@ -4,20 +4,16 @@ import dev.holdfast.spi.AddressOptions;
 import dev.holdfast.spi.Endpoint;
 import dev.holdfast.spi.StoreAddress;
 import dev.holdfast.spi.StoreContext;
-import java.nio.file.Path;
+import dev.holdfast.store.support.StoreOptions;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A validated Redis address. It is not a record, so that {@code toString} cannot reveal the
- * password.
- */
-public final class RedisOptions {
+/** A validated Redis address. */
+public final class RedisOptions extends StoreOptions {
 
   /** The kind of deployment, which the scheme selects. */
   public enum Topology {
@@ -56,6 +52,11 @@ public final class RedisOptions {
     IGNORE
   }
 
+  private enum Layout {
+    NATIVE,
+    REDISSON
+  }
+
   private static final String MIN_REPLICAS = "minReplicas";
   private static final String MIN_REPLICAS_TIMEOUT = "minReplicasTimeout";
   private static final List<String> SUPPORTED =
@@ -83,8 +84,6 @@ public final class RedisOptions {
   private static final int PREFIX_MAX = 64;
   private static final int REPLICAS_MAX = 99;
 
-  private final StoreAddress address;
-  private final AddressOptions options;
   private final Topology topology;
   private final List<Endpoint> servers;
   private final String master;
@@ -94,51 +93,29 @@ public final class RedisOptions {
   private final Verify verify;
   private final Eviction eviction;
   private final boolean redissonLayout;
+  private final boolean redlock;
   private final boolean credentialsSupplied;
   private final int minReplicas;
   private final Duration minReplicasTimeout;
 
   private RedisOptions(StoreAddress address, boolean credentialsSupplied) {
+    super(address, usesTls(address.scheme()), "Redis", SUPPORTED);
     this.credentialsSupplied = credentialsSupplied;
-    this.address = address;
+    this.redlock = address.scheme().startsWith("redlock");
     this.topology = topologyOf(address.scheme());
-    this.options = AddressOptions.of(address, tls(), "Redis", SUPPORTED);
     checkSentinelOptions();
     this.servers = address.endpoints(topology == Topology.SENTINEL ? SENTINEL_PORT : PORT);
     this.master = topology == Topology.SENTINEL ? masterName(address) : "";
     this.database = database(address, topology);
-    checkServers();
+    checkServers(address);
     this.prefix = prefix(options.text("prefix").orElse("hf"));
-    this.protocol =
-        switch (options.text("protocol").orElse("auto")) {
-          case "auto" -> Protocol.AUTO;
-          case "resp2" -> Protocol.RESP2;
-          default -> throw invalidChoice("protocol", "auto, resp2");
-        };
-    this.verify =
-        switch (options.text("verify").orElse("full")) {
-          case "full" -> Verify.FULL;
-          case "ca" -> Verify.CA;
-          case "none" -> Verify.NONE;
-          default -> throw invalidChoice("verify", "full, ca, none");
-        };
-    this.eviction =
-        switch (options.text("eviction").orElse("warn")) {
-          case "warn" -> Eviction.WARN;
-          case "refuse" -> Eviction.REFUSE;
-          case "ignore" -> Eviction.IGNORE;
-          default -> throw invalidChoice("eviction", "warn, refuse, ignore");
-        };
-    this.redissonLayout =
-        switch (options.text("layout").orElse("native")) {
-          case "native" -> false;
-          case "redisson" -> true;
-          default -> throw invalidChoice("layout", "native, redisson");
-        };
-    if (topology == Topology.INDEPENDENT && options.text("layout").isPresent()) {
-      throw new IllegalArgumentException(
-          "Option 'layout' applies only to redis://, redis-sentinel:// and redis-cluster://");
-    }
+    this.protocol = choice("protocol", Protocol.AUTO);
+    this.verify = choice("verify", Verify.FULL);
+    this.eviction = choice("eviction", Eviction.WARN);
+    this.redissonLayout = choice("layout", Layout.NATIVE) == Layout.REDISSON;
+    require(
+        topology != Topology.INDEPENDENT || options.text("layout").isEmpty(),
+        "Option 'layout' applies only to redis://, redis-sentinel:// and redis-cluster://");
     this.minReplicas = minReplicas(options.text(MIN_REPLICAS).orElse("0"));
     this.minReplicasTimeout = options.timeout(MIN_REPLICAS_TIMEOUT, REPLICAS_TIMEOUT);
     if (options.text(MIN_REPLICAS).isEmpty() && options.text(MIN_REPLICAS_TIMEOUT).isPresent()) {
@@ -181,13 +158,17 @@ public final class RedisOptions {
     }
   }
 
-  private void checkServers() {
+  private void checkServers(StoreAddress address) {
     if (topology == Topology.SINGLE && servers.size() > 1) {
       throw new IllegalArgumentException(
           "Several Redis addresses (%s) require redis-sentinel:// or redis-cluster://; for a"
                   .formatted(address.hosts())
               + " standalone server, give one address");
     }
+  }
+
+  private static boolean usesTls(String scheme) {
+    return scheme.startsWith("rediss") || scheme.equals("redlocks");
   }
 
   private static Topology topologyOf(String scheme) {
@@ -207,11 +188,6 @@ public final class RedisOptions {
               + " redis-sentinel://host1,host2,host3/mymaster");
     }
     return address.path();
-  }
-
-  private IllegalArgumentException invalidChoice(String name, String allowed) {
-    return new IllegalArgumentException(
-        name + "=" + options.text(name).orElse("") + " is not one of " + allowed);
   }
 
   private static int database(StoreAddress address, Topology topology) {
@@ -260,20 +236,9 @@ public final class RedisOptions {
     return Integer.parseInt(text);
   }
 
-  /** Returns the file that an option names. */
-  public Optional<Path> file(String option) {
-    return options.file(option);
-  }
-
-  /** Returns the address without secrets, for display. */
-  public String address() {
-    return address.withoutSecrets();
-  }
-
   /** Returns the hosts and ports, for messages. */
   public String hostAndPort() {
-    String all = servers.stream().map(Endpoint::toString).collect(Collectors.joining(","));
-    return topology == Topology.SENTINEL ? all + "/" + master : all;
+    return topology == Topology.SENTINEL ? hosts() + "/" + master : hosts();
   }
 
   /** Returns the kind of deployment. */
@@ -282,7 +247,8 @@ public final class RedisOptions {
   }
 
   /** Returns the listed servers: the single server, the sentinels, or the seeds of a Cluster. */
-  public List<Endpoint> servers() {
+  @Override
+  public List<Endpoint> endpoints() {
     return servers;
   }
 
@@ -306,20 +272,6 @@ public final class RedisOptions {
     return options.text("sentinelPassword");
   }
 
-  public String user() {
-    return address.user();
-  }
-
-  public Optional<String> password() {
-    return address.password();
-  }
-
-  /** Returns a hint for a refused login; see {@link AddressOptions#strayCharacterHint}. */
-  public String loginHint() {
-    return AddressOptions.strayCharacterHint("the user", address.user())
-        + AddressOptions.strayCharacterHint("the password", address.password().orElse(""));
-  }
-
   public String sentinelLoginHint() {
     return AddressOptions.strayCharacterHint("sentinelUser", sentinelUser())
         + AddressOptions.strayCharacterHint("sentinelPassword", sentinelPassword().orElse(""));
@@ -341,7 +293,7 @@ public final class RedisOptions {
   }
 
   public boolean isRedlock() {
-    return address.scheme().startsWith("redlock");
+    return redlock;
   }
 
   public Eviction eviction() {
@@ -352,26 +304,12 @@ public final class RedisOptions {
     return database;
   }
 
-  public boolean tls() {
-    return address.scheme().startsWith("rediss") || address.scheme().equals("redlocks");
-  }
-
   public Verify verify() {
     return verify;
   }
 
   public Protocol protocol() {
     return protocol;
-  }
-
-  /** Returns the command timeout. */
-  public Duration timeout() {
-    return options.timeout();
-  }
-
-  /** Returns the timeout of a connection attempt, including its checks. */
-  public Duration connectTimeout() {
-    return options.connectTimeout();
   }
 
   /** Returns how many replicas must confirm a grant; 0 for none. */
@@ -392,10 +330,5 @@ public final class RedisOptions {
   /** Returns the key prefix, which is inside the hash tag. */
   public String prefix() {
     return prefix;
-  }
-
-  @Override
-  public String toString() {
-    return address();
   }
 }

@@ -40,7 +40,7 @@ public final class SentinelPrimaryLocator implements PrimaryLocator {
     this.query = query;
     this.onPrimary = onPrimary;
     this.listeners =
-        options.servers().stream()
+        options.endpoints().stream()
             .map(
                 sentinel ->
                     new SentinelFailoverListener(

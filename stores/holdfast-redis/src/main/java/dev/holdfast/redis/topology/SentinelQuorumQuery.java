@@ -65,7 +65,7 @@ public final class SentinelQuorumQuery {
   public SentinelQuorumQuery(OneShotQueries queries, RedisErrors errors, RedisOptions options) {
     this.queries = queries;
     this.errors = errors;
-    this.sentinels = options.servers();
+    this.sentinels = options.endpoints();
     this.options = options;
     this.master = options.master();
   }

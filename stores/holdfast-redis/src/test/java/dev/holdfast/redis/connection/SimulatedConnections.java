@@ -37,7 +37,7 @@ public final class SimulatedConnections
     RedisOptions options = (RedisOptions) PrivateFields.get(store, "network", "options");
     List<?> reconnectors = (List<?>) PrivateFields.get(store, "network", "reconnectors");
     for (int i = 0; i < reconnectors.size(); i++) {
-      Endpoint server = options.servers().get(i);
+      Endpoint server = options.endpoints().get(i);
       PrivateFields.set(
           reconnectors.get(i),
           "source",

@@ -24,7 +24,7 @@ class RedisOptionsTest {
   void defaults() {
     RedisOptions options = of("redis:");
     assertThat(options.topology()).isEqualTo(RedisOptions.Topology.SINGLE);
-    assertThat(options.servers()).containsExactly(new Endpoint("localhost", 6379));
+    assertThat(options.endpoints()).containsExactly(new Endpoint("localhost", 6379));
     assertThat(options.database()).isZero();
     assertThat(options.user()).isEmpty();
     assertThat(options.password()).isEmpty();
@@ -42,7 +42,7 @@ class RedisOptionsTest {
         of(
             "rediss://u:p@h:1/3?timeout=500ms&connectTimeout=1m&prefix=app&protocol=resp2"
                 + "&verify=ca&ttl=10s&db=3");
-    assertThat(options.servers()).containsExactly(new Endpoint("h", 1));
+    assertThat(options.endpoints()).containsExactly(new Endpoint("h", 1));
     assertThat(options.database()).isEqualTo(3);
     assertThat(options.user()).isEqualTo("u");
     assertThat(options.password()).contains("p");
@@ -64,7 +64,7 @@ class RedisOptionsTest {
     "redis://:7000, localhost, 7000",
   })
   void hosts(String uri, String host, int port) {
-    assertThat(of(uri).servers()).containsExactly(new Endpoint(host, port));
+    assertThat(of(uri).endpoints()).containsExactly(new Endpoint(host, port));
   }
 
   @Test
@@ -72,7 +72,7 @@ class RedisOptionsTest {
     RedisOptions options =
         of("redis-sentinel://u:p@h1,h2:7000/orders?db=2&sentinelUser=s&sentinelPassword=t");
     assertThat(options.topology()).isEqualTo(RedisOptions.Topology.SENTINEL);
-    assertThat(options.servers())
+    assertThat(options.endpoints())
         .containsExactly(new Endpoint("h1", 26_379), new Endpoint("h2", 7_000));
     assertThat(options.master()).isEqualTo("orders");
     assertThat(options.database()).isEqualTo(2);
@@ -88,7 +88,7 @@ class RedisOptionsTest {
   void clusterAddress_listsSeedServers() {
     RedisOptions options = of("rediss-cluster://:p@h1,[::1]:7000");
     assertThat(options.topology()).isEqualTo(RedisOptions.Topology.CLUSTER);
-    assertThat(options.servers())
+    assertThat(options.endpoints())
         .containsExactly(new Endpoint("h1", 6_379), new Endpoint("::1", 7_000));
     assertThat(options.tls()).isTrue();
   }

@@ -1,18 +1,16 @@
 package dev.holdfast.zookeeper.connection;
 
-import dev.holdfast.spi.AddressOptions;
 import dev.holdfast.spi.Endpoint;
 import dev.holdfast.spi.StoreAddress;
-import java.nio.file.Path;
-import java.time.Duration;
+import dev.holdfast.store.support.StoreOptions;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import org.apache.zookeeper.client.ZKClientConfig;
 import org.apache.zookeeper.common.PathUtils;
 
-/** A validated ZooKeeper address. Not a record, so that no text form shows the password. */
-public final class ZooKeeperOptions {
+/** A validated ZooKeeper address. */
+public final class ZooKeeperOptions extends StoreOptions {
 
   private static final List<String> KNOWN =
       List.of(
@@ -39,18 +37,17 @@ public final class ZooKeeperOptions {
     OPEN
   }
 
-  private final StoreAddress address;
-  private final AddressOptions options;
   private final List<Endpoint> endpoints;
+  private final String chroot;
   private final boolean digest;
   private final AclMode aclMode;
   private final int maxBuffer;
 
   private ZooKeeperOptions(StoreAddress address, boolean hasSupplier) {
-    this.address = address;
-    options = AddressOptions.of(address, tls(), "ZooKeeper", KNOWN);
+    super(address, address.scheme().equals("zookeepers"), "ZooKeeper", KNOWN);
     endpoints = address.endpoints(PORT);
     require(Set.copyOf(endpoints).size() == endpoints.size(), "The address lists a server twice");
+    chroot = address.path().isEmpty() ? "" : "/" + address.path();
     digest = hasSupplier || address.password().isPresent();
     require(
         hasSupplier || address.user().isEmpty() == address.password().isEmpty(),
@@ -101,12 +98,6 @@ public final class ZooKeeperOptions {
     return new ZooKeeperOptions(address, hasSupplier);
   }
 
-  private static void require(boolean valid, String message) {
-    if (!valid) {
-      throw new IllegalArgumentException(message);
-    }
-  }
-
   private static void checkPath(String optionName, String path) {
     try {
       PathUtils.validatePath(path.isEmpty() ? "/" : path);
@@ -129,16 +120,6 @@ public final class ZooKeeperOptions {
     return bytes;
   }
 
-  /** The address without secrets. */
-  public String address() {
-    return address.withoutSecrets();
-  }
-
-  /** The servers, separated by commas. */
-  public String hosts() {
-    return String.join(",", endpoints.stream().map(Endpoint::toString).toList());
-  }
-
   /** The name of the store in error messages. */
   public String description() {
     return "ZooKeeper at " + hosts();
@@ -146,7 +127,7 @@ public final class ZooKeeperOptions {
 
   /** Empty, or a path with a leading slash. */
   public String chroot() {
-    return address.path().isEmpty() ? "" : "/" + address.path();
+    return chroot;
   }
 
   /** The path of all nodes below the chroot, without a slash at either end; may be empty. */
@@ -159,22 +140,13 @@ public final class ZooKeeperOptions {
     return options.text("layout").isPresent();
   }
 
-  /** The time limit of a call, including retries. */
-  public Duration timeout() {
-    return options.timeout();
-  }
-
-  /** The time limit for opening a session. */
-  public Duration connectTimeout() {
-    return options.connectTimeout();
-  }
-
   /** The size of the largest reply that the client accepts, in bytes. */
   public int maxBuffer() {
     return maxBuffer;
   }
 
-  List<Endpoint> endpoints() {
+  @Override
+  public List<Endpoint> endpoints() {
     return endpoints;
   }
 
@@ -189,26 +161,5 @@ public final class ZooKeeperOptions {
 
   boolean authenticated() {
     return digest || sasl().isPresent() || file("cert").isPresent();
-  }
-
-  String user() {
-    return address.user();
-  }
-
-  Optional<String> password() {
-    return address.password();
-  }
-
-  boolean tls() {
-    return address.scheme().equals("zookeepers");
-  }
-
-  Optional<Path> file(String option) {
-    return options.file(option);
-  }
-
-  @Override
-  public String toString() {
-    return address();
   }
 }
