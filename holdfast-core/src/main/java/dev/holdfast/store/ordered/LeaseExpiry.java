@@ -1,5 +1,6 @@
 package dev.holdfast.store.ordered;
 
+import dev.holdfast.store.support.CallLimiter;
 import dev.holdfast.spi.RequestId;
 import dev.holdfast.spi.ResourceId;
 import dev.holdfast.spi.Scheduler;

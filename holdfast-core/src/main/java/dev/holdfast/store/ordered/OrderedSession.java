@@ -1,5 +1,6 @@
 package dev.holdfast.store.ordered;
 
+import dev.holdfast.store.support.CallLimiter;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 

@@ -8,7 +8,7 @@ import dev.holdfast.etcd.wire.Op;
 import dev.holdfast.etcd.wire.Rpc;
 import dev.holdfast.etcd.wire.Rpcs;
 import dev.holdfast.spi.StoreContext;
-import dev.holdfast.store.ordered.CallLimiter;
+import dev.holdfast.store.support.CallLimiter;
 import dev.holdfast.store.support.Futures;
 import java.lang.System.Logger;
 import java.time.Duration;

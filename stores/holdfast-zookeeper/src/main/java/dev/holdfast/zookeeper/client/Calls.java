@@ -6,7 +6,7 @@ import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import dev.holdfast.HoldfastException;
 import dev.holdfast.spi.StoreContext;
-import dev.holdfast.store.ordered.CallLimiter;
+import dev.holdfast.store.support.CallLimiter;
 import dev.holdfast.store.ordered.SharedReads;
 import dev.holdfast.store.support.Futures;
 import dev.holdfast.zookeeper.connection.Handle;

@@ -7,7 +7,7 @@ import dev.holdfast.spi.ResourceId;
 import dev.holdfast.spi.ResourceKind;
 import dev.holdfast.spi.Scheduler;
 import dev.holdfast.spi.Serial;
-import dev.holdfast.store.ordered.CallLimiter;
+import dev.holdfast.store.support.CallLimiter;
 import dev.holdfast.store.ordered.EntryStore.Observer;
 import dev.holdfast.store.ordered.QueueEntry;
 import dev.holdfast.store.ordered.QueueSnapshot;

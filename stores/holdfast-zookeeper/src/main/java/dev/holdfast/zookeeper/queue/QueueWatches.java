@@ -2,7 +2,7 @@ package dev.holdfast.zookeeper.queue;
 
 import dev.holdfast.spi.ResourceId;
 import dev.holdfast.spi.Serial;
-import dev.holdfast.store.ordered.CallLimiter;
+import dev.holdfast.store.support.CallLimiter;
 import dev.holdfast.store.ordered.EntryStore.Observer;
 import dev.holdfast.store.ordered.QueueEntry;
 import dev.holdfast.store.ordered.QueueSnapshot;

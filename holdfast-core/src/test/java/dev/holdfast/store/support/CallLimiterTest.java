@@ -1,4 +1,4 @@
-package dev.holdfast.store.ordered;
+package dev.holdfast.store.support;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

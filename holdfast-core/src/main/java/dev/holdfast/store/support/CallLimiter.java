@@ -1,7 +1,6 @@
-package dev.holdfast.store.ordered;
+package dev.holdfast.store.support;
 
 import dev.holdfast.spi.Serial;
-import dev.holdfast.store.support.Futures;
 import java.util.ArrayDeque;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
