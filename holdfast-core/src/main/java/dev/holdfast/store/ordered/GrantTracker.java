@@ -1,12 +1,12 @@
 package dev.holdfast.store.ordered;
 
-import dev.holdfast.store.support.CallLimiter;
 import dev.holdfast.spi.Grant;
 import dev.holdfast.spi.RequestId;
 import dev.holdfast.spi.ResourceId;
 import dev.holdfast.spi.ResourceKind;
 import dev.holdfast.spi.Serial;
 import dev.holdfast.spi.StoreContext;
+import dev.holdfast.store.support.CallLimiter;
 import dev.holdfast.store.support.SessionEventDispatcher;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -1,9 +1,9 @@
 package dev.holdfast.store.ordered;
 
-import dev.holdfast.store.support.CallLimiter;
 import dev.holdfast.spi.RequestId;
 import dev.holdfast.spi.ResourceId;
 import dev.holdfast.spi.Scheduler;
+import dev.holdfast.store.support.CallLimiter;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;

@@ -1,6 +1,5 @@
 package dev.holdfast.store.ordered;
 
-import dev.holdfast.store.support.CallLimiter;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
@@ -18,6 +17,7 @@ import dev.holdfast.spi.ShrinkAnswer;
 import dev.holdfast.spi.StoreContext;
 import dev.holdfast.spi.StoreSession;
 import dev.holdfast.store.codec.EntryText;
+import dev.holdfast.store.support.CallLimiter;
 import dev.holdfast.store.support.Futures;
 import dev.holdfast.store.support.SessionEventDispatcher;
 import java.time.Duration;

@@ -1,8 +1,9 @@
 package dev.holdfast.store.support;
 
 import dev.holdfast.spi.Serial;
-import java.util.ArrayDeque;
-import java.util.Queue;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
@@ -10,38 +11,58 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Limits the calls in flight that a store starts on its own, so that renewals do not queue behind
- * them. The others start in FIFO order. Callers limit that backlog by submitting one call at a time
- * for each entry or watch.
+ * them. The others start in FIFO order. Callers limit that backlog, either with keys or by
+ * submitting one call at a time for each entry or watch.
  *
- * <p>Thread-safe. All state is confined to tasks of the {@link Serial}.
+ * <p>Any thread may call. All state is confined to the serial executor. A call starts on a thread
+ * that submits or completes one, and must not block.
  */
 public final class CallLimiter {
   private static final int DEFAULT_LIMIT = 32;
 
   private final Serial serial = new Serial();
-  private final Queue<Runnable> backlog = new ArrayDeque<>();
+  private final Map<Object, Runnable> backlog = new LinkedHashMap<>();
   private int free;
 
-  /** A limiter for calls with small responses. */
+  /** Creates a limiter for calls with small responses. */
   public CallLimiter() {
     this(DEFAULT_LIMIT);
   }
 
-  /** A limiter that allows the given number of calls in flight. */
+  /** Creates a limiter that allows {@code limit} calls in flight. */
   public CallLimiter(int limit) {
     this.free = limit;
   }
 
   /**
-   * Starts a call when there is room, on any thread. The call must compute its deadline only then,
-   * and must not wait for another call of this limiter.
+   * Starts a call when there is room. The call must compute its deadline only then, and must not
+   * wait for another call of this limiter.
    */
   public <T extends @Nullable Object> CompletableFuture<T> submit(
       Supplier<? extends CompletionStage<T>> call) {
     CompletableFuture<T> result = new CompletableFuture<>();
+    enqueue(result, call, result);
+    return result;
+  }
+
+  /**
+   * Submits a call that handles its own failures. If a call with the same key is waiting, this one
+   * replaces it and takes its position.
+   */
+  public void submit(Object key, Supplier<? extends CompletionStage<?>> call) {
+    enqueue(key, () -> call.get().thenApply(result -> true), new CompletableFuture<Boolean>());
+  }
+
+  /** Drops the call with this key unless it has started. */
+  public void cancel(Object key) {
+    serial.run(() -> backlog.remove(key));
+  }
+
+  private <T extends @Nullable Object> void enqueue(
+      Object key, Supplier<? extends CompletionStage<T>> call, CompletableFuture<T> result) {
     Runnable start =
         () -> {
-          var unused = result.whenComplete((value, failure) -> serial.run(this::onCallFinished));
+          var unused = result.whenComplete((value, failure) -> serial.run(this::onFinished));
           Futures.pass(call, result);
         };
     serial.run(
@@ -50,18 +71,19 @@ public final class CallLimiter {
             free--;
             start.run();
           } else {
-            backlog.add(start);
+            backlog.put(key, start);
           }
         });
-    return result;
   }
 
-  private void onCallFinished() {
-    Runnable next = backlog.poll();
-    if (next == null) {
+  private void onFinished() {
+    if (backlog.isEmpty()) {
       free++;
-    } else {
-      next.run();
+      return;
     }
+    Iterator<Runnable> oldest = backlog.values().iterator();
+    Runnable start = oldest.next();
+    oldest.remove();
+    start.run();
   }
 }

@@ -32,6 +32,19 @@ class CallLimiterTest {
   }
 
   @Test
+  void waitingCall_isReplacedInPlaceOrCancelled_byItsKey() {
+    List<String> started = new ArrayList<>();
+    var unusedFirst = limiter.submit(this::send);
+    var unusedSecond = limiter.submit(this::send);
+    for (String name : List.of("a1", "b1", "c1", "a2")) {
+      limiter.submit(name.charAt(0), () -> CompletableFuture.completedFuture(started.add(name)));
+    }
+    limiter.cancel('b');
+    sent.get(0).complete("done");
+    assertThat(started).containsExactly("a2", "c1");
+  }
+
+  @Test
   void backlogOfCallsThatThrow_drainsWithoutRecursion() {
     List<CompletableFuture<String>> results = new ArrayList<>();
     results.add(limiter.submit(this::send));

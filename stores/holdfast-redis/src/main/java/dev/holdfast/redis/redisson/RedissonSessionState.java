@@ -1,10 +1,10 @@
 package dev.holdfast.redis.redisson;
 
-import dev.holdfast.redis.flow.Window;
 import dev.holdfast.spi.RequestId;
 import dev.holdfast.spi.Scheduler;
 import dev.holdfast.spi.SessionListener;
 import dev.holdfast.spi.StoreContext;
+import dev.holdfast.store.support.CallLimiter;
 import dev.holdfast.store.support.SessionEventDispatcher;
 import java.time.Duration;
 import java.util.HashMap;
@@ -25,7 +25,7 @@ final class RedissonSessionState {
   final StoreContext context;
   final SessionEventDispatcher events;
   final Map<RequestId, RedissonRequest> requests = new HashMap<>();
-  private final Window<Object> background = new Window<>(BACKGROUND_IN_FLIGHT_MAX);
+  private final CallLimiter background = new CallLimiter(BACKGROUND_IN_FLIGHT_MAX);
   long renewals;
   long disconnects;
 

@@ -4,11 +4,11 @@ import dev.holdfast.HoldfastException;
 import dev.holdfast.StoreRefusedException;
 import dev.holdfast.StoreUnavailableException;
 import dev.holdfast.redis.error.RedisErrors;
-import dev.holdfast.redis.flow.Window;
 import dev.holdfast.redis.script.PlainLockScripts;
 import dev.holdfast.spi.DurationText;
 import dev.holdfast.spi.Scheduler;
 import dev.holdfast.spi.StoreContext;
+import dev.holdfast.store.support.CallLimiter;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.security.SecureRandom;
@@ -47,7 +47,7 @@ final class RedlockContext {
   private final RedisErrors errors;
   private final List<RedlockNode> nodes;
   private final NodeTimeouts nodeTimeouts;
-  private final Window<RedlockRequest> retries = new Window<>(RETRIES_IN_FLIGHT_MAX);
+  private final CallLimiter retries = new CallLimiter(RETRIES_IN_FLIGHT_MAX);
   private final SecureRandom secureRandom = new SecureRandom();
   private final Random random = new Random();
   private final AtomicBoolean warnedOfHold = new AtomicBoolean();
@@ -87,7 +87,7 @@ final class RedlockContext {
   }
 
   /** Limits the rounds that waiting requests start by themselves. The engine limits its own. */
-  Window<RedlockRequest> retries() {
+  CallLimiter retries() {
     return retries;
   }
 

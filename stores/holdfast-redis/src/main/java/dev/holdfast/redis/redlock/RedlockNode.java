@@ -3,9 +3,9 @@ package dev.holdfast.redis.redlock;
 import dev.holdfast.HoldfastException;
 import dev.holdfast.redis.connection.ShardConnection;
 import dev.holdfast.redis.connection.ShardReconnector;
-import dev.holdfast.redis.flow.Window;
 import dev.holdfast.redis.script.PlainLockScripts.ReleaseReply;
 import dev.holdfast.spi.DurationText;
+import dev.holdfast.store.support.CallLimiter;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Set;
@@ -51,7 +51,7 @@ final class RedlockNode implements ShardReconnector.Listener {
   private final RedlockContext redlock;
   private final Subscriptions subscriptions;
   private final AtomicInteger backlog = new AtomicInteger();
-  private final Window<String> releaseRetries = new Window<>(RETRIES_IN_FLIGHT_MAX);
+  private final CallLimiter releaseRetries = new CallLimiter(RETRIES_IN_FLIGHT_MAX);
 
   /** The values that may still be set on this node, each with its release. */
   private final Map<String, Release> deferredReleases = new ConcurrentHashMap<>();

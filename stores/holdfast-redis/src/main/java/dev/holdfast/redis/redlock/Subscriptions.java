@@ -3,7 +3,7 @@ package dev.holdfast.redis.redlock;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import dev.holdfast.redis.connection.ShardConnection;
-import dev.holdfast.redis.flow.Window;
+import dev.holdfast.store.support.CallLimiter;
 import dev.holdfast.store.support.Futures;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -18,12 +18,12 @@ import java.util.concurrent.ConcurrentHashMap;
  */
 final class Subscriptions {
 
-  private static final int WINDOW = 32;
+  private static final int CALLS_IN_FLIGHT_MAX = 32;
   private static final int UNSUBSCRIBES_PER_REPLY = 8;
 
   private final RedlockContext redlock;
   private final RedlockNode node;
-  private final Window<String> window = new Window<>(WINDOW);
+  private final CallLimiter limiter = new CallLimiter(CALLS_IN_FLIGHT_MAX);
   private final Set<String> subscribed = ConcurrentHashMap.newKeySet();
   // Confined to the window's tasks.
   private long unsubscribes;
@@ -37,7 +37,7 @@ final class Subscriptions {
   CompletableFuture<Boolean> add(String channel) {
     CompletableFuture<Boolean> done = new CompletableFuture<>();
     long deadlineNanos = redlock.now() + redlock.options().nodeTimeout().toNanos();
-    window.submit(
+    limiter.submit(
         channel,
         () -> {
           Futures.pass(() -> update(channel), done);
@@ -55,7 +55,7 @@ final class Subscriptions {
 
   /** The channel has lost its last waiter. */
   void remove(String channel) {
-    window.cancel(channel);
+    limiter.cancel(channel);
     // A new waiter's task may just have been cancelled.
     if (subscribed.contains(channel) || redlock.hasWaiters(channel)) {
       resubmit(channel);
@@ -69,7 +69,7 @@ final class Subscriptions {
 
   private void resubmit(String channel) {
     // Releases were not reported while there was no subscription.
-    window.submit(
+    limiter.submit(
         channel,
         () ->
             update(channel)

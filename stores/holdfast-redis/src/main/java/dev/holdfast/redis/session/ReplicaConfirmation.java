@@ -2,7 +2,6 @@ package dev.holdfast.redis.session;
 
 import dev.holdfast.StoreRefusedException;
 import dev.holdfast.redis.error.TooFewReplicasException;
-import dev.holdfast.redis.flow.Window;
 import dev.holdfast.spi.Grant;
 import dev.holdfast.spi.RenewAnswer;
 import dev.holdfast.spi.Request;
@@ -10,6 +9,7 @@ import dev.holdfast.spi.RequestAnswer;
 import dev.holdfast.spi.RequestId;
 import dev.holdfast.spi.ResourceId;
 import dev.holdfast.spi.SessionListener;
+import dev.holdfast.store.support.CallLimiter;
 import dev.holdfast.store.support.ForwardingSessionListener;
 import dev.holdfast.store.support.Futures;
 import java.lang.System.Logger;
@@ -56,7 +56,7 @@ public final class ReplicaConfirmation {
   private final Map<RequestId, Supplier<CompletionStage<?>>> orphans = new ConcurrentHashMap<>();
 
   /** Polls, keyed by tracked request, and releases of orphans, keyed by request id. */
-  private final Window<Object> calls = new Window<>(CALLS_IN_FLIGHT_MAX);
+  private final CallLimiter calls = new CallLimiter(CALLS_IN_FLIGHT_MAX);
 
   private final AtomicLong confirmedRenewalNanos;
 

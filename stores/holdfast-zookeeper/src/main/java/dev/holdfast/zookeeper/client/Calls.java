@@ -6,8 +6,8 @@ import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import dev.holdfast.HoldfastException;
 import dev.holdfast.spi.StoreContext;
-import dev.holdfast.store.support.CallLimiter;
 import dev.holdfast.store.ordered.SharedReads;
+import dev.holdfast.store.support.CallLimiter;
 import dev.holdfast.store.support.Futures;
 import dev.holdfast.zookeeper.connection.Handle;
 import dev.holdfast.zookeeper.connection.ZooKeeperErrors;

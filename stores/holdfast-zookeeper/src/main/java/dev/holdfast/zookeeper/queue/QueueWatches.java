@@ -2,10 +2,10 @@ package dev.holdfast.zookeeper.queue;
 
 import dev.holdfast.spi.ResourceId;
 import dev.holdfast.spi.Serial;
-import dev.holdfast.store.support.CallLimiter;
 import dev.holdfast.store.ordered.EntryStore.Observer;
 import dev.holdfast.store.ordered.QueueEntry;
 import dev.holdfast.store.ordered.QueueSnapshot;
+import dev.holdfast.store.support.CallLimiter;
 import dev.holdfast.zookeeper.client.Calls;
 import dev.holdfast.zookeeper.layout.NodePaths;
 import java.util.Map;
