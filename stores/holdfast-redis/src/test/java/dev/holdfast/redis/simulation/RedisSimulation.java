@@ -89,8 +89,9 @@ final class RedisSimulation implements AutoCloseable {
     LockStore store = Stores.create(uri, context);
     SimulatedConnections.install(store, context, routes, random.nextLong());
     if (!store.keepsOrder()) {
-      ((Random) PrivateFields.get(store, "parts", "random")).setSeed(random.nextLong());
-      PrivateFields.set(PrivateFields.get(store, "parts"), "secrets", new SeededSecrets(random));
+      ((Random) PrivateFields.get(store, "redlock", "random")).setSeed(random.nextLong());
+      PrivateFields.set(
+          PrivateFields.get(store, "redlock"), "secureRandom", new SeededSecureRandom(random));
     }
     return store;
   }
@@ -136,12 +137,12 @@ final class RedisSimulation implements AutoCloseable {
   }
 
   /** Lock values also determine the iteration order of hash maps. */
-  private static final class SeededSecrets extends SecureRandom {
+  private static final class SeededSecureRandom extends SecureRandom {
     private static final long serialVersionUID = 1L;
 
     private final Random source;
 
-    SeededSecrets(Random source) {
+    SeededSecureRandom(Random source) {
       this.source = source;
     }
 
