@@ -7,6 +7,7 @@ import dev.holdfast.redis.error.RedisErrors;
 import dev.holdfast.redis.options.RedisOptions;
 import dev.holdfast.spi.Endpoint;
 import dev.holdfast.spi.StoreContext;
+import dev.holdfast.store.support.StaggeredRace;
 import io.lettuce.core.resource.ClientResources;
 import java.net.InetSocketAddress;
 import java.time.Duration;

@@ -2,10 +2,10 @@ package dev.holdfast.redis.topology;
 
 import dev.holdfast.redis.driver.Dialer;
 import dev.holdfast.redis.driver.OneShotQueries;
-import dev.holdfast.redis.driver.StaggeredRace;
 import dev.holdfast.redis.error.RedisErrors;
 import dev.holdfast.spi.Endpoint;
 import dev.holdfast.spi.Scheduler;
+import dev.holdfast.store.support.StaggeredRace;
 import io.lettuce.core.api.async.RedisAsyncCommands;
 import java.time.Duration;
 import java.util.ArrayList;

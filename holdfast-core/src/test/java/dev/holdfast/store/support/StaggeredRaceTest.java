@@ -1,4 +1,4 @@
-package dev.holdfast.redis.driver;
+package dev.holdfast.store.support;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;

@@ -1,4 +1,4 @@
-package dev.holdfast.redis.driver;
+package dev.holdfast.store.support;
 
 import dev.holdfast.spi.Scheduler;
 import dev.holdfast.spi.Serial;
