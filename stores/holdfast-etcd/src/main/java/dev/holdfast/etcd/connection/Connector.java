@@ -5,6 +5,7 @@ import dev.holdfast.spi.Scheduler;
 import dev.holdfast.spi.Serial;
 import dev.holdfast.spi.StoreContext;
 import dev.holdfast.store.support.Futures;
+import dev.holdfast.store.support.StaggeredRace;
 import io.grpc.ConnectivityState;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
@@ -17,10 +18,13 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -35,7 +39,7 @@ final class Connector {
   private static final Logger LOGGER = System.getLogger(Connector.class.getName());
 
   /** The head start of each address over the next. */
-  private static final long STAGGER_NANOS = Duration.ofMillis(250).toNanos();
+  private static final Duration STAGGER = Duration.ofMillis(250);
 
   /** For this long, calls share the failure of the last attempt. */
   private static final long RETRY_NANOS = Duration.ofMillis(100).toNanos();
@@ -141,10 +145,8 @@ final class Connector {
 
     private final CompletableFuture<ManagedChannel> result = new CompletableFuture<>();
     private final List<ManagedChannel> started = new ArrayList<>();
-    private final List<NettyChannelBuilder> candidates = new ArrayList<>();
     private Scheduler.Timer deadline = () -> {};
-    private Scheduler.Timer stagger = () -> {};
-    private int failures;
+    private @Nullable Throwable lastFailure;
     private @Nullable Throwable tlsFailure;
 
     void start() {
@@ -153,25 +155,37 @@ final class Connector {
         return;
       }
       // The deadline starts afterwards, so that lookups do not pile up behind a slow resolver.
-      var unused =
-          routes
-              .find()
-              .whenComplete(
-                  (found, failure) ->
-                      runIfPending(
-                          () -> {
-                            if (failure != null) {
-                              fail(failure);
-                              return;
-                            }
-                            candidates.addAll(found);
-                            Collections.rotate(candidates, -firstRoute);
-                            deadline =
-                                schedule(
-                                    timeout.toNanos(),
-                                    () -> fail(new CallFailedException(Status.DEADLINE_EXCEEDED)));
-                            startNext();
-                          }));
+      whenDone(routes.find(), this::race, this::fail);
+    }
+
+    private void race(List<NettyChannelBuilder> found) {
+      List<NettyChannelBuilder> candidates = new ArrayList<>(found);
+      Collections.rotate(candidates, -firstRoute);
+      Runnable timeOut = () -> fail(new CallFailedException(Status.DEADLINE_EXCEEDED));
+      deadline = context.scheduler().schedule(() -> runIfPending(timeOut), timeout.toNanos());
+      // The losers need no discarding here, because end() shuts them down.
+      var race =
+          new StaggeredRace<>(
+              candidates,
+              this::tryRoute,
+              loser -> {},
+              failure -> result.isDone(),
+              context.scheduler(),
+              STAGGER);
+      whenDone(
+          race.start(),
+          this::succeed,
+          first -> fail(Objects.requireNonNullElse(lastFailure, first)));
+    }
+
+    private <T> void whenDone(
+        CompletionStage<T> stage, Consumer<T> onSuccess, Consumer<Throwable> onFailure) {
+      stage.whenComplete(
+          (value, failure) ->
+              runIfPending(
+                  failure == null
+                      ? () -> onSuccess.accept(value)
+                      : () -> onFailure.accept(failure)));
     }
 
     private void runIfPending(Runnable task) {
@@ -187,41 +201,37 @@ final class Connector {
           });
     }
 
-    private Scheduler.Timer schedule(long nanos, Runnable task) {
-      return context.scheduler().schedule(() -> runIfPending(task), nanos);
+    /** Called by the race, on any thread. */
+    private CompletionStage<ManagedChannel> tryRoute(NettyChannelBuilder route) {
+      CompletableFuture<ManagedChannel> connected = new CompletableFuture<>();
+      // Stops the race and its timers when the attempt ends.
+      var unused = result.whenComplete((winner, failure) -> connected.cancel(false));
+      runIfPending(
+          () -> {
+            ManagedChannel channel = route.build();
+            open.add(channel);
+            started.add(channel);
+            observe(channel, connected);
+          });
+      return connected;
     }
 
-    private void startNext() {
-      stagger.cancel();
-      if (started.size() < candidates.size()) {
-        ManagedChannel channel = candidates.get(started.size()).build();
-        open.add(channel);
-        started.add(channel);
-        stagger = schedule(STAGGER_NANOS, this::startNext);
-        observe(channel);
-      }
-    }
-
-    private void observe(ManagedChannel channel) {
+    private void observe(ManagedChannel channel, CompletableFuture<ManagedChannel> connected) {
       ConnectivityState state = channel.getState(true);
       if (state == ConnectivityState.READY) {
-        succeed(channel);
+        connected.complete(channel);
       } else if (state == ConnectivityState.TRANSIENT_FAILURE) {
         // A channel reveals why it failed only to a call.
-        var unused =
-            Member.send(channel, Rpcs.status(), new Metadata(), timeout.toNanos())
-                .whenComplete(
-                    (status, failure) ->
-                        runIfPending(
-                            () -> {
-                              if (failure == null) {
-                                succeed(channel);
-                              } else {
-                                routeFailed(channel, failure);
-                              }
-                            }));
+        whenDone(
+            Member.send(channel, Rpcs.status(), new Metadata(), timeout.toNanos()),
+            status -> connected.complete(channel),
+            failure -> {
+              routeFailed(channel, failure);
+              connected.completeExceptionally(failure);
+            });
       } else {
-        channel.notifyWhenStateChanged(state, () -> runIfPending(() -> observe(channel)));
+        channel.notifyWhenStateChanged(
+            state, () -> runIfPending(() -> observe(channel, connected)));
       }
     }
 
@@ -239,12 +249,7 @@ final class Connector {
               problem.get());
         }
       }
-      failures++;
-      if (failures == candidates.size()) {
-        fail(failure);
-      } else {
-        startNext();
-      }
+      lastFailure = failure;
     }
 
     private void succeed(ManagedChannel channel) {
@@ -276,7 +281,6 @@ final class Connector {
     private void end() {
       endedNanos = context.time().nanos();
       deadline.cancel();
-      stagger.cancel();
       started.forEach(ManagedChannel::shutdownNow);
     }
   }
