@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Confined to its request's serial executor.
  */
-final class QuorumAcquire {
+final class QuorumAcquire extends QuorumCall {
 
   /** The outcome of a round. */
   sealed interface Result {
@@ -48,9 +48,6 @@ final class QuorumAcquire {
     record NoQuorum(HoldfastException cause) implements Result {}
   }
 
-  private final RedlockContext redlock;
-  private final Serial serial;
-  private final String lockName;
   private final String key;
   private final String value;
   private final long millis;
@@ -58,12 +55,10 @@ final class QuorumAcquire {
   private final Consumer<Result> onResult;
   private final QuorumVotes votes;
   private final List<PlainLockScripts.Held> refusals = new ArrayList<>();
-  private final List<HoldfastException> failures = new ArrayList<>();
   private final Map<RedlockNode, CompletionStage<AcquireReply>> inFlight = new HashMap<>();
   private final CompletableFuture<Boolean> stopped = new CompletableFuture<>();
-  private @Nullable ShardConnection[] connections;
-  private NodeTimeouts.Timeout timeout;
-  private boolean ended;
+  private final @Nullable ShardConnection[] connections;
+  private int voters;
   private boolean contested;
 
   QuorumAcquire(
@@ -73,10 +68,7 @@ final class QuorumAcquire {
       String value,
       long millis,
       Consumer<Result> onResult) {
-    this.redlock = redlock;
-    this.serial = serial;
-    this.timeout = redlock.nodeTimeouts().start(serial, this::onTimeout);
-    this.lockName = lockName;
+    super(redlock, serial, lockName);
     this.key = redlock.key(lockName);
     this.value = value;
     this.millis = millis;
@@ -106,13 +98,10 @@ final class QuorumAcquire {
   }
 
   void start() {
-    int voting = 0;
-    for (RedlockNode node : redlock.nodes()) {
-      voting += canVote(node) ? 1 : 0;
-    }
-    if (voting < redlock.quorum()) {
+    fanOut(this::selectConnection);
+    if (voters < redlock.quorum()) {
       // The round cannot win, so set no keys.
-      finish(new Result.NoQuorum(redlock.noQuorum(voting, failures, lockName)));
+      finish(new Result.NoQuorum(noQuorum(voters)));
       return;
     }
     for (RedlockNode node : redlock.nodes()) {
@@ -123,31 +112,27 @@ final class QuorumAcquire {
             node.track(
                 PlainLockScripts.acquire(connection, key, redlock.counterKey(key), value, millis));
         inFlight.put(node, request);
-        request.whenComplete((reply, failure) -> serial.run(() -> onReply(node, reply, failure)));
+        expectReply(node, request, (reply, failure) -> onReply(node, reply, failure));
       }
     }
     decide();
   }
 
-  private boolean canVote(RedlockNode node) {
-    try {
-      ShardConnection connection = node.connectionWithCapacity();
-      connections[node.index()] = connection;
-      if (node.hasVote(connection)) {
-        return true;
-      }
-      failures.add(redlock.unavailable(node.noVoteReason(connection)));
-    } catch (HoldfastException unavailable) {
-      failures.add(unavailable);
+  private void selectConnection(RedlockNode node) {
+    ShardConnection connection = node.connectionWithCapacity();
+    connections[node.index()] = connection;
+    if (node.hasVote(connection)) {
+      voters++;
+    } else {
+      addFailure(node.noVoteReason(connection));
     }
-    return false;
   }
 
   private void onReply(
       RedlockNode node, @Nullable AcquireReply reply, @Nullable Throwable failure) {
     inFlight.remove(node);
     contested |= reply instanceof PlainLockScripts.Held;
-    if (ended) {
+    if (isFinished()) {
       return;
     }
     if (reply instanceof PlainLockScripts.Granted granted) {
@@ -162,13 +147,10 @@ final class QuorumAcquire {
               ? redlock.errors().forServer(node.index()).sequenceExhausted(lockName)
               : redlock.nodeFailure(node, failure, lockName));
     }
-    decide();
   }
 
-  private void decide() {
-    if (ended) {
-      return;
-    }
+  @Override
+  void decide() {
     switch (votes.verdict()) {
       case WON -> {
         // Also updates nodes that have lost their counter, without waiting for them.
@@ -188,8 +170,7 @@ final class QuorumAcquire {
 
   private void raise() {
     sendRaises();
-    timeout.cancel();
-    timeout = redlock.nodeTimeouts().start(serial, this::onTimeout);
+    restartTimeout();
     decide();
   }
 
@@ -198,20 +179,21 @@ final class QuorumAcquire {
       RedlockNode node = redlock.nodes().get(index);
       ShardConnection connection = connections[index];
       if (connection == null) {
-        throw new IllegalStateException("Node " + node + " was never asked");
+        throw new IllegalStateException("Node " + node + " was sent no request");
       }
       long sequence = votes.sequence();
-      node.track(
+      expectReply(
+          node,
+          node.track(
               PlainLockScripts.raiseCounter(
-                  connection, key, redlock.counterKey(key), value, sequence))
-          .whenComplete(
-              (reply, failure) -> serial.run(() -> onRaiseReply(node, sequence, reply, failure)));
+                  connection, key, redlock.counterKey(key), value, sequence)),
+          (reply, failure) -> onRaiseReply(node, sequence, reply, failure));
     }
   }
 
   private void onRaiseReply(
       RedlockNode node, long sequence, @Nullable RaiseReply reply, @Nullable Throwable failure) {
-    if (ended) {
+    if (isFinished()) {
       return;
     }
     if (reply == RaiseReply.RAISED) {
@@ -219,26 +201,22 @@ final class QuorumAcquire {
     } else {
       votes.onFailed(node.index());
       if (failure != null) {
-        failures.add(redlock.nodeFailure(node, failure, lockName));
+        addFailure(node, failure);
       }
     }
-    decide();
   }
 
-  private void onTimeout() {
-    if (ended) {
-      return;
-    }
+  @Override
+  void onTimeout() {
     if (isWaitingForBacklog()) {
-      timeout = redlock.nodeTimeouts().start(serial, this::onTimeout);
+      restartTimeout();
       return;
     }
     for (int index : votes.timeOutPending()) {
-      failures.add(
-          redlock.unavailable(redlock.nodes().get(index).name() + " did not answer in time"));
+      addFailure(redlock.nodes().get(index).name() + " did not answer in time");
     }
     decide();
-    if (!ended) {
+    if (!isFinished()) {
       // No pending reply can change the outcome.
       finish(failureResult());
     }
@@ -256,7 +234,7 @@ final class QuorumAcquire {
 
   private Result failureResult() {
     if (votes.reachable() < redlock.quorum()) {
-      return new Result.NoQuorum(redlock.noQuorum(votes.reachable(), failures, lockName));
+      return new Result.NoQuorum(noQuorum(votes.reachable()));
     }
     List<Long> expiries =
         refusals.stream()
@@ -283,8 +261,7 @@ final class QuorumAcquire {
   }
 
   private void stop() {
-    ended = true;
-    timeout.cancel();
+    markFinished();
     stopped.complete(true);
   }
 

@@ -4,9 +4,6 @@ import dev.holdfast.HoldfastException;
 import dev.holdfast.redis.connection.ShardConnection;
 import dev.holdfast.redis.script.PlainLockScripts.ExtendReply;
 import dev.holdfast.spi.Serial;
-import java.util.ArrayList;
-import java.util.BitSet;
-import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
@@ -20,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Confined to its request's serial executor.
  */
-final class QuorumExtend {
+final class QuorumExtend extends QuorumCall {
 
   /** The outcome of an extension. */
   sealed interface Result {
@@ -43,23 +40,16 @@ final class QuorumExtend {
   /** As in every store, a renewal gives up after a sixth of the TTL without a reply. */
   private static final int TIMEOUTS_PER_TTL = 6;
 
-  private final RedlockContext redlock;
-  private final Serial serial;
-  private final String lockName;
   private final IntPredicate unverified;
   private final BiConsumer<RedlockNode, ShardConnection> restore;
   private final Consumer<Result> onResult;
   private final CompletableFuture<Void> succeeded = new CompletableFuture<>();
-  private final List<HoldfastException> failures = new ArrayList<>();
   private int confirmed;
   private int denied;
-  private final BitSet pending = new BitSet();
-  private NodeTimeouts.Timeout timeout;
   private long stallDeadlineNanos;
-  private boolean ended;
 
   /**
-   * Starts the node timeout.
+   * Sends nothing yet.
    *
    * @param unverified the nodes whose key does not count
    * @param restore called after success for each node whose key is missing or does not count, also
@@ -72,10 +62,7 @@ final class QuorumExtend {
       IntPredicate unverified,
       BiConsumer<RedlockNode, ShardConnection> restore,
       Consumer<Result> onResult) {
-    this.redlock = redlock;
-    this.serial = serial;
-    this.timeout = redlock.nodeTimeouts().start(serial, this::onTimeout);
-    this.lockName = lockName;
+    super(redlock, serial, lockName);
     this.unverified = unverified;
     this.restore = restore;
     this.onResult = onResult;
@@ -84,17 +71,14 @@ final class QuorumExtend {
   /** Sends the extension to all nodes. */
   void start(KeyCommands commands, long millis) {
     stallDeadlineNanos = redlock.now() + TimeUnit.MILLISECONDS.toNanos(millis) / TIMEOUTS_PER_TTL;
-    for (RedlockNode node : redlock.nodes()) {
-      try {
-        ShardConnection connection = node.connectionForExtension();
-        pending.set(node.index());
-        node.track(commands.extend(connection, millis, /* restore= */ false))
-            .whenComplete(
-                (reply, failure) -> serial.run(() -> onReply(node, connection, reply, failure)));
-      } catch (HoldfastException unavailable) {
-        failures.add(unavailable);
-      }
-    }
+    fanOut(
+        node -> {
+          ShardConnection connection = node.connectionForExtension();
+          expectReply(
+              node,
+              node.track(commands.extend(connection, millis, /* restore= */ false)),
+              (reply, failure) -> onReply(node, connection, reply, failure));
+        });
     decide();
   }
 
@@ -114,23 +98,20 @@ final class QuorumExtend {
                 }
               });
     }
-    if (ended) {
+    if (isFinished()) {
       return;
     }
-    pending.clear(node.index());
-    if (reply == null) {
-      failures.add(
-          failure == null
-              ? redlock.unavailable(node.name() + " did not answer")
-              : redlock.nodeFailure(node, failure, lockName));
+    if (failure != null) {
+      addFailure(node, failure);
+    } else if (reply == null) {
+      addFailure(node.name() + " did not answer");
     } else if (missing || reply == ExtendReply.OTHER) {
       denied++;
     } else if (node.hasVote(connection)) {
       confirmed++;
     } else {
-      failures.add(redlock.unavailable(node.noVoteReason(connection)));
+      addFailure(node.noVoteReason(connection));
     }
-    decide();
   }
 
   private boolean isMissing(RedlockNode node, @Nullable ExtendReply reply) {
@@ -138,29 +119,24 @@ final class QuorumExtend {
         || (reply == ExtendReply.EXTENDED && unverified.test(node.index()));
   }
 
-  private void onTimeout() {
-    if (ended) {
-      return;
-    }
-    // A failure fails the renewal of every lease, so neither a backlog nor a short stall causes
-    // one.
+  @Override
+  void onTimeout() {
+    // A failure would fail the renewal of every lease, so wait out a backlog or a short stall.
     boolean queued = confirmed + redlock.countResponsive(pending.stream()) >= redlock.quorum();
     boolean stalled =
         confirmed + denied < redlock.quorum() && redlock.now() - stallDeadlineNanos < 0;
     if (queued || stalled) {
-      timeout = redlock.nodeTimeouts().start(serial, this::onTimeout);
+      restartTimeout();
       return;
     }
     pending.clear();
-    failures.add(redlock.unavailable("Some nodes did not answer in time"));
+    addFailure("Some nodes did not answer in time");
     decide();
   }
 
-  private void decide() {
+  @Override
+  void decide() {
     int quorum = redlock.quorum();
-    if (ended) {
-      return;
-    }
     int replies = confirmed + denied;
     if (confirmed >= quorum) {
       finish(new Result.Extended());
@@ -170,15 +146,12 @@ final class QuorumExtend {
     } else if (confirmed + pending.cardinality() < quorum
         && (replies >= quorum || replies + pending.cardinality() < quorum)) {
       // Whether a quorum replies decides if only this lease is lost, or its whole session.
-      finish(
-          new Result.Failed(
-              redlock.noQuorum(replies, failures, lockName), replies >= redlock.quorum()));
+      finish(new Result.Failed(noQuorum(replies), replies >= redlock.quorum()));
     }
   }
 
   private void finish(Result result) {
-    ended = true;
-    timeout.cancel();
+    markFinished();
     onResult.accept(result);
   }
 }

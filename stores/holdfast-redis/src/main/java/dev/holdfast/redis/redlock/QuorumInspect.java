@@ -1,6 +1,5 @@
 package dev.holdfast.redis.redlock;
 
-import dev.holdfast.HoldfastException;
 import dev.holdfast.LockView;
 import dev.holdfast.redis.script.PlainLockScripts;
 import dev.holdfast.spi.Request;
@@ -12,59 +11,36 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.ToLongFunction;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Finds the holder of a lock: the value that is stored on a quorum of the nodes. Confined to its
  * own serial executor.
  */
-final class QuorumInspect {
+final class QuorumInspect extends QuorumCall {
 
   /** The holder, with the value and sequence of its lease. */
   record HeldLock(
       LockView.Holder holder, String value, long sequence, boolean hasHold, boolean leaseEnded) {}
 
-  private final RedlockContext redlock;
-  private final String lockName;
   private final String key;
-  private final Serial serial = new Serial();
-  private final NodeTimeouts.Timeout timeout;
   private final CompletableFuture<Optional<HeldLock>> done = new CompletableFuture<>();
   private final Map<String, List<PlainLockScripts.Holder>> holders = new HashMap<>();
-  private final List<HoldfastException> failures = new ArrayList<>();
   private int replies;
-  private int pending;
   private boolean timedOut;
 
   QuorumInspect(RedlockContext redlock, String lockName) {
-    this.redlock = redlock;
-    this.timeout = redlock.nodeTimeouts().start(serial, this::onTimeout);
-    this.lockName = lockName;
+    super(redlock, new Serial(), lockName);
     this.key = redlock.key(lockName);
   }
 
   CompletableFuture<Optional<HeldLock>> start() {
     serial.run(
         () -> {
-          for (RedlockNode node : redlock.nodes()) {
-            try {
-              pending++;
-              node.track(
-                      PlainLockScripts.inspect(
-                          node.connectionWithCapacity(),
-                          key,
-                          redlock.counterKey(key),
-                          redlock.holdStateKey(key)))
-                  .whenComplete(
-                      (found, failure) -> serial.run(() -> onReply(node, found, failure)));
-            } catch (HoldfastException unavailable) {
-              pending--;
-              failures.add(unavailable);
-            }
-          }
+          fanOut(this::send);
           decide();
         });
     return done;
@@ -77,42 +53,53 @@ final class QuorumInspect {
                 new LockView(lockName, found.map(HeldLock::holder).stream().toList(), List.of()));
   }
 
-  private void onReply(
-      RedlockNode node, Optional<PlainLockScripts.Holder> found, @Nullable Throwable failure) {
-    pending--;
-    if (failure != null) {
-      failures.add(redlock.nodeFailure(node, failure, lockName));
-    } else {
-      replies++;
-      found.ifPresent(
-          holder ->
-              holders
-                  .computeIfAbsent(holder.leaseValue(), matching -> new ArrayList<>())
-                  .add(holder));
-    }
-    decide();
+  private void send(RedlockNode node) {
+    expectReply(
+        node,
+        node.track(
+            PlainLockScripts.inspect(
+                node.connectionWithCapacity(),
+                key,
+                redlock.counterKey(key),
+                redlock.holdStateKey(key))),
+        (found, failure) -> {
+          if (failure == null) {
+            onReply(Objects.requireNonNull(found));
+          } else {
+            addFailure(node, failure);
+          }
+        });
+  }
+
+  private void onReply(Optional<PlainLockScripts.Holder> found) {
+    replies++;
+    found.ifPresent(
+        holder ->
+            holders.computeIfAbsent(holder.leaseValue(), value -> new ArrayList<>()).add(holder));
   }
 
   /**
    * After the timeout, a quorum of replies suffices. An inspection delays no acquisition, so with
    * fewer it keeps waiting.
    */
-  private void onTimeout() {
+  @Override
+  void onTimeout() {
     timedOut = true;
     decide();
   }
 
-  private void decide() {
+  @Override
+  void decide() {
     Optional<List<PlainLockScripts.Holder>> majority =
         holders.values().stream().filter(matching -> matching.size() >= redlock.quorum()).findAny();
     boolean certain = majority.filter(this::isUnanimous).isPresent();
     boolean enough = timedOut && replies >= redlock.quorum();
-    if (done.isDone() || (pending > 0 && !certain && !enough)) {
+    if (!pending.isEmpty() && !certain && !enough) {
       return;
     }
-    timeout.cancel();
+    markFinished();
     if (replies < redlock.quorum()) {
-      done.completeExceptionally(redlock.noQuorum(replies, failures, lockName));
+      done.completeExceptionally(noQuorum(replies));
     } else {
       done.complete(majority.map(this::describe));
     }
