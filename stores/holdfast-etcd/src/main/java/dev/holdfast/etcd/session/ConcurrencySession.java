@@ -1,13 +1,10 @@
 package dev.holdfast.etcd.session;
 
+import dev.holdfast.StoreRefusedException;
 import dev.holdfast.etcd.connection.Cluster;
 import dev.holdfast.etcd.hold.QueuedHolds;
 import dev.holdfast.etcd.session.PerLockSequencer.LockQueue;
 import dev.holdfast.spi.HoldAnswer;
-import dev.holdfast.spi.LatchAnswer;
-import dev.holdfast.spi.LatchRequest;
-import dev.holdfast.spi.PermitsAnswer;
-import dev.holdfast.spi.PermitsChange;
 import dev.holdfast.spi.ReleaseAnswer;
 import dev.holdfast.spi.RenewAnswer;
 import dev.holdfast.spi.Request;
@@ -16,7 +13,7 @@ import dev.holdfast.spi.RequestId;
 import dev.holdfast.spi.ResourceId;
 import dev.holdfast.spi.SessionListener.Known;
 import dev.holdfast.spi.SettleAnswer;
-import dev.holdfast.spi.ShrinkAnswer;
+import dev.holdfast.store.support.ExclusiveOnlySession;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -29,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  * room for one request per session and lock. Further requests wait locally and are enqueued one at
  * a time.
  */
-final class ConcurrencySession implements EntrySession {
+final class ConcurrencySession implements EntrySession, ExclusiveOnlySession {
 
   /** The polling interval of a request that waits locally. */
   private static final Duration POLL_INTERVAL = Duration.ofSeconds(5);
@@ -69,7 +66,7 @@ final class ConcurrencySession implements EntrySession {
   public CompletionStage<RequestAnswer> request(Request request) {
     return request.units() == Request.ALL
         ? runSequentially(request.resource(), state -> acquire(state, request))
-        : refused("shared locks", request.resource());
+        : refuse("shared locks", request.resource());
   }
 
   private CompletionStage<RequestAnswer> acquire(LockQueue state, Request request) {
@@ -85,7 +82,7 @@ final class ConcurrencySession implements EntrySession {
     if (!state.isFirst(request.id()) && !session.events().hasEnded()) {
       return request.mayWait()
           ? CompletableFuture.completedFuture(new RequestAnswer.Queued(0, POLL_INTERVAL))
-          : refused();
+          : refusedAnswer();
     }
     return session
         .request(request)
@@ -137,11 +134,12 @@ final class ConcurrencySession implements EntrySession {
     }
     // The engine sets the lease time when it receives the grant.
     Request next = state.queue.values().iterator().next().withoutLeaseTime();
-    runSequentially(resource, same -> same.isFirst(next.id()) ? acquire(same, next) : refused())
+    runSequentially(
+            resource, same -> same.isFirst(next.id()) ? acquire(same, next) : refusedAnswer())
         .whenComplete((answer, failure) -> report(next, answer, failure));
   }
 
-  private static CompletionStage<RequestAnswer> refused() {
+  private static CompletionStage<RequestAnswer> refusedAnswer() {
     return CompletableFuture.completedFuture(new RequestAnswer.Refused());
   }
 
@@ -191,28 +189,14 @@ final class ConcurrencySession implements EntrySession {
   }
 
   @Override
-  public CompletionStage<LatchAnswer> latch(LatchRequest request) {
-    return refused("latches", request.latch());
-  }
-
-  @Override
   public CompletionStage<HoldAnswer> holdAtLeast(
       ResourceId resource, RequestId id, Duration minimum) {
     return session.withGrant(resource, id, entry -> holds.set(resource, id, minimum));
   }
 
   @Override
-  public CompletionStage<ShrinkAnswer> shrink(ResourceId resource, RequestId id, int units) {
-    return refused("shared locks", resource);
-  }
-
-  @Override
-  public CompletionStage<PermitsAnswer> changePermits(PermitsChange change) {
-    return refused("semaphores", change.semaphore());
-  }
-
-  private <T> CompletionStage<T> refused(String feature, ResourceId resource) {
-    return CompletableFuture.failedFuture(cluster.errors().notInLayout(feature, resource.name()));
+  public StoreRefusedException unsupported(String feature, String lockName) {
+    return cluster.errors().notInLayout(feature, lockName);
   }
 
   @Override

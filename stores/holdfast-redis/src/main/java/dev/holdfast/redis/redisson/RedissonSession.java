@@ -1,28 +1,23 @@
 package dev.holdfast.redis.redisson;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
-import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import dev.holdfast.HoldfastException;
+import dev.holdfast.StoreRefusedException;
 import dev.holdfast.redis.flow.KeyRenewals;
 import dev.holdfast.spi.HoldAnswer;
-import dev.holdfast.spi.LatchAnswer;
-import dev.holdfast.spi.LatchRequest;
-import dev.holdfast.spi.PermitsAnswer;
-import dev.holdfast.spi.PermitsChange;
 import dev.holdfast.spi.ReleaseAnswer;
 import dev.holdfast.spi.RenewAnswer;
 import dev.holdfast.spi.Request;
 import dev.holdfast.spi.RequestAnswer;
 import dev.holdfast.spi.RequestId;
 import dev.holdfast.spi.ResourceId;
-import dev.holdfast.spi.ResourceKind;
 import dev.holdfast.spi.SessionListener;
 import dev.holdfast.spi.SessionListener.Known;
 import dev.holdfast.spi.SettleAnswer;
-import dev.holdfast.spi.ShrinkAnswer;
 import dev.holdfast.spi.StoreContext;
 import dev.holdfast.spi.StoreSession;
+import dev.holdfast.store.support.ExclusiveOnlySession;
 import dev.holdfast.store.support.Futures;
 import java.time.Duration;
 import java.util.List;
@@ -37,7 +32,7 @@ import java.util.function.Function;
  * its hash. All state, including that of the requests, is confined to the event dispatcher; replies
  * and events pass through it in arrival order.
  */
-public final class RedissonSession implements StoreSession {
+public final class RedissonSession implements ExclusiveOnlySession {
 
   private final StoreSession nativeSession;
   private final RedissonSessionState state;
@@ -101,8 +96,8 @@ public final class RedissonSession implements StoreSession {
 
   @Override
   public CompletionStage<RequestAnswer> request(Request request) {
-    if (request.resource().kind() != ResourceKind.LOCK || request.units() != Request.ALL) {
-      return unsupported();
+    if (!ExclusiveOnlySession.isExclusiveLock(request)) {
+      return refuse("shared locks", request.resource());
     }
     return state.call(
         () ->
@@ -163,21 +158,6 @@ public final class RedissonSession implements StoreSession {
   }
 
   @Override
-  public CompletionStage<LatchAnswer> latch(LatchRequest request) {
-    return unsupported();
-  }
-
-  @Override
-  public CompletionStage<ShrinkAnswer> shrink(ResourceId resource, RequestId id, int units) {
-    return unsupported();
-  }
-
-  @Override
-  public CompletionStage<PermitsAnswer> changePermits(PermitsChange change) {
-    return unsupported();
-  }
-
-  @Override
   public CompletionStage<Void> acknowledge(RequestId id) {
     return nativeSession.acknowledge(id);
   }
@@ -197,8 +177,8 @@ public final class RedissonSession implements StoreSession {
         });
   }
 
-  private <T> CompletionStage<T> unsupported() {
-    return failedFuture(
-        state.hashes.errors().refused("layout=redisson supports only exclusive locks", "", null));
+  @Override
+  public StoreRefusedException unsupported(String feature, String lockName) {
+    return state.hashes.errors().refused("layout=redisson supports only exclusive locks", "", null);
   }
 }

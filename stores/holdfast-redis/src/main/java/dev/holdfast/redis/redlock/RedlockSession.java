@@ -1,12 +1,9 @@
 package dev.holdfast.redis.redlock;
 
+import dev.holdfast.StoreRefusedException;
 import dev.holdfast.redis.flow.KeyRenewals;
 import dev.holdfast.spi.Grant;
 import dev.holdfast.spi.HoldAnswer;
-import dev.holdfast.spi.LatchAnswer;
-import dev.holdfast.spi.LatchRequest;
-import dev.holdfast.spi.PermitsAnswer;
-import dev.holdfast.spi.PermitsChange;
 import dev.holdfast.spi.ReleaseAnswer;
 import dev.holdfast.spi.ReleaseAnswer.Outcome;
 import dev.holdfast.spi.RenewAnswer;
@@ -18,8 +15,7 @@ import dev.holdfast.spi.Serial;
 import dev.holdfast.spi.SessionListener;
 import dev.holdfast.spi.SessionListener.Known;
 import dev.holdfast.spi.SettleAnswer;
-import dev.holdfast.spi.ShrinkAnswer;
-import dev.holdfast.spi.StoreSession;
+import dev.holdfast.store.support.ExclusiveOnlySession;
 import dev.holdfast.store.support.Futures;
 import dev.holdfast.store.support.SessionEventDispatcher;
 import java.time.Duration;
@@ -37,7 +33,7 @@ import org.jspecify.annotations.Nullable;
  * extends every lease. It succeeds only when each lease was extended on a quorum or reported as
  * lost, so the session's validity applies to all of them. Thread-safe.
  */
-final class RedlockSession implements StoreSession {
+final class RedlockSession implements ExclusiveOnlySession {
 
   private final RedlockContext redlock;
   private final String id;
@@ -140,17 +136,17 @@ final class RedlockSession implements StoreSession {
 
   @Override
   public CompletionStage<RequestAnswer> request(Request request) {
-    String name = request.resource().name();
     if (hasEnded()) {
       return CompletableFuture.completedFuture(new RequestAnswer.Gone());
     }
     if (request.fair()) {
-      return refused("fair (FIFO) ordering", name);
+      return refuse("fair (FIFO) ordering", request.resource());
     }
     if (request.units() != Request.ALL) {
-      return refused("shared locks or semaphores", name);
+      return refuse("shared locks or semaphores", request.resource());
     }
-    redlock.key(name);
+    // Rejects a reserved name.
+    redlock.key(request.resource().name());
     RedlockRequest tracked =
         requests.computeIfAbsent(request.id(), same -> new RedlockRequest(redlock, this, request));
     CompletableFuture<RequestAnswer> answer = tracked.acquire();
@@ -161,14 +157,9 @@ final class RedlockSession implements StoreSession {
     return answer;
   }
 
-  private <T> CompletionStage<T> refused(String feature, String lockName) {
-    return CompletableFuture.failedFuture(
-        RedlockContext.unsupported(feature, lockName, redlock.options().toString()));
-  }
-
   @Override
-  public CompletionStage<LatchAnswer> latch(LatchRequest request) {
-    return refused("latches", request.latch().name());
+  public StoreRefusedException unsupported(String feature, String lockName) {
+    return RedlockContext.unsupported(feature, lockName, redlock.options().toString());
   }
 
   @Override
@@ -203,16 +194,6 @@ final class RedlockSession implements StoreSession {
     }
     redlock.warnIfBeyondQuarantine(resource.name(), minimum);
     return tracked.holdAtLeast(minimum);
-  }
-
-  @Override
-  public CompletionStage<ShrinkAnswer> shrink(ResourceId resource, RequestId request, int units) {
-    return refused("shared locks", resource.name());
-  }
-
-  @Override
-  public CompletionStage<PermitsAnswer> changePermits(PermitsChange change) {
-    return refused("semaphores", change.semaphore().name());
   }
 
   @Override

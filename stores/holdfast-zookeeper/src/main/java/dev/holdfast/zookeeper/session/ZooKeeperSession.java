@@ -22,6 +22,7 @@ import dev.holdfast.spi.ShrinkAnswer;
 import dev.holdfast.store.ordered.OrderedSession;
 import dev.holdfast.store.ordered.PendingReleases;
 import dev.holdfast.store.ordered.SessionGoneException;
+import dev.holdfast.store.support.ExclusiveOnlySession;
 import dev.holdfast.store.support.SessionEventDispatcher;
 import dev.holdfast.zookeeper.client.CallException;
 import dev.holdfast.zookeeper.client.Calls;
@@ -177,12 +178,9 @@ public final class ZooKeeperSession extends OrderedSession {
 
   @Override
   public CompletionStage<RequestAnswer> request(Request request) {
-    ResourceId resource = request.resource();
-    if (calls.paths().curator()
-        && (resource.kind() != ResourceKind.LOCK || request.units() != Request.ALL)) {
-      return onlyMutexes(resource);
-    }
-    return super.request(request);
+    return calls.paths().curator() && !ExclusiveOnlySession.isExclusiveLock(request)
+        ? onlyMutexes(request.resource())
+        : super.request(request);
   }
 
   @Override
