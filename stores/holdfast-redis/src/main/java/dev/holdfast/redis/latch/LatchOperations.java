@@ -1,9 +1,9 @@
 package dev.holdfast.redis.latch;
 
 import dev.holdfast.redis.layout.LatchKeys;
+import dev.holdfast.redis.layout.ShardKeys;
 import dev.holdfast.redis.script.LatchScripts;
-import dev.holdfast.redis.session.RedisSession;
-import dev.holdfast.redis.session.ShardContext;
+import dev.holdfast.redis.script.SessionScriptRunner;
 import dev.holdfast.spi.LatchAnswer;
 import dev.holdfast.spi.LatchRequest;
 import dev.holdfast.spi.ReleaseAnswer;
@@ -11,43 +11,47 @@ import dev.holdfast.spi.ReleaseAnswer.Outcome;
 import dev.holdfast.spi.RequestId;
 import dev.holdfast.spi.ResourceId;
 import java.util.concurrent.CompletionStage;
+import java.util.function.LongConsumer;
 
 /** The latch operations of a session. A script is repeated while it reports remaining work. */
 public final class LatchOperations {
 
-  private final ShardContext shard;
-  private final RedisSession session;
+  private final ShardKeys shardKeys;
+  private final SessionScriptRunner session;
+  private final LongConsumer sequenceObserver;
 
-  public LatchOperations(ShardContext shard, RedisSession session) {
-    this.shard = shard;
+  public LatchOperations(
+      ShardKeys shardKeys, SessionScriptRunner session, LongConsumer sequenceObserver) {
+    this.shardKeys = shardKeys;
     this.session = session;
+    this.sequenceObserver = sequenceObserver;
   }
 
   public CompletionStage<LatchAnswer> execute(LatchRequest request) {
-    LatchKeys keys = shard.keys.latch(request.latch());
+    LatchKeys keys = shardKeys.latch(request.latch());
     return session
         .runScript(
             request.latch().name(),
             new LatchAnswer.Gone(),
-            state -> LatchScripts.execute(state.connection(), keys, state.caller(), request))
+            (runner, caller) -> LatchScripts.execute(runner, keys, caller, request))
         .thenApply(this::observeRound);
   }
 
   /** Rounds and grants are numbered by the same counter. */
   private LatchAnswer observeRound(LatchAnswer answer) {
     if (answer instanceof LatchAnswer.Applied applied) {
-      shard.observeSequence(applied.state().round());
+      sequenceObserver.accept(applied.state().round());
     } else if (answer instanceof LatchAnswer.Other other) {
-      shard.observeSequence(other.state().round());
+      sequenceObserver.accept(other.state().round());
     }
     return answer;
   }
 
   public CompletionStage<ReleaseAnswer> cancelAwait(ResourceId latch, RequestId id) {
-    LatchKeys keys = shard.keys.latch(latch);
+    LatchKeys keys = shardKeys.latch(latch);
     return session.runScript(
         latch.name(),
         new ReleaseAnswer(Outcome.GONE, false),
-        state -> LatchScripts.leave(state.connection(), keys, state.caller(), id));
+        (runner, caller) -> LatchScripts.leave(runner, keys, caller, id));
   }
 }

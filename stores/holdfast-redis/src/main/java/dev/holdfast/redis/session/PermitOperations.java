@@ -30,7 +30,7 @@ final class PermitOperations {
     return session.runScript(
         resource.name(),
         ShrinkAnswer.NOT_HOLDING,
-        state -> LockScripts.shrink(state.connection(), keys, state.caller(), id, units));
+        (runner, caller) -> LockScripts.shrink(runner, keys, caller, id, units));
   }
 
   CompletionStage<PermitsAnswer> changePermits(PermitsChange change) {

@@ -3,10 +3,10 @@ package dev.holdfast.redis.session;
 import dev.holdfast.HoldfastException;
 import dev.holdfast.redis.connection.ShardConnection;
 import dev.holdfast.redis.latch.LatchOperations;
-import dev.holdfast.redis.layout.LeaseMillis;
-import dev.holdfast.redis.layout.LockKeys;
-import dev.holdfast.redis.script.LockScripts;
+import dev.holdfast.redis.script.Caller;
 import dev.holdfast.redis.script.ScriptResult;
+import dev.holdfast.redis.script.ScriptRunner;
+import dev.holdfast.redis.script.SessionScriptRunner;
 import dev.holdfast.redis.script.SessionScripts;
 import dev.holdfast.redis.session.SessionState.Phase;
 import dev.holdfast.spi.HoldAnswer;
@@ -15,7 +15,6 @@ import dev.holdfast.spi.LatchRequest;
 import dev.holdfast.spi.PermitsAnswer;
 import dev.holdfast.spi.PermitsChange;
 import dev.holdfast.spi.ReleaseAnswer;
-import dev.holdfast.spi.ReleaseAnswer.Outcome;
 import dev.holdfast.spi.RenewAnswer;
 import dev.holdfast.spi.Request;
 import dev.holdfast.spi.RequestAnswer;
@@ -35,6 +34,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 
 /**
@@ -45,7 +45,7 @@ import java.util.function.Function;
  *
  * <p>Thread-safe: the state is one immutable record in an atomic reference.
  */
-public final class RedisSession implements StoreSession {
+public final class RedisSession implements StoreSession, SessionScriptRunner {
 
   private final ShardContext shard;
   private final Duration ttl;
@@ -54,6 +54,7 @@ public final class RedisSession implements StoreSession {
   private final AtomicReference<SessionState> state;
   private final SessionSubscription subscription;
   private final SessionRenewal renewal;
+  private final LockOperations lockOperations;
   private final PermitOperations permitOperations;
   private final LatchOperations latchOperations;
   private final BatchAcquire batchAcquire;
@@ -71,8 +72,9 @@ public final class RedisSession implements StoreSession {
     this.state = new AtomicReference<>(opening);
     this.subscription = new SessionSubscription(shard, this);
     this.renewal = new SessionRenewal(shard, this, replicaConfirmation);
+    this.lockOperations = new LockOperations(shard, this, replicaConfirmation);
     this.permitOperations = new PermitOperations(shard, this);
-    this.latchOperations = new LatchOperations(shard, this);
+    this.latchOperations = new LatchOperations(shard.keys, this, shard::observeSequence);
     this.batchAcquire = new BatchAcquire(shard, this);
   }
 
@@ -117,44 +119,7 @@ public final class RedisSession implements StoreSession {
 
   @Override
   public CompletionStage<RequestAnswer> request(Request request) {
-    return shard.outOfMemoryRetry.callWithRetry(this, () -> acquire(request));
-  }
-
-  private CompletionStage<RequestAnswer> acquire(Request request) {
-    long leaseMillis = request.leaseTime().map(LeaseMillis::of).orElse(0L);
-    return replicaConfirmation.track(
-        this, request, leaseMillis, millis -> sendAcquire(request, millis));
-  }
-
-  private CompletionStage<RequestAnswer> sendAcquire(Request request, long leaseMillis) {
-    LockKeys keys = shard.keys.lock(request.resource());
-    return call(
-        request.resource().name(),
-        new RequestAnswer.Gone(),
-        current ->
-            LockScripts.request(current.connection(), keys, current.caller(), request, leaseMillis)
-                .thenCompose(
-                    result ->
-                        result.hasMore()
-                            ? sendAcquire(request, leaseMillis)
-                            : onAcquireResult(current, request, keys, result)));
-  }
-
-  private CompletionStage<RequestAnswer> onAcquireResult(
-      SessionState stateAtSend,
-      Request request,
-      LockKeys keys,
-      ScriptResult<RequestAnswer> result) {
-    RequestAnswer answer =
-        resolve(stateAtSend, request.resource().name(), new RequestAnswer.Gone(), result);
-    if (answer instanceof RequestAnswer.Granted granted) {
-      shard.observeSequence(granted.grant().sequence());
-    }
-    return replicaConfirmation.confirmGrant(
-        stateAtSend,
-        request.id(),
-        subscription.compensateIfUnsubscribed(stateAtSend.connection(), answer),
-        () -> release(request.resource(), keys, request.id(), false));
+    return shard.outOfMemoryRetry.callWithRetry(this, () -> lockOperations.acquire(request));
   }
 
   @Override
@@ -174,75 +139,19 @@ public final class RedisSession implements StoreSession {
     if (resource.kind() == ResourceKind.LATCH) {
       return latchOperations.cancelAwait(resource, id);
     }
-    replicaConfirmation.untrack(id);
-    return release(resource, shard.keys.lock(resource), id, false);
-  }
-
-  private CompletionStage<ReleaseAnswer> release(
-      ResourceId resource, LockKeys keys, RequestId id, boolean foundBefore) {
-    if (state().isEnded()) {
-      return answerReleaseOfEndedSession(resource);
-    }
-    ReleaseAnswer gone = new ReleaseAnswer(Outcome.GONE, false);
-    return call(
-        resource.name(),
-        gone,
-        current ->
-            LockScripts.release(current.connection(), keys, current.caller(), id)
-                .thenCompose(
-                    result -> {
-                      ReleaseAnswer answer = resolve(current, resource.name(), gone, result);
-                      if (answer.outcome() == Outcome.GONE) {
-                        return answerReleaseOfEndedSession(resource);
-                      }
-                      boolean found = foundBefore || answer.outcome() == Outcome.RELEASED;
-                      Outcome outcome = found ? Outcome.RELEASED : Outcome.NOT_HOLDING;
-                      return result.hasMore()
-                          ? release(resource, keys, id, found)
-                          : CompletableFuture.completedFuture(
-                              new ReleaseAnswer(outcome, answer.heldByOther()));
-                    }));
-  }
-
-  /** The request ended with the session. Only whether another client holds the lock is unknown. */
-  private CompletionStage<ReleaseAnswer> answerReleaseOfEndedSession(ResourceId resource) {
-    return shard
-        .admin
-        .inspectHead(resource)
-        .thenApply(head -> new ReleaseAnswer(Outcome.GONE, !head.view().holders().isEmpty()));
+    return lockOperations.release(resource, id);
   }
 
   @Override
   public CompletionStage<SettleAnswer> settle(
       ResourceId resource, RequestId id, Duration leaseTime) {
-    LockKeys keys = shard.keys.lock(resource);
-    long millis = LeaseMillis.of(leaseTime);
-    return runScript(
-        resource.name(),
-        SettleAnswer.NOT_HOLDING,
-        current -> LockScripts.settle(current.connection(), keys, current.caller(), id, millis));
+    return lockOperations.settle(resource, id, leaseTime);
   }
 
   @Override
   public CompletionStage<HoldAnswer> holdAtLeast(
       ResourceId resource, RequestId id, Duration minimum) {
-    LockKeys keys = shard.keys.lock(resource);
-    long millis = minimum.isZero() ? 0 : LeaseMillis.of(minimum);
-    return call(
-        resource.name(),
-        HoldAnswer.NOT_HOLDING,
-        current ->
-            LockScripts.holdAtLeast(current.connection(), keys, current.caller(), id, millis)
-                .thenApply(
-                    result -> resolve(current, resource.name(), HoldAnswer.NOT_HOLDING, result))
-                .thenCompose(
-                    reply ->
-                        shard.requiresReplicas && millis > 0 && reply == HoldAnswer.STORED
-                            ? current
-                                .connection()
-                                .awaitReplication(shard.keys.replicationMarker())
-                                .thenApply(confirmed -> reply)
-                            : CompletableFuture.completedFuture(reply)));
+    return lockOperations.holdAtLeast(resource, id, minimum);
   }
 
   @Override
@@ -260,9 +169,8 @@ public final class RedisSession implements StoreSession {
     return runScript(
             "",
             false,
-            current ->
-                SessionScripts.acknowledgeRevocation(
-                    current.connection(), shard.keys, current.caller(), id))
+            (runner, caller) ->
+                SessionScripts.acknowledgeRevocation(runner, shard.keys, caller, id))
         .thenAccept(acknowledged -> {});
   }
 
@@ -297,7 +205,7 @@ public final class RedisSession implements StoreSession {
   }
 
   /** Runs a call on the current connection, or returns {@code ifEnded} if the session has ended. */
-  public <T> CompletionStage<T> call(
+  <T> CompletionStage<T> call(
       String lockName, T ifEnded, Function<SessionState, CompletionStage<T>> call) {
     SessionState current = state();
     return switch (current.phase()) {
@@ -307,15 +215,17 @@ public final class RedisSession implements StoreSession {
     };
   }
 
-  /** Like {@link #call}, for a single script. Repeats it while it reports remaining work. */
+  @Override
   public <T> CompletionStage<T> runScript(
-      String lockName, T ifEnded, Function<SessionState, CompletionStage<ScriptResult<T>>> script) {
+      String lockName,
+      T ifEnded,
+      BiFunction<ScriptRunner, Caller, CompletionStage<ScriptResult<T>>> script) {
     return call(
         lockName,
         ifEnded,
         current ->
             script
-                .apply(current)
+                .apply(current.connection(), current.caller())
                 .thenCompose(
                     result ->
                         result.hasMore()

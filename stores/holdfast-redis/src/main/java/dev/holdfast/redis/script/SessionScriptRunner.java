@@ -1,0 +1,19 @@
+package dev.holdfast.redis.script;
+
+import java.util.concurrent.CompletionStage;
+import java.util.function.BiFunction;
+
+/** Runs scripts on behalf of a session, over its current connection. Thread-safe. */
+public interface SessionScriptRunner {
+
+  /**
+   * Runs a script, and repeats it while it reports remaining work.
+   *
+   * @param lockName the resource that error messages name; empty if none
+   * @param ifEnded the result if the session has ended
+   */
+  <T> CompletionStage<T> runScript(
+      String lockName,
+      T ifEnded,
+      BiFunction<ScriptRunner, Caller, CompletionStage<ScriptResult<T>>> script);
+}

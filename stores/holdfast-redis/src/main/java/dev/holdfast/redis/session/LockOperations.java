@@ -1,0 +1,142 @@
+package dev.holdfast.redis.session;
+
+import dev.holdfast.redis.layout.LeaseMillis;
+import dev.holdfast.redis.layout.LockKeys;
+import dev.holdfast.redis.script.LockScripts;
+import dev.holdfast.redis.script.ScriptResult;
+import dev.holdfast.spi.HoldAnswer;
+import dev.holdfast.spi.ReleaseAnswer;
+import dev.holdfast.spi.ReleaseAnswer.Outcome;
+import dev.holdfast.spi.Request;
+import dev.holdfast.spi.RequestAnswer;
+import dev.holdfast.spi.RequestId;
+import dev.holdfast.spi.ResourceId;
+import dev.holdfast.spi.SettleAnswer;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+
+/**
+ * Acquires and releases a session's locks and permits, and sets their lease times and minimum
+ * holds. Has no mutable state; runs on any thread.
+ */
+final class LockOperations {
+
+  private final ShardContext shard;
+  private final RedisSession session;
+  private final ReplicaConfirmation replicaConfirmation;
+
+  LockOperations(
+      ShardContext shard, RedisSession session, ReplicaConfirmation replicaConfirmation) {
+    this.shard = shard;
+    this.session = session;
+    this.replicaConfirmation = replicaConfirmation;
+  }
+
+  CompletionStage<RequestAnswer> acquire(Request request) {
+    long leaseMillis = request.leaseTime().map(LeaseMillis::of).orElse(0L);
+    return replicaConfirmation.track(
+        session, request, leaseMillis, millis -> sendAcquire(request, millis));
+  }
+
+  private CompletionStage<RequestAnswer> sendAcquire(Request request, long leaseMillis) {
+    LockKeys keys = shard.keys.lock(request.resource());
+    return session.call(
+        request.resource().name(),
+        new RequestAnswer.Gone(),
+        current ->
+            LockScripts.request(current.connection(), keys, current.caller(), request, leaseMillis)
+                .thenCompose(
+                    result ->
+                        result.hasMore()
+                            ? sendAcquire(request, leaseMillis)
+                            : onAcquireResult(current, request, keys, result)));
+  }
+
+  private CompletionStage<RequestAnswer> onAcquireResult(
+      SessionState stateAtSend,
+      Request request,
+      LockKeys keys,
+      ScriptResult<RequestAnswer> result) {
+    RequestAnswer answer =
+        session.resolve(stateAtSend, request.resource().name(), new RequestAnswer.Gone(), result);
+    if (answer instanceof RequestAnswer.Granted granted) {
+      shard.observeSequence(granted.grant().sequence());
+    }
+    return replicaConfirmation.confirmGrant(
+        stateAtSend,
+        request.id(),
+        session.subscription().compensateIfUnsubscribed(stateAtSend.connection(), answer),
+        () -> release(request.resource(), keys, request.id(), false));
+  }
+
+  CompletionStage<ReleaseAnswer> release(ResourceId resource, RequestId id) {
+    replicaConfirmation.untrack(id);
+    return release(resource, shard.keys.lock(resource), id, false);
+  }
+
+  private CompletionStage<ReleaseAnswer> release(
+      ResourceId resource, LockKeys keys, RequestId id, boolean foundBefore) {
+    if (session.state().isEnded()) {
+      return answerReleaseOfEndedSession(resource);
+    }
+    ReleaseAnswer gone = new ReleaseAnswer(Outcome.GONE, false);
+    return session.call(
+        resource.name(),
+        gone,
+        current ->
+            LockScripts.release(current.connection(), keys, current.caller(), id)
+                .thenCompose(
+                    result -> {
+                      ReleaseAnswer answer =
+                          session.resolve(current, resource.name(), gone, result);
+                      if (answer.outcome() == Outcome.GONE) {
+                        return answerReleaseOfEndedSession(resource);
+                      }
+                      boolean found = foundBefore || answer.outcome() == Outcome.RELEASED;
+                      Outcome outcome = found ? Outcome.RELEASED : Outcome.NOT_HOLDING;
+                      return result.hasMore()
+                          ? release(resource, keys, id, found)
+                          : CompletableFuture.completedFuture(
+                              new ReleaseAnswer(outcome, answer.heldByOther()));
+                    }));
+  }
+
+  /** The request ended with the session. Only whether another client holds the lock is unknown. */
+  private CompletionStage<ReleaseAnswer> answerReleaseOfEndedSession(ResourceId resource) {
+    return shard
+        .admin
+        .inspectHead(resource)
+        .thenApply(head -> new ReleaseAnswer(Outcome.GONE, !head.view().holders().isEmpty()));
+  }
+
+  CompletionStage<SettleAnswer> settle(ResourceId resource, RequestId id, Duration leaseTime) {
+    LockKeys keys = shard.keys.lock(resource);
+    long millis = LeaseMillis.of(leaseTime);
+    return session.runScript(
+        resource.name(),
+        SettleAnswer.NOT_HOLDING,
+        (runner, caller) -> LockScripts.settle(runner, keys, caller, id, millis));
+  }
+
+  CompletionStage<HoldAnswer> holdAtLeast(ResourceId resource, RequestId id, Duration minimum) {
+    LockKeys keys = shard.keys.lock(resource);
+    long millis = minimum.isZero() ? 0 : LeaseMillis.of(minimum);
+    return session.call(
+        resource.name(),
+        HoldAnswer.NOT_HOLDING,
+        current ->
+            LockScripts.holdAtLeast(current.connection(), keys, current.caller(), id, millis)
+                .thenApply(
+                    result ->
+                        session.resolve(current, resource.name(), HoldAnswer.NOT_HOLDING, result))
+                .thenCompose(
+                    reply ->
+                        shard.requiresReplicas && millis > 0 && reply == HoldAnswer.STORED
+                            ? current
+                                .connection()
+                                .awaitReplication(shard.keys.replicationMarker())
+                                .thenApply(confirmed -> reply)
+                            : CompletableFuture.completedFuture(reply)));
+  }
+}
