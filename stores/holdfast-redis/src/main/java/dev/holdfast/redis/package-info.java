@@ -1,4 +1,34 @@
-/** The Redis store and its provider. */
+/**
+ * The Redis store and its provider.
+ *
+ * <h2>An acquire</h2>
+ *
+ * <ol>
+ *   <li>{@code RedisStore} maps the name to a {@code RedisShard}, where the client has a {@code
+ *       RedisSession}.
+ *   <li>{@code LockOperations.acquire} calls {@code LockScripts.request}.
+ *   <li>The {@code ShardConnection} passes the call through its {@code ScriptBatcher} to the
+ *       primary's {@code NodeConnection}, which sends it on a {@code DriverChannel}.
+ *   <li>The script grants the lock or queues the request. A later grant arrives through {@code
+ *       ShardSubscriptions} and {@code PushMessages}.
+ *   <li>With {@code minReplicas}, {@code ReplicaConfirmation} withholds the grant until {@code
+ *       ReplicationWaiter} reports that enough replicas have it.
+ * </ol>
+ *
+ * <h2>A failover</h2>
+ *
+ * <ol>
+ *   <li>The {@code ShardConnection} fails: on a disconnect, on {@code MOVED}, or because {@code
+ *       SilenceDetector} or {@code SentinelFailoverListener} reports a problem. Its sessions
+ *       detach.
+ *   <li>{@code ShardReconnector} starts a {@code ConnectAttempt}, which queries the {@code
+ *       PrimaryLocator} and connects with a higher epoch.
+ *   <li>{@code SessionReattachment} compares the server's identity with the previous one. On the
+ *       same server, it only renews the session.
+ *   <li>Otherwise {@code FailoverRecovery} moves the held and waiting requests to a new session,
+ *       and reports the grants that were lost.
+ * </ol>
+ */
 @NullMarked
 package dev.holdfast.redis;
 

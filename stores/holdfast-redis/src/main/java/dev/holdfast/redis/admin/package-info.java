@@ -1,4 +1,4 @@
-/** Inspects, lists, revokes and sweeps locks. */
+/** Operations that need no session: inspection, listing, revocation and the sweep. Internal. */
 @NullMarked
 package dev.holdfast.redis.admin;
 

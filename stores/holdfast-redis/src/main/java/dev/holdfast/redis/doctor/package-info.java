@@ -1,4 +1,4 @@
-/** The checks of {@code holdfast doctor}. */
+/** The server checks of {@code holdfast doctor}. Internal. */
 @NullMarked
 package dev.holdfast.redis.doctor;
 

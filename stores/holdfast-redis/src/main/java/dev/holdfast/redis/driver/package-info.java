@@ -1,4 +1,4 @@
-/** Adapts the Lettuce driver. */
+/** Adapts Lettuce: configuration, dialing, command encoding and timeouts. Internal. */
 @NullMarked
 package dev.holdfast.redis.driver;
 

@@ -1,4 +1,4 @@
-/** Failures of Redis calls, and their translation to public exceptions. */
+/** Failures of Redis calls, and their translation to public exceptions. Internal. */
 @NullMarked
 package dev.holdfast.redis.error;
 

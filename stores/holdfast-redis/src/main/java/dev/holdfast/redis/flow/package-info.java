@@ -1,7 +1,4 @@
-/**
- * Bounds the commands that a session sends by itself, which the engine's limit on calls does not
- * cover. Not part of the API.
- */
+/** Paces the renewals of layouts that have one expiring key per lock. Internal. */
 @NullMarked
 package dev.holdfast.redis.flow;
 

@@ -1,4 +1,4 @@
-/** Count-down latches. */
+/** Count-down latches. Internal. */
 @NullMarked
 package dev.holdfast.redis.latch;
 

@@ -1,4 +1,4 @@
-/** The options of a Redis address. */
+/** Parses and validates Redis addresses. Internal. */
 @NullMarked
 package dev.holdfast.redis.options;
 

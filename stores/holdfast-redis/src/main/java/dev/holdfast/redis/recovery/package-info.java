@@ -1,4 +1,7 @@
-/** Reattaches sessions after a reconnect, and recovers their state after a failover. */
+/**
+ * Reattaches sessions after a reconnect, and restores their requests after a failover or server
+ * restart. Internal.
+ */
 @NullMarked
 package dev.holdfast.redis.recovery;
 

@@ -1,4 +1,4 @@
-/** Waits for replicas to confirm writes. */
+/** Waits, with {@code WAIT} on a separate connection, for replicas to confirm writes. Internal. */
 @NullMarked
 package dev.holdfast.redis.replication;
 

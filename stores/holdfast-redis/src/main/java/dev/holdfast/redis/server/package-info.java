@@ -1,4 +1,4 @@
-/** What a server reports about itself, and warnings about unsafe settings. */
+/** Parses what a server reports about itself, and checks that it can hold locks. Internal. */
 @NullMarked
 package dev.holdfast.redis.server;
 

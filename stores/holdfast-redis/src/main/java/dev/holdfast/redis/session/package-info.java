@@ -1,4 +1,4 @@
-/** Sessions in a shard: their requests, renewals and push messages. */
+/** Sessions: their state, lock and permit operations, renewal and push messages. Internal. */
 @NullMarked
 package dev.holdfast.redis.session;
 

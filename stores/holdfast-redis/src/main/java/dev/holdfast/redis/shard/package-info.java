@@ -1,4 +1,4 @@
-/** Shards, which open sessions and own their connection. */
+/** Shards, which open sessions and route connection events and messages to them. Internal. */
 @NullMarked
 package dev.holdfast.redis.shard;
 

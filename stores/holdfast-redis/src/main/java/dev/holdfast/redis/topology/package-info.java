@@ -1,4 +1,6 @@
-/** Finds the primary of each shard: single server, Sentinel or Cluster. */
+/**
+ * Locates the primary of each shard: a fixed server, through Sentinel, or in a Cluster. Internal.
+ */
 @NullMarked
 package dev.holdfast.redis.topology;
 

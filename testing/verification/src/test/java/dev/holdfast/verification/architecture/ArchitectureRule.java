@@ -28,8 +28,10 @@ import dev.holdfast.etcd.fixtureother.EtcdCycleB;
 import dev.holdfast.guard.fixture.GuardDependingOnStore;
 import dev.holdfast.memory.fixture.MemoryStoreStub;
 import dev.holdfast.memory.fixture.StoreUsingJvmLock;
+import dev.holdfast.redis.fixture.RedisCycleA;
 import dev.holdfast.redis.fixture.StoreDependingOnEngine;
 import dev.holdfast.redis.fixture.StoreDependingOnOtherStore;
+import dev.holdfast.redis.fixtureother.RedisCycleB;
 import dev.holdfast.shedlock.fixture.AdapterDependingOnEngine;
 import dev.holdfast.spi.DurationText;
 import dev.holdfast.spi.Endpoint;
@@ -234,6 +236,11 @@ enum ArchitectureRule {
           .dependOnClassesThat()
           .resideInAPackage("dev.holdfast.engine"),
       FeatureDependingOnClient.class),
+
+  REDIS_HAS_NO_CYCLES(
+      slices().matching("dev.holdfast.redis.(*)..").should().beFreeOfCycles(),
+      RedisCycleA.class,
+      RedisCycleB.class),
 
   ETCD_HAS_NO_CYCLES(
       slices().matching("dev.holdfast.etcd.(*)..").should().beFreeOfCycles(),
