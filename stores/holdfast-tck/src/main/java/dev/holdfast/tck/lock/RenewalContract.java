@@ -1,4 +1,4 @@
-package dev.holdfast.tck.cases;
+package dev.holdfast.tck.lock;
 
 import static dev.holdfast.tck.fixture.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -21,7 +21,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Nothing goes on renewing a lock that was released while an interrupt crossed its grant. */
 @ExtendWith(ContractExtension.class)
-final class NoRenewalAfterReleaseContract {
+final class RenewalContract {
 
   private static final Duration TTL = Duration.ofSeconds(1);
 
@@ -30,7 +30,7 @@ final class NoRenewalAfterReleaseContract {
   private final LockClient client;
   private final DistributedLock lock;
 
-  NoRenewalAfterReleaseContract(ContractFixture fixture) {
+  RenewalContract(ContractFixture fixture) {
     this.fixture = fixture;
     this.network = fixture.network();
     this.client = fixture.client(network.uri(), options -> options.sessionTtl(TTL));

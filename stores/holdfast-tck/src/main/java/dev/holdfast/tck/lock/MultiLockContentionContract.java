@@ -1,4 +1,4 @@
-package dev.holdfast.tck.cases;
+package dev.holdfast.tck.lock;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -21,7 +21,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Threads that lock overlapping sets in any order never end up all waiting for each other. */
 @ExtendWith(ContractExtension.class)
-final class OverlappingMultiLocksContract {
+final class MultiLockContentionContract {
 
   private static final int CLIENTS = 3;
   private static final int THREADS = 4;
@@ -30,7 +30,7 @@ final class OverlappingMultiLocksContract {
   private final ContractFixture fixture;
   private final Map<String, Thread> inside = new ConcurrentHashMap<>();
 
-  OverlappingMultiLocksContract(ContractFixture fixture) {
+  MultiLockContentionContract(ContractFixture fixture) {
     this.fixture = fixture;
   }
 

@@ -1,4 +1,4 @@
-package dev.holdfast.tck.cases;
+package dev.holdfast.tck.lock;
 
 import static dev.holdfast.tck.fixture.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
