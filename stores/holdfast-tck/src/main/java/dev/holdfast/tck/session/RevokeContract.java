@@ -47,7 +47,7 @@ final class RevokeContract {
     assertThat(revocation.id()).isEqualTo(holder.id());
     assertThat(revocation.resource()).isEqualTo(fixture.resource());
     assertThat(revocation.token()).isEmpty();
-    assertThat(revocation.by().client()).isEqualTo("visitor-3");
+    assertThat(revocation.by().client()).isEqualTo("session-3");
     assertThat(revocation.by().host()).isEqualTo("tck-host");
     assertThat(holderSession.inspect().holders()).hasSize(1);
     assertThat(holder.release().outcome()).isEqualTo(Outcome.RELEASED);
