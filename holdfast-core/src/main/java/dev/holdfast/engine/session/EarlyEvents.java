@@ -1,11 +1,8 @@
 package dev.holdfast.engine.session;
 
-import dev.holdfast.spi.Grant;
-import dev.holdfast.spi.LatchEnd;
 import dev.holdfast.spi.RequestId;
-import dev.holdfast.spi.ResourceId;
-import dev.holdfast.spi.Revocation;
 import dev.holdfast.spi.SessionListener;
+import dev.holdfast.store.support.AbstractSessionListener;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.util.List;
@@ -18,7 +15,7 @@ import java.util.function.Consumer;
  * {@link ClientSession} exists. Each event is chained to the previous one, because the dependents
  * of a single future run in no defined order.
  */
-final class EarlyEvents implements SessionListener {
+final class EarlyEvents extends AbstractSessionListener {
 
   private static final Logger LOGGER = System.getLogger(EarlyEvents.class.getName());
 
@@ -30,37 +27,16 @@ final class EarlyEvents implements SessionListener {
     target.complete(session);
   }
 
+  /**
+   * Drops events about requests until the session exists. Nothing can be requested, granted or held
+   * before then, and the store repeats revocations with each renewal.
+   */
   @Override
-  public void onGrant(RequestId id, ResourceId resource, Grant grant) {
-    // Nothing is requested before the session exists, so nothing can be granted.
-    deliverIfOpen(session -> session.onGrant(id, resource, grant));
-  }
-
-  @Override
-  public void onOthersWait(RequestId id) {
-    deliverIfOpen(session -> session.onOthersWait(id));
-  }
-
-  @Override
-  public void onRefused(RequestId id) {
-    deliverIfOpen(session -> session.onRefused(id));
-  }
-
-  @Override
-  public void onMissing(Set<RequestId> missing) {
-    // Nothing is held before the session exists.
-    deliverIfOpen(session -> session.onMissing(missing));
-  }
-
-  @Override
-  public void onLatchEnded(RequestId id, long round, LatchEnd end) {
-    deliverIfOpen(session -> session.onLatchEnded(id, round, end));
-  }
-
-  @Override
-  public void onRevoked(Revocation revocation) {
-    // Nothing can be revoked yet, and the store repeats revocations with each renewal.
-    deliverIfOpen(session -> session.onRevoked(revocation));
+  protected void forward(Consumer<SessionListener> event) {
+    SessionListener session = target.getNow(null);
+    if (session != null) {
+      event.accept(session);
+    }
   }
 
   @Override
@@ -82,13 +58,6 @@ final class EarlyEvents implements SessionListener {
   @Override
   public void onGone() {
     deliverWhenOpen(SessionListener::onGone);
-  }
-
-  private void deliverIfOpen(Consumer<SessionListener> event) {
-    SessionListener session = target.getNow(null);
-    if (session != null) {
-      event.accept(session);
-    }
   }
 
   private void deliverWhenOpen(Consumer<SessionListener> event) {
