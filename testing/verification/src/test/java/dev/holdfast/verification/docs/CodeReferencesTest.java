@@ -149,6 +149,15 @@ class CodeReferencesTest {
     }
   }
 
+  @Test
+  void everyRegressionCase_namesATest() {
+    String covered = Repository.read("testing/verification/cases.md").split("## Not covered", 2)[0];
+
+    assertThat(covered.lines().filter(row -> row.matches("\\| C\\d.*")))
+        .isNotEmpty()
+        .allMatch(row -> row.matches(".*(Test|Contract)(#\\w+)?`[^|]*\\|"));
+  }
+
   private static List<String> codeSpans(String page) {
     return Repository.page(page).codeSpans().stream().map(CodeBlock.Line::text).toList();
   }
