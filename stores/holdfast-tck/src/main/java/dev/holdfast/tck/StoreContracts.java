@@ -30,8 +30,7 @@ import org.junit.platform.suite.api.Suite;
   "dev.holdfast.tck.lock",
   "dev.holdfast.tck.latch",
   "dev.holdfast.tck.readwrite",
-  "dev.holdfast.tck.semaphore",
-  "dev.holdfast.tck.cases"
+  "dev.holdfast.tck.semaphore"
 })
 @IncludeClassNamePatterns(".*Contract")
 public @interface StoreContracts {}

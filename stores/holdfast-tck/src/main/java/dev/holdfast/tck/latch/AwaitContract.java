@@ -11,6 +11,7 @@ import dev.holdfast.tck.Needs;
 import dev.holdfast.tck.fixture.ContractExtension;
 import dev.holdfast.tck.fixture.ContractFixture;
 import dev.holdfast.tck.fixture.TestThread;
+import dev.holdfast.tck.fixture.Waits;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -35,9 +36,16 @@ final class AwaitContract {
 
   AwaitContract(ContractFixture fixture) {
     this.fixture = fixture;
-    this.latch = fixture.client().countDownLatch(fixture.name());
-    this.other = fixture.client().countDownLatch(fixture.name());
+    this.latch = connectLatch(fixture);
+    this.other = connectLatch(fixture);
     other.trySetCount(1);
+  }
+
+  /** With this TTL, a waiter that depended on polling instead of a notification would time out. */
+  private static DistributedCountDownLatch connectLatch(ContractFixture fixture) {
+    return fixture
+        .client(options -> options.sessionTtl(ContractFixture.LONG_TTL))
+        .countDownLatch(fixture.name());
   }
 
   private List<Callable<Object>> blockingAwaits() {
@@ -59,6 +67,8 @@ final class AwaitContract {
     all.add(fixture.track(latch.awaitAsync()));
     all.add(fixture.track(latch.awaitAsync(LONG)));
     all.add(fixture.track(other.awaitAsync(LONG)));
+    all.add(fixture.track(other.awaitAsync()));
+    all.add(fixture.thread().submit(() -> other.await(LONG)));
     fixture.awaitLatchWaiters(2);
     assertThat(all).noneMatch(CompletableFuture::isDone);
     latch.countDown();
@@ -193,5 +203,27 @@ final class AwaitContract {
       assertThat(awaits.subList(i + 1, awaits.size())).noneMatch(CompletableFuture::isDone);
     }
     other.countDown();
+  }
+
+  @Test
+  void threadsAwaitingAnotherLatchOfTheSameClient_timeOut() throws Exception {
+    LockClient client = fixture.client();
+    DistributedCountDownLatch first = client.countDownLatch(fixture.name());
+    DistributedCountDownLatch second = client.countDownLatch(fixture.name() + "-2");
+    second.trySetCount(1);
+    List<CompletableFuture<Boolean>> onFirst = new ArrayList<>();
+    List<CompletableFuture<Boolean>> onSecond = new ArrayList<>();
+    for (int i = 0; i < 4; i++) {
+      onFirst.add(fixture.thread().submit(() -> first.await(LONG)));
+      onSecond.add(fixture.thread().submit(() -> second.await(Duration.ofSeconds(2))));
+    }
+    fixture.awaitLatchWaiters(1);
+
+    first.countDown();
+
+    onFirst.forEach(result -> assertThat(result).succeedsWithin(Waits.TIMEOUT).isEqualTo(true));
+    onSecond.forEach(result -> assertThat(result).succeedsWithin(Waits.TIMEOUT).isEqualTo(false));
+    second.countDown();
+    assertThat(second.await(LONG)).isTrue();
   }
 }

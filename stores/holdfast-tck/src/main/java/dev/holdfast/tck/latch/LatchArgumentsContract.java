@@ -21,12 +21,11 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @Needs(Capability.LATCHES)
 final class LatchArgumentsContract {
 
-  private final ContractFixture fixture;
   private final LockClient client;
   private final DistributedCountDownLatch latch;
 
   LatchArgumentsContract(ContractFixture fixture) {
-    this.fixture = fixture;
+
     this.client = fixture.client();
     this.latch = client.countDownLatch(fixture.name());
   }
@@ -49,14 +48,6 @@ final class LatchArgumentsContract {
     latch.countDown();
     assertThat(latch.getCount()).isEqualTo(DistributedCountDownLatch.COUNT_MAX - 1);
     assertThat(latch.delete()).isTrue();
-  }
-
-  @Test
-  void badName_throwsIllegalArgumentException() {
-    for (String name : new String[] {"", "x".repeat(1025), "\ud800"}) {
-      assertThatThrownBy(() -> client.countDownLatch(name))
-          .isInstanceOf(IllegalArgumentException.class);
-    }
   }
 
   @Test
@@ -86,21 +77,6 @@ final class LatchArgumentsContract {
             () -> latch.awaitAsync(null));
     for (ThrowingCallable call : calls) {
       assertThatThrownBy(call).isInstanceOf(NullPointerException.class);
-    }
-  }
-
-  @Test
-  void unusualNames_identifyDistinctLatches() {
-    String[] names = {"{x}:d:y", "a b", "\u00e9\ud83d\ude00", "  ", "d:", "#"};
-    for (String name : names) {
-      DistributedCountDownLatch named = client.countDownLatch(fixture.name() + name);
-      assertThat(named.name()).isEqualTo(fixture.name() + name);
-      assertThat(named.trySetCount(2)).isTrue();
-    }
-    for (String name : names) {
-      DistributedCountDownLatch named = client.countDownLatch(fixture.name() + name);
-      assertThat(named.getCount()).isEqualTo(2);
-      assertThat(named.delete()).isTrue();
     }
   }
 }

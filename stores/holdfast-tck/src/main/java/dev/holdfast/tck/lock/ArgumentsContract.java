@@ -10,8 +10,10 @@ import dev.holdfast.LockClient;
 import dev.holdfast.spi.DurationText;
 import dev.holdfast.tck.fixture.ContractExtension;
 import dev.holdfast.tck.fixture.ContractFixture;
+import dev.holdfast.tck.fixture.TestThread;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.Test;
@@ -79,11 +81,12 @@ final class ArgumentsContract {
     assertThat(lock.tryLock(Duration.ZERO, FOREVER)).isTrue();
     assertThat(lock.remaining()).isGreaterThan(Duration.ofMillis(500));
     lock.unlock();
-    for (TimeUnit unit : List.of(TimeUnit.NANOSECONDS, TimeUnit.MILLISECONDS, TimeUnit.DAYS)) {
+    for (TimeUnit unit : TimeUnit.values()) {
       assertThat(lock.tryLock(Long.MAX_VALUE, unit)).isTrue();
       lock.unlock();
       assertThat(lock.tryLock(Long.MAX_VALUE, Long.MAX_VALUE, unit)).isTrue();
       assertThat(lock.isHeldByCurrentThread()).isTrue();
+      assertThat(lock.remaining()).isPositive();
       lock.unlock();
       assertThat(lock.tryLock(Long.MIN_VALUE, unit)).isTrue();
       lock.unlock();
@@ -91,6 +94,17 @@ final class ArgumentsContract {
     try (Lease lease = lock.acquire(FOREVER)) {
       assertThat(lease.isHeld()).isTrue();
     }
+  }
+
+  @Test
+  void hugeWait_forAHeldLock_waitsForTheRelease() throws Exception {
+    Lease held = fixture.client().lock(fixture.name()).acquire();
+    TestThread waiter = fixture.thread();
+    CompletableFuture<Boolean> waiting = waiter.submit(() -> lock.tryLock(FOREVER));
+    fixture.awaitQueue(1);
+    held.close();
+    assertThat(waiting.get(10, TimeUnit.SECONDS)).isTrue();
+    waiter.run(lock::unlock);
   }
 
   private static void assertNullRejected(String argument, ThrowingCallable... calls) {
@@ -144,13 +158,17 @@ final class ArgumentsContract {
 
   @Test
   void sessionTtlOutOfRange_throwsIllegalArgumentException_thatNamesTheUnit() {
+    String uri = fixture.store().uri();
     for (Duration ttl :
         List.of(Duration.ofMillis(30), Duration.ZERO, NEGATIVE, Duration.ofHours(2))) {
-      assertThatThrownBy(() -> fixture.client(options -> options.sessionTtl(ttl)))
+      assertThatThrownBy(() -> LockClient.builder(uri).sessionTtl(ttl))
           .isInstanceOf(IllegalArgumentException.class)
           .hasMessageContaining("500 milliseconds")
           .hasMessageContaining(DurationText.of(ttl));
     }
+    assertThatThrownBy(() -> LockClient.connect(uri + (uri.contains("?") ? "&" : "?") + "ttl=30ms"))
+        .isInstanceOf(IllegalArgumentException.class)
+        .hasMessageContaining("500 milliseconds");
   }
 
   @Test

@@ -18,6 +18,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
@@ -152,5 +153,28 @@ final class FairLockContract {
       held.close();
     }
     waiting.get(10, TimeUnit.SECONDS);
+  }
+
+  @Test
+  void timedOutWaitersWithLongLeaseTimes_doNotDelayALaterOne() throws Exception {
+    List<CompletableFuture<Boolean>> runs = new ArrayList<>();
+    for (int i = 0; i < 3; i++) {
+      runs.add(fixture.thread().start(this::tryRepeatedlyWithShortWaits));
+    }
+    for (CompletableFuture<Boolean> run : runs) {
+      run.get(20, TimeUnit.SECONDS);
+    }
+
+    fixture.awaitQueue(0);
+    other.acquire(LONG.dividedBy(2)).close();
+  }
+
+  private void tryRepeatedlyWithShortWaits() throws InterruptedException {
+    for (int i = 0; i < 40; i++) {
+      if (fair.tryLock(Duration.ofMillis(10), Duration.ofSeconds(30))) {
+        LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(8));
+        fair.unlock();
+      }
+    }
   }
 }

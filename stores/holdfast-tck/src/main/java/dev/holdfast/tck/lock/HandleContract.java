@@ -56,9 +56,10 @@ final class HandleContract {
 
   @Test
   void close_worksFromAnotherThread_andIsIdempotent() throws Exception {
-    Lease first = lock.acquire(LONG);
+    Lease first = lock.acquireAsync(LONG).get(10, TimeUnit.SECONDS);
+
     fixture.thread().run(first::close);
-    Lease second = other.acquire(LONG);
+    Lease second = other.acquire(Duration.ZERO);
     first.close();
     assertThat(second.isHeld()).isTrue();
     assertThat(lock.tryLock()).isFalse();

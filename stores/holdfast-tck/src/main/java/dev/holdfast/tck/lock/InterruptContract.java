@@ -61,6 +61,8 @@ final class InterruptContract {
           .isInstanceOf(InterruptedException.class);
       assertThat(thread.call(Thread::interrupted)).isFalse();
     }
+    Thread.currentThread().interrupt();
+    assertThatThrownBy(() -> lock.acquire(Duration.ZERO)).isInstanceOf(InterruptedException.class);
     assertThat(other.tryLock()).isTrue();
     other.unlock();
   }
@@ -160,5 +162,26 @@ final class InterruptContract {
     other.unlock();
     assertThat(stillWaiting.get(5, TimeUnit.SECONDS)).isTrue();
     second.run(lock::unlock);
+  }
+
+  @Test
+  void interruptingAllLocalWaiters_cancelsTheirSharedRequest() throws Exception {
+    other.lock();
+    List<TestThread> threads = List.of(fixture.thread(), fixture.thread());
+    List<CompletableFuture<Boolean>> waits =
+        List.of(
+            threads.get(0).submit(() -> lock.tryLock(LONG)),
+            threads.get(1).start(lock::lockInterruptibly));
+    threads.forEach(TestThread::awaitBlocked);
+
+    threads.forEach(TestThread::interrupt);
+
+    for (CompletableFuture<Boolean> wait : waits) {
+      assertThatThrownBy(() -> wait.get(5, TimeUnit.SECONDS))
+          .hasCauseInstanceOf(InterruptedException.class);
+    }
+    fixture.awaitQueue(0);
+    other.unlock();
+    lock.acquire(Duration.ZERO).close();
   }
 }

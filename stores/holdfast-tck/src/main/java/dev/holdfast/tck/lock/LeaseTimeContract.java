@@ -20,8 +20,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
-/** Leases that are renewed with the session, and leases with a fixed lease time. */
+/** Leases with a fixed lease time. */
 @ExtendWith(ContractExtension.class)
 final class LeaseTimeContract {
 
@@ -39,23 +41,6 @@ final class LeaseTimeContract {
     this.client = fixture.client();
     this.lock = client.lock(fixture.name());
     this.other = fixture.client().lock(fixture.name());
-  }
-
-  @Test
-  void withoutLeaseTime_theLeaseIsRenewedBeyondTheTtl() throws Exception {
-    Duration ttl = Duration.ofSeconds(4);
-    LockClient client = fixture.client(options -> options.sessionTtl(ttl));
-    try (Lease lease = client.lock(fixture.name()).acquire(LONG)) {
-      long endNanos = System.nanoTime() + ttl.plusSeconds(2).toNanos();
-      await("more than the time to live to pass")
-          .until(
-              () -> {
-                assertThat(lease.isHeld()).isTrue();
-                assertThat(other.remaining()).isPositive();
-                return System.nanoTime() - endNanos > 0;
-              });
-      assertThat(other.tryLock()).isFalse();
-    }
   }
 
   @Test
@@ -141,5 +126,26 @@ final class LeaseTimeContract {
       assertThat(lease.isHeld()).isTrue();
       assertThat(lease.remaining()).isLessThanOrEqualTo(client.sessionTtl());
     }
+  }
+
+  /** Checks only lower bounds, which a slow machine cannot violate. */
+  @ParameterizedTest
+  @ValueSource(longs = {500, 1_500})
+  void fractionalLeaseTime_isNotRoundedDown(long millis) throws Exception {
+    // The holder's client releases it up to one percent early.
+    Duration minimum = Duration.ofMillis(millis - 50);
+    long startNanos = System.nanoTime();
+    assertThat(lock.tryLock(Duration.ofSeconds(5), Duration.ofMillis(millis))).isTrue();
+    await("the end of the lease")
+        .until(
+            () -> {
+              boolean free = other.tryLock();
+              if (free || !lock.isHeldByCurrentThread()) {
+                assertThat(Duration.ofNanos(System.nanoTime() - startNanos)).isGreaterThan(minimum);
+              }
+              return free;
+            });
+    other.unlock();
+    assertThatThrownBy(lock::unlock).isInstanceOf(LockLostException.class);
   }
 }

@@ -10,6 +10,7 @@ import dev.holdfast.LockClient;
 import dev.holdfast.LockLostException;
 import dev.holdfast.LossReason;
 import dev.holdfast.NotHeldException;
+import dev.holdfast.StoreUnavailableException;
 import dev.holdfast.tck.Capability;
 import dev.holdfast.tck.Needs;
 import dev.holdfast.tck.fault.FaultyNetwork;
@@ -186,5 +187,21 @@ final class LossContract {
     assertThatThrownBy(() -> work.get(10, TimeUnit.SECONDS))
         .hasCauseInstanceOf(InterruptedException.class);
     assertThatThrownBy(() -> owner.run(lock::unlock)).isInstanceOf(LockLostException.class);
+  }
+
+  @Test
+  void outage_failsTryLock_insteadOfReportingBusy() throws Exception {
+    FaultyNetwork network = fixture.network();
+    DistributedLock lock = fixture.client(network).lock(fixture.name());
+    other.lock();
+    assertThat(lock.tryLock(Duration.ofMillis(300))).isFalse();
+    other.unlock();
+
+    network.store().disconnect();
+
+    assertThatThrownBy(() -> lock.tryLock(Duration.ofMillis(300)))
+        .isInstanceOf(StoreUnavailableException.class)
+        .hasMessageContaining(fixture.name());
+    network.store().reconnect();
   }
 }

@@ -1,11 +1,17 @@
 package dev.holdfast.tck.lock;
 
+import static dev.holdfast.tck.fixture.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.DistributedLock;
 import dev.holdfast.LockClient;
 import dev.holdfast.tck.fixture.ContractExtension;
 import dev.holdfast.tck.fixture.ContractFixture;
+import dev.holdfast.tck.fixture.TestThread;
+import java.lang.management.ManagementFactory;
+import java.lang.management.ThreadInfo;
+import java.lang.management.ThreadMXBean;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -14,12 +20,13 @@ import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** Threads that lock overlapping sets in any order never end up all waiting for each other. */
+/** Contended multi-locks neither deadlock nor spin. */
 @ExtendWith(ContractExtension.class)
 final class MultiLockContentionContract {
 
@@ -28,7 +35,7 @@ final class MultiLockContentionContract {
   private static final int ROUNDS = 50;
 
   private final ContractFixture fixture;
-  private final Map<String, Thread> inside = new ConcurrentHashMap<>();
+  private final Map<String, Thread> owners = new ConcurrentHashMap<>();
 
   MultiLockContentionContract(ContractFixture fixture) {
     this.fixture = fixture;
@@ -36,17 +43,17 @@ final class MultiLockContentionContract {
 
   @Test
   @Tag("slow")
-  void randomTriplesOfFive_areAllServed_andNeverHeldTwice() throws Exception {
+  void overlappingSetsInAnyOrder_neitherDeadlockNorOverlap() throws Exception {
     List<CompletableFuture<Boolean>> results = new ArrayList<>();
     for (int i = 0; i < CLIENTS; i++) {
       LockClient client = fixture.client();
       for (int j = 0; j < THREADS; j++) {
         Random random = new Random(10L * i + j);
-        results.add(fixture.thread().start(() -> play(client, random)));
+        results.add(fixture.thread().start(() -> lockRandomTriples(client, random)));
       }
     }
-    for (CompletableFuture<Boolean> end : results) {
-      end.get(60, TimeUnit.SECONDS);
+    for (CompletableFuture<Boolean> result : results) {
+      result.get(60, TimeUnit.SECONDS);
     }
     LockClient last = fixture.client();
     for (String name : names()) {
@@ -57,21 +64,50 @@ final class MultiLockContentionContract {
 
   private List<String> names() {
     List<String> names = new ArrayList<>();
-    List.of("a", "b", "c", "d", "e").forEach(part -> names.add(fixture.name() + "-" + part));
+    List.of("a", "b", "c", "d", "e").forEach(suffix -> names.add(fixture.name() + "-" + suffix));
     return names;
   }
 
-  private void play(LockClient client, Random random) {
+  private void lockRandomTriples(LockClient client, Random random) {
     for (int round = 0; round < ROUNDS; round++) {
       List<String> names = names();
       Collections.shuffle(names, random);
       List<String> three = names.subList(0, 3);
       DistributedLock lock = client.multiLock(three.stream().map(client::lock).toList());
       lock.lock();
-      three.forEach(name -> assertThat(inside.put(name, Thread.currentThread())).isNull());
+      three.forEach(name -> assertThat(owners.put(name, Thread.currentThread())).isNull());
       LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(1));
-      three.forEach(inside::remove);
+      three.forEach(owners::remove);
       lock.unlock();
     }
+  }
+
+  /** {@code CommandCountTest} checks that this wait sends no commands either. */
+  @Test
+  void waiterWithALongLeaseTime_staysParked_untilItAcquires() throws Exception {
+    ThreadMXBean threads = ManagementFactory.getThreadMXBean();
+    LockClient client = fixture.client();
+    DistributedLock held = fixture.client().lock(fixture.name() + "-b");
+    DistributedLock both =
+        client.multiLock(client.lock(fixture.name() + "-a"), client.lock(fixture.name() + "-b"));
+    TestThread waiter = fixture.thread();
+    held.lock();
+    CompletableFuture<Boolean> waiting = waiter.submit(() -> both.tryLock(2, 1, TimeUnit.MINUTES));
+    waiter.awaitBlocked();
+    long id = waiter.javaThread().getId();
+    AtomicLong parks = new AtomicLong();
+    await("the waiter to stay parked without waking")
+        .during(Duration.ofSeconds(2))
+        .until(
+            () -> {
+              ThreadInfo info = threads.getThreadInfo(id);
+              return parks.getAndSet(info.getWaitedCount()) == info.getWaitedCount()
+                  && info.getThreadState() != Thread.State.RUNNABLE;
+            });
+    assertThat(waiting).isNotDone();
+    held.unlock();
+    assertThat(waiting.get(10, TimeUnit.SECONDS)).isTrue();
+    assertThat(waiter.call(both::remaining)).isPositive();
+    waiter.run(both::unlock);
   }
 }

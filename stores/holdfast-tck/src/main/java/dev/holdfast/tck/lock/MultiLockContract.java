@@ -165,7 +165,10 @@ final class MultiLockContract {
     assertThat(b.getHoldCount()).isEqualTo(1);
     assertThat(abc.isHeldByCurrentThread()).isFalse();
     member(other, "c").lock();
+    assertThat(abc.tryLock()).isFalse();
     assertThat(abc.tryLock(SHORT)).isFalse();
+    assertThatThrownBy(abc::unlock).isInstanceOf(NotHeldException.class);
+    assertThat(b.isHeldByCurrentThread()).isTrue();
     assertThat(b.getHoldCount()).isEqualTo(1);
     member(other, "c").unlock();
     b.unlock();
@@ -325,5 +328,21 @@ final class MultiLockContract {
         .isInstanceOf(IllegalArgumentException.class);
     assertThatThrownBy(() -> abc.leaseTime(Duration.ZERO))
         .isInstanceOf(IllegalArgumentException.class);
+  }
+
+  @Test
+  @Needs(Capability.FORGET)
+  void unlock_withALostMember_namesIt_andReleasesTheOthers() throws Exception {
+    String lost = member(client, "b").name();
+    assertThat(abc.tryLock(Duration.ZERO, LONG)).isTrue();
+    fixture.store().forget(new ResourceId(ResourceKind.LOCK, lost));
+
+    assertThatThrownBy(abc::unlock)
+        .isInstanceOf(LockLostException.class)
+        .hasMessageContaining(lost);
+
+    for (String suffix : List.of("a", "b", "c")) {
+      member(other, suffix).acquire(Duration.ZERO).close();
+    }
   }
 }

@@ -3,6 +3,7 @@ package dev.holdfast.tck.lock;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.DistributedLock;
+import dev.holdfast.LockClient;
 import dev.holdfast.tck.Capability;
 import dev.holdfast.tck.Needs;
 import dev.holdfast.tck.fixture.ContractExtension;
@@ -11,9 +12,12 @@ import dev.holdfast.tck.fixture.TestThread;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
@@ -157,5 +161,47 @@ final class MutexContract {
     assertThat(noWait.tryLock()).isFalse();
     acquired.get(5, TimeUnit.SECONDS);
     waiter.run(wanted::unlock);
+  }
+
+  @Test
+  void concurrentTimeoutsInANewClient_returnFalse() throws Exception {
+    LockClient holder = fixture.client();
+    List<String> names = IntStream.range(0, 20).mapToObj(i -> fixture.name() + i).toList();
+    names.forEach(name -> holder.lock(name).lock());
+
+    LockClient client = fixture.client();
+    List<CompletableFuture<Boolean>> attempts = new ArrayList<>();
+    for (String name : names) {
+      attempts.add(fixture.thread().submit(() -> client.lock(name).tryLock(Duration.ofMillis(50))));
+    }
+
+    for (CompletableFuture<Boolean> attempt : attempts) {
+      assertThat(attempt.get(10, TimeUnit.SECONDS)).isFalse();
+    }
+    names.forEach(name -> holder.lock(name).unlock());
+  }
+
+  @Test
+  @Tag("slow")
+  void releasesRacingWithRequests_missNoHandoff() {
+    // Puts the fallback poll beyond the timeout, so that a missed notification fails the test.
+    Duration ttl = Duration.ofHours(1);
+    List<CompletableFuture<Boolean>> runs = new ArrayList<>();
+    for (int seed = 0; seed < 2; seed++) {
+      DistributedLock lock =
+          fixture.client(options -> options.sessionTtl(ttl)).lock(fixture.name());
+      Random random = new Random(seed);
+      runs.add(fixture.thread().start(() -> holdForRandomTimes(lock, random)));
+    }
+
+    runs.forEach(run -> assertThat(run).succeedsWithin(Duration.ofSeconds(100)));
+  }
+
+  private static void holdForRandomTimes(DistributedLock lock, Random random) {
+    for (int round = 0; round < 1_000; round++) {
+      lock.lock();
+      LockSupport.parkNanos(random.nextInt(200_000));
+      lock.unlock();
+    }
   }
 }

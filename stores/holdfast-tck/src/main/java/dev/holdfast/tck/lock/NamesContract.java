@@ -3,16 +3,24 @@ package dev.holdfast.tck.lock;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.holdfast.DistributedCountDownLatch;
 import dev.holdfast.DistributedLock;
 import dev.holdfast.LockClient;
+import dev.holdfast.Permits;
+import dev.holdfast.tck.Capability;
+import dev.holdfast.tck.Needs;
 import dev.holdfast.tck.fixture.ContractExtension;
 import dev.holdfast.tck.fixture.ContractFixture;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** Nearly any name is valid, and different names never share a lock. */
+/** Nearly any name is valid for every primitive, and different names never collide. */
 @ExtendWith(ContractExtension.class)
 final class NamesContract {
 
@@ -21,47 +29,54 @@ final class NamesContract {
   private final LockClient client;
   private final LockClient other;
   private final String prefix;
+  private final Set<Capability> capabilities;
 
   NamesContract(ContractFixture fixture) {
     this.client = fixture.client();
     this.other = fixture.client();
     this.prefix = fixture.name();
+    this.capabilities = fixture.store().capabilities();
   }
 
   private List<String> unusualNames() {
-    return List.of(
-        "file:///a/b",
-        "/",
-        "//",
-        ".",
-        "..",
-        "zookeeper",
-        "a\u0000b",
-        "a\u001fb",
-        "\u0085",
-        "\ud83d\udd12 emoji",
-        "space ",
-        " space",
-        "space",
-        "Case",
-        "case",
-        "caf\u00e9",
-        "cafe\u0301",
-        "%2F",
-        "{tag}",
-        "{}",
-        "a:b:c",
-        "a*b?[c]",
-        "line\nbreak",
-        "null",
-        "x".repeat(500));
+    return Stream.of(
+            "file:///a/b",
+            "/",
+            "//",
+            ".",
+            "..",
+            "zookeeper",
+            "a\u0000b",
+            "a\u001fb",
+            "\u0085",
+            "\ud83d\udd12 emoji",
+            "space ",
+            " space",
+            "space",
+            "Case",
+            "case",
+            "caf\u00e9",
+            "cafe\u0301",
+            "%2F",
+            "{tag}",
+            "{}",
+            "a:b:c",
+            "a*b?[c]",
+            "line\nbreak",
+            "null",
+            "{x}:d:y",
+            "  ",
+            "d:",
+            "#",
+            "x".repeat(500))
+        .map(name -> prefix + name)
+        .toList();
   }
 
   @Test
   @Tag("any-name")
   void unusualNames_identifyDistinctLocks() {
-    List<DistributedLock> locks =
-        unusualNames().stream().map(name -> client.lock(prefix + name)).toList();
+    List<DistributedLock> locks = unusualNames().stream().map(client::lock).toList();
     for (DistributedLock lock : locks) {
       assertThat(lock.tryLock()).as("free: %s", lock.name()).isTrue();
     }
@@ -72,6 +87,53 @@ final class NamesContract {
       assertThat(same.inspect().holders()).hasSize(1);
     }
     locks.forEach(DistributedLock::unlock);
+  }
+
+  @Test
+  @Tag("any-name")
+  void unusualNames_canFormAMultiLock() {
+    DistributedLock all = client.multiLock(unusualNames().stream().map(client::lock).toList());
+
+    assertThat(all.tryLock()).isTrue();
+
+    assertThat(unusualNames()).noneMatch(name -> other.lock(name).tryLock());
+    all.unlock();
+  }
+
+  @Test
+  @Tag("any-name")
+  @Needs(Capability.UNITS)
+  void unusualNames_identifyDistinctReadLocksAndSemaphores() {
+    List<Permits> permits = new ArrayList<>();
+    for (String name : unusualNames()) {
+      assertThat(client.readWriteLock(name).readLock().tryLock()).as("%s", name).isTrue();
+      assertThat(client.semaphore(name).trySetPermits(1)).as("%s", name).isTrue();
+      permits.add(client.semaphore(name).tryAcquire().orElseThrow());
+    }
+
+    for (String name : unusualNames()) {
+      assertThat(other.readWriteLock(name).writeLock().tryLock()).as("%s", name).isFalse();
+      assertThat(other.semaphore(name).availablePermits()).as("%s", name).isZero();
+      client.readWriteLock(name).readLock().unlock();
+    }
+    permits.forEach(Permits::close);
+  }
+
+  @Test
+  @Tag("any-name")
+  @Needs(Capability.LATCHES)
+  void unusualNames_identifyDistinctLatches() {
+    List<String> names = unusualNames();
+    for (int i = 0; i < names.size(); i++) {
+      assertThat(client.countDownLatch(names.get(i)).trySetCount(i + 1)).isTrue();
+    }
+
+    for (int i = 0; i < names.size(); i++) {
+      DistributedCountDownLatch latch = other.countDownLatch(names.get(i));
+      assertThat(latch.name()).isEqualTo(names.get(i));
+      assertThat(latch.getCount()).as("%s", latch.name()).isEqualTo(i + 1);
+      assertThat(latch.delete()).isTrue();
+    }
   }
 
   @Test
@@ -88,21 +150,37 @@ final class NamesContract {
   }
 
   @Test
-  void emptyTooLongOrMalformedNames_throwIllegalArgumentException() {
-    assertThatThrownBy(() -> client.lock("")).isInstanceOf(IllegalArgumentException.class);
-    assertThatThrownBy(() -> client.lock("x".repeat(NAME_BYTES_MAX + 1)))
-        .isInstanceOf(IllegalArgumentException.class)
-        .hasMessageContaining("1024");
-    assertThatThrownBy(() -> client.lock("\u00e9".repeat(NAME_BYTES_MAX / 2 + 1)))
-        .isInstanceOf(IllegalArgumentException.class);
-    assertThatThrownBy(() -> client.lock("lone \ud800 surrogate"))
-        .isInstanceOf(IllegalArgumentException.class);
-    assertThatThrownBy(() -> client.lock("\udc00")).isInstanceOf(IllegalArgumentException.class);
+  @SuppressWarnings("NullAway")
+  void invalidNames_areRejectedByEveryPrimitive() {
+    String tooManyBytes = "\u00e9".repeat(NAME_BYTES_MAX / 2 + 1);
+    for (Function<String, ?> factory : factories()) {
+      for (String name :
+          List.of(
+              "", "lone \ud800 surrogate", "\ud800", "\udc00", tooManyBytes, "n".repeat(100_000))) {
+        assertThatThrownBy(() -> factory.apply(name)).isInstanceOf(IllegalArgumentException.class);
+      }
+      assertThatThrownBy(() -> factory.apply("x".repeat(NAME_BYTES_MAX + 1)))
+          .isInstanceOf(IllegalArgumentException.class)
+          .hasMessageContaining("1024");
+      assertThatThrownBy(() -> factory.apply(null)).isInstanceOf(NullPointerException.class);
+    }
   }
 
   @Test
-  @SuppressWarnings("NullAway")
-  void nullName_throwsNullPointerException() {
-    assertThatThrownBy(() -> client.lock(null)).isInstanceOf(NullPointerException.class);
+  @Tag("any-name")
+  void longestName_isAcceptedByEveryPrimitive() {
+    assertThat(factories()).allMatch(factory -> factory.apply("k".repeat(NAME_BYTES_MAX)) != null);
+  }
+
+  private List<Function<String, ?>> factories() {
+    List<Function<String, ?>> factories = new ArrayList<>(List.of(client::lock, client::fairLock));
+    if (capabilities.contains(Capability.UNITS)) {
+      factories.add(client::readWriteLock);
+      factories.add(client::semaphore);
+    }
+    if (capabilities.contains(Capability.LATCHES)) {
+      factories.add(client::countDownLatch);
+    }
+    return factories;
   }
 }

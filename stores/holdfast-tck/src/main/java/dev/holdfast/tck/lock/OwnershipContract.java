@@ -5,11 +5,13 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.holdfast.DistributedLock;
 import dev.holdfast.Lease;
+import dev.holdfast.LockClient;
 import dev.holdfast.NotHeldException;
 import dev.holdfast.tck.fixture.ContractExtension;
 import dev.holdfast.tck.fixture.ContractFixture;
 import dev.holdfast.tck.fixture.TestThread;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
@@ -82,8 +84,10 @@ final class OwnershipContract {
     assertThat(otherThread.call(lock::isHeldByCurrentThread)).isFalse();
     assertThat(otherThread.call(lock::getHoldCount)).isZero();
     assertState(1, true);
+    assertThat(other.tryLock()).isFalse();
     lock.unlock();
     assertThatThrownBy(lock::unlock).isInstanceOf(NotHeldException.class);
+    other.acquire(Duration.ZERO).close();
   }
 
   @Test
@@ -129,5 +133,22 @@ final class OwnershipContract {
     assertThatThrownBy(lock::newCondition)
         .isInstanceOf(UnsupportedOperationException.class)
         .hasMessageContaining("condition");
+  }
+
+  @Test
+  @Tag("slow")
+  void heldLock_isNotEvictedByManyOtherNames() throws Exception {
+    LockClient client = fixture.client();
+    DistributedLock held = client.lock(fixture.name());
+    held.lock();
+    for (int i = 0; i < 5_000; i++) {
+      assertThat(client.lock(fixture.name() + i).isHeldByCurrentThread()).isFalse();
+      if (i % 10 == 0) {
+        client.lock(fixture.name() + i).acquire(Duration.ofSeconds(10)).close();
+      }
+    }
+    assertThat(fixture.thread().call(() -> client.lock(fixture.name()).tryLock())).isFalse();
+    assertThat(held.isHeldByCurrentThread()).isTrue();
+    held.unlock();
   }
 }

@@ -5,75 +5,137 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.ClientStatus;
 import dev.holdfast.DistributedLock;
+import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
 import dev.holdfast.LockLostException;
 import dev.holdfast.tck.fault.FaultyNetwork;
 import dev.holdfast.tck.fixture.ContractExtension;
 import dev.holdfast.tck.fixture.ContractFixture;
 import dev.holdfast.tck.fixture.TestThread;
+import dev.holdfast.tck.fixture.Waits;
 import java.time.Duration;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** Nothing goes on renewing a lock that was released while an interrupt crossed its grant. */
+/** Renewal keeps a lease alive while it is held, and stops when it is released. */
 @ExtendWith(ContractExtension.class)
 final class RenewalContract {
 
-  private static final Duration TTL = Duration.ofSeconds(1);
+  private static final Duration LONG = Duration.ofSeconds(20);
+  private static final Duration MIN_TTL = Duration.ofMillis(500);
 
   private final ContractFixture fixture;
-  private final FaultyNetwork network;
-  private final LockClient client;
-  private final DistributedLock lock;
+  private final DistributedLock other;
 
   RenewalContract(ContractFixture fixture) {
     this.fixture = fixture;
-    this.network = fixture.network();
-    this.client = fixture.client(network.uri(), options -> options.sessionTtl(TTL));
-    this.lock = client.lock(fixture.name());
+    this.other = fixture.client().lock(fixture.name());
   }
 
   @Test
-  void interruptsThatCrossGrants_leaveNoRecord() throws Exception {
+  void lease_isRenewedBeyondTheTtl_evenAfterManyLocalHandoffs() throws Exception {
+    Duration ttl = Duration.ofSeconds(4);
+    DistributedLock lock = fixture.client(options -> options.sessionTtl(ttl)).lock(fixture.name());
+    CompletableFuture<Boolean> first = fixture.thread().start(() -> lockRepeatedly(lock));
+    CompletableFuture<Boolean> second = fixture.thread().start(() -> lockRepeatedly(lock));
+    first.get(20, TimeUnit.SECONDS);
+    second.get(20, TimeUnit.SECONDS);
+
+    try (Lease lease = lock.acquire(LONG)) {
+      long endNanos = System.nanoTime() + ttl.plusSeconds(2).toNanos();
+      await("more than the TTL to pass")
+          .atMost(LONG)
+          .until(
+              () -> {
+                assertThat(lease.isHeld()).isTrue();
+                assertThat(other.remaining()).isPositive();
+                return System.nanoTime() - endNanos > 0;
+              });
+      assertThat(other.tryLock()).isFalse();
+    }
+  }
+
+  private static void lockRepeatedly(DistributedLock lock) throws InterruptedException {
+    for (int i = 0; i < 500; i++) {
+      if (lock.tryLock(LONG)) {
+        lock.unlock();
+      }
+    }
+  }
+
+  /** A busy machine can miss so short a deadline. SessionRenewerTest checks the renewals. */
+  @Test
+  void shortestTtl_neverEndsBeforeItsDeadline() throws Exception {
+    LockClient client = fixture.client(options -> options.sessionTtl(MIN_TTL));
+    Lease lease = client.lock(fixture.name()).acquire(Waits.TIMEOUT);
+    long endNanos = System.nanoTime() + MIN_TTL.multipliedBy(3).toNanos();
+    AtomicLong deadlineNanos = new AtomicLong(System.nanoTime());
+    await("three TTLs, or a loss")
+        .until(
+            () -> {
+              long now = System.nanoTime();
+              deadlineNanos.accumulateAndGet(now + lease.remaining().toNanos(), Math::max);
+              return !lease.isHeld() || now - endNanos > 0;
+            });
+    boolean acquired = other.tryLock();
+    if (lease.isHeld()) {
+      assertThat(acquired).isFalse();
+      // Releases asynchronously, because the response may take longer than the lease has left.
+      var unused = lease.closeAfter(Duration.ZERO);
+    } else {
+      assertThat(Duration.ofNanos(deadlineNanos.get() - System.nanoTime()))
+          .as("time left when the lease was lost")
+          .isLessThan(MIN_TTL.dividedBy(10));
+    }
+    if (acquired) {
+      other.unlock();
+    }
+  }
+
+  @Test
+  void grantsRacingWithInterrupts_areNotRenewed() throws Exception {
+    Duration ttl = Duration.ofSeconds(1);
+    FaultyNetwork network = fixture.network();
+    LockClient client = fixture.client(network.uri(), options -> options.sessionTtl(ttl));
+    DistributedLock lock = client.lock(fixture.name());
     TestThread thread = fixture.thread();
     Random random = new Random(3);
     for (int round = 0; round < 300; round++) {
-      CompletableFuture<Boolean> locking = thread.start(this::lockAndUnlock);
+      CompletableFuture<Boolean> locking = thread.start(() -> lockAndUnlock(lock));
       LockSupport.parkNanos(random.nextInt(3_000_000));
       thread.interrupt();
       locking.get(10, TimeUnit.SECONDS);
     }
+
     // A cancelled request that is still in flight writes its record before it can be released.
-    await("every record to be gone").until(() -> network.store().isIdle() && nothingIsLeft());
-    long goneNanos = System.nanoTime();
-    await("two times to live, or a record")
-        .until(() -> !nothingIsLeft() || System.nanoTime() - goneNanos > 2 * TTL.toNanos());
-    assertThat(fixture.store().leftovers()).as("comes back").isEmpty();
-    DistributedLock others = fixture.client().lock(fixture.name());
-    assertThat(others.tryLock()).isTrue();
-    others.unlock();
+    await("every record to be gone").until(() -> network.store().isIdle() && nothingIsLeft(client));
+    long endNanos = System.nanoTime() + 2 * ttl.toNanos();
+    await("two TTLs, or a record")
+        .until(() -> !nothingIsLeft(client) || System.nanoTime() - endNanos > 0);
+
+    assertThat(fixture.store().leftovers()).as("records that reappeared").isEmpty();
+    other.acquire(Duration.ZERO).close();
   }
 
-  /** Neither in the store nor in the client, which would renew it. */
-  private boolean nothingIsLeft() {
+  /** Checks the client as well as the store, because the client would renew a leaked lease. */
+  private boolean nothingIsLeft(LockClient client) {
     ClientStatus status = client.status();
     return fixture.store().leftovers().isEmpty()
         && status.held().isEmpty()
         && status.waiting().isEmpty();
   }
 
-  private void lockAndUnlock() {
+  private static void lockAndUnlock(DistributedLock lock) {
     try {
       lock.lockInterruptibly();
       lock.unlock();
-    } catch (InterruptedException expected) {
-      // Then nothing is held.
-    } catch (LockLostException stall) {
-      // The machine stood still for a second. What was lost must not come back either.
+    } catch (InterruptedException | LockLostException expected) {
+      // A machine that stalls for a TTL loses the lease, which must not be renewed either.
     }
   }
 }

@@ -70,13 +70,24 @@ final class UnlockContract {
   }
 
   @Test
-  void acquiredByAnotherClient_throwsLockLostException_withReasonTaken() throws Exception {
+  void acquiredByAnotherClient_throwsWithReasonTaken_andLeavesTheNewHolderIntact()
+      throws Exception {
+    // The TTL exceeds the lease time, so that no renewal extends the remaining time.
+    DistributedLock next =
+        fixture.client(options -> options.sessionTtl(LONG.plusSeconds(10))).lock(fixture.name());
     assertThat(lock.tryLock(LONG, SHORT)).isTrue();
-    assertThat(other.tryLock(LONG)).isTrue();
+    assertThat(next.tryLock(LONG, LONG)).isTrue();
+    Duration before = other.remaining();
+
     assertThatThrownBy(lock::unlock)
+        .hasMessageContaining("Unlock")
         .isInstanceOfSatisfying(
             LockLostException.class, lost -> assertThat(lost.reason()).isEqualTo(LossReason.TAKEN));
-    other.unlock();
+
+    assertThat(other.tryLock()).isFalse();
+    assertThat(next.isHeldByCurrentThread()).isTrue();
+    assertThat(other.remaining()).isPositive().isLessThanOrEqualTo(before);
+    next.unlock();
   }
 
   @Test
@@ -90,7 +101,7 @@ final class UnlockContract {
     network.store().disconnect();
     assertThatThrownBy(lock::unlock)
         .isInstanceOf(ReleaseUnknownException.class)
-        .hasMessageContaining(fixture.name());
+        .hasMessageContainingAll("Unlock", fixture.name());
     assertThat(lock.isHeldByCurrentThread()).isFalse();
     network.store().reconnect();
     await("the background release").until(other::tryLock);

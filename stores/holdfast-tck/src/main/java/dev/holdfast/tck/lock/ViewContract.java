@@ -3,7 +3,9 @@ package dev.holdfast.tck.lock;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.DistributedLock;
+import dev.holdfast.DistributedReadWriteLock;
 import dev.holdfast.Lease;
+import dev.holdfast.LockClient;
 import dev.holdfast.LockView;
 import dev.holdfast.tck.Capability;
 import dev.holdfast.tck.Needs;
@@ -80,5 +82,60 @@ final class ViewContract {
     lock.unlock();
     acquired.get(5, TimeUnit.SECONDS);
     waiter.run(other::unlock);
+  }
+
+  @Test
+  void lockOwnedByAThread_isNotOwnedThroughAnotherClient() {
+    lock.lock();
+    assertHeldElsewhere(other);
+
+    lock.unlock();
+    assertFree(other);
+  }
+
+  @Test
+  void multiLock_showsEachMemberAsHeld() {
+    LockClient client = fixture.client();
+    LockClient observer = fixture.client();
+    DistributedLock second = observer.lock(fixture.name() + "-b");
+    DistributedLock both = client.multiLock(client.lock(lock.name()), client.lock(second.name()));
+
+    both.lock();
+    assertHeldElsewhere(other);
+    assertHeldElsewhere(second);
+    assertHeldElsewhere(observer.multiLock(observer.lock(lock.name()), second));
+
+    both.unlock();
+    assertFree(other);
+    assertFree(second);
+  }
+
+  @Test
+  @Needs(Capability.UNITS)
+  void readWriteLock_showsWhichModesAreHeld() {
+    DistributedReadWriteLock owned = fixture.client().readWriteLock(fixture.name());
+    DistributedReadWriteLock seen = fixture.client().readWriteLock(fixture.name());
+    owned.readLock().lock();
+    assertHeldElsewhere(seen.readLock());
+    assertFree(seen.writeLock());
+    owned.readLock().unlock();
+    owned.writeLock().lock();
+    assertHeldElsewhere(seen.writeLock());
+    // The write lock includes the right to read.
+    assertHeldElsewhere(seen.readLock());
+    owned.writeLock().unlock();
+    assertFree(seen.writeLock());
+  }
+
+  private static void assertFree(DistributedLock seen) {
+    assertThat(seen.isLocked()).isFalse();
+    assertThat(seen.remaining()).isZero();
+  }
+
+  private static void assertHeldElsewhere(DistributedLock seen) {
+    assertThat(seen.isLocked()).isTrue();
+    assertThat(seen.remaining()).isPositive();
+    assertThat(seen.isHeldByCurrentThread()).isFalse();
+    assertThat(seen.getHoldCount()).isZero();
   }
 }

@@ -18,7 +18,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** A client whose wall clock is wrong takes over no lock, and a step of it loses none. */
+/** A client with a wrong wall clock neither steals a lock nor loses one when the clock steps. */
 @ExtendWith(ContractExtension.class)
 final class WallClockContract {
 
@@ -29,31 +29,31 @@ final class WallClockContract {
     this.fixture = fixture;
   }
 
-  private LockClient clientOfWrongClock(TimerThread timer) {
-    SystemTime right = new SystemTime();
-    TimeSource wrong =
+  private LockClient skewedClient(TimerThread timer) {
+    SystemTime system = new SystemTime();
+    TimeSource skewed =
         new TimeSource() {
           @Override
           public long nanos() {
-            return right.nanos();
+            return system.nanos();
           }
 
           @Override
           public long wallMillis() {
-            return right.wallMillis() + offsetMillis.get();
+            return system.wallMillis() + offsetMillis.get();
           }
         };
-    return fixture.client(options -> options.time(wrong, timer));
+    return fixture.client(options -> options.time(skewed, timer));
   }
 
   @Test
-  void clientAheadOrBehind_takesNothingOver() throws Exception {
+  void clientAheadOrBehind_cannotStealTheLock() throws Exception {
     DistributedLock holder = fixture.client().lock(fixture.name());
     try (TimerThread timer = new TimerThread("holdfast-timer-ahead")) {
       assertThat(holder.tryLock(Duration.ZERO, Duration.ofSeconds(60))).isTrue();
       for (int minutes : new int[] {3, -3}) {
         offsetMillis.set(TimeUnit.MINUTES.toMillis(minutes));
-        try (LockClient client = clientOfWrongClock(timer)) {
+        try (LockClient client = skewedClient(timer)) {
           assertThat(client.lock(fixture.name()).tryLock()).isFalse();
         }
       }
@@ -64,7 +64,7 @@ final class WallClockContract {
   @Test
   void stepsOfAnHour_loseNoLease() throws Exception {
     try (TimerThread timer = new TimerThread("holdfast-timer-stepped");
-        LockClient client = clientOfWrongClock(timer)) {
+        LockClient client = skewedClient(timer)) {
       Lease lease = client.lock(fixture.name()).acquire(Duration.ofSeconds(10));
       AtomicInteger notifications = new AtomicInteger();
       lease.onLost(notifications::incrementAndGet);

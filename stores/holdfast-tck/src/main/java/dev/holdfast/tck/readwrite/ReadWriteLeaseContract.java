@@ -18,6 +18,7 @@ import dev.holdfast.tck.fixture.ContractExtension;
 import dev.holdfast.tck.fixture.ContractFixture;
 import dev.holdfast.tck.fixture.TestThread;
 import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -169,5 +170,22 @@ final class ReadWriteLeaseContract {
     assertThatThrownBy(failing.readLock()::unlock).isInstanceOf(NotHeldException.class);
     assertThat(failing.writeLock().tryLock()).isTrue();
     failing.writeLock().unlock();
+  }
+
+  @Test
+  void readers_haveIndependentLeaseTimes() throws Exception {
+    Lease longer = lock.readLock().leaseTime(LONG).acquire(LONG);
+    Lease shorter = other.readLock().leaseTime(SHORT).acquire(LONG);
+    CompletableFuture<Lease> writing = fixture.track(other.writeLock().acquireAsync(LONG));
+    await("the shorter lease to expire").until(() -> !shorter.isHeld());
+    assertThat(longer.isHeld()).isTrue();
+    assertThat(other.writeLock().tryLock()).isFalse();
+    assertThatThrownBy(shorter::close)
+        .isInstanceOfSatisfying(
+            LockLostException.class,
+            lost -> assertThat(lost.reason()).isEqualTo(LossReason.EXPIRED));
+    assertThat(writing.isDone()).isFalse();
+    longer.close();
+    writing.get(10, TimeUnit.SECONDS).close();
   }
 }

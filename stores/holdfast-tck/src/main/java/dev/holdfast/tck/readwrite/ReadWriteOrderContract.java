@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.holdfast.DistributedLock;
 import dev.holdfast.DistributedReadWriteLock;
 import dev.holdfast.Lease;
+import dev.holdfast.LockClient;
 import dev.holdfast.tck.Capability;
 import dev.holdfast.tck.Needs;
 import dev.holdfast.tck.fixture.ContractExtension;
@@ -13,8 +14,10 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CyclicBarrier;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
@@ -102,6 +105,46 @@ final class ReadWriteOrderContract {
     }
     for (CompletableFuture<Boolean> loop : loops) {
       loop.get(10, TimeUnit.SECONDS);
+    }
+  }
+
+  @Test
+  void queuedReadersOfSeveralClients_acquireTogether() throws Exception {
+    List<LockClient> clients = IntStream.range(0, 5).mapToObj(client -> fixture.client()).toList();
+    assertAllHoldConcurrently(
+        clients.stream().map(client -> client.readWriteLock(fixture.name()).readLock()).toList());
+  }
+
+  @Test
+  void queuedReadersOfOneClient_acquireTogether() throws Exception {
+    DistributedLock reading = fixture.client().readWriteLock(fixture.name()).readLock();
+    assertAllHoldConcurrently(IntStream.range(0, 5).mapToObj(thread -> reading).toList());
+  }
+
+  /** Queues the readers behind a writer. Each releases only once all have acquired. */
+  private void assertAllHoldConcurrently(List<DistributedLock> readers) throws Exception {
+    CyclicBarrier all = new CyclicBarrier(readers.size());
+    List<CompletableFuture<Boolean>> reading = new ArrayList<>();
+    try (Lease writing = lock.writeLock().acquire(LONG)) {
+      for (DistributedLock reader : readers) {
+        reading.add(
+            fixture
+                .thread()
+                .start(
+                    () -> {
+                      reader.lock();
+                      try {
+                        all.await(10, TimeUnit.SECONDS);
+                      } finally {
+                        reader.unlock();
+                      }
+                    }));
+      }
+      fixture.awaitQueue(readers.size());
+      assertThat(writing.isHeld()).isTrue();
+    }
+    for (CompletableFuture<Boolean> result : reading) {
+      assertThat(result.get(10, TimeUnit.SECONDS)).isTrue();
     }
   }
 }

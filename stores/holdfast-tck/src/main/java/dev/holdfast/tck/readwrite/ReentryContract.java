@@ -14,7 +14,9 @@ import dev.holdfast.tck.Needs;
 import dev.holdfast.tck.fixture.ContractExtension;
 import dev.holdfast.tck.fixture.ContractFixture;
 import dev.holdfast.tck.fixture.TestThread;
+import dev.holdfast.tck.fixture.TestThread.ThrowingRunnable;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
@@ -75,6 +77,25 @@ final class ReentryContract {
     reading.unlock();
     assertCounts(0, 0);
     waiting.get(10, TimeUnit.SECONDS).close();
+  }
+
+  @Test
+  void readLockInsideTheWriteLock_isReportedAsHeld_andItsUnlockKeepsTheWriteLock() {
+    writing.lock();
+    reading.lock();
+    assertCounts(1, 1);
+    assertThat(List.of(reading, writing))
+        .allMatch(lock -> lock.isLocked() && lock.remaining().toNanos() > 0);
+    assertThat(List.of(other.readLock(), other.writeLock()))
+        .allMatch(
+            lock -> lock.isLocked() && !lock.isHeldByCurrentThread() && lock.getHoldCount() == 0);
+
+    reading.unlock();
+    assertOtherClient(false, false);
+
+    writing.unlock();
+    assertThat(other.readLock().isLocked()).isFalse();
+    assertOtherClient(true, true);
   }
 
   @Test
@@ -164,5 +185,43 @@ final class ReentryContract {
     reading.lock();
     assertThatThrownBy(() -> reading.acquire(LONG)).isInstanceOf(ReentrantWaitException.class);
     reading.unlock();
+  }
+
+  @Test
+  void upgrade_failsImmediately_insteadOfWaitingForItself() throws Exception {
+    reading.lock();
+    List<ThrowingRunnable> waits =
+        List.of(
+            writing::lock,
+            writing::lockInterruptibly,
+            () -> writing.tryLock(LONG),
+            () -> writing.tryLock(LONG, LONG),
+            () -> writing.fair().lock(),
+            () -> client.lock(fixture.name()).lock(),
+            () -> writing.acquire(LONG));
+    for (ThrowingRunnable wait : waits) {
+      assertThatThrownBy(wait::run)
+          .isInstanceOf(ReentrantWaitException.class)
+          .hasMessageContaining(fixture.name())
+          .hasMessageContaining("wait for itself");
+    }
+    assertThat(writing.tryLock()).isFalse();
+    assertThat(writing.tryLock(Duration.ZERO)).isFalse();
+    assertThat(writing.tryAcquire(Duration.ZERO)).isEmpty();
+    assertThat(reading.isHeldByCurrentThread()).isTrue();
+    assertThat(fixture.queueSize()).isZero();
+    reading.unlock();
+  }
+
+  @Test
+  void upgradeByTwoReaders_failsForBoth() throws Exception {
+    TestThread otherThread = fixture.thread();
+    reading.lock();
+    otherThread.run(reading::lock);
+    assertThatThrownBy(writing::lock).isInstanceOf(ReentrantWaitException.class);
+    assertThatThrownBy(() -> otherThread.run(writing::lock))
+        .isInstanceOf(ReentrantWaitException.class);
+    reading.unlock();
+    otherThread.run(reading::unlock);
   }
 }

@@ -23,7 +23,7 @@ import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** An interrupt or a break while permits are acquired loses none of them. */
+/** Interrupts and disconnects during an acquire neither leak permits nor exceed the capacity. */
 @ExtendWith(ContractExtension.class)
 @Needs({Capability.UNITS, Capability.QUEUE})
 final class AbortedAcquireContract {
@@ -32,12 +32,12 @@ final class AbortedAcquireContract {
   private static final int ROUNDS = 75;
   private static final Duration WAIT = Duration.ofSeconds(5);
 
-  /** Long enough for one too many to be met. */
+  /** Long enough to overlap with an excess holder. */
   private static final long WORK_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 
   private final ContractFixture fixture;
-  private final AtomicInteger inside = new AtomicInteger();
-  private final AtomicInteger mostInside = new AtomicInteger();
+  private final AtomicInteger holders = new AtomicInteger();
+  private final AtomicInteger maxHolders = new AtomicInteger();
   private final AtomicInteger interrupted = new AtomicInteger();
 
   AbortedAcquireContract(ContractFixture fixture) {
@@ -45,26 +45,26 @@ final class AbortedAcquireContract {
   }
 
   @Test
-  void interruptsAndBreaks_loseNoPermit_andLetNobodyInBeside() throws Exception {
+  void interruptsAndDisconnects_preserveTheNumberOfPermits() throws Exception {
     FaultyNetwork network = fixture.network();
     DistributedSemaphore semaphore = fixture.client(network).semaphore(fixture.name());
-    DistributedSemaphore steady = fixture.client().semaphore(fixture.name());
-    steady.trySetPermits(PERMITS);
+    DistributedSemaphore direct = fixture.client().semaphore(fixture.name());
+    direct.trySetPermits(PERMITS);
     List<TestThread> threads = new ArrayList<>();
     List<CompletableFuture<Boolean>> runs = new ArrayList<>();
     for (int i = 0; i < 4; i++) {
       TestThread thread = fixture.thread();
       threads.add(thread);
-      runs.add(thread.start(() -> acquireOften(semaphore)));
+      runs.add(thread.start(() -> acquireRepeatedly(semaphore)));
     }
     Random random = new Random(100);
-    AtomicInteger disturbances = new AtomicInteger();
+    AtomicInteger polls = new AtomicInteger();
     await("all rounds")
         .atMost(Duration.ofSeconds(60))
         .until(
             () -> {
               threads.get(random.nextInt(threads.size())).interrupt();
-              if (disturbances.incrementAndGet() % 40 == 0) {
+              if (polls.incrementAndGet() % 40 == 0) {
                 network.store().disconnect(Duration.ofMillis(20));
               }
               return runs.stream().allMatch(CompletableFuture::isDone);
@@ -72,23 +72,23 @@ final class AbortedAcquireContract {
     for (CompletableFuture<Boolean> run : runs) {
       run.get(1, TimeUnit.SECONDS);
     }
-    await("all permits to be free").until(() -> steady.availablePermits() == PERMITS);
-    assertThat(mostInside.get()).isBetween(1, PERMITS);
+    await("all permits to be free").until(() -> direct.availablePermits() == PERMITS);
+    assertThat(maxHolders.get()).isBetween(1, PERMITS);
     assertThat(interrupted.get()).isPositive();
   }
 
-  private void acquireOften(DistributedSemaphore semaphore) {
+  private void acquireRepeatedly(DistributedSemaphore semaphore) {
     for (int round = 0; round < ROUNDS; round++) {
       try (Permits permit = semaphore.acquire(1, WAIT)) {
-        mostInside.accumulateAndGet(inside.incrementAndGet(), Math::max);
+        maxHolders.accumulateAndGet(holders.incrementAndGet(), Math::max);
         assertThat(permit.count()).isEqualTo(1);
         LockSupport.parkNanos(WORK_NANOS);
-        inside.decrementAndGet();
+        holders.decrementAndGet();
       } catch (InterruptedException stopped) {
-        // What is tried: the next round must find every permit.
+        // Expected; the test checks that no permit leaked.
         interrupted.incrementAndGet();
-      } catch (RuntimeException broken) {
-        assertThat(broken).isInstanceOf(LockFailure.class);
+      } catch (RuntimeException failure) {
+        assertThat(failure).isInstanceOf(LockFailure.class);
       }
     }
   }

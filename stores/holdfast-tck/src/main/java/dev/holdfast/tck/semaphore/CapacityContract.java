@@ -36,7 +36,10 @@ final class CapacityContract {
   CapacityContract(ContractFixture fixture) {
     this.fixture = fixture;
     this.semaphore = fixture.client().semaphore(fixture.name());
-    this.other = fixture.client().semaphore(fixture.name());
+    // With a long TTL, a waiter that depended on polling instead of a notification would time out.
+    boolean notifies = fixture.store().capabilities().contains(Capability.HANDOFF_MESSAGE);
+    Duration ttl = notifies ? ContractFixture.LONG_TTL : ContractFixture.DEFAULT_TTL;
+    this.other = fixture.client(options -> options.sessionTtl(ttl)).semaphore(fixture.name());
   }
 
   private CompletableFuture<Permits> enqueueWaiter(int permits) {
@@ -74,7 +77,12 @@ final class CapacityContract {
     assertThat(semaphore.trySetPermits(2)).isTrue();
     assertThat(other.trySetPermits(5)).isFalse();
     assertThat(other.availablePermits()).isEqualTo(2);
-    other.acquire(2).close();
+    try (Permits all = other.acquire(2)) {
+      assertThat(other.trySetPermits(2)).as("while all are held").isFalse();
+      assertThat(semaphore.trySetPermits(5)).isFalse();
+      assertThat(semaphore.availablePermits()).isZero();
+      assertThat(all.isHeld()).isTrue();
+    }
     assertThat(fixture.client().semaphore(fixture.name()).availablePermits()).isEqualTo(2);
   }
 
@@ -84,7 +92,9 @@ final class CapacityContract {
     try (Permits one = semaphore.acquire()) {
       CompletableFuture<Permits> waiting = enqueueWaiter(1);
       assertThat(semaphore.addPermits(2)).isEqualTo(3);
-      waiting.get(10, TimeUnit.SECONDS).close();
+      try (Permits added = waiting.get(10, TimeUnit.SECONDS)) {
+        assertThat(added.isHeld()).isTrue();
+      }
       assertThat(one.isHeld()).isTrue();
     }
     assertThat(semaphore.availablePermits()).isEqualTo(3);

@@ -181,6 +181,7 @@ final class PermitsAcquireContract {
           .satisfies(
               holder -> {
                 assertThat(holder.units()).isEqualTo(2);
+                assertThat(holder.remaining()).isPositive();
                 assertThat(holder.party().note()).isEqualTo("a note");
               });
       assertThat(view.queue())

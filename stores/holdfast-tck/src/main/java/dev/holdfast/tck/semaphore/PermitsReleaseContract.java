@@ -14,6 +14,7 @@ import dev.holdfast.tck.Needs;
 import dev.holdfast.tck.fault.FaultyNetwork;
 import dev.holdfast.tck.fixture.ContractExtension;
 import dev.holdfast.tck.fixture.ContractFixture;
+import dev.holdfast.tck.fixture.TestThread;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -179,5 +180,46 @@ final class PermitsReleaseContract {
     }
     assertThat(maxHeld.get()).isBetween(1, 4);
     assertThat(semaphore.availablePermits()).isEqualTo(4);
+  }
+
+  @Test
+  void releasingExpiredPermits_reportsTheLoss_andAddsNone() throws Exception {
+    DistributedSemaphore bounded = semaphore.leaseTime(Duration.ofMillis(200));
+    List<Permits> expired = List.of(bounded.acquire(), bounded.acquire());
+    List<Permits> kept = List.of(semaphore.acquire(), semaphore.acquire());
+    await("two permits to expire").until(() -> expired.stream().noneMatch(Permits::isHeld));
+
+    for (Permits lost : expired) {
+      assertThatThrownBy(lost::release)
+          .isInstanceOf(LockLostException.class)
+          .hasMessageContaining(fixture.name());
+    }
+    // The store may expire them a little later than the client does.
+    await("the expired permits to be free").until(() -> semaphore.availablePermits() == 2);
+    kept.forEach(Permits::release);
+    assertThat(semaphore.availablePermits()).isEqualTo(4);
+    for (Permits released : List.of(expired.get(0), kept.get(0))) {
+      assertThatThrownBy(released::release).isInstanceOf(NotHeldException.class);
+    }
+    assertThat(semaphore.availablePermits()).isEqualTo(4);
+  }
+
+  @Test
+  void secondRelease_throwsNotHeldException_andCloseDoesNothing() throws Exception {
+    Permits permit = semaphore.acquire();
+    permit.release();
+
+    TestThread otherThread = fixture.thread();
+    assertThatThrownBy(() -> otherThread.run(permit::release)).isInstanceOf(NotHeldException.class);
+    assertThatThrownBy(() -> permit.release(1)).isInstanceOf(NotHeldException.class);
+    permit.close();
+    otherThread.run(permit::close);
+
+    assertThat(semaphore.availablePermits()).isEqualTo(4);
+    try (Permits all = semaphore.tryAcquire(4).orElseThrow()) {
+      assertThat(semaphore.tryAcquire()).isEmpty();
+      assertThatThrownBy(permit::release).isInstanceOf(NotHeldException.class);
+      assertThat(all.isHeld()).isTrue();
+    }
   }
 }
