@@ -8,6 +8,7 @@ import dev.holdfast.DistributedLock;
 import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
 import dev.holdfast.LockLostException;
+import dev.holdfast.ReleaseUnknownException;
 import dev.holdfast.tck.fault.FaultyNetwork;
 import dev.holdfast.tck.fixture.ContractExtension;
 import dev.holdfast.tck.fixture.ContractFixture;
@@ -134,8 +135,8 @@ final class RenewalContract {
     try {
       lock.lockInterruptibly();
       lock.unlock();
-    } catch (InterruptedException | LockLostException expected) {
-      // A machine that stalls for a TTL loses the lease, which must not be renewed either.
+    } catch (InterruptedException | LockLostException | ReleaseUnknownException expected) {
+      // A stalled machine can lose the lease or time out its release. Neither may leave a record.
     }
   }
 }
