@@ -372,6 +372,16 @@
                 </artifactItem>
                 <artifactItem>
                   <groupId>org.springframework</groupId>
+                  <artifactId>spring-orm</artifactId>
+                  <version>${spring.version}</version>
+                </artifactItem>
+                <artifactItem>
+                  <groupId>jakarta.persistence</groupId>
+                  <artifactId>jakarta.persistence-api</artifactId>
+                  <version>3.1.0</version>
+                </artifactItem>
+                <artifactItem>
+                  <groupId>org.springframework</groupId>
                   <artifactId>spring-test</artifactId>
                   <version>${spring.version}</version>
                 </artifactItem>

@@ -10,17 +10,19 @@ import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.Statement;
+import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.Parameter;
 import org.junit.jupiter.params.ParameterizedClass;
-import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /** Each version reads the other's guard data and rejects tokens that the other has superseded. */
 @Tag("slow")
-@ParameterizedClass(name = "created by {0}")
-@EnumSource(Version.class)
+@ParameterizedClass(name = "created by {0}, shared with {1}")
+@MethodSource("pairs")
 class GuardDataTest {
 
   /** Beyond what a double holds exactly, as real tokens are. */
@@ -30,7 +32,15 @@ class GuardDataTest {
     String with(GuardedWrites guards, long token) throws Exception;
   }
 
-  @Parameter Version creator;
+  @Parameter(0)
+  Version creator;
+
+  @Parameter(1)
+  Version other;
+
+  static Stream<Object[]> pairs() {
+    return Version.pairsSince(Version.V0_1).map(List::toArray);
+  }
 
   @Test
   void file(@TempDir Path folder) throws Exception {
@@ -64,7 +74,7 @@ class GuardDataTest {
 
   private void alternate(Write write) throws Exception {
     assertThat(write.with(creator.guards(), TOKEN)).isEqualTo("0");
-    takeOver(creator.other(), write, TOKEN);
+    takeOver(other, write, TOKEN);
     takeOver(creator, write, TOKEN + 1);
   }
 

@@ -7,18 +7,18 @@ import java.time.Duration;
 public final class JobProcess {
 
   static final Duration TTL = Duration.ofSeconds(5);
-  static final String OUTLASTED = "-outlasted";
+  static final String SHORT_HOLD_SUFFIX = "-short";
 
   private JobProcess() {}
 
   /**
    * Prints {@code ready} when it holds both locks.
    *
-   * @param arguments the store's address and a lock name
+   * @param arguments the store's address, a lock name and a {@link Version}
    */
   public static void main(String[] arguments) throws Exception {
-    LockClient client = LockClient.connect(arguments[0]);
-    client.lock(arguments[1] + OUTLASTED).atLeast(Duration.ofMillis(1)).lock();
+    LockClient client = Version.valueOf(arguments[2]).connect(arguments[0]);
+    client.lock(arguments[1] + SHORT_HOLD_SUFFIX).atLeast(Duration.ofMillis(1)).lock();
     client.lock(arguments[1]).atLeast(Duration.ofDays(400)).lock();
     System.out.println("ready");
     Thread.currentThread().join();

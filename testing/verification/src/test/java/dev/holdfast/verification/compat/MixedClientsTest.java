@@ -19,6 +19,7 @@ import dev.holdfast.testing.process.LineProcess;
 import dev.holdfast.testing.server.EtcdServer;
 import dev.holdfast.testing.server.RawRedis;
 import dev.holdfast.testing.server.RedisServer;
+import dev.holdfast.testing.server.ZooKeeperNode;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -33,30 +34,40 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** A client of the last release and a current one share a store, as in a rolling upgrade. */
+/** A client of a release and a current one share a store, as in a rolling upgrade. */
 @Tag("slow")
 class MixedClientsTest {
 
   enum Store {
-    REDIS,
-    PLAIN,
-    REDLOCK,
-    ETCD
+    REDIS(Version.V0_1),
+    PLAIN(Version.V0_1),
+    REDLOCK(Version.V0_1),
+    REDISSON_LAYOUT(Version.V0_2),
+    ETCD(Version.V0_1),
+    CONCURRENCY_LAYOUT(Version.V0_1),
+    ZOOKEEPER(Version.V0_2),
+    CURATOR_LAYOUT(Version.V0_2);
+
+    private final Version since;
+
+    Store(Version since) {
+      this.since = since;
+    }
   }
 
-  private static final Duration PATIENCE = Duration.ofSeconds(30);
+  private static final Duration WAIT = Duration.ofSeconds(30);
 
-  /** The TTL puts the fallback poll beyond the patience, so that a missed notification fails. */
+  /** The TTL puts the fallback poll beyond {@link #WAIT}, so that a missed notification fails. */
   private static final String OPTIONS = "?ttl=10m&timeout=30s&connectTimeout=1m";
 
   private static final List<RedisServer> REDIS = new ArrayList<>();
   private static EtcdServer etcd;
+  private static ZooKeeperNode zooKeeper;
 
   private final String name = UUID.randomUUID().toString();
   private final List<LockClient> clients = new ArrayList<>();
@@ -77,6 +88,9 @@ class MixedClientsTest {
     if (etcd != null) {
       etcd.close();
     }
+    if (zooKeeper != null) {
+      zooKeeper.close();
+    }
   }
 
   @AfterEach
@@ -85,33 +99,48 @@ class MixedClientsTest {
   }
 
   static Stream<Arguments> allStores() {
-    return bothWays(Store.values());
+    return pairs(Store.values());
   }
 
-  static Stream<Arguments> storesWithQueues() {
-    return bothWays(Store.REDIS, Store.ETCD);
+  static Stream<Arguments> storesWithEveryPrimitive() {
+    return pairs(Store.REDIS, Store.ETCD, Store.ZOOKEEPER);
   }
 
-  private static Stream<Arguments> bothWays(Store... stores) {
+  /** Release 0.1 cannot set a minimum hold, but must respect one. */
+  static Stream<Arguments> minimumHolds() {
+    return allStores().filter(arguments -> arguments.get()[1] != Version.V0_1);
+  }
+
+  /** The stores that keep a minimum hold after a crash, and that can revoke it. */
+  static Stream<Arguments> storedMinimumHolds() {
+    return storesWithEveryPrimitive().filter(arguments -> arguments.get()[1] != Version.V0_1);
+  }
+
+  private static Stream<Arguments> pairs(Store... stores) {
     return Stream.of(stores)
-        .flatMap(store -> Stream.of(Version.values()).map(first -> Arguments.of(store, first)));
+        .flatMap(
+            store ->
+                Version.pairsSince(store.since)
+                    .map(pair -> Arguments.of(store, pair.get(0), pair.get(1))));
   }
 
-  @Test
-  void releasedClient_seesOnlyItsOwnClassesAndScripts() throws Exception {
-    ClassLoader loader = Version.RELEASED.load(LockClient.class).getClassLoader();
+  @ParameterizedTest
+  @EnumSource(names = "CURRENT", mode = EnumSource.Mode.EXCLUDE)
+  void clientOfARelease_seesOnlyItsOwnClassesAndScripts(Version version) throws Exception {
+    ClassLoader loader = version.load(LockClient.class).getClassLoader();
     for (String file :
         List.of("dev/holdfast/LockClient.class", "dev/holdfast/redis/script/take-plain-2.lua")) {
       assertThat(loader.resources(file))
-          .containsExactly(Release.classes().resolve(file).toUri().toURL());
+          .containsExactly(version.release().classes().resolve(file).toUri().toURL());
     }
   }
 
   @ParameterizedTest
   @MethodSource("allStores")
-  void lock_excludes_andIsHandedOffWithRisingTokens(Store store, Version first) throws Exception {
-    connect(store, first);
-    Lease held = a.lock(name).acquire(PATIENCE);
+  void lock_excludes_andIsHandedOffWithRisingTokens(Store store, Version first, Version second)
+      throws Exception {
+    connect(store, first, second);
+    Lease held = a.lock(name).acquire(WAIT);
     for (DistributedLock next :
         List.of(b.lock(name), a.lock(name).leaseTime(Duration.ofMinutes(5)), b.lock(name))) {
       awaitWaiters(store, 0);
@@ -123,9 +152,10 @@ class MixedClientsTest {
   }
 
   @ParameterizedTest
-  @EnumSource
-  void contendedLock_hasOneHolderAtATime(Store store) throws Exception {
-    connect(store, Version.RELEASED);
+  @MethodSource("allStores")
+  void contendedLock_hasOneHolderAtATime(Store store, Version first, Version second)
+      throws Exception {
+    connect(store, first, second);
     AtomicLong lastToken = new AtomicLong();
     ExecutorService threads = Executors.newCachedThreadPool();
     try {
@@ -143,7 +173,7 @@ class MixedClientsTest {
 
   private static Void contend(DistributedLock lock, AtomicLong lastToken) throws Exception {
     for (int round = 0; round < 25; round++) {
-      try (Lease lease = lock.acquire(PATIENCE)) {
+      try (Lease lease = lock.acquire(WAIT)) {
         assertThat(lastToken.getAndSet(lease.fencingToken())).isLessThan(lease.fencingToken());
         // A round trip, during which a second holder would replace the token.
         assertThat(lock.isLocked()).isTrue();
@@ -154,27 +184,27 @@ class MixedClientsTest {
   }
 
   @ParameterizedTest
-  @MethodSource("storesWithQueues")
-  void readersShare_andWritersExclude(Store store, Version first) throws Exception {
-    connect(store, first);
+  @MethodSource("storesWithEveryPrimitive")
+  void readersShare_andWritersExclude(Store store, Version first, Version second) throws Exception {
+    connect(store, first, second);
     DistributedReadWriteLock ofA = a.readWriteLock(name);
     DistributedReadWriteLock ofB = b.readWriteLock(name);
-    Lease reader = ofA.readLock().acquire(PATIENCE);
+    Lease reader = ofA.readLock().acquire(WAIT);
     ofB.readLock().acquire(ZERO).close();
     Lease writer = handOff(store, reader, ofB.writeLock());
     handOff(store, writer, ofA.readLock()).close();
   }
 
   @ParameterizedTest
-  @MethodSource("storesWithQueues")
-  void semaphore_sharesPermits_whileTheirNumberChanges(Store store, Version first)
+  @MethodSource("storesWithEveryPrimitive")
+  void semaphore_sharesPermits_whileTheirNumberChanges(Store store, Version first, Version second)
       throws Exception {
-    connect(store, first);
+    connect(store, first, second);
     DistributedSemaphore ofA = a.semaphore(name);
     DistributedSemaphore ofB = b.semaphore(name);
     assertThat(ofA.trySetPermits(3)).isTrue();
     assertThat(ofB.trySetPermits(9)).isFalse();
-    Permits heldByA = ofA.acquire(2, PATIENCE);
+    Permits heldByA = ofA.acquire(2, WAIT);
     assertThat(ofB.availablePermits()).isEqualTo(1);
     assertThat(ofB.tryAcquire(2)).isEmpty();
 
@@ -201,9 +231,10 @@ class MixedClientsTest {
   }
 
   @ParameterizedTest
-  @MethodSource("storesWithQueues")
-  void latch_isCountedDownByBoth_andWakesTheOther(Store store, Version first) throws Exception {
-    connect(store, first);
+  @MethodSource("storesWithEveryPrimitive")
+  void latch_isCountedDownByBoth_andWakesTheOther(Store store, Version first, Version second)
+      throws Exception {
+    connect(store, first, second);
     DistributedCountDownLatch ofA = a.countDownLatch(name);
     DistributedCountDownLatch ofB = b.countDownLatch(name);
     assertThat(ofA.trySetCount(2)).isTrue();
@@ -219,16 +250,17 @@ class MixedClientsTest {
   }
 
   @ParameterizedTest
-  @MethodSource("storesWithQueues")
-  void storedState_outlivesTheClientThatWroteIt(Store store, Version first) throws Exception {
+  @MethodSource("storesWithEveryPrimitive")
+  void storedState_outlivesTheClientThatWroteIt(Store store, Version first, Version second)
+      throws Exception {
     long token;
     try (LockClient before = first.connect(uri(store));
-        Lease lease = before.lock(name).acquire(PATIENCE)) {
+        Lease lease = before.lock(name).acquire(WAIT)) {
       token = lease.fencingToken();
       assertThat(before.semaphore(name + "-permits").trySetPermits(7)).isTrue();
       assertThat(before.countDownLatch(name + "-latch").trySetCount(5)).isTrue();
     }
-    try (LockClient after = first.other().connect(uri(store));
+    try (LockClient after = second.connect(uri(store));
         Lease lease = after.lock(name).acquire(ZERO)) {
       assertThat(lease.fencingToken()).isGreaterThan(token);
       assertThat(after.semaphore(name + "-permits").availablePermits()).isEqualTo(7);
@@ -237,37 +269,44 @@ class MixedClientsTest {
   }
 
   @ParameterizedTest
-  @EnumSource
-  void minimumHold_delaysAReleasedWaiter_afterItsClientClosed(Store store) throws Exception {
-    connect(store, Version.CURRENT);
+  @MethodSource("minimumHolds")
+  void minimumHold_delaysAWaiterOfAnotherVersion(Store store, Version first, Version second)
+      throws Exception {
+    connect(store, first, second);
     Duration minimum = Duration.ofSeconds(2);
     long start = System.nanoTime();
-    a.lock(name).atLeast(minimum).acquire(PATIENCE);
-    Future<Lease> waiting = b.lock(name).acquireAsync(PATIENCE);
+    Lease held = a.lock(name).atLeast(minimum).acquire(WAIT);
+    Future<Lease> waiting = b.lock(name).acquireAsync(WAIT);
     awaitWaiters(store, 1);
-    a.close();
+    if (store == Store.CONCURRENCY_LAYOUT || store == Store.CURATOR_LAYOUT) {
+      // These layouts keep a minimum hold only while its client is open.
+      held.close();
+    } else {
+      a.close();
+    }
     get(waiting).close();
     assertThat(Duration.ofNanos(System.nanoTime() - start)).isGreaterThanOrEqualTo(minimum);
   }
 
   @ParameterizedTest
-  @EnumSource(names = {"REDIS", "ETCD"})
-  void minimumHold_outlivesAKillInMidJob_untilItIsRevoked(Store store) throws Exception {
-    connect(store, Version.RELEASED);
-    Lease first = a.lock(name).fair().acquire(PATIENCE);
+  @MethodSource("storedMinimumHolds")
+  void minimumHold_outlivesItsKilledProcess_untilItIsRevoked(
+      Store store, Version killed, Version waiter) throws Exception {
+    connect(store, waiter, Version.CURRENT);
+    Lease first = a.lock(name).fair().acquire(WAIT);
     String uri = uri(store).replace("ttl=10m", "ttl=" + JobProcess.TTL.toSeconds() + "s");
     Future<Lease> waiting;
-    try (LineProcess job = ChildJvm.of(JobProcess.class, uri, name).withClassArchive().start()) {
-      await().atMost(PATIENCE.multipliedBy(3)).until(() -> waiters(store) == 1);
+    try (LineProcess job = ChildJvm.of(JobProcess.class, uri, name, killed.name()).start()) {
+      await().atMost(WAIT.multipliedBy(3)).until(() -> waiters(store) == 1);
       waiting = a.lock(name).fair().acquireAsync(Duration.ofMinutes(5));
       awaitWaiters(store, 2);
       first.close();
-      job.await("ready", PATIENCE);
+      job.await("ready", WAIT);
       assertThat(a.lock(name).isLocked()).isTrue();
       job.kill();
     }
     // Succeeds once the killed process's session has expired.
-    a.lock(name + JobProcess.OUTLASTED).acquire(PATIENCE).close();
+    a.lock(name + JobProcess.SHORT_HOLD_SUFFIX).acquire(WAIT).close();
     assertThat(a.lock(name).tryAcquire(ZERO)).isEmpty();
     assertThat(a.lock(name).remaining()).isGreaterThan(Duration.ofDays(399));
     assertThat(waiting).isNotDone();
@@ -294,11 +333,11 @@ class MixedClientsTest {
   }
 
   private void awaitWaiters(Store store, long count) {
-    await().atMost(PATIENCE).pollDelay(ZERO).until(() -> waiters(store) == count);
+    await().atMost(WAIT).pollDelay(ZERO).until(() -> waiters(store) == count);
   }
 
   private long waiters(Store store) {
-    if (store == Store.REDIS || store == Store.ETCD) {
+    if (store != Store.PLAIN && store != Store.REDLOCK) {
       return current.inspect(name).stream().mapToLong(view -> view.queue().size()).sum();
     }
     try (RawRedis raw = REDIS.get(0).raw()) {
@@ -306,29 +345,44 @@ class MixedClientsTest {
     }
   }
 
-  private void connect(Store store, Version first) throws Exception {
+  private void connect(Store store, Version first, Version second) throws Exception {
     a = first.connect(uri(store));
     clients.add(a);
-    b = first.other().connect(uri(store));
+    b = second.connect(uri(store));
     clients.add(b);
     current = first == Version.CURRENT ? a : b;
   }
 
   private static String uri(Store store) {
-    if (store == Store.ETCD && etcd == null) {
-      etcd = EtcdServer.start();
-    }
     List<String> nodes = REDIS.stream().map(node -> node.host() + ":" + node.port()).toList();
     return switch (store) {
       case REDIS -> "redis://" + nodes.get(0) + OPTIONS;
       case PLAIN -> "redis-plain://" + nodes.get(0) + OPTIONS;
       case REDLOCK ->
           "redlock://" + String.join(",", nodes) + OPTIONS + "&longestTtl=0s&nodeTimeout=10s";
-      case ETCD -> "etcd://" + etcd.hostAndPort() + OPTIONS;
+      case REDISSON_LAYOUT -> uri(Store.REDIS) + "&layout=redisson";
+      case ETCD -> "etcd://" + etcd().hostAndPort() + OPTIONS;
+      case CONCURRENCY_LAYOUT -> uri(Store.ETCD) + "&layout=concurrency";
+      case ZOOKEEPER -> "zookeeper://" + zooKeeper().hostAndPort() + OPTIONS;
+      case CURATOR_LAYOUT -> uri(Store.ZOOKEEPER) + "&layout=curator&prefix=curator";
     };
   }
 
+  private static EtcdServer etcd() {
+    if (etcd == null) {
+      etcd = EtcdServer.start();
+    }
+    return etcd;
+  }
+
+  private static ZooKeeperNode zooKeeper() {
+    if (zooKeeper == null) {
+      zooKeeper = ZooKeeperNode.start();
+    }
+    return zooKeeper;
+  }
+
   private static <T> T get(Future<T> future) throws Exception {
-    return future.get(PATIENCE.toSeconds(), TimeUnit.SECONDS);
+    return future.get(WAIT.toSeconds(), TimeUnit.SECONDS);
   }
 }

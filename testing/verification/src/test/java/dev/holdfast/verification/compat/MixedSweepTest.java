@@ -13,21 +13,24 @@ import java.time.Duration;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
 
-/** Released clients do not maintain the index of the Redis sweep; their locks must survive it. */
+/** The Redis sweep spares the locks of other versions. Release 0.1 does not maintain its index. */
 @Tag("slow")
 class MixedSweepTest {
 
-  @Test
-  void sweep_keepsTheLockOfAReleasedClient() throws Exception {
+  @ParameterizedTest
+  @CsvSource({"V0_1, CURRENT", "V0_2, CURRENT", "CURRENT, V0_2"})
+  void sweep_keepsTheLockOfAnotherVersion(Version holding, Version sweeping) throws Exception {
     SteppableClock.assumeAvailable();
     try (RedisServer server = RedisServer.builder().steppableClock().start();
         RawRedis redis = server.raw();
-        LockClient released = Version.RELEASED.connect(uri(server));
+        LockClient holder = holding.connect(uri(server));
         LockClient current = LockClient.connect(uri(server))) {
       Lease first = current.lock("k").acquire(ZERO);
-      Future<Lease> waiting = released.lock("k").acquireAsync();
+      Future<Lease> waiting = holder.lock("k").acquireAsync();
       await().until(() -> current.lock("k").inspect().queue().size() == 1);
       first.close();
       // Closing the lease throws if its record was removed.
@@ -35,7 +38,7 @@ class MixedSweepTest {
         Object indexed = indexEntry(redis);
         assertThat(indexed).isNotNull();
         server.stepClock(Duration.ofMinutes(2));
-        try (LockClient sweeper = LockClient.connect(uri(server))) {
+        try (LockClient sweeper = sweeping.connect(uri(server))) {
           sweeper.lock("opens-a-session").acquire(ZERO).close();
           await().until(() -> !indexed.equals(indexEntry(redis)));
           assertThat(sweeper.lock("k").tryAcquire(ZERO)).isEmpty();
@@ -44,22 +47,23 @@ class MixedSweepTest {
     }
   }
 
-  @Test
-  void closeWithManyLocks_servesReleasedWaiters() throws Exception {
+  @ParameterizedTest
+  @EnumSource(names = "CURRENT", mode = EnumSource.Mode.EXCLUDE)
+  void closeWithManyLocks_grantsToWaitersOfARelease(Version release) throws Exception {
     try (RedisServer server = RedisServer.start();
-        LockClient released = Version.RELEASED.connect(uri(server));
+        LockClient older = release.connect(uri(server));
         LockClient current = LockClient.connect(uri(server))) {
       for (int i = 0; i < 1100; i++) {
         var unused = current.lock("k" + i).acquire(ZERO);
       }
-      Future<Lease> queued = released.lock("k0").acquireAsync();
+      Future<Lease> queued = older.lock("k0").acquireAsync();
       await().until(() -> current.lock("k0").inspect().queue().size() == 1);
-      Future<Lease> racing = released.lock("k1").acquireAsync();
+      Future<Lease> racing = older.lock("k1").acquireAsync();
       current.close();
       // The TTL puts the fallback poll beyond these waits.
       queued.get(30, TimeUnit.SECONDS).close();
       racing.get(30, TimeUnit.SECONDS).close();
-      assertThat(released.lock("k2").tryAcquire(ZERO)).isPresent();
+      assertThat(older.lock("k2").tryAcquire(ZERO)).isPresent();
     }
   }
 

@@ -24,9 +24,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Programs written against the last release still link and compile, according to japicmp. */
+/** Programs written against each release still link and compile, according to japicmp. */
 @Tag("slow")
 class PublicApiTest {
 
@@ -53,10 +54,11 @@ class PublicApiTest {
 
   @TempDir Path folder;
 
-  @Test
-  void currentApi_isBinaryAndSourceCompatible() throws Exception {
+  @ParameterizedTest
+  @EnumSource
+  void currentApi_isBinaryAndSourceCompatible(Release release) throws Exception {
     List<JApiClass> api =
-        compare(Release.classes(), ClassPath.modules(), ClassPath.compileLibraries());
+        compare(release.classes(), ClassPath.modules(), ClassPath.compileLibraries());
     assertThat(api)
         .filteredOn(type -> type.getChangeStatus() != JApiChangeStatus.NEW)
         .extracting(PublicApiTest::packageOf)

@@ -17,6 +17,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import javax.tools.JavaCompiler;
@@ -24,11 +25,12 @@ import javax.tools.StandardJavaFileManager;
 import javax.tools.StandardLocation;
 import javax.tools.ToolProvider;
 
-/** Builds the last release from git history, with javac alone, against the current libraries. */
-final class Release {
+/** A release, built from git history with javac alone, against the current libraries. */
+enum Release {
+  V0_1("dfd9a7705b277ab1ec478b0661cb453a5c96c7d5"),
+  V0_2("7b93e17bb7c485799d485cc9024f03fe32da02dd", "holdfast-zookeeper/src/main");
 
-  private static final String COMMIT = "dfd9a7705b277ab1ec478b0661cb453a5c96c7d5";
-
+  /** The sources that every release has, at the paths that they had then. */
   private static final List<String> SOURCES =
       List.of(
           "holdfast-core/src/main",
@@ -44,17 +46,33 @@ final class Release {
 
   private static final Path CACHE = Path.of("target/compat").toAbsolutePath();
 
-  private Release() {}
+  private final String commit;
+
+  @SuppressWarnings("ImmutableEnumChecker") // Unmodifiable.
+  private final List<String> laterSources;
+
+  Release(String commit, String... laterSources) {
+    this.commit = commit;
+    this.laterSources = List.of(laterSources);
+  }
 
   /** The directory of its classes and resources. Skips the calling test without git history. */
-  static synchronized Path classes() throws IOException, InterruptedException {
-    Path classes = CACHE.resolve(COMMIT + "-" + Integer.toHexString(SOURCES.hashCode()));
+  Path classes() throws IOException, InterruptedException {
+    // A file lock excludes only other JVMs.
+    synchronized (Release.class) {
+      return buildIfAbsent();
+    }
+  }
+
+  private Path buildIfAbsent() throws IOException, InterruptedException {
+    Path classes =
+        CACHE.resolve(commit + "-" + Integer.toHexString(Objects.hash(SOURCES, laterSources)));
     Files.createDirectories(CACHE);
     // Test classes run in several JVMs at once.
     try (FileChannel channel = FileChannel.open(CACHE.resolve("lock"), CREATE, WRITE);
         FileLock lock = channel.lock()) {
       if (!Files.exists(classes)) {
-        assumeTrue(inHistory(), "Compatibility not checked: git history has no commit " + COMMIT);
+        assumeTrue(inHistory(), "Compatibility not checked: git history has no commit " + commit);
         Path partial = Files.createTempDirectory(CACHE, "partial");
         build(partial);
         Files.move(partial, classes);
@@ -63,18 +81,19 @@ final class Release {
     return classes;
   }
 
-  private static boolean inHistory() throws InterruptedException {
+  private boolean inHistory() throws InterruptedException {
     try {
-      return git(List.of("cat-file", "-e", COMMIT));
+      return git(List.of("cat-file", "-e", commit));
     } catch (IOException gitIsNotInstalled) {
       return false;
     }
   }
 
-  private static void build(Path classes) throws IOException, InterruptedException {
+  private void build(Path classes) throws IOException, InterruptedException {
     Path archive = CACHE.resolve("sources.zip");
-    List<String> command = new ArrayList<>(List.of("archive", "-o", archive.toString(), COMMIT));
+    List<String> command = new ArrayList<>(List.of("archive", "-o", archive.toString(), commit));
     command.addAll(SOURCES);
+    command.addAll(laterSources);
     assertThat(git(command)).as(Files.readString(CACHE.resolve("git.log"))).isTrue();
     try (FileSystem zip = FileSystems.newFileSystem(archive);
         Stream<Path> files = Files.walk(zip.getPath("/"))) {

@@ -15,16 +15,21 @@ import java.net.URL;
 import java.net.URLClassLoader;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.EnumSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 
 /**
- * The two versions that run side by side. The release has a class loader that sees no current
- * module; proxies expose its objects through the current interfaces. Arguments must be JDK types.
+ * The versions that run side by side. Each release has a class loader that sees no current module;
+ * proxies expose its objects through the current interfaces. Arguments must be JDK types.
  */
 enum Version {
-  RELEASED,
+  V0_1,
+  V0_2,
   CURRENT;
 
   private static final List<Class<?>> ADAPTED =
@@ -39,10 +44,18 @@ enum Version {
           GuardedWrites.class);
 
   // Guarded by Version.class.
-  private static ClassLoader released;
+  private static final Map<Release, ClassLoader> LOADERS = new EnumMap<>(Release.class);
 
-  Version other() {
-    return this == RELEASED ? CURRENT : RELEASED;
+  /** Each release from {@code oldest} on, paired with the current version in both orders. */
+  static Stream<List<Version>> pairsSince(Version oldest) {
+    return EnumSet.range(oldest, CURRENT).stream()
+        .filter(version -> version != CURRENT)
+        .flatMap(release -> Stream.of(List.of(release, CURRENT), List.of(CURRENT, release)));
+  }
+
+  /** Fails for {@link #CURRENT}. */
+  Release release() {
+    return Release.valueOf(name());
   }
 
   LockClient connect(String uri) throws Exception {
@@ -65,26 +78,27 @@ enum Version {
   /** This version's class of the same name. */
   Class<?> load(Class<?> type) {
     try {
-      return this == CURRENT ? type : releasedLoader().loadClass(type.getName());
+      return this == CURRENT ? type : loaderOf(release()).loadClass(type.getName());
     } catch (IOException | InterruptedException | ClassNotFoundException failure) {
-      throw new IllegalStateException("Cannot load the released " + type, failure);
+      throw new IllegalStateException("Cannot load " + type + " of " + this, failure);
     }
   }
 
-  private static synchronized ClassLoader releasedLoader()
+  private static synchronized ClassLoader loaderOf(Release release)
       throws IOException, InterruptedException {
-    if (released == null) {
-      List<Path> entries = new ArrayList<>(List.of(Release.classes(), ClassPath.tests()));
+    if (!LOADERS.containsKey(release)) {
+      List<Path> entries = new ArrayList<>(List.of(release.classes(), ClassPath.tests()));
       entries.addAll(ClassPath.libraries());
       List<URL> urls = new ArrayList<>();
       for (Path entry : entries) {
         urls.add(entry.toUri().toURL());
       }
-      released =
+      LOADERS.put(
+          release,
           new URLClassLoader(
-              "released", urls.toArray(URL[]::new), ClassLoader.getPlatformClassLoader());
+              release.name(), urls.toArray(URL[]::new), ClassLoader.getPlatformClassLoader()));
     }
-    return released;
+    return LOADERS.get(release);
   }
 
   @SuppressWarnings("FutureReturnValueIgnored") // The proxy's caller gets the future.
