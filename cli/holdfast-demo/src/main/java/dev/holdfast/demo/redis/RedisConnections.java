@@ -13,8 +13,10 @@ import java.time.Duration;
  */
 public final class RedisConnections {
 
-  /** Also limits the handshake, during which a new JVM on a busy machine loads many classes. */
-  private static final Duration TIMEOUT = Duration.ofSeconds(10);
+  /** Generous, because a new JVM loads many classes during its first handshake. */
+  private static final Duration HANDSHAKE_TIMEOUT = Duration.ofSeconds(10);
+
+  private static final Duration COMMAND_TIMEOUT = Duration.ofSeconds(2);
 
   private static final RedisClient CLIENT = RedisClient.create();
 
@@ -38,7 +40,7 @@ public final class RedisConnections {
     RedisURI.Builder target =
         RedisURI.Builder.redis(address.host(), address.port())
             .withDatabase(address.database())
-            .withTimeout(TIMEOUT);
+            .withTimeout(HANDSHAKE_TIMEOUT);
     if (!address.password().isEmpty()) {
       if (address.user().isEmpty()) {
         target.withPassword(address.password().toCharArray());
@@ -46,6 +48,8 @@ public final class RedisConnections {
         target.withAuthentication(address.user(), address.password());
       }
     }
-    return CLIENT.connect(target.build());
+    StatefulRedisConnection<String, String> connection = CLIENT.connect(target.build());
+    connection.setTimeout(COMMAND_TIMEOUT);
+    return connection;
   }
 }

@@ -18,6 +18,7 @@ final class NaiveDemoLock implements DemoLock {
   private final WorkerOptions options;
   private final Reporter reporter;
   private StatefulRedisConnection<String, String> connection;
+  private boolean connected = true;
 
   NaiveDemoLock(WorkerOptions options, Reporter reporter) {
     this.options = options;
@@ -34,15 +35,25 @@ final class NaiveDemoLock implements DemoLock {
           return;
         }
       } catch (RedisException e) {
-        // Retry until the failover has completed.
+        // The server may be silent. Retry on a new connection until the failover has completed.
+        disconnect();
       }
       Thread.sleep(RETRY_MILLIS);
     }
   }
 
+  private void disconnect() {
+    if (connected) {
+      connected = false;
+      connection.close();
+    }
+  }
+
   private RedisCommands<String, String> redis() {
-    if (!connection.isOpen()) {
+    if (!connected || !connection.isOpen()) {
+      disconnect();
       connection = RedisConnections.open(options.store());
+      connected = true;
     }
     return connection.sync();
   }
@@ -65,6 +76,7 @@ final class NaiveDemoLock implements DemoLock {
       redis().del(options.lock());
     } catch (RedisException e) {
       // The lock will expire.
+      disconnect();
     }
   }
 
@@ -76,6 +88,6 @@ final class NaiveDemoLock implements DemoLock {
 
   @Override
   public void close() {
-    connection.close();
+    disconnect();
   }
 }
