@@ -95,9 +95,9 @@ final class DriverProcess implements AutoCloseable {
     }
   }
 
-  /** Sends SIGKILL, and waits for the process to exit. */
+  /** Sends SIGKILL. Does not wait, so that an interrupted thread can still clean up. */
   void kill() {
-    process.kill();
+    ProcessHandle.of(process.pid()).ifPresent(ProcessHandle::destroyForcibly);
   }
 
   /** Closes its standard input, which makes it exit. Does not wait. */
