@@ -95,9 +95,16 @@ final class DriverProcess implements AutoCloseable {
     }
   }
 
-  /** Sends SIGKILL. Does not wait, so that an interrupted thread can still clean up. */
+  /** Sends SIGKILL and waits for the exit, also on an interrupted thread that is cleaning up. */
   void kill() {
-    ProcessHandle.of(process.pid()).ifPresent(ProcessHandle::destroyForcibly);
+    boolean interrupted = Thread.interrupted();
+    try {
+      process.kill();
+    } finally {
+      if (interrupted) {
+        Thread.currentThread().interrupt();
+      }
+    }
   }
 
   /** Closes its standard input, which makes it exit. Does not wait. */
