@@ -1,6 +1,6 @@
 /**
- * The system clocks and timers, and time limits for waits. No other engine package uses the system
- * clocks directly.
+ * The system clocks and timers, and time limits for waits. Other engine packages read the system
+ * clocks only through these classes.
  */
 @NullMarked
 package dev.holdfast.engine.time;

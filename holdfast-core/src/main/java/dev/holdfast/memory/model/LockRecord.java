@@ -42,8 +42,8 @@ final class LockRecord {
     return permits;
   }
 
-  void setPermits(@Nullable PermitsRecord now) {
-    permits = now;
+  void setPermits(@Nullable PermitsRecord newPermits) {
+    permits = newPermits;
   }
 
   boolean isSet() {

@@ -40,8 +40,8 @@ final class RequestRecord {
     return units;
   }
 
-  void setUnits(int now) {
-    units = now;
+  void setUnits(int newUnits) {
+    units = newUnits;
   }
 
   void grant(Moment now, long grantSequence) {

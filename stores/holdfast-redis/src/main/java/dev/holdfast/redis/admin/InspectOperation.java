@@ -64,7 +64,7 @@ final class InspectOperation {
     CompletionStage<AdminScripts.Head> call =
         AdminScripts.inspectHead(connection, keys, QueueHead.LISTED_MAX);
     return toView(call.thenAccept(this::addHead))
-        .thenCompose(view -> call.thenApply(reply -> readHead(view, reply)));
+        .thenCompose(view -> call.thenApply(reply -> toQueueHead(view, reply)));
   }
 
   private void addHead(AdminScripts.Head reply) {
@@ -73,7 +73,7 @@ final class InspectOperation {
     reply.rows().forEach(this::add);
   }
 
-  private static QueueHead readHead(LockView view, AdminScripts.Head reply) {
+  private static QueueHead toQueueHead(LockView view, AdminScripts.Head reply) {
     QueueHead listed = QueueHead.of(view);
     return new QueueHead(
         listed.view(),

@@ -85,13 +85,13 @@ final class FailoverRecovery {
     int to = Math.min(known.size(), from + CHUNK_SIZE);
     List<CompletableFuture<Void>> moves = new ArrayList<>();
     for (Known request : known.subList(from, to)) {
-      moves.add(moveRequests(caller, oldIds, request).toCompletableFuture());
+      moves.add(moveRequest(caller, oldIds, request).toCompletableFuture());
     }
     return CompletableFuture.allOf(moves.toArray(CompletableFuture<?>[]::new))
         .thenCompose(moved -> moveRequests(caller, oldIds, known, to));
   }
 
-  private CompletionStage<Void> moveRequests(Caller caller, List<String> oldIds, Known request) {
+  private CompletionStage<Void> moveRequest(Caller caller, List<String> oldIds, Known request) {
     return LockScripts.move(
             connection, shard.keys.lock(request.resource()), caller, request.id(), oldIds)
         .thenCompose(result -> reconcile(caller, request, valueOf(result)));

@@ -69,7 +69,7 @@ public final class Worker {
                       LockKind kind,
                       String name,
                       long fencingToken,
-                      Duration heldLocks,
+                      Duration heldFor,
                       LossReason reason) {
                     stats.count(WorkerStats.LOST);
                   }
