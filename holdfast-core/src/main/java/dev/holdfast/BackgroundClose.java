@@ -9,10 +9,10 @@ final class BackgroundClose {
 
   static CompletableFuture<Void> start(Runnable close) {
     // A copy, because cancelling the original would skip a task that has not started.
-    return CompletableFuture.runAsync(close, BackgroundClose::onNewThread).copy();
+    return CompletableFuture.runAsync(close, BackgroundClose::runOnNewThread).copy();
   }
 
-  private static void onNewThread(Runnable task) {
+  private static void runOnNewThread(Runnable task) {
     Thread thread = new Thread(task, "holdfast-close");
     thread.setDaemon(true);
     thread.start();

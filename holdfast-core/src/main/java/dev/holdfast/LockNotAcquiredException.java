@@ -11,7 +11,7 @@ public final class LockNotAcquiredException extends HoldfastException {
 
   private transient volatile @Nullable LockView view;
   // Null once the view is final. Written after the view.
-  private transient volatile @Nullable Supplier<Optional<LockView>> wholeView;
+  private transient volatile @Nullable Supplier<Optional<LockView>> fullViewReader;
 
   /**
    * Creates the exception.
@@ -43,7 +43,7 @@ public final class LockNotAcquiredException extends HoldfastException {
       LockView head,
       Supplier<Optional<LockView>> wholeView) {
     this(message, lockName, store, head);
-    this.wholeView = wholeView;
+    this.fullViewReader = wholeView;
   }
 
   /**
@@ -58,10 +58,10 @@ public final class LockNotAcquiredException extends HoldfastException {
    *     failed at once, and after deserialization
    */
   public Optional<LockView> view() {
-    Supplier<Optional<LockView>> reader = wholeView;
+    Supplier<Optional<LockView>> reader = fullViewReader;
     if (reader != null) {
       reader.get().ifPresent(fullView -> view = fullView);
-      wholeView = null;
+      fullViewReader = null;
     }
     return Optional.ofNullable(view);
   }

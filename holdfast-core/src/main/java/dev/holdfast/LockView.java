@@ -151,7 +151,7 @@ public record LockView(
       Matcher hold = MINIMUM_HOLD.matcher(party.note());
       try {
         return hold.find() ? Optional.of(Instant.parse(hold.group(2))) : Optional.empty();
-      } catch (DateTimeParseException applicationText) {
+      } catch (DateTimeParseException notTimestamp) {
         return Optional.empty();
       }
     }

@@ -164,7 +164,7 @@ final class CallbackPool {
       if (!start(worker, "holdfast-callback-" + clientName + "-" + worker.number)) {
         mutex.lock();
         try {
-          worker.subPool.starting--;
+          worker.subPool.startingCount--;
           await(workersNeeded, RETRY_NANOS);
         } finally {
           mutex.unlock();
@@ -188,7 +188,7 @@ final class CallbackPool {
           SubPool subPool = subPools.get(subPoolIndex);
           if (subPool.needsWorker() && subPool.mayGrow()) {
             supervisorState = SupervisorState.BUSY;
-            subPool.starting++;
+            subPool.startingCount++;
             return new Worker(subPool, ++workersStarted);
           }
           backlog |= subPool.needsWorker();
@@ -244,8 +244,8 @@ final class CallbackPool {
 
     // The workers that have a task and do not count as blocked, the longest running first.
     private final Set<Worker> running = new LinkedHashSet<>();
-    private int starting;
-    private int idle;
+    private int startingCount;
+    private int idleCount;
 
     SubPool(int parallelism) {
       this.parallelism = parallelism;
@@ -280,8 +280,8 @@ final class CallbackPool {
     /** Whether some queued task has no idle or starting worker to run it. */
     boolean needsWorker() {
       return parallelism == 1
-          ? !tasks.isEmpty() && starting + idle + running.size() == 0
-          : tasks.size() > starting + idle;
+          ? !tasks.isEmpty() && startingCount + idleCount + running.size() == 0
+          : tasks.size() > startingCount + idleCount;
     }
 
     /** Whether the thread limit allows another worker. Requires {@link #needsWorker}. */
@@ -292,7 +292,7 @@ final class CallbackPool {
         workers.remove();
       }
       long extra = (nowNanos - tasks.getFirst().queuedNanos()) / BACKLOG_NANOS;
-      return starting + idle + running.size() < parallelism + extra;
+      return startingCount + idleCount + running.size() < parallelism + extra;
     }
   }
 
@@ -334,9 +334,9 @@ final class CallbackPool {
     private @Nullable Task takeTask(boolean first) {
       mutex.lock();
       try {
-        subPool.starting -= first ? 1 : 0;
+        subPool.startingCount -= first ? 1 : 0;
         subPool.running.remove(this);
-        subPool.idle++;
+        subPool.idleCount++;
         long idleNanos = IDLE_NANOS;
         while (subPool.tasks.isEmpty() && !closed && idleNanos > 0) {
           woken = false;
@@ -346,7 +346,7 @@ final class CallbackPool {
             subPool.parked.remove(this);
           }
         }
-        subPool.idle--;
+        subPool.idleCount--;
         Task task = subPool.tasks.pollFirst();
         if (task != null) {
           taskStartNanos = time.nanos();

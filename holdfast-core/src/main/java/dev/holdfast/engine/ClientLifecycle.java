@@ -46,8 +46,8 @@ import org.jspecify.annotations.Nullable;
 final class ClientLifecycle {
 
   private static final Logger LOGGER = System.getLogger(HoldfastClient.class.getName());
-  private static final long CLOSE_NANOS = TimeUnit.SECONDS.toNanos(3);
-  private static final long LAST_STEP_NANOS = TimeUnit.SECONDS.toNanos(1);
+  private static final long CLOSE_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(3);
+  private static final long DISCONNECT_TIMEOUT_NANOS_MIN = TimeUnit.SECONDS.toNanos(1);
 
   // Not the client's clock: an injected one may not advance, and the JVM must exit regardless.
   private final TimeSource time = new SystemTime();
@@ -106,7 +106,7 @@ final class ClientLifecycle {
       shutdown(components.options().shutdownGrace());
     } else if (closed.compareAndSet(false, true)) {
       closingTasks.run();
-      long limitNanos = time.nanos() + CLOSE_NANOS;
+      long limitNanos = time.nanos() + CLOSE_TIMEOUT_NANOS;
       ClosingReleases releases = new ClosingReleases(queues, components.context().time().nanos());
       List<CompletableFuture<?>> pending = new ArrayList<>(latches.close());
       sendQueuedCalls();
@@ -114,7 +114,7 @@ final class ClientLifecycle {
       // Sessions are closed directly after the releases, which frees any lock that those missed.
       List<CompletableFuture<?>> sessions = releases.closeSessions();
       sessionManagers.forEach(sessionManager -> pending.add(sessionManager.close()));
-      await("ending sessions", sessions, time.nanos() + CLOSE_NANOS);
+      await("ending sessions", sessions, time.nanos() + CLOSE_TIMEOUT_NANOS);
       pending.addAll(releases.finish());
       disconnect(pending, limitNanos);
     }
@@ -128,15 +128,15 @@ final class ClientLifecycle {
       // A long-lived handle must not let new work begin just before the deadline.
       drain.admitHoldersOnly();
     }
-    boolean inTime = poll(() -> !drain.advance(), deadlineNanos);
-    if (!inTime || drain.inUse().isEmpty() || !ShutdownHook.jvmExiting()) {
+    boolean drainedInTime = poll(() -> !drain.advance(), deadlineNanos);
+    if (!drainedInTime || drain.inUse().isEmpty() || !ShutdownHook.jvmExiting()) {
       finish(drain, deadlineNanos);
       return;
     }
     // The remaining leases will probably never be released, so they must not delay the exit. They
     // are renewed while other hooks keep the JVM alive, because those may be waiting for work under
     // them.
-    awaitReleases(drain, time.nanos() + CLOSE_NANOS);
+    awaitReleases(drain, time.nanos() + CLOSE_TIMEOUT_NANOS);
     Thread drainThread =
         new Thread(
             () -> {
@@ -156,7 +156,8 @@ final class ClientLifecycle {
   private void finish(Drain drain, long deadlineNanos) {
     if (!closed.compareAndSet(false, true)) {
       long graceNanos = Math.max(0, deadlineNanos - time.nanos());
-      Blocking.await(terminated, graceNanos + CLOSE_NANOS + LAST_STEP_NANOS, time);
+      Blocking.await(
+          terminated, graceNanos + CLOSE_TIMEOUT_NANOS + DISCONNECT_TIMEOUT_NANOS_MIN, time);
       return;
     }
     closingTasks.run();
@@ -164,7 +165,7 @@ final class ClientLifecycle {
     List<CompletableFuture<?>> pending = new ArrayList<>(latches.close());
     // A lease may have been granted since the last check. No more are granted from here on.
     poll(() -> !drain.advance(), deadlineNanos);
-    long limitNanos = time.nanos() + CLOSE_NANOS;
+    long limitNanos = time.nanos() + CLOSE_TIMEOUT_NANOS;
     awaitReleases(drain, limitNanos);
     List<EngineLease> inUse = drain.inUse();
     // Closing a session frees all its locks, even a revoked one whose holder is still stopping.
@@ -216,7 +217,7 @@ final class ClientLifecycle {
   }
 
   private void disconnect(List<CompletableFuture<?>> pending, long limitNanos) {
-    long untilNanos = Math.max(limitNanos, time.nanos() + LAST_STEP_NANOS);
+    long untilNanos = Math.max(limitNanos, time.nanos() + DISCONNECT_TIMEOUT_NANOS_MIN);
     try {
       await("ending leases and sessions", pending, untilNanos);
       await(

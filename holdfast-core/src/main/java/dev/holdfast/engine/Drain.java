@@ -26,13 +26,13 @@ final class Drain {
   // Written by any draining thread, but only to clear it. The handles that were open when the
   // shutdown began. Later ones admit only their own thread: otherwise a client under load would
   // never become idle.
-  private volatile List<EngineLease> handles;
+  private volatile List<EngineLease> initialHandles;
   private final boolean lastThreadEnded;
 
   Drain(Collection<LocalQueue> queues) {
     this.queues = queues;
     List<EngineLease> inUse = inUse();
-    this.handles = inUse.stream().filter(lease -> lease.spec().owner() == null).toList();
+    this.initialHandles = inUse.stream().filter(lease -> lease.spec().owner() == null).toList();
     this.lastThreadEnded = !inUse.isEmpty() && ShutdownHook.programEnded();
   }
 
@@ -57,7 +57,7 @@ final class Drain {
     Set<Thread> holders = Collections.newSetFromMap(new IdentityHashMap<>());
     activeLeases.forEach(lease -> holders.add(lease.spec().caller()));
     List<ResourceId> openHandleResources =
-        handles.stream()
+        initialHandles.stream()
             .filter(activeLeases::contains)
             .map(lease -> lease.queue().resource())
             .toList();
@@ -95,7 +95,7 @@ final class Drain {
 
   /** From now on, only threads that hold a lease may acquire. */
   void admitHoldersOnly() {
-    handles = List.of();
+    initialHandles = List.of();
   }
 
   /** Releases the locks that the calling thread owns. */

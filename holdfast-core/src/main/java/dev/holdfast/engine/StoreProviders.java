@@ -12,24 +12,25 @@ final class StoreProviders {
   private StoreProviders() {}
 
   static LockStoreProvider find(StoreAddress address) {
-    TreeSet<String> known = new TreeSet<>();
+    TreeSet<String> installedSchemes = new TreeSet<>();
     for (LockStoreProvider provider : new InstalledProviders()) {
       if (provider.schemes().contains(address.scheme())) {
         return provider;
       }
-      known.addAll(provider.schemes());
+      installedSchemes.addAll(provider.schemes());
     }
     String hints =
-        dependencyHint(known, "redis", "Redis", "dev.holdfast:holdfast-redis")
-            + dependencyHint(known, "etcd", "etcd", "dev.holdfast:holdfast-etcd")
-            + dependencyHint(known, "zookeeper", "ZooKeeper", "dev.holdfast:holdfast-zookeeper");
+        dependencyHint(installedSchemes, "redis", "Redis", "dev.holdfast:holdfast-redis")
+            + dependencyHint(installedSchemes, "etcd", "etcd", "dev.holdfast:holdfast-etcd")
+            + dependencyHint(
+                installedSchemes, "zookeeper", "ZooKeeper", "dev.holdfast:holdfast-zookeeper");
     throw new IllegalArgumentException(
         "There is no store for the scheme '"
             + address.scheme()
             + ":'; "
-            + didYouMean(known, address.scheme())
+            + didYouMean(installedSchemes, address.scheme())
             + "there are stores for "
-            + String.join(":, ", known)
+            + String.join(":, ", installedSchemes)
             + ":"
             + hints);
   }
@@ -38,7 +39,7 @@ final class StoreProviders {
    * Suggests a scheme for a typo, or for one that the store's native clients use, such as {@code
    * http} for etcd.
    */
-  private static String didYouMean(Set<String> known, String actual) {
+  private static String didYouMean(Set<String> installedSchemes, String actual) {
     String intended =
         switch (actual) {
           case "http" -> "etcd";
@@ -46,8 +47,8 @@ final class StoreProviders {
           case "zk" -> "zookeeper";
           default -> actual;
         };
-    return Stream.concat(Stream.of(intended), known.stream())
-        .filter(scheme -> known.contains(scheme) && isOneTypoAway(intended, scheme))
+    return Stream.concat(Stream.of(intended), installedSchemes.stream())
+        .filter(scheme -> installedSchemes.contains(scheme) && isOneTypoAway(intended, scheme))
         .findFirst()
         .map(scheme -> "did you mean " + scheme + "://…? Otherwise, ")
         .orElse("");
@@ -76,7 +77,9 @@ final class StoreProviders {
   }
 
   private static String dependencyHint(
-      Set<String> known, String scheme, String store, String module) {
-    return known.contains(scheme) ? "" : ". For " + store + " add the dependency " + module;
+      Set<String> installedSchemes, String scheme, String store, String module) {
+    return installedSchemes.contains(scheme)
+        ? ""
+        : ". For " + store + " add the dependency " + module;
   }
 }

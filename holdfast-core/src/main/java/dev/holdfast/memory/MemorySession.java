@@ -123,7 +123,7 @@ final class MemorySession implements StoreSession {
       ResourceId resource, RequestId request, Duration leaseTime) {
     return call(
         resource.name(),
-        command -> command.model().settle(command.now(), id, resource, request, leaseTime));
+        command -> command.model().startLeaseTime(command.now(), id, resource, request, leaseTime));
   }
 
   @Override

@@ -92,7 +92,7 @@ final class MemorySpace {
     }
 
     @Override
-    public void othersWait(String session, RequestId id) {
+    public void contended(String session, RequestId id) {
       MemorySession target = sessions.get(session);
       if (target != null) {
         target.events().onOthersWait(id);
@@ -100,7 +100,7 @@ final class MemorySpace {
     }
 
     @Override
-    public void refused(String session, RequestId id) {
+    public void retryNeeded(String session, RequestId id) {
       MemorySession target = sessions.get(session);
       if (target != null) {
         target.events().onRefused(id);

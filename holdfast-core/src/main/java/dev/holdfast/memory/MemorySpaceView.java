@@ -71,7 +71,7 @@ public final class MemorySpaceView implements AutoCloseable {
    * @return the number of subscriptions
    */
   public int awaiting(ResourceId latch) {
-    return space.execute(command -> command.model().awaiting(command.now(), latch));
+    return space.execute(command -> command.model().subscriberCount(command.now(), latch));
   }
 
   /**

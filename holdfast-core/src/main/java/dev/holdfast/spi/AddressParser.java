@@ -17,9 +17,9 @@ import java.util.regex.Pattern;
 final class AddressParser {
 
   private static final Pattern SCHEME = Pattern.compile("([A-Za-z][A-Za-z0-9+.-]*):");
-  private static final String VARIANTS = "s?(-sentinel|-cluster|-plain)?";
+  private static final String SCHEME_SUFFIXES = "s?(-sentinel|-cluster|-plain)?";
   private static final Pattern MISPLACED_PASSWORD = Pattern.compile("(?i)[?&;,/\\s]\\w*password=");
-  private static final Set<String> FREE_TEXT =
+  private static final Set<String> FREE_TEXT_OPTIONS =
       Set.of("prefix", "sentinelUser", "ca", "cert", "key");
 
   private final String text;
@@ -40,19 +40,21 @@ final class AddressParser {
     end = position + stripped.length();
     Matcher start = SCHEME.matcher(text).region(position, end);
     if (!start.lookingAt()) {
-      rejectStray(position, next(":"));
+      rejectStray(position, indexOfAny(":"));
       throw missingScheme();
     }
     position = start.end();
     String rawScheme = start.group(1).toLowerCase(Locale.ROOT);
     scheme =
-        rawScheme.matches("valkey" + VARIANTS) ? rawScheme.replace("valkey", "redis") : rawScheme;
-    redis = scheme.matches("redlocks?|redis" + VARIANTS);
+        rawScheme.matches("valkey" + SCHEME_SUFFIXES)
+            ? rawScheme.replace("valkey", "redis")
+            : rawScheme;
+    redis = scheme.matches("redlocks?|redis" + SCHEME_SUFFIXES);
     strict = redis || scheme.matches("(etcd|zookeeper)s?");
   }
 
   StoreAddress parse() {
-    if (!skip("//") && position < next("?")) {
+    if (!skip("//") && position < indexOfAny("?")) {
       throw missingSlashes();
     }
     String[] login = login().split(":", 2);
@@ -64,7 +66,7 @@ final class AddressParser {
       } while (skip("&"));
     }
     if (isSentinel()) {
-      path = master(path);
+      path = parseSentinelMaster(path);
     } else if (position < end) {
       throw new IllegalArgumentException(
           "Only a Sentinel address has a '#' part; in a password or an option write '#' as %23");
@@ -75,19 +77,19 @@ final class AddressParser {
 
   private String login() {
     int at = text.lastIndexOf('@');
-    if (at > next("/?#")) {
+    if (at > indexOfAny("/?#")) {
       throw new IllegalArgumentException(
           "The address has an '@' after its hosts. In a user or password write '/' as %2F, '?' as"
               + " %3F and '#' as %23; anywhere else write '@' as %40");
     }
-    String login = at < 0 ? "" : take(at);
+    String login = at < 0 ? "" : consumeUpTo(at);
     skip("@");
     return login;
   }
 
   private String hosts() {
     int from = position;
-    String hosts = take(next("/?#"));
+    String hosts = consumeUpTo(indexOfAny("/?#"));
     if (strict) {
       rejectStray(from, position);
       // Validated now, so that no StoreAddress prints a misplaced password as its hosts.
@@ -98,7 +100,7 @@ final class AddressParser {
 
   private String path() {
     int from = position;
-    String path = take(next("?#"));
+    String path = consumeUpTo(indexOfAny("?#"));
     rejectMisplacedPassword(from - 1);
     if (!strict || isSentinel()) {
       return decode(path);
@@ -109,10 +111,10 @@ final class AddressParser {
 
   private void option() {
     int from = position;
-    if (from == next("&#")) {
+    if (from == indexOfAny("&#")) {
       return;
     }
-    String name = decode(take(next("=&#")));
+    String name = decode(consumeUpTo(indexOfAny("=&#")));
     if (name.isEmpty() || (strict && !name.matches("[\\w.-]+")) || !skip("=")) {
       rejectStray(from, position);
       throw new IllegalArgumentException(
@@ -120,10 +122,10 @@ final class AddressParser {
               + (from + 1)
               + " of the address must be name=value, as in ?ttl=10s; in a value write '&' as %26");
     }
-    String value = take(next("&#"));
+    String value = consumeUpTo(indexOfAny("&#"));
     if (strict && !Secrets.isSecret(name)) {
       rejectMisplacedPassword(from);
-      if (!FREE_TEXT.contains(name)) {
+      if (!FREE_TEXT_OPTIONS.contains(name)) {
         rejectStray(from, position);
       }
     }
@@ -142,18 +144,18 @@ final class AddressParser {
   }
 
   /** Lettuce puts the master in the fragment or in an option, and the database in the path. */
-  private String master(String path) {
+  private String parseSentinelMaster(String path) {
     String master = options.remove("sentinelMasterId");
     if (skip("#")) {
       int from = position;
-      String fragment = decode(take(next("?&#")));
+      String fragment = decode(consumeUpTo(indexOfAny("?&#")));
       rejectStray(from, position);
       rejectMisplacedPassword(from);
       if (position < end) {
         throw new IllegalArgumentException("#MASTER must end the address; put options before it");
       }
       if (master != null && !master.equals(fragment)) {
-        throw twoMasters();
+        throw conflictingMasters();
       }
       master = fragment;
     }
@@ -167,7 +169,7 @@ final class AddressParser {
             "The address names two databases, one in the path and one in an option");
       }
     } else if (!path.isEmpty() && !path.equals(master)) {
-      throw twoMasters();
+      throw conflictingMasters();
     }
     return master;
   }
@@ -177,7 +179,7 @@ final class AddressParser {
   }
 
   /** The index of the next of these characters, or the end. */
-  private int next(String delimiters) {
+  private int indexOfAny(String delimiters) {
     int index = position;
     while (index < end && delimiters.indexOf(text.charAt(index)) < 0) {
       index++;
@@ -185,10 +187,10 @@ final class AddressParser {
     return index;
   }
 
-  private String take(int to) {
-    String taken = text.substring(position, to);
+  private String consumeUpTo(int to) {
+    String consumed = text.substring(position, to);
     position = to;
-    return taken;
+    return consumed;
   }
 
   private boolean skip(String expected) {
@@ -222,7 +224,7 @@ final class AddressParser {
     if (!strict && text.indexOf('@') >= 0) {
       return missingScheme();
     }
-    String port = take(next("/?"));
+    String port = consumeUpTo(indexOfAny("/?"));
     return new IllegalArgumentException(
         port.matches("[0-9]{1,5}") && text.indexOf('@') < 0
             ? "An address begins with a scheme: write redis://%1$s, not %1$s"
@@ -236,7 +238,7 @@ final class AddressParser {
         "An address begins with a scheme, as in redis://localhost:6379");
   }
 
-  private static IllegalArgumentException twoMasters() {
+  private static IllegalArgumentException conflictingMasters() {
     return new IllegalArgumentException(
         "The address names two masters; write one of /MASTER?db=3, /3#MASTER and"
             + " /3?sentinelMasterId=MASTER. In a password write '#' as %23");

@@ -8,10 +8,10 @@ import java.util.regex.Pattern;
 final class Secrets {
 
   private static final String MASK = "***";
-  private static final String NAMES = "(?i)(pass(word|wd)?|pwd|auth|secret)";
-  private static final Pattern NAME = Pattern.compile(NAMES);
-  private static final Pattern OPTION = Pattern.compile(NAMES + "=");
-  private static final Pattern LOGIN = Pattern.compile(":/{0,2}");
+  private static final String SECRET_NAME_REGEX = "(?i)(pass(word|wd)?|pwd|auth|secret)";
+  private static final Pattern SECRET_NAME = Pattern.compile(SECRET_NAME_REGEX);
+  private static final Pattern SECRET_OPTION = Pattern.compile(SECRET_NAME_REGEX + "=");
+  private static final Pattern LOGIN_START = Pattern.compile(":/{0,2}");
 
   /** A colon that no port follows, as in a login whose '@' is missing. */
   private static final Pattern UNFINISHED_LOGIN =
@@ -20,7 +20,7 @@ final class Secrets {
   private Secrets() {}
 
   static boolean isSecret(String option) {
-    return NAME.matcher(option).find();
+    return SECRET_NAME.matcher(option).find();
   }
 
   /** Quotes an option's name, unless it may be the rest of a password with an unescaped '&amp;'. */
@@ -32,19 +32,19 @@ final class Secrets {
 
   static String redact(String text) {
     int at = text.lastIndexOf('@');
-    int tail = after(OPTION, text);
-    int login = after(LOGIN, text);
+    int optionValueStart = indexAfter(SECRET_OPTION, text);
+    int login = indexAfter(LOGIN_START, text);
     if (login > at) {
-      return maskFrom(text, Math.min(tail, after(UNFINISHED_LOGIN, text)));
+      return maskFrom(text, Math.min(optionValueStart, indexAfter(UNFINISHED_LOGIN, text)));
     }
-    if (tail <= at) {
+    if (optionValueStart <= at) {
       // The '@' may belong to an option's value, or the option's name to the login.
-      return maskFrom(text, Math.min(login, tail));
+      return maskFrom(text, Math.min(login, optionValueStart));
     }
-    return text.substring(0, login) + MASK + maskFrom(text, tail).substring(at);
+    return text.substring(0, login) + MASK + maskFrom(text, optionValueStart).substring(at);
   }
 
-  private static int after(Pattern pattern, String text) {
+  private static int indexAfter(Pattern pattern, String text) {
     Matcher matcher = pattern.matcher(text);
     return matcher.find() ? matcher.end() : text.length();
   }

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 class AsyncAcquisitionTest {
 
   private static final String ADDRESS = "memory://AsyncAcquisitionTest";
-  private static final Duration SHORT = Duration.ofMillis(100);
+  private static final Duration SHORT_WAIT = Duration.ofMillis(100);
 
   private final ExecutorService executor =
       Executors.newSingleThreadExecutor(task -> new Thread(task, "application-executor"));
@@ -31,7 +31,7 @@ class AsyncAcquisitionTest {
           .callbackExecutor(executor)
           .time(new SystemTime(), this::scheduleWithLatency)
           .connect();
-  private final LockClient other = LockClient.connect(ADDRESS);
+  private final LockClient otherClient = LockClient.connect(ADDRESS);
 
   /** Simulates network latency, so that a response never arrives before its caller waits for it. */
   private Scheduler.Timer scheduleWithLatency(Runnable task, long delayNanos) {
@@ -41,14 +41,14 @@ class AsyncAcquisitionTest {
   @AfterEach
   void close() {
     client.close();
-    other.close();
+    otherClient.close();
     timer.close();
     executor.shutdownNow();
   }
 
   @Test
   void granted_dependentActionsRunOnTheCallbackExecutor() throws Exception {
-    Lease otherLease = other.lock("a").acquire();
+    Lease otherLease = otherClient.lock("a").acquire();
     CompletableFuture<String> thread =
         client.lock("a").acquireAsync().thenApply(lease -> Thread.currentThread().getName());
 
@@ -59,11 +59,11 @@ class AsyncAcquisitionTest {
 
   @Test
   void notAcquired_dependentActionsRunOnTheCallbackExecutor() throws Exception {
-    Lease otherLease = other.lock("a").acquire();
+    Lease otherLease = otherClient.lock("a").acquire();
     CompletableFuture<String> thread =
         client
             .lock("a")
-            .acquireAsync(SHORT)
+            .acquireAsync(SHORT_WAIT)
             .handle((lease, failure) -> Thread.currentThread().getName());
 
     assertThat(thread.get(10, TimeUnit.SECONDS)).isEqualTo("application-executor");
@@ -72,8 +72,8 @@ class AsyncAcquisitionTest {
 
   @Test
   void notAcquired_throwsLockNotAcquiredException() throws Exception {
-    Lease otherLease = other.lock("a").acquire();
-    CompletableFuture<Lease> refused = client.lock("a").acquireAsync(SHORT);
+    Lease otherLease = otherClient.lock("a").acquire();
+    CompletableFuture<Lease> refused = client.lock("a").acquireAsync(SHORT_WAIT);
 
     assertThatThrownBy(() -> refused.get(10, TimeUnit.SECONDS))
         .hasCauseInstanceOf(LockNotAcquiredException.class)

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 
 class CallbackPoolTest {
 
-  private static final Duration LONG = Duration.ofSeconds(20);
+  private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
   private final SteppedTime timer = new SteppedTime();
   private final CallbackPool pool = new CallbackPool("CallbackPoolTest", timer);
@@ -31,7 +31,7 @@ class CallbackPoolTest {
   void close_endsEveryThread() {
     testEnded.complete(true);
     pool.close();
-    await().atMost(LONG).until(() -> poolThreadCount() == 0);
+    await().atMost(TIMEOUT).until(() -> poolThreadCount() == 0);
   }
 
   @Test
@@ -40,7 +40,7 @@ class CallbackPoolTest {
     assertThat(poolThreadCount()).isZero();
 
     timer.runDueTasks();
-    assertThat(task).succeedsWithin(LONG);
+    assertThat(task).succeedsWithin(TIMEOUT);
   }
 
   @Test
@@ -48,14 +48,14 @@ class CallbackPoolTest {
     Executor subPool = pool.newSubPool();
     CompletableFuture<Void> before = CompletableFuture.runAsync(() -> {}, subPool);
     pool.close();
-    assertThat(before).succeedsWithin(LONG);
-    await().atMost(LONG).until(() -> poolThreadCount() == 0);
+    assertThat(before).succeedsWithin(TIMEOUT);
+    await().atMost(TIMEOUT).until(() -> poolThreadCount() == 0);
 
-    assertThat(CompletableFuture.runAsync(() -> {}, subPool)).succeedsWithin(LONG);
+    assertThat(CompletableFuture.runAsync(() -> {}, subPool)).succeedsWithin(TIMEOUT);
   }
 
   @Test
-  void tasksThatWaitForALaterOne_doNotDeadlock() {
+  void tasksWaitingForLaterTask_doNotDeadlock() {
     Executor subPool = pool.newSubPool();
     for (int i = 0; i < 10 * CallbackPool.PARALLELISM; i++) {
       subPool.execute(testEnded::join);
@@ -63,7 +63,7 @@ class CallbackPoolTest {
     subPool.execute(() -> testEnded.complete(true));
     timer.runDueTasks();
 
-    assertThat(testEnded).succeedsWithin(LONG);
+    assertThat(testEnded).succeedsWithin(TIMEOUT);
   }
 
   @Test
@@ -82,7 +82,7 @@ class CallbackPoolTest {
         CompletableFuture.supplyAsync(started::get, pool.newSubPool());
     timer.runDueTasks();
 
-    assertThat(other).succeedsWithin(LONG);
+    assertThat(other).succeedsWithin(TIMEOUT);
     assertThat(other.join()).isLessThan(backlog / 10);
   }
 
@@ -100,7 +100,7 @@ class CallbackPoolTest {
     }
     timer.runDueTasks();
 
-    await().atMost(LONG).until(() -> ran.size() == all.size());
+    await().atMost(TIMEOUT).until(() -> ran.size() == all.size());
     assertThat(ran).isEqualTo(all);
   }
 }

@@ -34,11 +34,11 @@ class CallbackThreadsTest {
   /** Two, to show that the timer continues after reporting the first to a blocked listener. */
   private static final int RENEWALS = 2;
 
-  private static final Duration LONG = Duration.ofSeconds(20);
+  private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
   private final CountDownLatch testEnded = new CountDownLatch(1);
   private final AtomicInteger renewals = new AtomicInteger();
-  private final LockClient other = LockClient.connect(ADDRESS);
+  private final LockClient otherClient = LockClient.connect(ADDRESS);
 
   /** Blocks in its callbacks until the test ends. */
   private final class BlockingListener implements LockListener {
@@ -93,39 +93,39 @@ class CallbackThreadsTest {
         .count();
   }
 
-  private void awaitRenewals(int more) {
+  private void awaitRenewals(int count) {
     int before = renewals.get();
-    await().atMost(LONG).until(() -> renewals.get() >= before + more);
+    await().atMost(TIMEOUT).until(() -> renewals.get() >= before + count);
   }
 
   @AfterEach
   void unblockCallbacks() {
     testEnded.countDown();
-    other.close();
+    otherClient.close();
   }
 
   @Test
   void inlineExecutor_blockingListener_doesNotStallTheClient() throws Exception {
     try (LockClient client = client("inline", Runnable::run)) {
       DistributedLock lock = client.lock("k");
-      try (Lease lease = lock.acquire(LONG)) {
+      try (Lease lease = lock.acquire(TIMEOUT)) {
         awaitRenewals(RENEWALS);
         assertThat(lease.isHeld()).isTrue();
       }
-      assertThat(other.lock("k").tryLock()).isTrue();
-      other.lock("k").unlock();
+      assertThat(otherClient.lock("k").tryLock()).isTrue();
+      otherClient.lock("k").unlock();
     }
   }
 
   @Test
   void inlineExecutor_blockingDependentAction_doesNotStallTheClient() throws Exception {
     try (LockClient client = client("inline-future", Runnable::run)) {
-      Lease otherLease = other.lock("a").acquire(LONG);
+      Lease otherLease = otherClient.lock("a").acquire(TIMEOUT);
       CompletableFuture<String> thread = new CompletableFuture<>();
       CompletableFuture<Void> done =
           client
               .lock("a")
-              .acquireAsync(LONG)
+              .acquireAsync(TIMEOUT)
               .thenAccept(
                   lease -> {
                     thread.complete(Thread.currentThread().getName());
@@ -133,13 +133,13 @@ class CallbackThreadsTest {
                     lease.close();
                   });
       otherLease.close();
-      assertThat(thread.get(LONG.toMillis(), TimeUnit.MILLISECONDS))
+      assertThat(thread.get(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS))
           .startsWith("holdfast-callback-inline-future-");
       awaitRenewals(RENEWALS);
-      assertThat(other.lock("a").tryLock()).as("held by the dependent").isFalse();
-      client.lock("b").acquire(LONG).close();
+      assertThat(otherClient.lock("a").tryLock()).as("held by the dependent").isFalse();
+      client.lock("b").acquire(TIMEOUT).close();
       testEnded.countDown();
-      done.get(LONG.toMillis(), TimeUnit.MILLISECONDS);
+      done.get(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
     }
   }
 
@@ -148,10 +148,10 @@ class CallbackThreadsTest {
     try (LockClient client = client("losses", Runnable::run)) {
       DistributedLock lock = client.lock("k").leaseTime(Duration.ofMillis(50));
       CountDownLatch second = new CountDownLatch(1);
-      Lease lease = lock.acquire(LONG);
+      Lease lease = lock.acquire(TIMEOUT);
       lease.onLost(this::block);
       lease.onLost(second::countDown);
-      assertThat(second.await(LONG.toMillis(), TimeUnit.MILLISECONDS)).isTrue();
+      assertThat(second.await(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)).isTrue();
     }
   }
 
@@ -160,7 +160,7 @@ class CallbackThreadsTest {
     try (LockClient client = client("pool")) {
       DistributedLock lock = client.lock("k");
       for (int i = 0; i < 2_000; i++) {
-        lock.acquire(LONG).close();
+        lock.acquire(TIMEOUT).close();
       }
       awaitRenewals(1);
       // One blocked thread, and a few for the other listener, rather than one per event.
@@ -174,7 +174,7 @@ class CallbackThreadsTest {
       CompletableFuture<Boolean> locked =
           CompletableFuture.supplyAsync(() -> client.lock("k").tryLock());
       try {
-        assertThat(locked).succeedsWithin(LONG).isEqualTo(true);
+        assertThat(locked).succeedsWithin(TIMEOUT).isEqualTo(true);
       } finally {
         testEnded.countDown();
       }
@@ -190,7 +190,7 @@ class CallbackThreadsTest {
         jobs[i] =
             client
                 .lock("burst-" + i)
-                .acquireAsync(LONG)
+                .acquireAsync(TIMEOUT)
                 .thenAccept(
                     lease -> {
                       threads.add(Thread.currentThread());
@@ -200,7 +200,7 @@ class CallbackThreadsTest {
                     });
       }
 
-      assertThat(CompletableFuture.allOf(jobs)).succeedsWithin(LONG.multipliedBy(3));
+      assertThat(CompletableFuture.allOf(jobs)).succeedsWithin(TIMEOUT.multipliedBy(3));
       assertThat(threads.size()).isLessThan(jobs.length / 6);
     }
   }
@@ -208,8 +208,8 @@ class CallbackThreadsTest {
   @Test
   void close_doesNotWaitForCallbacks_andLeaksNoThread() throws Exception {
     LockClient client = client("closing");
-    client.lock("k").acquire(LONG).close();
-    await().atMost(LONG).until(() -> callbackThreads("closing") > 0);
+    client.lock("k").acquire(TIMEOUT).close();
+    await().atMost(TIMEOUT).until(() -> callbackThreads("closing") > 0);
     client.close();
     testEnded.countDown();
     await().atMost(Duration.ofSeconds(5)).until(() -> callbackThreads("closing") == 0);

@@ -19,15 +19,15 @@ import org.junit.jupiter.api.Test;
 /** Tests the local snapshot that {@code LockClient.status()} returns. */
 class ClientStatusTest {
 
-  private static final Duration LONG = Duration.ofSeconds(20);
+  private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
   @Test
   void leasesAndWaiters_areListedUntilReleased() throws Exception {
     try (LockClient client = LockClient.connect("memory://ClientStatusTest")) {
       assertThat(client.status().sessions()).isEmpty();
       assertThat(client.status().validity()).isEmpty();
-      Lease lease = client.lock("a").note("nightly job").acquire(LONG);
-      CompletableFuture<Lease> next = client.lock("a").acquireAsync(LONG);
+      Lease lease = client.lock("a").note("nightly job").acquire(TIMEOUT);
+      CompletableFuture<Lease> next = client.lock("a").acquireAsync(TIMEOUT);
 
       ClientStatus status = client.status();
 
@@ -47,7 +47,7 @@ class ClientStatusTest {
       assertThat(status.validity()).contains(status.sessions().get(0).remaining());
       lease.close();
       next.join().close();
-      await().atMost(LONG).until(() -> client.status().held().isEmpty());
+      await().atMost(TIMEOUT).until(() -> client.status().held().isEmpty());
       assertThat(client.status().waiting()).isEmpty();
     }
   }
@@ -57,13 +57,13 @@ class ClientStatusTest {
     try (LockClient client = LockClient.connect("memory://ClientStatusTest-shared")) {
       DistributedSemaphore permits = client.semaphore("s");
       permits.trySetPermits(3);
-      try (var twoPermits = permits.acquire(2, LONG)) {
+      try (var twoPermits = permits.acquire(2, TIMEOUT)) {
         assertThat(client.status().held())
             .extracting(Held::kind, Held::exclusive)
             .containsExactly(tuple(LockKind.SEMAPHORE, false));
       }
-      Lease fixedTimeLease = client.lock("b").leaseTime(Duration.ofMillis(100)).acquire(LONG);
-      await().atMost(LONG).until(() -> client.status().held().isEmpty());
+      Lease fixedTimeLease = client.lock("b").leaseTime(Duration.ofMillis(100)).acquire(TIMEOUT);
+      await().atMost(TIMEOUT).until(() -> client.status().held().isEmpty());
       assertThat(fixedTimeLease.isHeld()).isFalse();
     }
   }
@@ -71,7 +71,7 @@ class ClientStatusTest {
   @Test
   void closedClient_hasEmptyStatus() throws Exception {
     LockClient client = LockClient.connect("memory://ClientStatusTest-closed");
-    Lease lease = client.lock("a").acquire(LONG);
+    Lease lease = client.lock("a").acquire(TIMEOUT);
     client.close();
 
     assertThat(client.status()).isEqualTo(new ClientStatus(List.of(), List.of(), List.of()));

@@ -94,7 +94,7 @@ class CloseAsyncTest {
   @Test
   void unresponsiveStore_failsWithReleaseUnknown() {
     Lease lease = time.get(a.acquireAsync());
-    CompletableFuture<Void> closed = time.withoutResponses(lease::closeAsync);
+    CompletableFuture<Void> closed = time.withDelayedResponses(lease::closeAsync);
     time.advance(SECOND.multipliedBy(2));
     assertThat(closed).isNotDone();
 
@@ -126,19 +126,19 @@ class CloseAsyncTest {
   }
 
   @Test
-  void default_callsCloseOnAnotherThread() {
+  void defaultImplementation_callsCloseOnAnotherThread() {
     CompletableFuture<Thread> closer = new CompletableFuture<>();
     InvocationHandler onlyClose =
         (proxy, method, arguments) ->
             method.isDefault()
                 ? InvocationHandler.invokeDefault(proxy, method, arguments)
                 : closer.complete(Thread.currentThread());
-    Lease foreign =
+    Lease thirdPartyLease =
         (Lease)
             Proxy.newProxyInstance(
                 Lease.class.getClassLoader(), new Class<?>[] {Lease.class}, onlyClose);
 
-    assertThat(foreign.closeAsync()).succeedsWithin(Duration.ofSeconds(20));
+    assertThat(thirdPartyLease.closeAsync()).succeedsWithin(Duration.ofSeconds(20));
     assertThat(closer).isCompletedWithValueMatching(thread -> thread != Thread.currentThread());
   }
 

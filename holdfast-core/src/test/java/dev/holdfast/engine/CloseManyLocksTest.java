@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 /** Closing a client that holds enough locks to free them with its session. */
 class CloseManyLocksTest {
 
-  private static final Duration LONG = Duration.ofMinutes(1);
+  private static final Duration ONE_MINUTE = Duration.ofMinutes(1);
 
   @Test
   void close_freesAllButMinimumHolds_andHoldersCanStillRelease() throws Exception {
@@ -27,17 +27,17 @@ class CloseManyLocksTest {
       List<Lease> leases =
           Stream.concat(
                   IntStream.range(0, 1100).mapToObj(i -> client.lock("k" + i)),
-                  Stream.of(read, read, client.lock("minimum").atLeast(LONG)))
-              .map(lock -> lock.acquireAsync(LONG).join())
+                  Stream.of(read, read, client.lock("minimum").atLeast(ONE_MINUTE)))
+              .map(lock -> lock.acquireAsync(ONE_MINUTE).join())
               .toList();
       assertThat(client.lock("owned").tryLock()).isTrue();
-      CompletableFuture<Lease> local = client.lock("k1").acquireAsync(LONG);
-      CompletableFuture<Lease> remote = other.lock("k2").acquireAsync(LONG);
+      CompletableFuture<Lease> local = client.lock("k1").acquireAsync(ONE_MINUTE);
+      CompletableFuture<Lease> remote = other.lock("k2").acquireAsync(ONE_MINUTE);
 
       client.close();
 
       remote.join().close();
-      assertThat(local).failsWithin(LONG);
+      assertThat(local).failsWithin(ONE_MINUTE);
       assertThat(other.list("*").map(lock -> lock.name())).containsExactly("minimum");
       assertThat(leases).noneMatch(Lease::isHeld);
       leases.forEach(Lease::close);

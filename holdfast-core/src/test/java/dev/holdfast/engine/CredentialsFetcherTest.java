@@ -25,7 +25,7 @@ class CredentialsFetcherTest {
   }
 
   @Test
-  void concurrentFetchesShareOneCall_laterOnesCallAgain() {
+  void concurrentFetches_shareOneCall_andLaterFetchCallsSupplierAgain() {
     AtomicInteger count = new AtomicInteger();
     var fetcher = fetcher(() -> Credentials.ofPassword("token-" + count.incrementAndGet()));
     var first = fetcher.fetch();
@@ -70,7 +70,7 @@ class CredentialsFetcherTest {
   }
 
   @Test
-  void secretsStayOutOfMessages() {
+  void supplierFailure_messagesOmitSecrets() {
     var fetched =
         fetcher(
                 () -> {

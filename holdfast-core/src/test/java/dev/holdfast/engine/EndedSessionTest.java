@@ -24,14 +24,14 @@ import org.junit.jupiter.params.provider.ValueSource;
 class EndedSessionTest {
 
   private static final Duration TTL = Duration.ofMinutes(10);
-  private static final Duration LONG = Duration.ofSeconds(20);
+  private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
   private final AtomicBoolean requested = new AtomicBoolean();
   private final CompletableFuture<RequestAnswer> delayedResponse = new CompletableFuture<>();
   private final CompletableFuture<RequestAnswer> granted = new CompletableFuture<>();
 
   /** Delays the first response until the session ends. */
-  private CompletionStage<RequestAnswer> holdBack(CompletionStage<RequestAnswer> answer) {
+  private CompletionStage<RequestAnswer> delayFirstResponse(CompletionStage<RequestAnswer> answer) {
     if (requested.getAndSet(true)) {
       return answer;
     }
@@ -53,9 +53,10 @@ class EndedSessionTest {
     String name = "EndedSessionTest-" + fair;
     try (MemorySpaceView space = MemorySpaceView.open(name, new SystemTime());
         LockClient client =
-            InterceptedClients.client(name, TTL, this::holdBack, new DeliverOnSessionLoss())) {
+            InterceptedClients.client(
+                name, TTL, this::delayFirstResponse, new DeliverOnSessionLoss())) {
       CompletableFuture<Lease> acquisition =
-          (fair ? client.fairLock("k") : client.lock("k")).acquireAsync(LONG);
+          (fair ? client.fairLock("k") : client.lock("k")).acquireAsync(TIMEOUT);
       await().until(granted::isDone);
 
       space.sessions().forEach(space::endSession);
@@ -63,7 +64,7 @@ class EndedSessionTest {
       assertThat(client.lock("other").tryLock()).isTrue();
 
       assertThat(delayedResponse).isCompleted();
-      assertThat(acquisition).succeedsWithin(LONG).returns(true, Lease::isHeld);
+      assertThat(acquisition).succeedsWithin(TIMEOUT).returns(true, Lease::isHeld);
       acquisition.join().close();
     }
   }

@@ -21,7 +21,7 @@ class HostNameTest {
 
   @Test
   @EnabledOnOs(OS.LINUX)
-  void aHolderShowsAHostNameThatDoesNotResolve() throws Exception {
+  void unresolvableHostName_isStillShownForHolder() throws Exception {
     Path hosts = Files.writeString(folder.resolve("hosts"), "127.0.0.1 localhost\n");
     Path output = folder.resolve("shown");
     Process child =
@@ -52,7 +52,7 @@ class HostNameTest {
   }
 
   @Test
-  void theKernelWinsOverTheEnvironment() throws IOException {
+  void kernelHostName_takesPrecedenceOverEnvironment() throws IOException {
     Path kernel = Files.writeString(folder.resolve("hostname"), "pod-7\n");
 
     assertThat(HostName.fromKernelOrEnvironment(kernel, Map.of("HOSTNAME", "builder")))
@@ -60,7 +60,7 @@ class HostNameTest {
   }
 
   @Test
-  void otherSystemsUseTheEnvironment() {
+  void noKernelFile_fallsBackToEnvironment() {
     Path absent = folder.resolve("absent");
 
     assertThat(HostName.fromKernelOrEnvironment(absent, Map.of("COMPUTERNAME", "DESK")))

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
 /** An interrupt can block. It must neither stall the client nor arrive after the unlock. */
 class InterruptOnLossTest {
 
-  private static final Duration LONG = Duration.ofSeconds(20);
+  private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
   private final String address = "memory://" + UUID.randomUUID();
   private final LockClient client =
@@ -43,7 +43,7 @@ class InterruptOnLossTest {
     operator.close();
   }
 
-  private <T> FutureTask<T> locked(Callable<T> work) {
+  private <T> FutureTask<T> taskUnderLock(Callable<T> work) {
     return new FutureTask<>(
         () -> {
           lock.lock();
@@ -53,12 +53,12 @@ class InterruptOnLossTest {
 
   private void revoke() throws Exception {
     operator.revoke("a", token.get(20, TimeUnit.SECONDS), RevokeMode.FORCE, Duration.ZERO);
-    assertThat(interrupting).succeedsWithin(LONG);
+    assertThat(interrupting).succeedsWithin(TIMEOUT);
   }
 
   @Test
   void channelThatClosesSlowly_doesNotStopTheClient() throws Exception {
-    InputStream stalled =
+    InputStream blockingStream =
         new InputStream() {
           @Override
           public int read() {
@@ -79,16 +79,18 @@ class InterruptOnLossTest {
           }
         };
     FutureTask<Throwable> owner =
-        locked(
-            () -> catchThrowable(() -> Channels.newChannel(stalled).read(ByteBuffer.allocate(1))));
+        taskUnderLock(
+            () ->
+                catchThrowable(
+                    () -> Channels.newChannel(blockingStream).read(ByteBuffer.allocate(1))));
     new Thread(owner).start();
     revoke();
 
     CompletableFuture<Boolean> next = CompletableFuture.supplyAsync(lock::tryLock);
-    assertThat(next).succeedsWithin(LONG).isEqualTo(true);
+    assertThat(next).succeedsWithin(TIMEOUT).isEqualTo(true);
 
     unblocked.complete(true);
-    assertThat(owner).succeedsWithin(LONG).isInstanceOf(ClosedByInterruptException.class);
+    assertThat(owner).succeedsWithin(TIMEOUT).isInstanceOf(ClosedByInterruptException.class);
   }
 
   @Test
@@ -96,7 +98,7 @@ class InterruptOnLossTest {
     Semaphore unlock = new Semaphore(0);
     CompletableFuture<Boolean> unlocking = new CompletableFuture<>();
     FutureTask<Boolean> owner =
-        locked(
+        taskUnderLock(
             () -> {
               token.complete(lock.currentLease().orElseThrow().fencingToken());
               unlock.acquireUninterruptibly();
@@ -120,6 +122,6 @@ class InterruptOnLossTest {
 
     assertThat(owner).isNotDone();
     unblocked.complete(true);
-    assertThat(owner).succeedsWithin(LONG).isEqualTo(true);
+    assertThat(owner).succeedsWithin(TIMEOUT).isEqualTo(true);
   }
 }

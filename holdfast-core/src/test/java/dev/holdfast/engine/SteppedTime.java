@@ -18,11 +18,11 @@ import java.util.function.Supplier;
  */
 final class SteppedTime implements TimeSource, Scheduler {
 
-  private record Due(long nanos, long number) {}
+  private record DueTime(long nanos, long number) {}
 
-  private final ConcurrentSkipListMap<Due, Runnable> tasks =
+  private final ConcurrentSkipListMap<DueTime, Runnable> tasks =
       new ConcurrentSkipListMap<>(
-          Comparator.comparingLong(Due::nanos).thenComparingLong(Due::number));
+          Comparator.comparingLong(DueTime::nanos).thenComparingLong(DueTime::number));
   private final AtomicLong sequence = new AtomicLong();
   private final AtomicLong nanos = new AtomicLong();
 
@@ -42,7 +42,7 @@ final class SteppedTime implements TimeSource, Scheduler {
 
   @Override
   public Timer schedule(Runnable task, long delayNanos) {
-    Due due = new Due(nanos() + Math.max(0, delayNanos), sequence.incrementAndGet());
+    DueTime due = new DueTime(nanos() + Math.max(0, delayNanos), sequence.incrementAndGet());
     tasks.put(due, task);
     return () -> tasks.remove(due);
   }
@@ -52,9 +52,9 @@ final class SteppedTime implements TimeSource, Scheduler {
   }
 
   /** Delays the store's responses to a call by five seconds. */
-  <T> T withoutResponses(Supplier<T> call) {
+  <T> T withDelayedResponses(Supplier<T> call) {
     T result = call.get();
-    for (Due due : List.copyOf(tasks.headMap(new Due(nanos() + 1, 0)).keySet())) {
+    for (DueTime due : List.copyOf(tasks.headMap(new DueTime(nanos() + 1, 0)).keySet())) {
       schedule(Objects.requireNonNull(tasks.remove(due)), Duration.ofSeconds(5).toNanos());
     }
     return result;
@@ -66,7 +66,7 @@ final class SteppedTime implements TimeSource, Scheduler {
   }
 
   private boolean stepUntil(long endNanos) {
-    Map.Entry<Due, Runnable> next = tasks.firstEntry();
+    Map.Entry<DueTime, Runnable> next = tasks.firstEntry();
     if (next == null || next.getKey().nanos() > endNanos) {
       return false;
     }

@@ -53,7 +53,7 @@ class WaiterScalingTest {
   }
 
   /** Uses reflection, because this module does not read the management modules. */
-  private static long counter(String getter) {
+  private static long threadCounter(String getter) {
     try {
       Object threads =
           Class.forName("java.lang.management.ManagementFactory")
@@ -66,20 +66,20 @@ class WaiterScalingTest {
     }
   }
 
-  private static long cpu(Runnable work) {
-    long before = counter("getCurrentThreadCpuTime");
+  private static long cpuNanos(Runnable work) {
+    long before = threadCounter("getCurrentThreadCpuTime");
     work.run();
-    return counter("getCurrentThreadCpuTime") - before;
+    return threadCounter("getCurrentThreadCpuTime") - before;
   }
 
   @Test
-  void cancellingTheNewest_costsAsMuchAsTheOldest() {
+  void cancellingNewestWaiters_costsAboutAsMuchAsCancellingOldest() {
     time.get(other.lock("a").acquireAsync());
     enqueue(client.lock("a"), MANY);
 
-    long oldest = cpu(() -> withdraw(waiters.subList(0, FEW)));
+    long oldest = cpuNanos(() -> withdraw(waiters.subList(0, FEW)));
     Collections.reverse(waiters);
-    long newest = cpu(() -> withdraw(waiters.subList(0, FEW)));
+    long newest = cpuNanos(() -> withdraw(waiters.subList(0, FEW)));
     Collections.reverse(waiters);
 
     assertThat(client.status().waiting().get(0).waiters()).isEqualTo(MANY - 2 * FEW);
@@ -90,15 +90,15 @@ class WaiterScalingTest {
   void pollingTheStore_doesNotVisitTheWaiters() {
     time.get(other.lock("a").acquireAsync());
     enqueue(client.lock("a"), FEW);
-    long few = bytesPerMinute();
+    long bytesWithFewWaiters = bytesPerMinute();
     enqueue(client.lock("a"), MANY);
 
-    assertThat(bytesPerMinute()).isLessThan(2 * few);
+    assertThat(bytesPerMinute()).isLessThan(2 * bytesWithFewWaiters);
   }
 
   private long bytesPerMinute() {
-    long before = counter("getCurrentThreadAllocatedBytes");
+    long before = threadCounter("getCurrentThreadAllocatedBytes");
     time.advance(Duration.ofMinutes(1));
-    return counter("getCurrentThreadAllocatedBytes") - before;
+    return threadCounter("getCurrentThreadAllocatedBytes") - before;
   }
 }

@@ -11,12 +11,13 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 class AddressOptionsTest {
 
-  private static final List<String> KNOWN =
+  private static final List<String> SUPPORTED_OPTIONS =
       List.of("timeout", "connectTimeout", "color", "ca", "cert", "key");
 
   private static AddressOptions options(String uri) {
     StoreAddress address = StoreAddress.parse(uri);
-    return AddressOptions.of(address, address.scheme().startsWith("stores"), "Store", KNOWN);
+    return AddressOptions.of(
+        address, address.scheme().startsWith("stores"), "Store", SUPPORTED_OPTIONS);
   }
 
   private static List<Duration> timeouts(AddressOptions options) {

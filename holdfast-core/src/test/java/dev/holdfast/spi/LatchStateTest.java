@@ -25,9 +25,10 @@ class LatchStateTest {
     "9, 9, 0, 10, LOST",
     "0, 0, 0, 9, LOST"
   })
-  void standingOf_classifiesAnEarlierRound(
-      long round, long unbrokenFrom, long count, long seen, Standing standing) {
-    assertThat(new LatchState(round, unbrokenFrom, count).standingOf(seen)).isEqualTo(standing);
+  void previouslySeenRound_isClassifiedAsOpenEndedOrLost(
+      long round, long earliestKnownRound, long count, long seen, Standing expected) {
+    assertThat(new LatchState(round, earliestKnownRound, count).standingOf(seen))
+        .isEqualTo(expected);
   }
 
   @Test
@@ -35,7 +36,7 @@ class LatchStateTest {
     RequestId id = new RequestId("r");
     ResourceId lock = new ResourceId(ResourceKind.LOCK, "k");
     ResourceId latch = new ResourceId(ResourceKind.LATCH, "k");
-    List<ThrowingCallable> refused =
+    List<ThrowingCallable> invalidRequests =
         List.of(
             () -> new LatchRequest.Look(id, lock),
             () -> new LatchRequest.Await(id, lock),
@@ -47,7 +48,7 @@ class LatchStateTest {
             () -> new LatchRequest.CountDown(id, latch, 0),
             () -> new LatchRequest.Delete(id, lock, 1),
             () -> new LatchRequest.Delete(id, latch, 0));
-    for (ThrowingCallable request : refused) {
+    for (ThrowingCallable request : invalidRequests) {
       assertThatThrownBy(request).isInstanceOf(IllegalArgumentException.class);
     }
   }

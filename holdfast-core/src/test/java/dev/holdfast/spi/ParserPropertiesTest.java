@@ -63,7 +63,8 @@ class ParserPropertiesTest {
   }
 
   @Property(seed = "4")
-  void anyDurationText_isNotNegative_orRejectedByName(@ForAll("durations") String text) {
+  void anyDurationText_parsesAsNonNegative_orErrorNamesTheSetting(
+      @ForAll("durations") String text) {
     try {
       assertThat(DurationText.parse("ttl", text).toSeconds()).isNotNegative();
     } catch (IllegalArgumentException rejected) {
@@ -88,7 +89,8 @@ class ParserPropertiesTest {
   }
 
   @Property(seed = "6")
-  void durationSpellings_agree(@ForAll @LongRange(max = 999_999_999_999L) long millis) {
+  void equivalentDurationFormats_parseToSameValue(
+      @ForAll @LongRange(max = 999_999_999_999L) long millis) {
     Duration duration = Duration.ofMillis(millis);
     String compound =
         "%sd%sh%sm%ss%sms"

@@ -51,7 +51,7 @@ class StoreAddressTest {
   }
 
   @Test
-  void furtherOptions_replaceThoseOfTheSameName() {
+  void addedOptions_replaceExistingOptionsOfSameName() {
     StoreAddress address = StoreAddress.parse("redis://:p@h/1?a=1&b=2").with(Map.of("b", "3"));
     assertThat(address).isEqualTo(StoreAddress.parse("redis://:p@h/1?a=1&b=3"));
   }
@@ -87,7 +87,7 @@ class StoreAddressTest {
         "redis://:a@secret/4=5@h:1",
         "6379://secret"
       })
-  void malformed_isRefusedWithoutRepeatingIt(String text) {
+  void malformedAddress_isRejectedWithoutQuotingIt(String text) {
     assertThatThrownBy(() -> StoreAddress.parse(text))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageNotContaining("secret");
@@ -111,8 +111,8 @@ class StoreAddressTest {
     "'redlock://h?prefix=a ', redlock://h?prefix=a%20",
     "memory://a=\"b\" c, memory://a=\"b\" c"
   })
-  void spelling_isNormalized(String text, String normal) {
-    assertThat(StoreAddress.parse(text).withSecrets()).isEqualTo(normal);
+  void equivalentForms_areNormalized(String text, String normalized) {
+    assertThat(StoreAddress.parse(text).withSecrets()).isEqualTo(normalized);
   }
 
   @ParameterizedTest
@@ -132,7 +132,7 @@ class StoreAddressTest {
     "redis-sentinel://h#m?sentinelPassword=secret, put options before it",
     "redis-sentinel://h/1?db=2#m, two databases"
   })
-  void mistake_isNamed_withoutThePassword(String text, String cause) {
+  void errorMessage_describesMistake_andOmitsPassword(String text, String cause) {
     assertThatThrownBy(() -> StoreAddress.parse(text))
         .hasMessageContaining(cause)
         .hasMessageNotContaining("secret");
@@ -146,7 +146,7 @@ class StoreAddressTest {
     "redis://[::1]:1, redis://[::1]:1",
     "deploy@h:dir, deploy@h:dir"
   })
-  void redact_keepsWhatIsNotSecret(String text, String shown) {
+  void redact_keepsNonSecretText(String text, String shown) {
     assertThat(StoreAddress.redact(text)).isEqualTo(shown);
   }
 }

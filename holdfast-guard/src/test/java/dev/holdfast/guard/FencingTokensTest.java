@@ -34,7 +34,7 @@ class FencingTokensTest {
   }
 
   @Test
-  void notPositive_isRefused() {
+  void nonPositiveToken_isRejected() {
     assertThat(FencingTokens.requireToken(1)).isEqualTo(1);
     assertThatThrownBy(() -> FencingTokens.requireToken(0))
         .isInstanceOf(IllegalArgumentException.class);

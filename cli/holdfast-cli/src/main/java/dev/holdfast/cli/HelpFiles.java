@@ -15,7 +15,7 @@ import picocli.CommandLine;
 public final class HelpFiles {
 
   // zsh loads this at the first completion. The script then registers itself for later ones.
-  private static final String ZSH =
+  private static final String ZSH_COMPLETION =
       """
       #compdef holdfast
       function compopt { :; } # Only bash has it.
@@ -30,16 +30,17 @@ public final class HelpFiles {
     Path share = Path.of(arguments[0]);
     CommandLine line = Holdfast.allCommands(RunArguments.split(List.of()), Map.of());
     Files.writeString(
-        file(share, "bash-completion/completions", "holdfast"),
+        prepareFile(share, "bash-completion/completions", "holdfast"),
         AutoComplete.bash("holdfast", line));
-    Files.writeString(file(share, "zsh/site-functions", "_holdfast"), ZSH);
+    Files.writeString(prepareFile(share, "zsh/site-functions", "_holdfast"), ZSH_COMPLETION);
     try (OutputStream out =
-        new GZIPOutputStream(Files.newOutputStream(file(share, "man/man1", "holdfast.1.gz")))) {
+        new GZIPOutputStream(
+            Files.newOutputStream(prepareFile(share, "man/man1", "holdfast.1.gz")))) {
       out.write(ManPage.of(line, arguments[1]).getBytes(StandardCharsets.UTF_8));
     }
   }
 
-  private static Path file(Path share, String folder, String name) throws IOException {
+  private static Path prepareFile(Path share, String folder, String name) throws IOException {
     return Files.createDirectories(share.resolve(folder)).resolve(name);
   }
 }

@@ -40,19 +40,19 @@ public final class Holdfast implements Runnable {
   }
 
   private static int execute(List<String> arguments, Map<String, String> environment) {
-    boolean run = !arguments.isEmpty() && arguments.get(0).equals(RUN);
+    boolean isRunCommand = !arguments.isEmpty() && arguments.get(0).equals(RUN);
     RunArguments runArguments =
-        RunArguments.split(run ? arguments.subList(1, arguments.size()) : List.of());
+        RunArguments.split(isRunCommand ? arguments.subList(1, arguments.size()) : List.of());
     // Building all subcommands by reflection is slow, so "run" builds only its own.
     CommandLine line =
-        configured(
-            run
+        configure(
+            isRunCommand
                 ? new CommandLine(new RunCommand(runArguments, environment))
                 : allCommands(runArguments, environment));
     try {
-      int passedAsBytes = Math.max(0, runArguments.command().size() - 1);
-      rejectUndecodable(line, arguments.subList(0, arguments.size() - passedAsBytes));
-      if (run) {
+      int rawArgumentCount = Math.max(0, runArguments.command().size() - 1);
+      rejectUndecodable(line, arguments.subList(0, arguments.size() - rawArgumentCount));
+      if (isRunCommand) {
         runArguments.requireSeparator(line);
       } else {
         rejectUnknownSubcommand(line, arguments);
@@ -60,7 +60,7 @@ public final class Holdfast implements Runnable {
     } catch (ParameterException e) {
       return usageError(e);
     }
-    return line.execute((run ? runArguments.options() : arguments).toArray(String[]::new));
+    return line.execute((isRunCommand ? runArguments.options() : arguments).toArray(String[]::new));
   }
 
   static CommandLine allCommands(RunArguments runArguments, Map<String, String> environment) {
@@ -74,7 +74,7 @@ public final class Holdfast implements Runnable {
         .addSubcommand(new CompletionCommand());
   }
 
-  static CommandLine configured(CommandLine line) {
+  static CommandLine configure(CommandLine line) {
     return line.registerConverter(Duration.class, new DurationConverter())
         .setExpandAtFiles(false)
         .setParameterExceptionHandler((e, args) -> usageError(e))

@@ -30,10 +30,10 @@ final class Limits {
   }
 
   static boolean allowsName(String name) {
-    return !name.isEmpty() && bytes(name) <= NAME_BYTES_MAX;
+    return !name.isEmpty() && utf8Length(name) <= NAME_BYTES_MAX;
   }
 
-  static int bytes(String name) {
+  static int utf8Length(String name) {
     return name.getBytes(StandardCharsets.UTF_8).length;
   }
 }

@@ -38,8 +38,8 @@ import picocli.CommandLine.Spec;
     })
 final class ListCommand implements Callable<Integer> {
 
-  private static final int LIMIT = 1_000;
-  private static final Duration INTERVAL = Duration.ofSeconds(2);
+  private static final int DEFAULT_LIMIT = 1_000;
+  private static final Duration DEFAULT_INTERVAL = Duration.ofSeconds(2);
   private static final Duration INTERVAL_MIN = Duration.ofMillis(500);
 
   @Spec
@@ -95,12 +95,12 @@ final class ListCommand implements Callable<Integer> {
     if (interval != null && interval.compareTo(INTERVAL_MIN) < 0) {
       throw new ParameterException(spec.commandLine(), "--interval must be at least 500ms");
     }
-    int defaultLimit = store.json() ? Integer.MAX_VALUE : LIMIT;
+    int defaultLimit = store.json() ? Integer.MAX_VALUE : DEFAULT_LIMIT;
     int effectiveLimit = limit == null ? defaultLimit : limit;
     return store.run(
         environment,
         watch
-            ? new WatchTask(pattern, effectiveLimit, interval == null ? INTERVAL : interval)
+            ? new WatchTask(pattern, effectiveLimit, interval == null ? DEFAULT_INTERVAL : interval)
             : new ListTask(pattern, effectiveLimit));
   }
 }

@@ -22,32 +22,32 @@ final class ManPage {
     page.add(".SH NAME", "holdfast - " + description(root.getCommandSpec()));
     page.add(".SH SYNOPSIS", "holdfast COMMAND [OPTION...]");
     page.add(".SH OPTIONS", "");
-    root.getCommandSpec().options().forEach(page::argument);
+    root.getCommandSpec().options().forEach(page::addArgument);
     root.getSubcommands().values().stream()
         .distinct()
         .map(CommandLine::getCommandSpec)
         .filter(command -> !command.usageMessage().hidden())
-        .forEach(page::command);
+        .forEach(page::addCommand);
     page.add(".SH SEE ALSO", "flock(1)");
     return page.roff.toString();
   }
 
-  private void command(CommandSpec command) {
+  private void addCommand(CommandSpec command) {
     Help help = new Help(command, Help.defaultColorScheme(Help.Ansi.OFF));
     add(
         ".SH " + command.qualifiedName().toUpperCase(Locale.ROOT),
         help.synopsis(0).replaceAll("\\s+", " "));
     add(".PP", description(command));
-    command.positionalParameters().forEach(this::argument);
+    command.positionalParameters().forEach(this::addArgument);
     command.options().stream()
         .filter(option -> !option.usageHelp() && !option.versionHelp())
-        .forEach(this::argument);
+        .forEach(this::addArgument);
     // Footers have tables and examples that are laid out for 80 columns.
     add(".PP\n.in 0\n.nf", help.footer());
     add(".fi\n.in", "");
   }
 
-  private void argument(ArgSpec argument) {
+  private void addArgument(ArgSpec argument) {
     if (argument.hidden()) {
       return;
     }

@@ -14,7 +14,7 @@ import java.util.regex.Pattern;
  */
 final class NetworkProperties {
 
-  private static final Pattern WORD = Pattern.compile("(?:[^\\s'\"]++|'[^']*'|\"[^\"]*\")++");
+  private static final Pattern ARGUMENT = Pattern.compile("(?:[^\\s'\"]++|'[^']*'|\"[^\"]*\")++");
   private static final Pattern PROPERTY =
       Pattern.compile(
           "-D((?:javax\\.net\\.ssl|java\\.net|sun\\.net|jdk\\.net|jdk\\.tls|https?)\\.[^=]+"
@@ -24,12 +24,13 @@ final class NetworkProperties {
 
   static void apply(Map<String, String> environment, Properties properties) {
     // HOLDFAST_JAVA_OPTS takes precedence, but the JVM always sets user.home.
-    Set<String> own = new HashSet<>(properties.stringPropertyNames());
-    own.remove("user.home");
-    Matcher word = WORD.matcher(environment.getOrDefault("HOLDFAST_CALLER_JAVA_OPTIONS", ""));
-    while (word.find()) {
-      Matcher property = PROPERTY.matcher(word.group().replaceAll("(['\"])(.*?)\\1", "$2"));
-      if (property.matches() && !own.contains(property.group(1))) {
+    Set<String> alreadySet = new HashSet<>(properties.stringPropertyNames());
+    alreadySet.remove("user.home");
+    Matcher argument =
+        ARGUMENT.matcher(environment.getOrDefault("HOLDFAST_CALLER_JAVA_OPTIONS", ""));
+    while (argument.find()) {
+      Matcher property = PROPERTY.matcher(argument.group().replaceAll("(['\"])(.*?)\\1", "$2"));
+      if (property.matches() && !alreadySet.contains(property.group(1))) {
         properties.setProperty(property.group(1), property.group(2));
       }
     }

@@ -38,7 +38,7 @@ final class PasswordOption {
       }
       return path == null ? Optional.empty() : Optional.of(new PasswordFile(path).supplier());
     } catch (IOException | IllegalArgumentException e) {
-      throw usage(e);
+      throw usageError(e);
     }
   }
 
@@ -53,7 +53,7 @@ final class PasswordOption {
       return url.map(this::parse)
           .map(address -> address.withLogin(address.user(), password).withSecrets());
     } catch (IOException e) {
-      throw usage(e);
+      throw usageError(e);
     }
   }
 
@@ -76,7 +76,7 @@ final class PasswordOption {
     }
   }
 
-  private ParameterException usage(Exception problem) {
+  private ParameterException usageError(Exception problem) {
     return new ParameterException(
         spec.commandLine(), String.valueOf(problem.getMessage()), problem);
   }

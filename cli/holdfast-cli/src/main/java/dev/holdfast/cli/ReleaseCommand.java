@@ -49,7 +49,7 @@ import picocli.CommandLine.Spec;
     })
 final class ReleaseCommand implements Callable<Integer> {
 
-  private static final Duration WAIT = Duration.ofSeconds(10);
+  private static final Duration DEFAULT_WAIT = Duration.ofSeconds(10);
 
   @Spec
   @SuppressWarnings("NullAway.Init") // Set by picocli, as the fields below are.
@@ -96,8 +96,9 @@ final class ReleaseCommand implements Callable<Integer> {
     check(token == null || !anyHolder, "--token and --any-holder are mutually exclusive");
     check(token != null || anyHolder, "specify --token N, from 'holdfast show', or --any-holder");
     check(token == null || token > 0, "--token must be positive, not " + token);
-    OptionalLong lease = token == null ? OptionalLong.empty() : OptionalLong.of(token);
-    return store.run(environment, new ReleaseTask(name, lease, force, wait == null ? WAIT : wait));
+    OptionalLong leaseToken = token == null ? OptionalLong.empty() : OptionalLong.of(token);
+    return store.run(
+        environment, new ReleaseTask(name, leaseToken, force, wait == null ? DEFAULT_WAIT : wait));
   }
 
   private void check(boolean valid, String message) {

@@ -234,7 +234,7 @@ final class RunCommand implements Callable<Integer> {
   private void checkLimits() {
     check(
         Limits.allowsName(name),
-        "NAME must have 1 to 1024 bytes, this one has " + Limits.bytes(name));
+        "NAME must have 1 to 1024 bytes, this one has " + Limits.utf8Length(name));
     check(
         ttl == null || Limits.allowsTtl(ttl),
         "--ttl must be from 500ms to 1h, not " + originalValue("--ttl"));

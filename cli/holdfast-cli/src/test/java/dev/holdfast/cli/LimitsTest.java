@@ -14,7 +14,7 @@ class LimitsTest {
 
   private static final Duration MILLI = Duration.ofMillis(1);
 
-  private static boolean allowed(ThrowingCallable call) {
+  private static boolean isAccepted(ThrowingCallable call) {
     Throwable failure = catchThrowable(call);
     assertThat(failure == null || failure instanceof IllegalArgumentException).isTrue();
     return failure == null;
@@ -31,7 +31,7 @@ class LimitsTest {
     assertThat(boundaries).extracting(Limits::allowsTtl).containsExactly(false, true, true, false);
     for (Duration ttl : boundaries) {
       assertThat(Limits.allowsTtl(ttl))
-          .isEqualTo(allowed(() -> LockClient.builder("memory:").sessionTtl(ttl)));
+          .isEqualTo(isAccepted(() -> LockClient.builder("memory:").sessionTtl(ttl)));
     }
   }
 
@@ -40,15 +40,16 @@ class LimitsTest {
     try (LockClient client = LockClient.connect("memory:")) {
       for (Duration lease : List.of(MILLI, MILLI.minusNanos(1), Duration.ZERO)) {
         assertThat(Limits.allowsLease(lease))
-            .isEqualTo(allowed(() -> client.lock("x").leaseTime(lease)));
+            .isEqualTo(isAccepted(() -> client.lock("x").leaseTime(lease)));
       }
       for (int length : List.of(0, 256, 257)) {
         String note = "n".repeat(length);
-        assertThat(Limits.allowsNote(note)).isEqualTo(allowed(() -> client.lock("x").note(note)));
+        assertThat(Limits.allowsNote(note))
+            .isEqualTo(isAccepted(() -> client.lock("x").note(note)));
       }
       for (String name :
           List.of("", "x", "x".repeat(1024), "x".repeat(1025), "\u00e4".repeat(513))) {
-        assertThat(Limits.allowsName(name)).isEqualTo(allowed(() -> client.lock(name)));
+        assertThat(Limits.allowsName(name)).isEqualTo(isAccepted(() -> client.lock(name)));
       }
     }
   }

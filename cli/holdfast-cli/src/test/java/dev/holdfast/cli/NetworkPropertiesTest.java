@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 class NetworkPropertiesTest {
 
   @Test
-  void trustStore_isKept_andOtherOptionsAreNot() {
+  void trustStoreOption_isApplied_otherOptionsAreIgnored() {
     String options = "-Xmx1g -Djavax.net.debug=all '-Djavax.net.ssl.trustStore=/a b' -Dany=\"1 2\"";
     Properties properties = new Properties();
     NetworkProperties.apply(Map.of("HOLDFAST_CALLER_JAVA_OPTIONS", options), properties);
@@ -17,7 +17,7 @@ class NetworkPropertiesTest {
   }
 
   @Test
-  void ourOwnOption_wins_butTheDefaultHomeDoesNot() {
+  void existingProperties_takePrecedence_exceptUserHome() {
     String options = "-Djavax.net.ssl.trustStore=/theirs -Duser.home=/first -Duser.home=/last";
     Properties properties = new Properties();
     properties.setProperty("javax.net.ssl.trustStore", "/ours");

@@ -45,18 +45,18 @@ class PasswordFileTest {
   }
 
   @Test
-  void unusableFiles_areNamed_withoutTheirContent() throws IOException {
-    assertRefused(folder.resolve("missing"), "does not exist");
-    assertRefused(folder, "cannot be read");
-    assertRefused(write("", "UTF-8"), "is empty");
-    assertRefused(write("\uFEFF\r\n", "UTF-8"), "is empty");
-    assertRefused(write("user\n" + PASSWORD, "UTF-8"), "has 2 lines");
-    assertRefused(write(PASSWORD, "ISO-8859-1"), "is not UTF-8");
-    assertRefused(write("s3cret", "UTF-16LE"), "is not UTF-8");
-    assertRefused(write(PASSWORD.repeat(10_000), "UTF-8"), "is larger");
+  void unusableFile_errorHasThePathButNotTheContent() throws IOException {
+    assertRejected(folder.resolve("missing"), "does not exist");
+    assertRejected(folder, "cannot be read");
+    assertRejected(write("", "UTF-8"), "is empty");
+    assertRejected(write("\uFEFF\r\n", "UTF-8"), "is empty");
+    assertRejected(write("user\n" + PASSWORD, "UTF-8"), "has 2 lines");
+    assertRejected(write(PASSWORD, "ISO-8859-1"), "is not UTF-8");
+    assertRejected(write("s3cret", "UTF-16LE"), "is not UTF-8");
+    assertRejected(write(PASSWORD.repeat(10_000), "UTF-8"), "is larger");
   }
 
-  private static void assertRefused(Path file, String problem) {
+  private static void assertRejected(Path file, String problem) {
     assertThatThrownBy(new PasswordFile(file)::supplier)
         .hasMessageContainingAll(file.toString(), problem)
         .hasMessageNotContaining("s3cr");

@@ -17,7 +17,7 @@ import picocli.CommandLine.ParameterException;
 class UsageMessagesTest {
 
   private static String messageOf(Object command, String line) {
-    CommandLine parser = Holdfast.configured(new CommandLine(command));
+    CommandLine parser = Holdfast.configure(new CommandLine(command));
     String[] args = line.split(" ");
     return UsageMessages.of(
         catchThrowableOfType(ParameterException.class, () -> parser.parseArgs(args)));
@@ -69,7 +69,7 @@ class UsageMessagesTest {
             new DemoCommand(),
             new CompletionCommand());
     for (Object command : commands) {
-      CommandLine parser = Holdfast.configured(new CommandLine(command));
+      CommandLine parser = Holdfast.configure(new CommandLine(command));
       UsageMessageSpec usage = parser.getCommandSpec().usageMessage();
       List<String> help =
           parser.getUsageMessage(CommandLine.Help.Ansi.OFF).lines().map(String::strip).toList();
@@ -103,7 +103,7 @@ class UsageMessagesTest {
         "x --password=s3cret",
         "x --url %1$s --url %1$s"
       })
-  void repeatedArgument_hasNoPassword(String line) {
+  void argumentQuotedInAnError_hasItsPasswordRedacted(String line) {
     for (String url :
         List.of(
             "redis://:s3cret'@/\ns3cret@h",

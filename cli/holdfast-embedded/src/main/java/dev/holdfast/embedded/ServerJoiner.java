@@ -101,7 +101,7 @@ final class ServerJoiner {
   }
 
   /** Retains or removes the folder, as a supervisor does when it exits. */
-  private void retire() throws IOException {
+  private void retainOrRemoveFolder() throws IOException {
     if (folder.isRetainedAt(Instant.now()) && !retained.exists()) {
       folder.moveTo(retained);
     } else {
@@ -111,7 +111,7 @@ final class ServerJoiner {
 
   /** Null if the server ended meanwhile. */
   private @Nullable SharedRedis joinExisting() throws IOException, InterruptedException {
-    Optional<PresencePipe> presence = PresencePipe.open(folder.presence(), READER_WAIT);
+    Optional<PresencePipe> presence = PresencePipe.open(folder.presencePipe(), READER_WAIT);
     if (presence.isPresent()) {
       @Nullable SharedRedis joined = join(presence.get(), false);
       if (joined == null) {
@@ -124,7 +124,7 @@ final class ServerJoiner {
       ServerProbe.shutDown(endpoint.get());
       return start(endpoint.get());
     }
-    retire();
+    retainOrRemoveFolder();
     return null;
   }
 
@@ -135,25 +135,25 @@ final class ServerJoiner {
 
   private PresencePipe startSupervisor() throws IOException, InterruptedException {
     try (Supervisor supervisor = Supervisor.start(folder, redisServer)) {
-      return PresencePipe.open(folder.presence(), SUPERVISOR_WAIT)
-          .orElseThrow(() -> new IOException("No process is reading " + folder.presence()));
+      return PresencePipe.open(folder.presencePipe(), SUPERVISOR_WAIT)
+          .orElseThrow(() -> new IOException("No process is reading " + folder.presencePipe()));
     }
   }
 
   private @Nullable SharedRedis join(PresencePipe presence, boolean startedHere)
       throws IOException, InterruptedException {
-    Path user = folder.users().resolve(ProcessHandle.current().pid() + "-" + UUID.randomUUID());
+    Path userFile = folder.users().resolve(ProcessHandle.current().pid() + "-" + UUID.randomUUID());
     boolean joined = false;
     try {
-      Files.createFile(user);
+      Files.createFile(userFile);
       Endpoint endpoint = awaitServer(presence);
       joined = true;
-      return new SharedRedis(endpoint, startedHere, presence, user, folder);
+      return new SharedRedis(endpoint, startedHere, presence, userFile, folder);
     } catch (NoSuchFileException e) {
       return null; // The supervisor has removed users/ and is shutting down.
     } finally {
       if (!joined) {
-        Files.deleteIfExists(user);
+        Files.deleteIfExists(userFile);
         presence.close();
       }
     }
@@ -165,9 +165,9 @@ final class ServerJoiner {
    * protects the locks of users that cannot reach it there.
    */
   private Endpoint awaitServer(PresencePipe presence) throws IOException, InterruptedException {
-    Optional<Endpoint> known = folder.endpoint();
-    if (known.isPresent() && ServerProbe.awaitResponse(known.get(), START_WAIT)) {
-      return known.get();
+    Optional<Endpoint> current = folder.endpoint();
+    if (current.isPresent() && ServerProbe.awaitResponse(current.get(), START_WAIT)) {
+      return current.get();
     }
     for (int attempt = 0; attempt < START_ATTEMPTS; attempt++) {
       Endpoint moved = Endpoint.allocate();
@@ -187,7 +187,7 @@ final class ServerJoiner {
     long deadlineNanos = System.nanoTime() + SHUTDOWN_WAIT.toNanos();
     while (folder.exists()) {
       if (System.nanoTime() - deadlineNanos > 0) {
-        retire();
+        retainOrRemoveFolder();
         return;
       }
       Thread.sleep(RETRY_MILLIS);

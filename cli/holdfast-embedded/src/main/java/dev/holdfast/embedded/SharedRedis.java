@@ -23,19 +23,19 @@ public final class SharedRedis implements AutoCloseable {
   private final Endpoint endpoint;
   private final boolean startedHere;
   private final PresencePipe presence;
-  private final Path user;
+  private final Path userFile;
   private final ServerFolder folder;
 
   SharedRedis(
       Endpoint endpoint,
       boolean startedHere,
       PresencePipe presence,
-      Path user,
+      Path userFile,
       ServerFolder folder) {
     this.endpoint = endpoint;
     this.startedHere = startedHere;
     this.presence = presence;
-    this.user = user;
+    this.userFile = userFile;
     this.folder = folder;
   }
 
@@ -68,7 +68,7 @@ public final class SharedRedis implements AutoCloseable {
       throw new EmbeddedRedisException(
           ("The embedded Redis could not be started with its state in %s (%s). Set %s"
                   + " to another directory that you own, or use a Redis of your own.")
-              .formatted(stateFolder, e, StateFolder.OVERRIDE),
+              .formatted(stateFolder, e, StateFolder.OVERRIDE_VARIABLE),
           e);
     }
   }
@@ -139,7 +139,7 @@ public final class SharedRedis implements AutoCloseable {
    * @return the pipe; do not read from it or write to it
    */
   public Path presencePipe() {
-    return folder.presence();
+    return folder.presencePipe();
   }
 
   /**
@@ -161,7 +161,7 @@ public final class SharedRedis implements AutoCloseable {
   @Override
   public void close() {
     try {
-      Files.deleteIfExists(user);
+      Files.deleteIfExists(userFile);
       presence.close();
     } catch (IOException e) {
       throw new EmbeddedRedisException("Cannot detach from the embedded Redis: " + e, e);

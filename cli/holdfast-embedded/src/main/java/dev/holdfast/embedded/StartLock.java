@@ -19,7 +19,7 @@ import java.util.concurrent.locks.ReentrantLock;
  */
 final class StartLock implements AutoCloseable {
 
-  private static final ReentrantLock IN_THIS_JVM = new ReentrantLock();
+  private static final ReentrantLock JVM_LOCK = new ReentrantLock();
   private static final long RETRY_MILLIS = 5;
 
   private final FileChannel channel;
@@ -31,8 +31,8 @@ final class StartLock implements AutoCloseable {
   /** Waits for the lock, which is held only while a server is being joined or started. */
   static StartLock acquire(Path file, Duration timeout) throws IOException, InterruptedException {
     long deadlineNanos = System.nanoTime() + timeout.toNanos();
-    if (!IN_THIS_JVM.tryLock(timeout.toNanos(), TimeUnit.NANOSECONDS)) {
-      throw busy(file, timeout);
+    if (!JVM_LOCK.tryLock(timeout.toNanos(), TimeUnit.NANOSECONDS)) {
+      throw timeoutException(file, timeout);
     }
     boolean locked = false;
     try {
@@ -46,12 +46,12 @@ final class StartLock implements AutoCloseable {
         }
       }
       if (!locked) {
-        throw busy(file, timeout);
+        throw timeoutException(file, timeout);
       }
       return new StartLock(channel);
     } finally {
       if (!locked) {
-        IN_THIS_JVM.unlock();
+        JVM_LOCK.unlock();
       }
     }
   }
@@ -70,7 +70,7 @@ final class StartLock implements AutoCloseable {
     }
   }
 
-  private static EmbeddedRedisException busy(Path file, Duration timeout) {
+  private static EmbeddedRedisException timeoutException(Path file, Duration timeout) {
     return new EmbeddedRedisException(
         "Timed out after "
             + timeout.toSeconds()
@@ -86,7 +86,7 @@ final class StartLock implements AutoCloseable {
     try {
       channel.close();
     } finally {
-      IN_THIS_JVM.unlock();
+      JVM_LOCK.unlock();
     }
   }
 }

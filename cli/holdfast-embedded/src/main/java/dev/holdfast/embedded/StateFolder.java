@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 final class StateFolder {
 
   /** Overrides the folder, so that one user can have several independent servers, as in tests. */
-  static final String OVERRIDE = "HOLDFAST_STATE_DIR";
+  static final String OVERRIDE_VARIABLE = "HOLDFAST_STATE_DIR";
 
   private static final Set<PosixFilePermission> OWNER_ONLY =
       PosixFilePermissions.fromString("rwx------");
@@ -32,7 +32,7 @@ final class StateFolder {
   private StateFolder() {}
 
   static Path find(Map<String, String> environment, String home) {
-    @Nullable String override = environment.get(OVERRIDE);
+    @Nullable String override = environment.get(OVERRIDE_VARIABLE);
     if (override != null && !override.isEmpty()) {
       return Path.of(override).toAbsolutePath();
     }
@@ -41,7 +41,7 @@ final class StateFolder {
       throw new EmbeddedRedisException(
           "The embedded Redis needs a state directory, but this user has no home"
               + " directory. Set "
-              + OVERRIDE
+              + OVERRIDE_VARIABLE
               + " to a directory that you own.",
           null);
     }

@@ -59,7 +59,7 @@ class RedisBinaryTest {
   }
 
   @Test
-  void locate_leavesOneFileForTheOwnerOnly() throws Exception {
+  void locate_createsOneFileWithOwnerOnlyPermissions() throws Exception {
     Path executable = RedisBinary.locate(currentPlatform(), cache);
 
     assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(executable)))
@@ -168,7 +168,7 @@ class RedisBinaryTest {
   }
 
   @Test
-  void cacheFolder_ofAUserWithoutAName_isNeverRelative() {
+  void cacheFolder_userMissingFromUserDatabase_isNeverRelative() {
     assertThat(RedisBinary.cacheFolder(Map.of("HOME", "/h"), "?"))
         .isEqualTo(Path.of("/h/.cache/holdfast"));
     assertThatThrownBy(() -> RedisBinary.cacheFolder(Map.of(), "?"))

@@ -33,15 +33,15 @@ class SharedRedisTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(20);
   private static final Duration POLL_INTERVAL = Duration.ofMillis(1);
 
-  @TempDir Path temporary;
+  @TempDir Path tempFolder;
   private final List<UserProcess> processes = new ArrayList<>();
 
-  private Path state() {
-    return temporary.resolve("state");
+  private Path stateFolder() {
+    return tempFolder.resolve("state");
   }
 
   private UserProcess startUser() throws IOException {
-    UserProcess process = UserProcess.start(state());
+    UserProcess process = UserProcess.start(stateFolder());
     processes.add(process);
     return process;
   }
@@ -49,18 +49,18 @@ class SharedRedisTest {
   @AfterEach
   void tearDown() {
     processes.forEach(UserProcess::close);
-    awaitNothingLeft();
+    awaitCleanup();
   }
 
   /** Waits until no process runs in the folder, and it contains no file except the lock. */
-  private void awaitNothingLeft() {
-    await().atMost(TIMEOUT).until(() -> processesIn(temporary), List::isEmpty);
+  private void awaitCleanup() {
+    await().atMost(TIMEOUT).until(() -> processesIn(tempFolder), List::isEmpty);
     await()
         .atMost(TIMEOUT)
         .untilAsserted(
             () -> {
-              if (Files.exists(state())) {
-                try (Stream<Path> files = Files.list(state())) {
+              if (Files.exists(stateFolder())) {
+                try (Stream<Path> files = Files.list(stateFolder())) {
                   assertThat(files.map(file -> file.getFileName().toString())).isSubsetOf("lock");
                 }
               }
@@ -85,7 +85,7 @@ class SharedRedisTest {
 
   private long serverPid() {
     return ProcessHandle.allProcesses()
-        .filter(process -> workingFolder(process.pid()).startsWith(temporary.toString()))
+        .filter(process -> workingFolder(process.pid()).startsWith(tempFolder.toString()))
         .filter(process -> process.info().command().orElse("").endsWith("redis-server"))
         .mapToLong(ProcessHandle::pid)
         .findFirst()
@@ -115,53 +115,53 @@ class SharedRedisTest {
 
   @Test
   void joinIfUsed_joinsARunningServer_butStartsNone() throws Exception {
-    assertThat(SharedRedis.joinIfUsed(state())).isEmpty();
-    assertThat(Files.exists(state())).isFalse();
-    try (SharedRedis used = SharedRedis.join(state())) {
-      try (SharedRedis seen = SharedRedis.joinIfUsed(state()).orElseThrow()) {
-        assertThat(seen.uriWithPassword()).isEqualTo(used.uriWithPassword());
-        assertThat(seen.startedHere()).isFalse();
+    assertThat(SharedRedis.joinIfUsed(stateFolder())).isEmpty();
+    assertThat(Files.exists(stateFolder())).isFalse();
+    try (SharedRedis first = SharedRedis.join(stateFolder())) {
+      try (SharedRedis second = SharedRedis.joinIfUsed(stateFolder()).orElseThrow()) {
+        assertThat(second.uriWithPassword()).isEqualTo(first.uriWithPassword());
+        assertThat(second.startedHere()).isFalse();
       }
     }
-    awaitNothingLeft();
-    assertThat(SharedRedis.joinIfUsed(state())).isEmpty();
+    awaitCleanup();
+    assertThat(SharedRedis.joinIfUsed(stateFolder())).isEmpty();
   }
 
   @Test
   void retainedData_outlivesTheServer_untilItsDeadline() throws Exception {
-    try (SharedRedis first = SharedRedis.join(state())) {
+    try (SharedRedis first = SharedRedis.join(stateFolder())) {
       RawRedis.execute(endpoint(URI.create(first.uriWithPassword())), "INCR runs");
       first.retainFor(Duration.ofHours(1));
       first.retainFor(Duration.ofHours(-1));
     }
-    await().atMost(TIMEOUT).until(() -> processesIn(temporary), List::isEmpty);
-    try (SharedRedis next = SharedRedis.joinIfUsed(state()).orElseThrow()) {
+    await().atMost(TIMEOUT).until(() -> processesIn(tempFolder), List::isEmpty);
+    try (SharedRedis next = SharedRedis.joinIfUsed(stateFolder()).orElseThrow()) {
       assertThat(RawRedis.execute(endpoint(URI.create(next.uriWithPassword())), "INCR runs"))
           .isEqualTo(":2");
     }
-    await().atMost(TIMEOUT).until(() -> processesIn(temporary), List::isEmpty);
-    try (Stream<Path> deadlines = Files.list(state().resolve("retained/retain"))) {
+    await().atMost(TIMEOUT).until(() -> processesIn(tempFolder), List::isEmpty);
+    try (Stream<Path> deadlines = Files.list(stateFolder().resolve("retained/retain"))) {
       Path deadline = deadlines.findFirst().orElseThrow();
       Files.move(deadline, deadline.resolveSibling("1"));
     }
-    assertThat(SharedRedis.joinIfUsed(state())).isEmpty();
+    assertThat(SharedRedis.joinIfUsed(stateFolder())).isEmpty();
   }
 
   @Test
   void join_withoutOtherUsers_startsRedis() throws Exception {
-    try (SharedRedis redis = SharedRedis.join(state())) {
+    try (SharedRedis redis = SharedRedis.join(stateFolder())) {
       assertThat(redis.startedHere()).isTrue();
       assertThat(responds(redis.uriWithPassword())).isTrue();
       assertThat(redis.uriWithPassword()).contains(redis.address().substring("redis://".length()));
       assertThat(redis.address()).matches("redis://127\\.0\\.0\\.1:[0-9]+");
     }
-    awaitNothingLeft();
+    awaitCleanup();
   }
 
   @Test
   void join_whenItIsInUse_getsTheSameServer() throws Exception {
-    try (SharedRedis first = SharedRedis.join(state());
-        SharedRedis second = SharedRedis.join(state())) {
+    try (SharedRedis first = SharedRedis.join(stateFolder());
+        SharedRedis second = SharedRedis.join(stateFolder())) {
       assertThat(second.startedHere()).isFalse();
       assertThat(second.uriWithPassword()).isEqualTo(first.uriWithPassword());
       first.close();
@@ -184,7 +184,7 @@ class SharedRedisTest {
     for (UserProcess process : processes) {
       process.shutDown();
     }
-    awaitNothingLeft();
+    awaitCleanup();
   }
 
   @Test
@@ -192,7 +192,7 @@ class SharedRedisTest {
     Callable<Void> joinAndLeave =
         () -> {
           for (int i = 0; i < 25; i++) {
-            try (SharedRedis redis = SharedRedis.join(state())) {
+            try (SharedRedis redis = SharedRedis.join(stateFolder())) {
               assertThat(responds(redis.uriWithPassword())).isTrue();
             }
           }
@@ -200,8 +200,9 @@ class SharedRedisTest {
         };
     ExecutorService pool = Executors.newFixedThreadPool(3);
     try {
-      for (Future<Void> done : pool.invokeAll(List.of(joinAndLeave, joinAndLeave, joinAndLeave))) {
-        done.get();
+      for (Future<Void> result :
+          pool.invokeAll(List.of(joinAndLeave, joinAndLeave, joinAndLeave))) {
+        result.get();
       }
     } finally {
       pool.shutdown();
@@ -222,11 +223,11 @@ class SharedRedisTest {
   }
 
   @Test
-  void onlyUserKilled_serverStops() throws Exception {
+  void lastUserKilled_serverStops() throws Exception {
     UserProcess only = startUser();
     only.uri();
     only.kill();
-    awaitNothingLeft();
+    awaitCleanup();
   }
 
   @Test
@@ -234,22 +235,22 @@ class SharedRedisTest {
     for (int round = 0; round < 12; round++) {
       UserProcess starter = startUser();
       if (round % 2 == 0) {
-        Path serverFolder = state().resolve("run");
+        Path serverFolder = stateFolder().resolve("run");
         await().atMost(TIMEOUT).pollInterval(POLL_INTERVAL).until(() -> Files.exists(serverFolder));
       } else {
         await().atMost(TIMEOUT).pollInterval(POLL_INTERVAL).until(() -> serverPid() > 0);
       }
       starter.kill();
-      try (SharedRedis redis = SharedRedis.join(state())) {
+      try (SharedRedis redis = SharedRedis.join(stateFolder())) {
         assertThat(responds(redis.uriWithPassword())).isTrue();
       }
     }
-    awaitNothingLeft();
+    awaitCleanup();
   }
 
   @Test
   void serverKilled_restartsAtTheSameAddressWithItsData() throws Exception {
-    try (SharedRedis redis = SharedRedis.join(state())) {
+    try (SharedRedis redis = SharedRedis.join(stateFolder())) {
       URI uri = URI.create(redis.uriWithPassword());
       Endpoint endpoint = endpoint(uri);
       assertThat(RawRedis.execute(endpoint, "SET held yes")).isEqualTo("+OK");
@@ -259,7 +260,7 @@ class SharedRedisTest {
       await().atMost(TIMEOUT).until(() -> responds(uri) && serverPid() != before);
       assertThat(RawRedis.execute(endpoint, "STRLEN held")).isEqualTo(":3");
 
-      try (SharedRedis next = SharedRedis.join(state())) {
+      try (SharedRedis next = SharedRedis.join(stateFolder())) {
         assertThat(next.uriWithPassword()).isEqualTo(redis.uriWithPassword());
       }
     }
@@ -270,7 +271,7 @@ class SharedRedisTest {
     UserProcess user = startUser();
     String uri = user.uri();
     kill(serverPid());
-    try (SharedRedis next = SharedRedis.join(state())) {
+    try (SharedRedis next = SharedRedis.join(stateFolder())) {
       assertThat(responds(next.uriWithPassword())).isTrue();
       assertThat(next.uriWithPassword()).isEqualTo(uri);
     }
@@ -278,21 +279,21 @@ class SharedRedisTest {
 
   @Test
   void serverAndSupervisorKilled_nextJoinReplacesThem_withTheData() throws Exception {
-    try (SharedRedis redis = SharedRedis.join(state())) {
+    try (SharedRedis redis = SharedRedis.join(stateFolder())) {
       URI uri = URI.create(redis.uriWithPassword());
       Endpoint endpoint = endpoint(uri);
       RawRedis.execute(endpoint, "SET held yes");
-      processesIn(temporary).forEach(SharedRedisTest::kill);
-      await().atMost(TIMEOUT).until(() -> processesIn(temporary), List::isEmpty);
+      processesIn(tempFolder).forEach(SharedRedisTest::kill);
+      await().atMost(TIMEOUT).until(() -> processesIn(tempFolder), List::isEmpty);
 
-      try (SharedRedis next = SharedRedis.join(state())) {
+      try (SharedRedis next = SharedRedis.join(stateFolder())) {
         assertThat(next.startedHere()).isTrue();
         assertThat(next.uriWithPassword()).isEqualTo(redis.uriWithPassword());
         assertThat(RawRedis.execute(endpoint, "STRLEN held")).isEqualTo(":3");
         // The new supervisor must also count the first user.
         next.close();
         assertThat(responds(uri)).isTrue();
-        try (SharedRedis third = SharedRedis.join(state())) {
+        try (SharedRedis third = SharedRedis.join(stateFolder())) {
           assertThat(third.startedHere()).isFalse();
         }
       }
@@ -306,34 +307,34 @@ class SharedRedisTest {
     long server = serverPid();
     ProcessHandle restarter = ProcessHandle.of(server).orElseThrow().parent().orElseThrow();
     kill(restarter.parent().orElseThrow().pid());
-    await().atMost(TIMEOUT).until(() -> processesIn(temporary), List::isEmpty);
+    await().atMost(TIMEOUT).until(() -> processesIn(tempFolder), List::isEmpty);
     user.kill();
     // No process was left to clean up, so the next user does.
-    SharedRedis.join(state()).close();
+    SharedRedis.join(stateFolder()).close();
   }
 
   @Test
   void folderDeleted_serverStillStopsWithItsLastUser() throws Exception {
     UserProcess user = startUser();
     user.uri();
-    try (Stream<Path> files = Files.walk(state())) {
+    try (Stream<Path> files = Files.walk(stateFolder())) {
       for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
         Files.delete(file);
       }
     }
-    assertThat(processesIn(temporary)).isNotEmpty();
+    assertThat(processesIn(tempFolder)).isNotEmpty();
     user.shutDown();
-    await().atMost(TIMEOUT).until(() -> processesIn(temporary), List::isEmpty);
+    await().atMost(TIMEOUT).until(() -> processesIn(tempFolder), List::isEmpty);
   }
 
   @Test
   void portOccupied_serverMovesToAnotherPort() throws Exception {
-    try (SharedRedis redis = SharedRedis.join(state())) {
+    try (SharedRedis redis = SharedRedis.join(stateFolder())) {
       URI uri = URI.create(redis.uriWithPassword());
       Endpoint endpoint = endpoint(uri);
       RawRedis.execute(endpoint, "SET held yes");
       try (RawRedis.OccupiedPort occupied = RawRedis.killAndOccupyPort(serverPid(), uri.getPort());
-          SharedRedis next = SharedRedis.join(state())) {
+          SharedRedis next = SharedRedis.join(stateFolder())) {
         URI moved = URI.create(next.uriWithPassword());
         assertThat(moved.getPort()).isNotEqualTo(uri.getPort());
         assertThat(RawRedis.execute(endpoint(moved), "STRLEN held")).isEqualTo(":3");
@@ -344,10 +345,10 @@ class SharedRedisTest {
   @Test
   void folderAndServer_areAccessibleOnlyToTheOwner() throws Exception {
     Files.createDirectory(
-        state(),
+        stateFolder(),
         PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwxrwxrwx")));
-    try (SharedRedis redis = SharedRedis.join(state())) {
-      assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(state())))
+    try (SharedRedis redis = SharedRedis.join(stateFolder())) {
+      assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(stateFolder())))
           .isEqualTo("rwx------");
       assertThat(RawRedis.executeWithoutPassword(URI.create(redis.address()).getPort(), "PING"))
           .startsWith("-NOAUTH");
@@ -356,12 +357,12 @@ class SharedRedisTest {
 
   @Test
   void stateFolderIsAFile_throwsWithAHint() throws IOException {
-    Files.writeString(state(), "");
-    assertThatThrownBy(() -> SharedRedis.join(state()))
+    Files.writeString(stateFolder(), "");
+    assertThatThrownBy(() -> SharedRedis.join(stateFolder()))
         .isInstanceOf(EmbeddedRedisException.class)
-        .hasMessageContaining(state().toString())
+        .hasMessageContaining(stateFolder().toString())
         .hasMessageContaining("HOLDFAST_STATE_DIR");
-    Files.delete(state());
+    Files.delete(stateFolder());
   }
 
   @Test

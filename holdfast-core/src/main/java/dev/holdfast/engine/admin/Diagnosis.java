@@ -23,7 +23,7 @@ import java.util.concurrent.CompletionStage;
 public final class Diagnosis {
 
   /** A backstop: every call to a store is bounded by its own timeouts. */
-  private static final int TIMEOUTS_MAX = 30;
+  private static final int COMMAND_TIMEOUTS_PER_STEP = 30;
 
   private static final StoreCheck HANDOFF = new StoreCheck("handoff", "");
 
@@ -91,7 +91,7 @@ public final class Diagnosis {
   /** Throws only {@link HoldfastException}. */
   <T> T await(CompletionStage<T> call) {
     CompletableFuture<T> response = call.toCompletableFuture();
-    Duration limit = store.commandTimeout().multipliedBy(TIMEOUTS_MAX).plusMinutes(1);
+    Duration limit = store.commandTimeout().multipliedBy(COMMAND_TIMEOUTS_PER_STEP).plusMinutes(1);
     return StoreQueries.await(client, response, limit);
   }
 }

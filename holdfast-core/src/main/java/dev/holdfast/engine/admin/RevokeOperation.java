@@ -32,7 +32,7 @@ final class RevokeOperation {
   private static final Logger LOGGER = System.getLogger(RevokeOperation.class.getName());
   private static final long PAUSE_NANOS_MIN = TimeUnit.MILLISECONDS.toNanos(10);
   private static final long PAUSE_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(500);
-  private static final int RECORDINGS_MAX = 3;
+  private static final int TIMES_RECORDED_MAX = 3;
 
   private final SessionServices client;
   private final EngineContext context;
@@ -42,7 +42,7 @@ final class RevokeOperation {
   private final long deadlineNanos;
   private final CompletableFuture<RevokeOutcome> result = new CompletableFuture<>();
   private long pauseNanos = PAUSE_NANOS_MIN;
-  private int recordings;
+  private int timesRecorded;
 
   RevokeOperation(
       SessionServices client, ResourceId resource, long token, RevokeMode mode, long waitNanos) {
@@ -79,13 +79,13 @@ final class RevokeOperation {
     } else if (answer instanceof RevokeAnswer.Noted recorded) {
       onRecorded(recorded);
     } else {
-      result.complete(recordings == 0 ? RevokeOutcome.NOT_HELD : RevokeOutcome.RELEASED);
+      result.complete(timesRecorded == 0 ? RevokeOutcome.NOT_HELD : RevokeOutcome.RELEASED);
     }
   }
 
   /** A notified holder may still release while this client is disconnected. */
   private void onFailure(@Nullable Throwable failure) {
-    if (recordings == 0) {
+    if (timesRecorded == 0) {
       result.completeExceptionally(
           failure == null ? new IllegalStateException("The store returned null") : failure);
     } else {
@@ -94,15 +94,15 @@ final class RevokeOperation {
   }
 
   private void onRecorded(RevokeAnswer.Noted recorded) {
-    if (recordings == 0) {
+    if (timesRecorded == 0) {
       log();
     }
-    if (!recorded.before() || recordings == 0) {
-      recordings++;
+    if (!recorded.before() || timesRecorded == 0) {
+      timesRecorded++;
     }
     if (mode == RevokeMode.FORCE) {
       release(recorded.holder());
-    } else if (recordings >= RECORDINGS_MAX) {
+    } else if (timesRecorded >= TIMES_RECORDED_MAX) {
       result.complete(RevokeOutcome.HANDED_ON);
     } else {
       retry();

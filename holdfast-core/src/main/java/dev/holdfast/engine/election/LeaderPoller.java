@@ -37,7 +37,7 @@ final class LeaderPoller implements LeaderElection.Observation {
   private volatile boolean closed;
 
   /** A leader's token, a vacancy, or unknown. */
-  private record LeaderState(boolean known, Optional<Long> token) {
+  private record LeaderState(boolean determined, Optional<Long> token) {
 
     static final LeaderState UNKNOWN = new LeaderState(false, Optional.empty());
   }

@@ -34,13 +34,13 @@ public final class CallQueue {
   private static final Logger LOGGER = System.getLogger(CallQueue.class.getName());
 
   /** Slots beyond the window, so that slow acquisitions cannot keep a release waiting. */
-  static final int LEASE_RESERVE = 16;
+  static final int RESERVED_LEASE_SLOTS = 16;
 
   /**
    * The most calls that one thread sends in a row, before the timer takes over. Calls that fail
    * immediately also free their slots immediately.
    */
-  private static final int DRAINED_MAX = 1024;
+  private static final int DRAIN_BATCH_MAX = 1024;
 
   private final TimeSource time;
   private final Scheduler scheduler;
@@ -164,13 +164,14 @@ public final class CallQueue {
   }
 
   private boolean hasSlot(Priority priority) {
-    return unlimited || inFlight < window.size() + (priority == Priority.LEASE ? LEASE_RESERVE : 0);
+    return unlimited
+        || inFlight < window.size() + (priority == Priority.LEASE ? RESERVED_LEASE_SLOTS : 0);
   }
 
   private void markDispatched(QueuedCall<?> call) {
     call.state = State.DEQUEUED;
     if (call.usesSlot) {
-      call.inFlight = ++inFlight;
+      call.inFlightWhenSent = ++inFlight;
     }
   }
 
@@ -182,7 +183,7 @@ public final class CallQueue {
         if (sent == 0 && draining) {
           return;
         }
-        if (sent >= DRAINED_MAX && !unlimited) {
+        if (sent >= DRAIN_BATCH_MAX && !unlimited) {
           draining = false;
           break;
         }
@@ -243,7 +244,7 @@ public final class CallQueue {
     mutex.lock();
     try {
       inFlight--;
-      window.adapt(call.inFlight, nowNanos - sentNanos, responded);
+      window.adapt(call.inFlightWhenSent, nowNanos - sentNanos, responded);
       if (responded) {
         lastResponseNanos = nowNanos;
       } else if (Math.min(nowNanos - sentNanos, nowNanos - lastResponseNanos)

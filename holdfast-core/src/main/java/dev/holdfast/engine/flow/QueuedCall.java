@@ -22,7 +22,7 @@ public final class QueuedCall<T> {
 
   State state = State.NEW;
   // The calls in flight when it was sent, itself included.
-  int inFlight;
+  int inFlightWhenSent;
 
   /**
    * Describes a call. Neither function runs under a mutex of the queue, and neither may block.

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 /** The latch API, implemented with commands and awaiters. */
 public final class EngineLatch implements DistributedCountDownLatch {
 
-  private static final Duration CONFIRMATION_MAX = Duration.ofSeconds(30);
+  private static final Duration CONFIRMATION_TIMEOUT = Duration.ofSeconds(30);
 
   private final SessionServices client;
   private final EngineContext context;
@@ -99,7 +99,7 @@ public final class EngineLatch implements DistributedCountDownLatch {
 
   private boolean awaitConfirmation(LatchCommand command) {
     try {
-      return Blocking.await(command.outcome(), CONFIRMATION_MAX.toNanos(), context.time());
+      return Blocking.await(command.outcome(), CONFIRMATION_TIMEOUT.toNanos(), context.time());
     } catch (RuntimeException failure) {
       throw forCaller(failure);
     }

@@ -133,10 +133,13 @@ public final class LatchCommand implements LatchRequestDriver.Handler {
   private void onOtherRound(LatchState state, Effects effects) {
     boolean firstAttempt = attempts == 1;
     boolean lost = state.standingOf(round) == Standing.LOST;
-    boolean nothingNewer = state.round() < round;
-    if (operation instanceof LatchOperation.CountDown && lost && (nothingNewer || !firstAttempt)) {
+    boolean storeRoundIsOlder = state.round() < round;
+    if (operation instanceof LatchOperation.CountDown
+        && lost
+        && (storeRoundIsOlder || !firstAttempt)) {
       fail(LatchFailures.lost(latch, client.store()), effects);
-    } else if (firstAttempt && (operation instanceof LatchOperation.SetCount || !nothingNewer)) {
+    } else if (firstAttempt
+        && (operation instanceof LatchOperation.SetCount || !storeRoundIsOlder)) {
       onRoundRead(state, effects);
     } else {
       complete(operation instanceof LatchOperation.Delete && foundOpen, state, effects);

@@ -224,23 +224,23 @@ final class LatchWatch implements LatchRequestDriver.Handler {
       }
       awaiter.setRound(state.round());
     }
-    Standing standing =
+    Standing roundStatus =
         awaiter.round() == lastEndedRound
-            ? standing(lastRoundEnd)
+            ? roundStatusAfter(lastRoundEnd)
             : state.standingOf(awaiter.round());
-    if (standing != Standing.OPEN) {
-      end(awaiter, standing, effects);
+    if (roundStatus != Standing.OPEN) {
+      end(awaiter, roundStatus, effects);
     } else if (awaiter.timedOut()) {
       end(awaiter, false, effects);
     }
   }
 
-  private static Standing standing(LatchEnd end) {
+  private static Standing roundStatusAfter(LatchEnd end) {
     return end == LatchEnd.COUNTED_DOWN ? Standing.ENDED : Standing.LOST;
   }
 
-  private void end(LatchAwaiter awaiter, Standing standing, Effects effects) {
-    if (standing == Standing.ENDED) {
+  private void end(LatchAwaiter awaiter, Standing roundStatus, Effects effects) {
+    if (roundStatus == Standing.ENDED) {
       end(awaiter, true, effects);
     } else {
       fail(awaiter, LatchFailures.lost(latch, client.store()), effects);
@@ -257,7 +257,7 @@ final class LatchWatch implements LatchRequestDriver.Handler {
     }
     for (LatchAwaiter awaiter : List.copyOf(waiters)) {
       if (awaiter.round() == round) {
-        end(awaiter, standing(end), effects);
+        end(awaiter, roundStatusAfter(end), effects);
       }
     }
     // Remaining waiters await another round, for which the store may have no subscription.
@@ -273,9 +273,9 @@ final class LatchWatch implements LatchRequestDriver.Handler {
     } else if (failure instanceof StoreRefusedException) {
       failAll(awaiter -> true, failure, effects);
     } else {
-      boolean tooLong = driver.outage().limitExceeded(nowNanos);
+      boolean outageLimitExceeded = driver.outage().limitExceeded(nowNanos);
       failAll(
-          waiter -> waiter.timedOut() || (waiter.unlimited() && tooLong),
+          waiter -> waiter.timedOut() || (waiter.unlimited() && outageLimitExceeded),
           driver.unavailableFailure(),
           effects);
     }

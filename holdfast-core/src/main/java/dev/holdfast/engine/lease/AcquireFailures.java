@@ -70,14 +70,14 @@ public final class AcquireFailures {
       text.append(prefix).append(holder.party());
       text.append(holder.since().equals(Instant.EPOCH) ? "" : " since " + holder.since());
       text.append(", token ").append(holder.fencingToken());
-      int more = head.holders() - 1;
-      if (more > 0) {
+      int otherHolders = head.holders() - 1;
+      if (otherHolders > 0) {
         text.append(", and by ")
             .append(lowerBoundPrefix(head))
-            .append(more)
+            .append(otherHolders)
             .append(' ')
             .append(otherHolderNoun);
-        text.append(more == 1 ? "" : "s");
+        text.append(otherHolders == 1 ? "" : "s");
       }
     }
   }

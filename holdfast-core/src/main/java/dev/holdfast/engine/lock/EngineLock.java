@@ -87,7 +87,7 @@ public final class EngineLock extends AbstractLock {
       throw new InterruptedException("Interrupted before acquiring '" + name() + "'");
     }
     ThreadOwnership.ReentryResult reentry = ownership.tryReenter(spec);
-    if (reentry != ThreadOwnership.ReentryResult.NEW) {
+    if (reentry != ThreadOwnership.ReentryResult.NEEDS_LEASE) {
       return reentry == ThreadOwnership.ReentryResult.REENTERED;
     }
     return await(spec, interruptible).state() == Waiter.State.GRANTED;

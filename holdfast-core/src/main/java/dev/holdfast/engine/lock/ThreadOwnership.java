@@ -50,7 +50,7 @@ public final class ThreadOwnership {
     /** The thread holds the read lock, which cannot be upgraded. */
     REFUSED,
     /** The thread must acquire a lease. */
-    NEW
+    NEEDS_LEASE
   }
 
   /** The calling thread's valid lease; null if it has none. */
@@ -134,14 +134,14 @@ public final class ThreadOwnership {
     LocalQueue queue = client.queue(resource);
     ThreadHold hold = queue == null ? null : queue.anyHold(Thread.currentThread(), mode);
     if (queue == null || hold == null) {
-      return ReentryResult.NEW;
+      return ReentryResult.NEEDS_LEASE;
     }
     if (hasEnded(hold)) {
       if (!observeLoss(hold)) {
         throw lossFailure(hold);
       }
       queue.supersede(hold.lease());
-      return ReentryResult.NEW;
+      return ReentryResult.NEEDS_LEASE;
     }
     if (hold.mode() == mode || mode == LockMode.READ) {
       // The lease may have ended since the check above.

@@ -83,7 +83,7 @@ final class MultiAcquisition {
   // Whether the next member is requested on its own, because a batch stopped at it.
   private boolean requestNextAlone;
   // Cancels the request in progress; null between requests.
-  private @Nullable Runnable withdrawal;
+  private @Nullable Runnable withdrawAction;
   private @Nullable Timer pauseTimer;
 
   MultiAcquisition(List<MemberRequest> requests) {
@@ -108,7 +108,7 @@ final class MultiAcquisition {
     mutex.lock();
     try {
       cancelled = true;
-      attempt = withdrawal;
+      attempt = withdrawAction;
       previousStatus = status;
       status = previousStatus == Status.ACQUIRING ? previousStatus : Status.ENDED;
     } finally {
@@ -156,7 +156,7 @@ final class MultiAcquisition {
           int index = minimumsStored++;
           MemberRequest member = requests.get((startIndex + index) % requests.size());
           CompletableFuture<Optional<HoldfastException>> result = new CompletableFuture<>();
-          withdrawal = () -> result.complete(Optional.empty());
+          withdrawAction = () -> result.complete(Optional.empty());
           next = () -> storeMinimum(member, all.get(index).lease(), result);
         } else {
           status = Status.ACQUIRED;
@@ -181,14 +181,14 @@ final class MultiAcquisition {
     requestNextAlone = false;
     if (batch.size() > 1) {
       BatchAcquisition attempt = new BatchAcquisition(batch, next.spec().mayWait(), rollback);
-      withdrawal = attempt::withdraw;
+      withdrawAction = attempt::withdraw;
       return () -> submit(next, attempt);
     }
     EngineLock member = next.member();
     AcquireSpec spec =
         ordered || acquired.isEmpty() ? next.spec() : DeadlockBackoff.withShortWait(next);
     PendingAcquisition attempt = new PendingAcquisition(member.client(), member.resource(), spec);
-    withdrawal = attempt::withdraw;
+    withdrawAction = attempt::withdraw;
     return () -> submit(next, attempt);
   }
 
@@ -196,7 +196,7 @@ final class MultiAcquisition {
       MemberRequest request,
       EngineLease lease,
       CompletableFuture<Optional<HoldfastException>> result) {
-    Futures.pass(() -> request.member().client().minimumHolds().store(lease), result);
+    Futures.forward(() -> request.member().client().minimumHolds().store(lease), result);
     var unused =
         result.thenAccept(
             failure ->
@@ -285,7 +285,7 @@ final class MultiAcquisition {
     granted.forEach(request -> request.lease().setPartial(true));
     mutex.lock();
     try {
-      withdrawal = null;
+      withdrawAction = null;
       requestNextAlone = stopped;
       acquired.addAll(granted);
     } finally {

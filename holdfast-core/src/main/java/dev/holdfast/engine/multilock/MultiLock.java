@@ -99,7 +99,7 @@ public final class MultiLock extends AbstractLock {
         MemberRequest next = memberRequest(member, waitNanos, leaseTime, true);
         switch (member.ownership().tryReenter(next.spec())) {
           case REENTERED -> reentered.add(member);
-          case NEW -> requests.add(next);
+          case NEEDS_LEASE -> requests.add(next);
           case REFUSED -> {
             return false;
           }

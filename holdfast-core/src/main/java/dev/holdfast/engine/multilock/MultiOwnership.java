@@ -64,9 +64,9 @@ final class MultiOwnership {
   /** Throws one exception for any number of losses that the thread has not observed yet. */
   void beforeLock() {
     List<MemberHold> holds = holds();
-    MemberHold unnoticed = observeLosses(holds);
-    if (unnoticed != null) {
-      throw unnoticed.member().ownership().lossFailure(unnoticed.hold());
+    MemberHold unobservedLoss = observeLosses(holds);
+    if (unobservedLoss != null) {
+      throw unobservedLoss.member().ownership().lossFailure(unobservedLoss.hold());
     }
     releaseRemainingMembers(holds);
   }
@@ -88,13 +88,15 @@ final class MultiOwnership {
 
   /** Returns the first loss that the thread could not know of; null if there is none. */
   private static @Nullable MemberHold observeLosses(List<MemberHold> holds) {
-    MemberHold unnoticed = null;
+    MemberHold unobservedLoss = null;
     for (MemberHold held : holds) {
-      if (held.lost() && !held.member().ownership().observeLoss(held.hold()) && unnoticed == null) {
-        unnoticed = held;
+      if (held.lost()
+          && !held.member().ownership().observeLoss(held.hold())
+          && unobservedLoss == null) {
+        unobservedLoss = held;
       }
     }
-    return unnoticed;
+    return unobservedLoss;
   }
 
   private void releaseRemainingMembers(List<MemberHold> holds) {

@@ -24,7 +24,7 @@ final class MultiRelease {
         failures.add(failure);
       }
     }
-    throwWorst(failures);
+    throwMostSevere(failures);
   }
 
   /** Like {@link #report}, without blocking. */
@@ -36,7 +36,8 @@ final class MultiRelease {
     return CompletableFuture.allOf(failures.toArray(CompletableFuture<?>[]::new))
         .thenRun(
             () ->
-                throwWorst(failures.stream().flatMap(failure -> failure.join().stream()).toList()));
+                throwMostSevere(
+                    failures.stream().flatMap(failure -> failure.join().stream()).toList()));
   }
 
   private static Optional<RuntimeException> asRuntimeException(@Nullable Throwable failure) {
@@ -49,16 +50,16 @@ final class MultiRelease {
                     : new CompletionException(cause));
   }
 
-  private static void throwWorst(List<RuntimeException> failures) {
+  private static void throwMostSevere(List<RuntimeException> failures) {
     if (failures.isEmpty()) {
       return;
     }
-    RuntimeException worst =
+    RuntimeException mostSevere =
         failures.stream()
             .filter(LockLostException.class::isInstance)
             .findFirst()
             .orElse(failures.get(0));
-    failures.stream().filter(failure -> failure != worst).forEach(worst::addSuppressed);
-    throw worst;
+    failures.stream().filter(failure -> failure != mostSevere).forEach(mostSevere::addSuppressed);
+    throw mostSevere;
   }
 }

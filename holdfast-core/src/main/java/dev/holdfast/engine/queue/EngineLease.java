@@ -145,9 +145,9 @@ public final class EngineLease {
    *     time
    */
   public boolean observeLoss(long nowNanos) {
-    boolean known = lossObserved || untilDeadlineNanos(nowNanos) <= 0;
+    boolean alreadyKnown = lossObserved || untilDeadlineNanos(nowNanos) <= 0;
     lossObserved = true;
-    return known;
+    return alreadyKnown;
   }
 
   /** The number of units held; zero after the release. */

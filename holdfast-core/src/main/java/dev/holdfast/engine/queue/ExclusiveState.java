@@ -86,7 +86,7 @@ final class ExclusiveState extends ModeState {
   void markContended() {
     EngineLease lease = current;
     if (lease != null) {
-      lease.request().budget().onOthersWait(queue.client().nanos());
+      lease.request().budget().onWaiterReported(queue.client().nanos());
     }
   }
 
@@ -170,7 +170,7 @@ final class ExclusiveState extends ModeState {
     EngineLease lease = EngineLease.create(request, waiter.spec(), handoffs, nowNanos, effects);
     current = lease;
     if (waiters.anyDedicatedWaiting() || lockState.hasSharedWaiters()) {
-      request.budget().onOthersWait(nowNanos);
+      request.budget().onWaiterReported(nowNanos);
     }
     Thread owner = waiter.spec().owner();
     if (owner != null) {

@@ -20,7 +20,7 @@ final class HandoffBudget {
   private long sequence;
   // When the current limit began: at the grant, or when others began to wait.
   private long sinceNanos;
-  private boolean othersWait;
+  private boolean contended;
   private boolean waiterReported;
   private short contendedHandoffs;
 
@@ -31,10 +31,10 @@ final class HandoffBudget {
   void begin(Grant grant, long nowNanos) {
     sequence = grant.sequence();
     sinceNanos = nowNanos;
-    othersWait = false;
+    contended = false;
     // A notification can overtake the grant, and is not repeated before the waiter polls.
     if (grant.othersWait() || waiterReported) {
-      onOthersWait(nowNanos);
+      onWaiterReported(nowNanos);
     }
   }
 
@@ -44,7 +44,7 @@ final class HandoffBudget {
 
   /** Whether others wait or may wait. */
   boolean contended() {
-    return othersWait;
+    return contended;
   }
 
   /** Like {@link #contended}, but a lost connection alone does not count. */
@@ -52,15 +52,15 @@ final class HandoffBudget {
     return waiterReported;
   }
 
-  void onOthersWait(long nowNanos) {
+  void onWaiterReported(long nowNanos) {
     waiterReported = true;
-    onOthersMayWait(nowNanos);
+    onPossibleContention(nowNanos);
   }
 
   /** Starts the contended limit, because others wait or their notification may have been lost. */
-  void onOthersMayWait(long nowNanos) {
-    if (!othersWait) {
-      othersWait = true;
+  void onPossibleContention(long nowNanos) {
+    if (!contended) {
+      contended = true;
       sinceNanos = nowNanos;
       contendedHandoffs = 0;
     }
@@ -71,13 +71,13 @@ final class HandoffBudget {
       return false;
     }
     long elapsedNanos = nowNanos - sinceNanos;
-    return othersWait
+    return contended
         ? contendedHandoffs < CONTENDED_HANDOFFS_MAX && elapsedNanos < CONTENDED_NANOS_MAX
         : elapsedNanos < ttlNanos / 3;
   }
 
   void recordHandoff() {
-    if (othersWait) {
+    if (contended) {
       contendedHandoffs++;
     }
   }

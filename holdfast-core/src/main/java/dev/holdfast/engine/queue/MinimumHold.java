@@ -104,13 +104,13 @@ public final class MinimumHold {
     effects.add(() -> mutexReleased.complete(true));
     CompletableFuture<HoldAnswer> call =
         CompletableFuture.allOf(lastCall, mutexReleased)
-            .thenCompose(ready -> request.submit(Priority.LEASE, () -> hold(minimum)))
+            .thenCompose(ready -> request.submit(Priority.LEASE, () -> sendHoldAtLeast(minimum)))
             .thenApply(answer -> onAnswer(answer, minimum));
     lastCall = call.handle((answer, failure) -> true);
     return call;
   }
 
-  private CompletionStage<HoldAnswer> hold(Duration minimum) {
+  private CompletionStage<HoldAnswer> sendHoldAtLeast(Duration minimum) {
     return request.session().store().holdAtLeast(request.resource(), request.id(), minimum);
   }
 

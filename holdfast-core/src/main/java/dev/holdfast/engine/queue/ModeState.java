@@ -81,7 +81,7 @@ abstract class ModeState {
     }
     // A grant that waits for the session's confirmation does not mean that the lock is busy.
     boolean failing =
-        request != null && (request.failing() || request.state() == RequestState.HELD_BACK);
+        request != null && (request.failing() || request.state() == RequestState.AWAITING_RENEWAL);
     remove(waiter, effects);
     if (failing) {
       waiter.fail(unavailableFailure(), effects);

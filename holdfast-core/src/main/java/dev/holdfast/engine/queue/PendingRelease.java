@@ -32,7 +32,7 @@ final class PendingRelease {
   private @Nullable MinimumHold minimum;
   private @Nullable RevocationHandler revocations;
   private volatile @Nullable HoldfastException failure;
-  private int calls;
+  private int attempts;
   private boolean processChanged;
 
   PendingRelease(LocalQueue queue, StoreRequest request) {
@@ -95,7 +95,7 @@ final class PendingRelease {
    * queues the release only once that call has ended, so that it never holds a slot while waiting.
    */
   Supplier<CompletionStage<ReleaseAnswer>> nextCall(Effects effects) {
-    calls++;
+    attempts++;
     if (minimum == null) {
       return this::call;
     }
@@ -113,7 +113,7 @@ final class PendingRelease {
   }
 
   ReleaseOutcome outcome(ReleaseAnswer answer, boolean shared) {
-    return ReleaseClassifier.classify(answer, shared, calls > 1, processChanged);
+    return ReleaseClassifier.classify(answer, shared, attempts > 1, processChanged);
   }
 
   /** Logs a refusal once, because retrying alone will not resolve it. */

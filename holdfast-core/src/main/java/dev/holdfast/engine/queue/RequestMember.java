@@ -37,8 +37,9 @@ record RequestMember(StoreRequest request) implements SessionMember {
   }
 
   @Override
-  public void onOthersWait() {
-    queue().transition(effects -> request.budget().onOthersWait(queue().context().time().nanos()));
+  public void onContended() {
+    queue()
+        .transition(effects -> request.budget().onWaiterReported(queue().context().time().nanos()));
   }
 
   @Override
@@ -56,7 +57,7 @@ record RequestMember(StoreRequest request) implements SessionMember {
           .transition(
               effects -> {
                 // A notification about other waiters may be lost from now on.
-                request.budget().onOthersMayWait(queue().client().nanos());
+                request.budget().onPossibleContention(queue().client().nanos());
                 queue().outage().begin(queue().client().nanos());
               });
     }
@@ -65,7 +66,7 @@ record RequestMember(StoreRequest request) implements SessionMember {
   @Override
   public void onAttached(Phase phase, boolean processChanged) {
     RequestState state = request.state();
-    boolean resend = state.waits() || state == RequestState.SHRINKING;
+    boolean resend = state.isWaiting() || state == RequestState.SHRINKING;
     if (phase == Phase.RELEASES ? state == RequestState.RELEASING : resend) {
       queue()
           .transition(
@@ -75,14 +76,14 @@ record RequestMember(StoreRequest request) implements SessionMember {
                 }
                 request.advance(effects);
               });
-    } else if (phase == Phase.RELEASES && state.holds()) {
+    } else if (phase == Phase.RELEASES && state.isGranted()) {
       queue().transition(effects -> queue().outage().reset());
     }
   }
 
   @Override
   public void onStillDetached() {
-    if (request.state().waits()) {
+    if (request.state().isWaiting()) {
       queue().transition(effects -> request.modeState().onStillDetached(request, effects));
     }
   }
@@ -90,11 +91,11 @@ record RequestMember(StoreRequest request) implements SessionMember {
   @Override
   public void onConfirmed() {
     RequestState state = request.state();
-    long ageNanos = queue().context().time().nanos() - request.recordNanos();
+    long ageNanos = queue().context().time().nanos() - request.recordRefreshedNanos();
     boolean recordDue =
         (state == RequestState.GRANTED || state == RequestState.QUEUED)
             && ageNanos > queue().client().recordTtlNanos() / 4;
-    if (state == RequestState.HELD_BACK || recordDue) {
+    if (state == RequestState.AWAITING_RENEWAL || recordDue) {
       queue().transition(effects -> request.onSessionConfirmed(recordDue, effects));
     }
   }
@@ -125,14 +126,14 @@ record RequestMember(StoreRequest request) implements SessionMember {
   }
 
   @Override
-  public Optional<Known> known() {
+  public Optional<Known> trackedRequest() {
     return queue().read(this::snapshot);
   }
 
   private Optional<Known> snapshot() {
     RequestState state = request.state();
-    return state.active() && request.sent()
-        ? Optional.of(new Known(id(), resource(), state.holds(), request.unitsKept()))
+    return state.isActive() && request.sent()
+        ? Optional.of(new Known(id(), resource(), state.isGranted(), request.unitsKept()))
         : Optional.empty();
   }
 }

@@ -8,7 +8,7 @@ enum RequestState {
   IN_DOUBT,
   QUEUED,
   /** Granted while the session was suspect; delivered once a renewal succeeds. */
-  HELD_BACK,
+  AWAITING_RENEWAL,
   GRANTED,
   /** Granted, with a partial release that the store has not confirmed. */
   SHRINKING,
@@ -18,15 +18,15 @@ enum RequestState {
   CLOSING,
   DONE;
 
-  boolean waits() {
+  boolean isWaiting() {
     return this == REQUESTING || this == IN_DOUBT || this == QUEUED;
   }
 
-  boolean holds() {
-    return this == HELD_BACK || this == GRANTED || this == SHRINKING;
+  boolean isGranted() {
+    return this == AWAITING_RENEWAL || this == GRANTED || this == SHRINKING;
   }
 
-  boolean active() {
-    return waits() || holds();
+  boolean isActive() {
+    return isWaiting() || isGranted();
   }
 }

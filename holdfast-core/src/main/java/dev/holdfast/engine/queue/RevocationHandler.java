@@ -21,7 +21,7 @@ final class RevocationHandler {
 
   private static final Logger LOGGER = System.getLogger(RevocationHandler.class.getName());
 
-  private static final int TTL_DIVISOR = 2;
+  private static final int CALLBACK_TIMEOUT_TTL_DIVISOR = 2;
 
   private final LocalQueue queue;
   private final StoreRequest request;
@@ -93,7 +93,7 @@ final class RevocationHandler {
       withdrawal.run();
       return;
     }
-    long limitNanos = request.session().ttl().toNanos() / TTL_DIVISOR;
+    long limitNanos = request.session().ttl().toNanos() / CALLBACK_TIMEOUT_TTL_DIVISOR;
     Timer limit = queue.context().scheduler().schedule(withdrawal, limitNanos);
     var unusedLimit = queue.read(request::released).thenRun(limit::cancel);
     var unusedCallbacks = callbacksDone.thenRun(withdrawal);

@@ -42,7 +42,7 @@ final class StoreRequest extends RequestDriver {
 
   private volatile RequestState state = RequestState.REQUESTING;
   // Also written when a call is sent, before the store can respond to it.
-  private volatile long recordNanos;
+  private volatile long recordRefreshedNanos;
   private volatile long firstSentNanos;
   private volatile long lastSentNanos;
   private volatile boolean sent;
@@ -79,8 +79,8 @@ final class StoreRequest extends RequestDriver {
   }
 
   /** When the last call that refreshed the store's record was sent. */
-  long recordNanos() {
-    return recordNanos;
+  long recordRefreshedNanos() {
+    return recordRefreshedNanos;
   }
 
   HandoffBudget budget() {
@@ -133,12 +133,13 @@ final class StoreRequest extends RequestDriver {
   /** The shorter of the session's and the record's validity. Needs no mutex. */
   long remainingNanos(long nowNanos) {
     long recordTtlNanos = queue.client().recordTtlNanos();
-    long recordRemainingNanos = recordNanos + recordTtlNanos - recordTtlNanos / 50 - nowNanos;
+    long recordRemainingNanos =
+        recordRefreshedNanos + recordTtlNanos - recordTtlNanos / 50 - nowNanos;
     return Math.min(session().remainingNanos(nowNanos), recordRemainingNanos);
   }
 
   boolean handoffAllowed(int handoffs, long nowNanos) {
-    return state.holds()
+    return state.isGranted()
         && !session().suspect(nowNanos)
         && budget.allows(handoffs, nowNanos, session().ttl().toNanos());
   }
@@ -177,7 +178,7 @@ final class StoreRequest extends RequestDriver {
 
   @Override
   protected @Nullable SessionMember memberToJoin() {
-    return state.active() ? new RequestMember(this) : null;
+    return state.isActive() ? new RequestMember(this) : null;
   }
 
   @Override
@@ -206,7 +207,7 @@ final class StoreRequest extends RequestDriver {
           finish(ReleaseOutcome.RELEASED, effects);
         }
       }
-      case HELD_BACK, GRANTED, CLOSING, DONE -> {}
+      case AWAITING_RENEWAL, GRANTED, CLOSING, DONE -> {}
     }
   }
 
@@ -221,7 +222,7 @@ final class StoreRequest extends RequestDriver {
       retry();
     } else if (state == RequestState.SHRINKING || state == RequestState.RELEASING) {
       retry();
-    } else if (state.holds()) {
+    } else if (state.isGranted()) {
       // Only a refresh failed. The next successful renewal repeats it.
       resetBackoff();
     } else if (failure instanceof StoreRefusedException || client.closed()) {
@@ -232,7 +233,7 @@ final class StoreRequest extends RequestDriver {
         state = RequestState.IN_DOUBT;
       }
       modeState().onUnreachable(this, failure, effects);
-      if (state.active()) {
+      if (state.isActive()) {
         retry();
       }
     }
@@ -254,7 +255,7 @@ final class StoreRequest extends RequestDriver {
           lastSentNanos = sentNanos;
           if (first) {
             firstSentNanos = sentNanos;
-            recordNanos = sentNanos;
+            recordRefreshedNanos = sentNanos;
           }
           return part == null ? session.store().request(request) : part.submit(session, request);
         },
@@ -263,7 +264,7 @@ final class StoreRequest extends RequestDriver {
   }
 
   private void onAnswer(Call call, RequestAnswer answer, Effects effects) {
-    recordNanos = lastSentNanos;
+    recordRefreshedNanos = lastSentNanos;
     if (answer instanceof RequestAnswer.Gone) {
       onSessionGone(effects);
       return;
@@ -274,11 +275,11 @@ final class StoreRequest extends RequestDriver {
       effects.add(() -> session.pollOldest(resource()));
     }
     if (answer instanceof RequestAnswer.Granted granted) {
-      if (state.waits()) {
+      if (state.isWaiting()) {
         units = granted.units();
       }
       onGranted(granted.grant(), effects);
-    } else if (call == Call.REFRESH && state.holds()) {
+    } else if (call == Call.REFRESH && state.isGranted()) {
       loseAndRelease(effects);
     } else if (answer instanceof RequestAnswer.Queued queued) {
       onQueued(queued, effects);
@@ -293,14 +294,14 @@ final class StoreRequest extends RequestDriver {
               QueueFailures.unsatisfiable(answer, resource().name(), spec.units(), client.store()),
               effects);
     }
-    if (!state.waits()) {
+    if (!state.isWaiting()) {
       // A full or partial release may have been waiting for this response.
       advance(effects);
     }
   }
 
   private void onQueued(RequestAnswer.Queued answer, Effects effects) {
-    if (state.waits()) {
+    if (state.isWaiting()) {
       state = RequestState.QUEUED;
       grantedFromQueue = true;
       session().startPolling(new RequestMember(this), answer.checkAgainIn());
@@ -310,10 +311,10 @@ final class StoreRequest extends RequestDriver {
 
   /** The store pushed a grant, possibly ahead of the response to the call in flight. */
   void onGrantPushed(Grant grant, Effects effects) {
-    if (state.active()) {
+    if (state.isActive()) {
       onStoreResponded();
       grantedFromQueue = true;
-      if (state.waits()) {
+      if (state.isWaiting()) {
         cancelUnsent();
       }
       onGranted(grant, effects);
@@ -322,27 +323,27 @@ final class StoreRequest extends RequestDriver {
 
   private void onGranted(Grant grant, Effects effects) {
     long nowNanos = client.nanos();
-    if (state.waits()) {
+    if (state.isWaiting()) {
       budget.begin(grant, nowNanos);
       everGranted = true;
       stopPolling();
       // Set first, so that a concurrent renewal sees it and delivers the grant.
-      state = RequestState.HELD_BACK;
+      state = RequestState.AWAITING_RENEWAL;
       if (!session().suspect(nowNanos)) {
         onSessionConfirmed(false, effects);
       }
-    } else if (state.holds() && grant.sequence() != budget.sequence()) {
+    } else if (state.isGranted() && grant.sequence() != budget.sequence()) {
       // A second grant: the store lost the first, and others may have held the lock in between.
       loseAndRelease(effects);
     } else if (grant.othersWait()) {
-      budget.onOthersWait(nowNanos);
+      budget.onWaiterReported(nowNanos);
     }
   }
 
   /** The session is known to be alive: delivers a held-back grant, and refreshes an old record. */
   void onSessionConfirmed(boolean recordDue, Effects effects) {
     // The renewal may count from before a suspension.
-    if (state == RequestState.HELD_BACK && !session().mayHaveBeenSuspended()) {
+    if (state == RequestState.AWAITING_RENEWAL && !session().mayHaveBeenSuspended()) {
       state = RequestState.GRANTED;
       modeState().onGranted(this, effects);
     }
@@ -369,7 +370,7 @@ final class StoreRequest extends RequestDriver {
     if (answer == SettleAnswer.NOT_HOLDING) {
       transition(
           effects -> {
-            if (state.active()) {
+            if (state.isActive()) {
               onLost(LossReason.STORE_SAID, effects);
             }
           });
@@ -380,7 +381,7 @@ final class StoreRequest extends RequestDriver {
 
   /** Cancels or releases the request. Idempotent. */
   void withdraw(Effects effects) {
-    if (state.active()) {
+    if (state.isActive()) {
       state = RequestState.RELEASING;
       stopPolling();
       cancelUnsent();
@@ -435,7 +436,7 @@ final class StoreRequest extends RequestDriver {
    * Keeps only the given number of units. Completes when the store confirms, or the request ends.
    */
   CompletableFuture<ReleaseOutcome> shrink(int remainingUnits, Effects effects) {
-    if (!state.holds()) {
+    if (!state.isGranted()) {
       return released();
     }
     units = remainingUnits;
@@ -467,7 +468,7 @@ final class StoreRequest extends RequestDriver {
 
   /** The store lost the grant. Releases anyway, because a refresh in flight may recreate it. */
   void loseAndRelease(Effects effects) {
-    if (state.holds()) {
+    if (state.isGranted()) {
       withdraw(effects);
       modeState().onLost(this, LossReason.STORE_SAID, effects);
     }

@@ -58,7 +58,7 @@ public final class CallbackFutures {
   public static CompletableFuture<Void> ofRelease(
       CompletableFuture<Void> release, Callbacks callbacks) {
     CompletableFuture<Void> result = new CompletableFuture<>();
-    Runnable complete = () -> Futures.pass(() -> release, result);
+    Runnable complete = () -> Futures.forward(() -> release, result);
     if (release.isDone()) {
       complete.run();
     } else {

@@ -48,7 +48,7 @@ import org.jspecify.annotations.Nullable;
 public final class ClientSession implements SessionListener {
 
   private static final Logger LOGGER = System.getLogger(ClientSession.class.getName());
-  private static final long REMINDER_NANOS = TimeUnit.SECONDS.toNanos(5);
+  private static final long STILL_DETACHED_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(5);
 
   private enum FinalState {
     LOST,
@@ -376,7 +376,7 @@ public final class ClientSession implements SessionListener {
 
   @Override
   public void onOthersWait(RequestId id) {
-    members.notifyMember(id, SessionMember::onOthersWait);
+    members.notifyMember(id, SessionMember::onContended);
   }
 
   @Override
@@ -398,7 +398,7 @@ public final class ClientSession implements SessionListener {
   public void onDetached() {
     if (attached) {
       attached = false;
-      disconnectTimer.schedule(this::notifyStillDetached, REMINDER_NANOS);
+      disconnectTimer.schedule(this::notifyStillDetached, STILL_DETACHED_INTERVAL_NANOS);
     }
     members.all().forEach(SessionMember::onDetached);
   }
@@ -409,14 +409,14 @@ public final class ClientSession implements SessionListener {
    */
   private void notifyStillDetached() {
     if (!attached) {
-      disconnectTimer.schedule(this::notifyStillDetached, REMINDER_NANOS);
+      disconnectTimer.schedule(this::notifyStillDetached, STILL_DETACHED_INTERVAL_NANOS);
       members.all().forEach(SessionMember::onStillDetached);
     }
   }
 
   @Override
   public List<Known> known() {
-    return members.known();
+    return members.trackedRequests();
   }
 
   @Override

@@ -33,7 +33,7 @@ final class HeldLockSampler {
   List<Known> nextSample() {
     List<Known> held = new ArrayList<>();
     for (SessionMember member : selectMembers()) {
-      member.known().filter(Known::held).ifPresent(held::add);
+      member.trackedRequest().filter(Known::held).ifPresent(held::add);
     }
     return held;
   }

@@ -14,7 +14,7 @@ import java.util.concurrent.locks.ReentrantLock;
  */
 public final class Interrupts {
 
-  private static final class Pending {
+  private static final class PendingInterrupt {
     boolean requested = true;
     boolean inProgress;
   }
@@ -24,7 +24,7 @@ public final class Interrupts {
   private final Condition delivered = mutex.newCondition();
 
   // By identity, because equals and hashCode of a thread may be application code.
-  private final IdentityHashMap<Thread, Pending> pending = new IdentityHashMap<>(2);
+  private final IdentityHashMap<Thread, PendingInterrupt> pending = new IdentityHashMap<>(2);
 
   // Read without the mutex, so that an ordinary unlock does not take it.
   private volatile boolean anyPending;
@@ -42,12 +42,12 @@ public final class Interrupts {
   public Runnable request(Thread owner) {
     mutex.lock();
     try {
-      Pending earlier = pending.get(owner);
+      PendingInterrupt earlier = pending.get(owner);
       if (earlier != null) {
         earlier.requested = true;
         return () -> {};
       }
-      Pending interrupt = new Pending();
+      PendingInterrupt interrupt = new PendingInterrupt();
       pending.put(owner, interrupt);
       anyPending = true;
       return () -> executor.execute(() -> deliver(owner, interrupt));
@@ -56,13 +56,13 @@ public final class Interrupts {
     }
   }
 
-  private void deliver(Thread owner, Pending interrupt) {
+  private void deliver(Thread owner, PendingInterrupt interrupt) {
     while (beginDelivery(owner, interrupt)) {
       Callbacks.runLogged(owner::interrupt);
     }
   }
 
-  private boolean beginDelivery(Thread owner, Pending interrupt) {
+  private boolean beginDelivery(Thread owner, PendingInterrupt interrupt) {
     mutex.lock();
     try {
       interrupt.inProgress = interrupt.requested;
@@ -87,15 +87,15 @@ public final class Interrupts {
    * unless a pool thread has begun to. That wait has no limit, but ends when the interrupt does.
    */
   public void flush() {
-    if (anyPending && takeOver(Thread.currentThread())) {
+    if (anyPending && claimPending(Thread.currentThread())) {
       Thread.currentThread().interrupt();
     }
   }
 
-  private boolean takeOver(Thread owner) {
+  private boolean claimPending(Thread owner) {
     mutex.lock();
     try {
-      Pending interrupt = pending.get(owner);
+      PendingInterrupt interrupt = pending.get(owner);
       while (interrupt != null && interrupt.inProgress) {
         delivered.awaitUninterruptibly();
         interrupt = pending.get(owner);

@@ -38,7 +38,7 @@ public interface SessionMember {
 
   default void onGrant(Grant grant) {}
 
-  default void onOthersWait() {}
+  default void onContended() {}
 
   /** May be repeated. Runs {@code acknowledge} once the store no longer has the lease. */
   default void onRevoked(Revocation revocation, Runnable acknowledge) {
@@ -57,7 +57,7 @@ public interface SessionMember {
   }
 
   /** What the store should have for this request; empty if there is nothing to verify. */
-  default Optional<Known> known() {
+  default Optional<Known> trackedRequest() {
     return Optional.empty();
   }
 

@@ -48,8 +48,8 @@ final class SessionMembers {
   }
 
   /** The requests that the store should have, for verification after a reconnect. */
-  List<Known> known() {
-    return all().stream().flatMap(member -> member.known().stream()).toList();
+  List<Known> trackedRequests() {
+    return all().stream().flatMap(member -> member.trackedRequest().stream()).toList();
   }
 
   void notifyMember(RequestId id, Consumer<SessionMember> event) {

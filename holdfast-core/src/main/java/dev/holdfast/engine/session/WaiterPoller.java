@@ -34,8 +34,8 @@ final class WaiterPoller {
 
   // Guarded by mutex, as are the fields of their elements.
   private final Map<RequestId, Entry> entries = new HashMap<>();
-  private final Map<ResourceId, Queue> queues = new HashMap<>();
-  private final TreeSet<Queue> schedule = new TreeSet<>(WaiterPoller::byDueTime);
+  private final Map<ResourceId, PolledQueue> queues = new HashMap<>();
+  private final TreeSet<PolledQueue> schedule = new TreeSet<>(WaiterPoller::byDueTime);
   private long queuesCreated;
   // Guarded by mutex: whether the timer is set, and for when.
   private boolean armed;
@@ -53,7 +53,7 @@ final class WaiterPoller {
   }
 
   /** The session's waiters for one resource. Guarded by the poller's mutex. */
-  private static final class Queue {
+  private static final class PolledQueue {
     final long number;
     Entry oldest;
     Entry lastPolled;
@@ -61,7 +61,7 @@ final class WaiterPoller {
     // Whether the due time only covers a poll that gets no response.
     boolean provisional = true;
 
-    Queue(long number, Entry first) {
+    PolledQueue(long number, Entry first) {
       this.number = number;
       this.oldest = first;
       this.lastPolled = first;
@@ -74,7 +74,7 @@ final class WaiterPoller {
     this.intervalNanosMax = ttl.toNanos() / 3;
   }
 
-  private static int byDueTime(Queue a, Queue b) {
+  private static int byDueTime(PolledQueue a, PolledQueue b) {
     return a.dueNanos == b.dueNanos
         ? Long.compare(a.number, b.number)
         : Long.signum(a.dueNanos - b.dueNanos);
@@ -93,7 +93,7 @@ final class WaiterPoller {
     long dueNanos = nowNanos + interval;
     mutex.lock();
     try {
-      Queue queue = register(member);
+      PolledQueue queue = register(member);
       if (queue.provisional || dueNanos - queue.dueNanos < 0) {
         reschedule(queue, dueNanos, false);
         arm(nowNanos);
@@ -103,15 +103,15 @@ final class WaiterPoller {
     }
   }
 
-  private Queue register(SessionMember member) {
-    Queue queue = queues.get(member.resource());
+  private PolledQueue register(SessionMember member) {
+    PolledQueue queue = queues.get(member.resource());
     if (queue != null && entries.containsKey(member.id())) {
       return queue;
     }
     Entry entry = new Entry(member);
     entries.put(member.id(), entry);
     if (queue == null) {
-      queue = new Queue(queuesCreated++, entry);
+      queue = new PolledQueue(queuesCreated++, entry);
       queues.put(member.resource(), queue);
     } else {
       entry.next = queue.oldest;
@@ -126,7 +126,7 @@ final class WaiterPoller {
     mutex.lock();
     try {
       Entry entry = entries.remove(id);
-      Queue queue = entry == null ? null : queues.get(entry.member.resource());
+      PolledQueue queue = entry == null ? null : queues.get(entry.member.resource());
       if (entry == null || queue == null) {
         return;
       }
@@ -151,7 +151,7 @@ final class WaiterPoller {
   @Nullable SessionMember oldest(ResourceId resource) {
     mutex.lock();
     try {
-      Queue queue = queues.get(resource);
+      PolledQueue queue = queues.get(resource);
       return queue == null ? null : queue.oldest.member;
     } finally {
       mutex.unlock();
@@ -170,7 +170,7 @@ final class WaiterPoller {
     }
   }
 
-  private void reschedule(Queue queue, long dueNanos, boolean provisional) {
+  private void reschedule(PolledQueue queue, long dueNanos, boolean provisional) {
     schedule.remove(queue);
     queue.dueNanos = dueNanos;
     queue.provisional = provisional;
@@ -193,7 +193,7 @@ final class WaiterPoller {
       long nowNanos = context.time().nanos();
       long horizonNanos = nowNanos + intervalNanosMax / 10;
       while (!schedule.isEmpty() && schedule.first().dueNanos - horizonNanos <= 0) {
-        Queue queue = schedule.first();
+        PolledQueue queue = schedule.first();
         polls.add(queue.oldest.member::poll);
         Entry other = queue.lastPolled.next == queue.oldest ? queue.oldest : queue.lastPolled;
         queue.lastPolled = other.next;

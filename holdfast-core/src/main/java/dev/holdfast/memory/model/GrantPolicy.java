@@ -42,7 +42,7 @@ final class GrantPolicy {
   boolean grantWaiters(
       Moment now, long highestSeen, LockRecord lock, @Nullable RequestRecord requester) {
     dropEndedLeases(now, lock);
-    long free = lock.free();
+    long free = lock.freeUnits();
     long sequencesLeft = Token.SEQUENCE_MAX - nextSequence(now, highestSeen) + 1;
     List<RequestRecord> toGrant = new ArrayList<>();
     boolean noneBlocked = true;
@@ -88,7 +88,7 @@ final class GrantPolicy {
   }
 
   static Grant grantOf(LockRecord lock, RequestRecord request) {
-    return new Grant(request.sequence(), lock.othersWait(request));
+    return new Grant(request.sequence(), lock.hasForeignWaiter(request));
   }
 
   static void dropEndedLeases(Moment now, LockRecord lock) {

@@ -19,10 +19,10 @@ final class LatchRecord {
 
   final ResourceId resource;
   final long round;
-  final long unbrokenFrom;
+  final long earliestKnownRound;
 
   /** The request that began the round. */
-  final RequestId setter;
+  final RequestId startedBy;
 
   private final long total;
 
@@ -33,17 +33,17 @@ final class LatchRecord {
   private boolean ended;
   private long endNanos;
 
-  LatchRecord(Moment now, LatchRequest.SetCount set, long round, long unbrokenFrom) {
+  LatchRecord(Moment now, LatchRequest.SetCount set, long round, long earliestKnownRound) {
     this.resource = set.latch();
     this.round = round;
-    this.unbrokenFrom = unbrokenFrom;
-    this.setter = set.id();
+    this.earliestKnownRound = earliestKnownRound;
+    this.startedBy = set.id();
     this.total = set.count();
     endIfDone(now);
   }
 
   LatchState state() {
-    return new LatchState(round, unbrokenFrom, ended ? 0 : total - applied.size());
+    return new LatchState(round, earliestKnownRound, ended ? 0 : total - applied.size());
   }
 
   boolean isOpen() {

@@ -74,21 +74,21 @@ final class LatchTable {
   private LatchAnswer setCount(
       Moment now, @Nullable LatchRecord latch, LongSupplier rounds, LatchRequest.SetCount set) {
     LatchState state = latch == null ? LatchState.NONE : latch.state();
-    if (latch != null && latch.setter.equals(set.id())) {
+    if (latch != null && latch.startedBy.equals(set.id())) {
       return new Applied(state);
     }
     if (state.round() != set.round() || state.count() > 0) {
       return new Other(state);
     }
     long round = rounds.getAsLong();
-    long unbrokenFrom = latch == null ? round : latch.unbrokenFrom;
-    LatchRecord fresh = new LatchRecord(now, set, round, unbrokenFrom);
-    latches.put(set.latch(), fresh);
+    long earliestKnownRound = latch == null ? round : latch.earliestKnownRound;
+    LatchRecord newRound = new LatchRecord(now, set, round, earliestKnownRound);
+    latches.put(set.latch(), newRound);
     if (latch != null) {
       ended.remove(latch);
     }
-    notifyIfEnded(fresh);
-    return new Applied(fresh.state());
+    notifyIfEnded(newRound);
+    return new Applied(newRound.state());
   }
 
   private void notifyIfEnded(LatchRecord latch) {

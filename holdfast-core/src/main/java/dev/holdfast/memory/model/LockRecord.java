@@ -46,7 +46,7 @@ final class LockRecord {
     permits = newPermits;
   }
 
-  boolean isSet() {
+  boolean isInitialized() {
     return resource.kind() == ResourceKind.LOCK || permits != null;
   }
 
@@ -58,7 +58,7 @@ final class LockRecord {
   }
 
   /** The number of free units; negative after a reduction. */
-  long free() {
+  long freeUnits() {
     return capacity() - unitsHeld;
   }
 
@@ -71,7 +71,7 @@ final class LockRecord {
             .sum();
     return permits == null
         ? Optional.empty()
-        : Optional.of(new Permits(capacity(), Math.toIntExact(free() + ended)));
+        : Optional.of(new Permits(capacity(), Math.toIntExact(freeUnits() + ended)));
   }
 
   Collection<RequestRecord> holders() {
@@ -144,7 +144,7 @@ final class LockRecord {
   }
 
   /** Whether a session other than the holder's is waiting. */
-  boolean othersWait(RequestRecord holder) {
+  boolean hasForeignWaiter(RequestRecord holder) {
     return firstForeignWaiter(holder) != null;
   }
 

@@ -85,10 +85,10 @@ public final class LockSpace {
   public Set<RequestId> missing(Moment now, List<Known> held) {
     sessions.expire(now);
     Set<RequestId> missing = new LinkedHashSet<>();
-    for (Known known : held) {
-      LockRecord lock = locks.get(known.resource());
-      if (lock == null || lock.holder(known.id()) == null) {
-        missing.add(known.id());
+    for (Known request : held) {
+      LockRecord lock = locks.get(request.resource());
+      if (lock == null || lock.holder(request.id()) == null) {
+        missing.add(request.id());
       }
     }
     return missing;
@@ -179,7 +179,7 @@ public final class LockSpace {
   }
 
   /** Starts the lease time of a granted request, unless it already has one. */
-  public SettleAnswer settle(
+  public SettleAnswer startLeaseTime(
       Moment now, String sessionId, ResourceId resource, RequestId id, Duration leaseTime) {
     RequestRecord holder = holder(now, sessionId, resource, id);
     if (holder == null) {
@@ -343,7 +343,7 @@ public final class LockSpace {
   }
 
   /** How many requests await the end of a latch's round. */
-  public int awaiting(Moment now, ResourceId latch) {
+  public int subscriberCount(Moment now, ResourceId latch) {
     sessions.expire(now);
     return latches.subscriberCount(latch);
   }

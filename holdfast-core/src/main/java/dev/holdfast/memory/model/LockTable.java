@@ -29,7 +29,7 @@ final class LockTable {
   private final GrantPolicy policy;
   private final Map<ResourceId, LockRecord> locks = new HashMap<>();
   // Locks that a minimum hold has kept after their holder left.
-  private final Set<ResourceId> abandoned = new HashSet<>();
+  private final Set<ResourceId> heldByMinimumOnly = new HashSet<>();
   private int sweepAtSize;
 
   LockTable(SessionNotifier notifier, GrantPolicy policy) {
@@ -75,9 +75,9 @@ final class LockTable {
       entry = new RequestRecord(request, session, now);
       boolean wantsAllFree = request.units() == Request.WHAT_IS_FREE;
       if (wantsAllFree) {
-        entry.setUnits((int) Math.max(1, lock.free()));
+        entry.setUnits((int) Math.max(1, lock.freeUnits()));
       }
-      if (noneBlocked && entry.units() <= lock.free()) {
+      if (noneBlocked && entry.units() <= lock.freeUnits()) {
         policy.grant(now, highestSeen, lock, entry);
         RequestRecord grantedEntry = entry;
         request.leaseTime().ifPresent(leaseTime -> grantedEntry.startLeaseTime(now, leaseTime));
@@ -104,11 +104,11 @@ final class LockTable {
   }
 
   private static boolean fits(LockRecord lock, Request request) {
-    return Math.max(1, request.units()) <= lock.free();
+    return Math.max(1, request.units()) <= lock.freeUnits();
   }
 
   private static @Nullable RequestAnswer refusal(LockRecord lock, Request request) {
-    if (!lock.isSet()) {
+    if (!lock.isInitialized()) {
       return new RequestAnswer.NotSet();
     }
     return request.units() > lock.capacity() ? new RequestAnswer.TooLarge(lock.capacity()) : null;
@@ -121,7 +121,7 @@ final class LockTable {
     }
     for (RequestRecord holder : lock.holders()) {
       if (lock.firstForeignWaiter(holder) == waiter) {
-        notifier.othersWait(holder.session.id, holder.request.id());
+        notifier.contended(holder.session.id, holder.request.id());
       }
     }
   }
@@ -158,17 +158,18 @@ final class LockTable {
   }
 
   private void removeOrKeepMinimum(Moment now, LockRecord lock, RequestRecord request) {
-    if (request.abandon(now)) {
-      abandoned.add(lock.resource);
+    if (request.endLease(now)) {
+      heldByMinimumOnly.add(lock.resource);
       // Waiters repeat their request, and so learn when the minimum hold ends.
-      lock.waiters().forEach(waiter -> notifier.refused(waiter.session.id, waiter.request.id()));
+      lock.waiters()
+          .forEach(waiter -> notifier.retryNeeded(waiter.session.id, waiter.request.id()));
     } else {
       lock.remove(request);
     }
   }
 
   HoldAnswer holdAtLeast(Moment now, RequestRecord holder, Duration minimum) {
-    if (abandoned.size() >= sweepAtSize) {
+    if (heldByMinimumOnly.size() >= sweepAtSize) {
       dropEndedMinimums(now);
     }
     holder.holdAtLeast(now, minimum);
@@ -177,15 +178,15 @@ final class LockTable {
 
   /** Nothing else would remove the hold of a name that is never used again. */
   private void dropEndedMinimums(Moment now) {
-    for (ResourceId resource : List.copyOf(abandoned)) {
+    for (ResourceId resource : List.copyOf(heldByMinimumOnly)) {
       LockRecord lock = locks.get(resource);
       if (lock != null) {
         GrantPolicy.dropEndedLeases(now, lock);
         dropUnused(lock);
       }
     }
-    abandoned.retainAll(locks.keySet());
-    sweepAtSize = 2 * abandoned.size();
+    heldByMinimumOnly.retainAll(locks.keySet());
+    sweepAtSize = 2 * heldByMinimumOnly.size();
   }
 
   PermitsAnswer changePermits(Moment now, long highestSeen, PermitsChange change) {
@@ -195,7 +196,7 @@ final class LockTable {
       for (RequestRecord waiter : List.copyOf(semaphore.waiters())) {
         if (waiter.units() > semaphore.capacity()) {
           semaphore.remove(waiter);
-          notifier.refused(waiter.session.id, waiter.request.id());
+          notifier.retryNeeded(waiter.session.id, waiter.request.id());
         }
       }
       policy.grantWaiters(now, highestSeen, semaphore, null);

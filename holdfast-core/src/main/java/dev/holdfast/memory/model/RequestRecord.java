@@ -25,7 +25,7 @@ final class RequestRecord {
   private long deadlineNanos;
   private long minimumEndNanos;
   // Released, or its session has ended: only the minimum hold keeps it.
-  private boolean abandoned;
+  private boolean leaseEnded;
 
   RequestRecord(Request request, SessionRecord session, Moment now) {
     this.request = request;
@@ -67,7 +67,7 @@ final class RequestRecord {
    * How long the lease lasts if the session is not renewed; zero once its lease time has passed.
    */
   Duration leaseRemaining(Moment now) {
-    long nanos = abandoned ? 0 : now.until(session.deadlineNanos);
+    long nanos = leaseEnded ? 0 : now.until(session.deadlineNanos);
     if (hasLeaseTime) {
       nanos = Math.min(nanos, now.until(deadlineNanos));
     }
@@ -84,8 +84,8 @@ final class RequestRecord {
   }
 
   /** Ends the lease; returns whether a minimum hold remains. */
-  boolean abandon(Moment now) {
-    abandoned = true;
+  boolean endLease(Moment now) {
+    leaseEnded = true;
     return now.until(minimumEndNanos) > 0;
   }
 

@@ -13,13 +13,13 @@ public interface SessionNotifier {
   void grant(String session, RequestId id, ResourceId resource, Grant grant);
 
   /** Another session is waiting for a lock that this session holds. */
-  void othersWait(String session, RequestId id);
+  void contended(String session, RequestId id);
 
   /**
    * A queued request must be repeated: it exceeds the total permits, or a minimum hold now blocks
    * it.
    */
-  void refused(String session, RequestId id);
+  void retryNeeded(String session, RequestId id);
 
   /** An awaited latch round has ended. */
   void latchEnded(String session, RequestId id, long round, LatchEnd end);

@@ -26,7 +26,7 @@ public record EntryText(
     Optional<Duration> leaseTime,
     long endsMillis,
     Party party,
-    Optional<Minimum> minimum) {
+    Optional<StoredMinimumHold> minimum) {
 
   /**
    * A minimum hold.
@@ -35,7 +35,7 @@ public record EntryText(
    * @param owner the holder's session; 0 if only the minimum hold remains
    * @param endsMillis its end: enforced on ZooKeeper's leader clock, only displayed on etcd
    */
-  public record Minimum(long sequence, long owner, long endsMillis) {}
+  public record StoredMinimumHold(long sequence, long owner, long endsMillis) {}
 
   private static final String VERSION = "1";
 
@@ -64,7 +64,7 @@ public record EntryText(
   }
 
   /** A copy with another minimum hold, or none. */
-  public EntryText withMinimum(Optional<Minimum> newMinimum) {
+  public EntryText withMinimum(Optional<StoredMinimumHold> newMinimum) {
     return new EntryText(request, units, sinceMillis, leaseTime, endsMillis, party, newMinimum);
   }
 
@@ -72,7 +72,7 @@ public record EntryText(
    * An entry for the minimum hold alone. It has another id, so that a repeated release does not
    * find it.
    */
-  public EntryText holdOnly(long sequence, long untilMillis) {
+  public EntryText minimumHoldOnly(long sequence, long untilMillis) {
     return new EntryText(
         "hold:" + request,
         units,
@@ -80,7 +80,7 @@ public record EntryText(
         Optional.empty(),
         0,
         party,
-        Optional.of(new Minimum(sequence, 0, untilMillis)));
+        Optional.of(new StoredMinimumHold(sequence, 0, untilMillis)));
   }
 
   /** A copy with a lease time that starts now. */
@@ -152,7 +152,7 @@ public record EntryText(
             fields.getOrDefault("note", isHoldfastFormat(text) ? "" : truncate(text))),
         fields.containsKey("hold")
             ? Optional.of(
-                new Minimum(
+                new StoredMinimumHold(
                     KeyValueText.number(fields, "hold"),
                     KeyValueText.number(fields, "owner"),
                     KeyValueText.number(fields, "until")))

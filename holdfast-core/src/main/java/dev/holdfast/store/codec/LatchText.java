@@ -7,11 +7,11 @@ import java.util.Map;
  * A stored round of a latch, open or completed.
  *
  * @param round its number; 0 while it is open, when the record's creation sequence is the number
- * @param from the first round of the unbroken series; 0 if this one is the first
+ * @param earliestKnownRound the first round of the unbroken series; 0 if this one is the first
  * @param count the initial count
- * @param setter the request that started it
+ * @param startedBy the request that started it
  */
-public record LatchText(long round, long from, long count, RequestId setter) {
+public record LatchText(long round, long earliestKnownRound, long count, RequestId startedBy) {
 
   /** The text to store. */
   public String format() {
@@ -19,9 +19,9 @@ public record LatchText(long round, long from, long count, RequestId setter) {
     if (round > 0) {
       KeyValueText.append(text, "round", Long.toString(round));
     }
-    KeyValueText.append(text, "from", Long.toString(from));
+    KeyValueText.append(text, "from", Long.toString(earliestKnownRound));
     KeyValueText.append(text, "count", Long.toString(count));
-    KeyValueText.append(text, "setter", setter.value());
+    KeyValueText.append(text, "setter", startedBy.value());
     return text.toString();
   }
 

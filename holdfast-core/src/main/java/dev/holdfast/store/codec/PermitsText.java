@@ -9,29 +9,30 @@ import java.util.List;
  * The stored capacity of a semaphore.
  *
  * @param permits the capacity
- * @param granted entries up to this sequence hold regardless of the capacity, because they held
+ * @param grantedUpTo entries up to this sequence hold regardless of the capacity, because they held
  *     when it was last changed
  * @param changes the ids of recent changes, newest first, which make retries idempotent
- * @param unsettled entries up to this sequence may hold although they appear to wait, so only their
- *     own clients may remove them; 0 if there are none
+ * @param uncertainUpTo entries up to this sequence may hold although they appear to wait, so only
+ *     their own clients may remove them; 0 if there are none
  * @param deleted whether this is a tombstone, which blocks waiters until they are removed
  */
 public record PermitsText(
-    int permits, long granted, List<RequestId> changes, long unsettled, boolean deleted) {
+    int permits, long grantedUpTo, List<RequestId> changes, long uncertainUpTo, boolean deleted) {
 
   /** A total with no change in progress. */
-  public PermitsText(int permits, long granted, List<RequestId> changes) {
-    this(permits, granted, changes, 0, false);
+  public PermitsText(int permits, long grantedUpTo, List<RequestId> changes) {
+    this(permits, grantedUpTo, changes, 0, false);
   }
 
   /** A copy in which the entries up to a revision may hold although they appear to wait. */
-  public PermitsText unsettledUpTo(long revision) {
-    return new PermitsText(permits, granted, changes, revision, deleted);
+  public PermitsText withUncertainUpTo(long revision) {
+    return new PermitsText(permits, grantedUpTo, changes, revision, deleted);
   }
 
   /** The tombstone that replaces this value on deletion. */
   public PermitsText tombstone(long lastHolderSequence) {
-    return new PermitsText(0, Math.max(granted, lastHolderSequence), List.of(), unsettled, true);
+    return new PermitsText(
+        0, Math.max(grantedUpTo, lastHolderSequence), List.of(), uncertainUpTo, true);
   }
 
   /** A copy with a new total, and the change added to the history. */
@@ -40,18 +41,22 @@ public record PermitsText(
     history.add(change);
     history.addAll(changes.subList(0, Math.min(changes.size(), PermitsChange.REMEMBERED - 1)));
     return new PermitsText(
-        newPermits, Math.max(granted, lastHolderSequence), List.copyOf(history), unsettled, false);
+        newPermits,
+        Math.max(grantedUpTo, lastHolderSequence),
+        List.copyOf(history),
+        uncertainUpTo,
+        false);
   }
 
   /** The text to store. */
   public String format() {
     StringBuilder text = new StringBuilder("v=1 permits=").append(permits);
-    text.append(" granted=").append(granted).append(" changes=");
+    text.append(" granted=").append(grantedUpTo).append(" changes=");
     for (int i = 0; i < changes.size(); i++) {
       text.append(i == 0 ? "" : ",").append(changes.get(i).value());
     }
-    if (unsettled > granted) {
-      text.append(" unsettled=").append(unsettled);
+    if (uncertainUpTo > grantedUpTo) {
+      text.append(" unsettled=").append(uncertainUpTo);
     }
     if (deleted) {
       text.append(" deleted=1");
@@ -62,8 +67,8 @@ public record PermitsText(
   /** Parses a value; a foreign one has no permits. */
   public static PermitsText parse(String text) {
     int permits = 0;
-    long granted = 0;
-    long unsettled = 0;
+    long grantedUpTo = 0;
+    long uncertainUpTo = 0;
     boolean deleted = false;
     List<RequestId> changes = new ArrayList<>();
     for (String field : text.split(" ", -1)) {
@@ -71,9 +76,9 @@ public record PermitsText(
         long number = Long.parseLong(field.substring(8));
         permits = (int) Math.min(Integer.MAX_VALUE, number);
       } else if (field.matches("granted=\\d{1,18}")) {
-        granted = Long.parseLong(field.substring(8));
+        grantedUpTo = Long.parseLong(field.substring(8));
       } else if (field.matches("unsettled=\\d{1,18}")) {
-        unsettled = Long.parseLong(field.substring(10));
+        uncertainUpTo = Long.parseLong(field.substring(10));
       } else if (field.equals("deleted=1")) {
         deleted = true;
       } else if (field.startsWith("changes=") && field.length() > 8) {
@@ -82,6 +87,6 @@ public record PermitsText(
         }
       }
     }
-    return new PermitsText(permits, granted, List.copyOf(changes), unsettled, deleted);
+    return new PermitsText(permits, grantedUpTo, List.copyOf(changes), uncertainUpTo, deleted);
   }
 }

@@ -20,18 +20,18 @@ import java.util.concurrent.CompletableFuture;
  */
 final class AcquireOperation {
   // Polling intervals, in case a watch misses a change.
-  private static final Duration POLL = Duration.ofSeconds(5);
-  private static final Duration POLL_LONG_QUEUE = Duration.ofSeconds(30);
+  private static final Duration POLL_INTERVAL = Duration.ofSeconds(5);
+  private static final Duration LONG_QUEUE_POLL_INTERVAL = Duration.ofSeconds(30);
 
   private final OrderedSession session;
   private final EntryStore store;
   private final Request request;
   private final ResourceId resource;
   private final boolean wantsAllFree;
-  private final boolean waits;
+  private final boolean mayWait;
   private final long startNanos;
   private final long deadlineNanos;
-  private int triesLeft = OrderedSession.TRIES;
+  private int triesLeft = OrderedSession.ATTEMPTS_MAX;
 
   AcquireOperation(OrderedSession session, Request request) {
     this.session = session;
@@ -39,7 +39,7 @@ final class AcquireOperation {
     this.request = request;
     this.resource = request.resource();
     this.wantsAllFree = request.units() == Request.WHAT_IS_FREE;
-    this.waits = request.mayWait() && !wantsAllFree;
+    this.mayWait = request.mayWait() && !wantsAllFree;
     this.startNanos = session.context.time().nanos();
     this.deadlineNanos = store.deadline();
   }
@@ -49,7 +49,7 @@ final class AcquireOperation {
   }
 
   private CompletableFuture<RequestAnswer> start() {
-    if (waits) {
+    if (mayWait) {
       return enqueue(request.units(), EntryStore.ALWAYS);
     }
     return isExclusive() ? enqueue(Request.ALL, EntryStore.IF_EMPTY) : readFirst();
@@ -68,9 +68,9 @@ final class AcquireOperation {
     if (ownEntry.isPresent()) {
       return decide(new Position(ownEntry, queue), true);
     }
-    long wanted = wantsAllFree ? Math.max(1, queue.free()) : request.units();
-    return queue.isSet() && queue.waiters().isEmpty() && wanted <= queue.free()
-        ? enqueue((int) wanted, queue.revision())
+    long requestedUnits = wantsAllFree ? Math.max(1, queue.free()) : request.units();
+    return queue.isInitialized() && queue.waiters().isEmpty() && requestedUnits <= queue.free()
+        ? enqueue((int) requestedUnits, queue.revision())
         : refuse(queue);
   }
 
@@ -82,19 +82,19 @@ final class AcquireOperation {
 
   private CompletableFuture<RequestAnswer> onEnqueued(Position position) {
     if (position.own().isPresent()) {
-      boolean undecided = !waits && !position.holds() && position.queue().partial();
+      boolean undecided = !mayWait && !position.holds() && position.queue().partial();
       return undecided ? readFirst() : decide(position, true);
     }
-    if (!position.queue().isSet() || (!waits && isExclusive())) {
+    if (!position.queue().isInitialized() || (!mayWait && isExclusive())) {
       return refuse(position.queue());
     }
     triesLeft--;
-    return triesLeft > 0 ? start() : failedFuture(store.contended(resource));
+    return triesLeft > 0 ? start() : failedFuture(store.tooManyConflicts(resource));
   }
 
-  private CompletableFuture<RequestAnswer> refresh(QueueEntry known) {
+  private CompletableFuture<RequestAnswer> refresh(QueueEntry trackedEntry) {
     return store
-        .refresh(resource, known, deadlineNanos)
+        .refresh(resource, trackedEntry, deadlineNanos)
         .thenCompose(
             position -> {
               if (position.own().isPresent()) {
@@ -110,7 +110,7 @@ final class AcquireOperation {
   private CompletableFuture<RequestAnswer> decide(Position position, boolean first) {
     QueueEntry ownEntry = position.own().orElseThrow();
     QueueSnapshot queue = position.queue();
-    boolean mustRefuse = queue.isUnsatisfiable(request.units()) || (first && !waits);
+    boolean mustRefuse = queue.isUnsatisfiable(request.units()) || (first && !mayWait);
     if (position.holds() || !session.table.updateUnlessGranted(ownEntry, !mustRefuse)) {
       if (!first) {
         session.waiters.remove(resource, request.id());
@@ -118,7 +118,7 @@ final class AcquireOperation {
       return session.grant(
           first ? request : request.withoutLeaseTime(),
           ownEntry,
-          queue.othersWait(store.session()));
+          queue.isContended(store.session()));
     }
     if (mustRefuse) {
       session.waiters.remove(resource, request.id());
@@ -127,12 +127,13 @@ final class AcquireOperation {
     session.waiters.add(resource, ownEntry, queue, startNanos);
     return completedFuture(
         new RequestAnswer.Queued(
-            queue.position(request.id()), queue.partial() ? POLL_LONG_QUEUE : POLL));
+            queue.position(request.id()),
+            queue.partial() ? LONG_QUEUE_POLL_INTERVAL : POLL_INTERVAL));
   }
 
   private CompletableFuture<RequestAnswer> refuse(QueueSnapshot queue) {
-    store.finished(request.id());
-    if (!queue.isSet()) {
+    store.discardLocalState(request.id());
+    if (!queue.isInitialized()) {
       return completedFuture(new RequestAnswer.NotSet());
     }
     return completedFuture(

@@ -133,12 +133,12 @@ public interface EntryStore {
   /** Whether holders learn of new waiters. If not, every grant reports that others wait. */
   boolean notifiesHolders();
 
-  /** Causes {@link OrderedSession#othersWait} in the holder's session. Best effort. */
+  /** Causes {@link OrderedSession#reportContention} in the holder's session. Best effort. */
   void notifyHolder(ResourceId resource, QueueEntry holder);
 
   /** Drops local state of a request that has no entry and will not get one. */
-  default void finished(RequestId id) {}
+  default void discardLocalState(RequestId id) {}
 
   /** The error for an operation that has conflicted with concurrent changes too often. */
-  RuntimeException contended(ResourceId resource);
+  RuntimeException tooManyConflicts(ResourceId resource);
 }

@@ -32,7 +32,7 @@ final class GrantTracker {
   private static final long FRESH_NANOS = Duration.ofMillis(100).toNanos();
   private static final long RETRY_NANOS = Duration.ofMillis(50).toNanos();
   // A deleted waiter usually means that its session has ended, which is reported within this time.
-  private static final long REPEAT_NANOS = Duration.ofSeconds(1).toNanos();
+  private static final long DELETED_WAITER_RETRY_NANOS = Duration.ofSeconds(1).toNanos();
   private static final int CONFIRM_BATCH = 100;
 
   /**
@@ -50,7 +50,7 @@ final class GrantTracker {
   private final Map<ResourceId, WaitQueue> queues = new HashMap<>();
 
   // Per waiter: whether a notification of a later waiter has overtaken its grant.
-  private final Map<RequestId, Boolean> notified = new HashMap<>();
+  private final Map<RequestId, Boolean> contentionReported = new HashMap<>();
 
   GrantTracker(
       EntryStore store,
@@ -73,7 +73,7 @@ final class GrantTracker {
             WaitQueue queue = queues.computeIfAbsent(resource, WaitQueue::new);
             Waiter waiter = new Waiter(entry, seenNanos, context.time().nanos());
             boolean polled = queue.waiters.put(entry.id(), waiter) != null;
-            notified.putIfAbsent(entry.id(), false);
+            contentionReported.putIfAbsent(entry.id(), false);
             store.watch(resource, entry, seen, queue);
             if (polled) {
               queue.checkAll(seen, seenNanos);
@@ -91,10 +91,10 @@ final class GrantTracker {
     serial.run(() -> List.copyOf(queues.values()).forEach(WaitQueue::dropAll));
   }
 
-  void othersWait(RequestId id) {
+  void reportContention(RequestId id) {
     serial.run(
         () -> {
-          notified.replace(id, true);
+          contentionReported.replace(id, true);
           events.onOthersWait(id);
         });
   }
@@ -141,7 +141,9 @@ final class GrantTracker {
         events.onRefused(waiter.id());
       } else {
         var unused =
-            context.scheduler().schedule(() -> events.onRefused(waiter.id()), REPEAT_NANOS);
+            context
+                .scheduler()
+                .schedule(() -> events.onRefused(waiter.id()), DELETED_WAITER_RETRY_NANOS);
       }
     }
 
@@ -178,7 +180,7 @@ final class GrantTracker {
     void notifyHolders(QueueSnapshot queue, QueueEntry added, boolean polled) {
       if (resource.kind() == ResourceKind.LOCK && store.notifiesHolders()) {
         for (QueueEntry holder : queue.holders()) {
-          QueueEntry first = queue.firstWaiterOutside(holder.session());
+          QueueEntry first = queue.firstWaiterOfOtherSession(holder.session());
           if (first != null
               && (polled ? waiters.containsKey(first.id()) : first.id().equals(added.id()))) {
             store.notifyHolder(resource, holder);
@@ -246,20 +248,20 @@ final class GrantTracker {
     }
 
     private void grant(QueueEntry entry, QueueSnapshot queue) {
-      boolean othersWait =
+      boolean contended =
           !store.notifiesHolders()
-              || queue.othersWait(store.session())
-              || notified.getOrDefault(entry.id(), false);
+              || queue.isContended(store.session())
+              || contentionReported.getOrDefault(entry.id(), false);
       drop(entry.id());
       if (table.promote(entry)) {
-        events.onGrant(entry.id(), resource, new Grant(entry.sequence(), othersWait));
+        events.onGrant(entry.id(), resource, new Grant(entry.sequence(), contended));
       }
     }
 
     void drop(RequestId id) {
       Waiter waiter = waiters.remove(id);
       if (waiter != null) {
-        notified.remove(id);
+        contentionReported.remove(id);
         store.unwatch(resource, waiter.entry());
       }
       if (waiters.isEmpty()) {

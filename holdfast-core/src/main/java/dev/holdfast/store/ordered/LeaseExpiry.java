@@ -19,7 +19,7 @@ import java.util.function.Supplier;
  * holder's lease clock, so the lease is invalid before the entry disappears. Thread-safe.
  */
 final class LeaseExpiry {
-  private static final Duration LONGEST = Duration.ofDays(36_500);
+  private static final Duration LEASE_TIME_MAX = Duration.ofDays(36_500);
   private static final long SLACK_NANOS = Duration.ofMillis(50).toNanos();
   private static final long RETRY_NANOS = Duration.ofSeconds(1).toNanos();
 
@@ -50,8 +50,8 @@ final class LeaseExpiry {
     Set<RequestId> stale = new HashSet<>(deletions.keySet());
     for (QueueEntry holder : holders) {
       stale.remove(holder.id());
-      Deletion known = deletions.get(holder.id());
-      if (holder.isLoaded() && (known == null || !known.entry().equals(holder))) {
+      Deletion scheduled = deletions.get(holder.id());
+      if (holder.isLoaded() && (scheduled == null || !scheduled.entry().equals(holder))) {
         cancel(holder.id());
         holder.text().leaseTime().ifPresent(leaseTime -> expireForeign(holder, nanos(leaseTime)));
       }
@@ -82,16 +82,16 @@ final class LeaseExpiry {
             failure -> {
               deletions.computeIfPresent(
                   entry.id(),
-                  (id, known) ->
-                      known.entry().equals(entry) && !SessionGoneException.isCauseOf(failure)
+                  (id, scheduled) ->
+                      scheduled.entry().equals(entry) && !SessionGoneException.isCauseOf(failure)
                           ? schedule(entry, RETRY_NANOS, delete)
-                          : known);
+                          : scheduled);
               return null;
             });
   }
 
   private static long nanos(Duration leaseTime) {
-    return (leaseTime.compareTo(LONGEST) > 0 ? LONGEST : leaseTime).toNanos();
+    return (leaseTime.compareTo(LEASE_TIME_MAX) > 0 ? LEASE_TIME_MAX : leaseTime).toNanos();
   }
 
   void cancel(RequestId id) {

@@ -36,13 +36,14 @@ public final class LockViews {
       long nowMillis) {
     List<LockView.Holder> holders = new ArrayList<>();
     for (QueueEntry entry : queue.holders()) {
-      boolean gone = remaining.apply(entry.owner()).isEmpty();
+      boolean holderGone = remaining.apply(entry.owner()).isEmpty();
       // Only a sole holder can have its minimum hold in a second entry.
-      QueueEntry carrier =
+      QueueEntry minimumHoldEntry =
           entry.units() == Request.ALL ? queue.minimumHold(sequence(entry)).orElse(entry) : entry;
       remaining
           .apply(entry.session())
-          .ifPresent(ttl -> holders.add(holder(entry, carrier, ttl, gone, nowMillis)));
+          .ifPresent(
+              ttl -> holders.add(holder(entry, minimumHoldEntry, ttl, holderGone, nowMillis)));
     }
     List<LockView.Waiter> waiters =
         queue.waiters().stream()
@@ -55,7 +56,7 @@ public final class LockViews {
 
   /** The total and available permits, if they are set. */
   public static Optional<Permits> permits(QueueSnapshot queue) {
-    return queue.isSet()
+    return queue.isInitialized()
         ? Optional.of(new Permits(queue.capacity(), Math.toIntExact(queue.free())))
         : Optional.empty();
   }
@@ -73,11 +74,19 @@ public final class LockViews {
   }
 
   private static long sequence(QueueEntry entry) {
-    return entry.text().minimum().map(EntryText.Minimum::sequence).orElse(entry.sequence());
+    return entry
+        .text()
+        .minimum()
+        .map(EntryText.StoredMinimumHold::sequence)
+        .orElse(entry.sequence());
   }
 
   private static LockView.Holder holder(
-      QueueEntry entry, QueueEntry carrier, Duration ttl, boolean gone, long nowMillis) {
+      QueueEntry entry,
+      QueueEntry minimumHoldEntry,
+      Duration ttl,
+      boolean holderGone,
+      long nowMillis) {
     EntryText text = entry.text();
     Duration lease = Duration.ofMillis(Math.max(0, text.endsMillis() - nowMillis));
     Duration left = text.leaseTime().isPresent() && lease.compareTo(ttl) < 0 ? lease : ttl;
@@ -90,10 +99,12 @@ public final class LockViews {
             Token.of(sequence(entry), 0),
             entry.units());
     long holdMillis =
-        carrier.text().minimum().map(hold -> hold.endsMillis() - nowMillis).orElse(0L);
-    return gone || holdMillis > 0
+        minimumHoldEntry.text().minimum().map(hold -> hold.endsMillis() - nowMillis).orElse(0L);
+    return holderGone || holdMillis > 0
         ? holder.withMinimumHold(
-            Instant.ofEpochMilli(nowMillis), gone ? ttl : Duration.ofMillis(holdMillis), gone)
+            Instant.ofEpochMilli(nowMillis),
+            holderGone ? ttl : Duration.ofMillis(holdMillis),
+            holderGone)
         : holder;
   }
 }

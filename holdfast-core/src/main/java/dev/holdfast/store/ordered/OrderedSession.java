@@ -40,7 +40,7 @@ import org.jspecify.annotations.Nullable;
  */
 public abstract class OrderedSession implements StoreSession {
   /** Attempts of an operation that conflicts with concurrent changes. */
-  static final int TRIES = 20;
+  static final int ATTEMPTS_MAX = 20;
 
   final EntryStore store;
   final StoreContext context;
@@ -85,7 +85,9 @@ public abstract class OrderedSession implements StoreSession {
           AcquireOperation acquire = new AcquireOperation(this, request);
           return request.mayWait()
               ? acquire.run()
-              : releases.done(request.resource()::equals).thenCompose(done -> acquire.run());
+              : releases
+                  .whenCompleted(request.resource()::equals)
+                  .thenCompose(done -> acquire.run());
         });
   }
 
@@ -97,14 +99,14 @@ public abstract class OrderedSession implements StoreSession {
 
   /** Records that an entry holds, and applies the request's lease time. */
   public final CompletableFuture<RequestAnswer> grant(
-      Request request, QueueEntry entry, boolean othersWait) {
+      Request request, QueueEntry entry, boolean contended) {
     table.putHolder(entry);
-    Grant grant = new Grant(entry.sequence(), othersWait || !store.notifiesHolders());
+    Grant grant = new Grant(entry.sequence(), contended || !store.notifiesHolders());
     RequestAnswer granted = new RequestAnswer.Granted(grant, entry.units());
     return request.leaseTime().isEmpty()
         ? completedFuture(granted)
         : setLeaseTime(request.resource(), request.id(), request.leaseTime().get())
-            .thenApply(settled -> granted);
+            .thenApply(answer -> granted);
   }
 
   @Override
@@ -128,7 +130,7 @@ public abstract class OrderedSession implements StoreSession {
         .thenApply(
             answer -> {
               forget(id);
-              store.finished(id);
+              store.discardLocalState(id);
               return answer;
             });
   }
@@ -177,7 +179,7 @@ public abstract class OrderedSession implements StoreSession {
   /** Applies an idempotent change to a holder's value. The first attempt needs no read. */
   private CompletableFuture<Optional<QueueEntry>> rewrite(
       ResourceId resource, RequestId id, UnaryOperator<EntryText> change) {
-    return rewrite(resource, id, change, held(id), TRIES, store.deadline());
+    return rewrite(resource, id, change, held(id), ATTEMPTS_MAX, store.deadline());
   }
 
   private CompletableFuture<Optional<QueueEntry>> rewrite(
@@ -188,7 +190,7 @@ public abstract class OrderedSession implements StoreSession {
       int tries,
       long deadlineNanos) {
     if (tries == 0) {
-      return failedFuture(store.contended(resource));
+      return failedFuture(store.tooManyConflicts(resource));
     }
     Predicate<QueueEntry> differs = entry -> !change.apply(entry.text()).equals(entry.text());
     Function<Optional<QueueEntry>, CompletableFuture<Optional<QueueEntry>>> retry =
@@ -231,7 +233,7 @@ public abstract class OrderedSession implements StoreSession {
       List<Known> requests,
       Function<List<QueueEntry>, CompletableFuture<List<QueueEntry>>> findMissing) {
     List<QueueEntry> entries =
-        requests.stream().flatMap(known -> held(known.id()).stream()).toList();
+        requests.stream().flatMap(request -> held(request.id()).stream()).toList();
     return entries.isEmpty()
         ? completedFuture(null)
         : findMissing.apply(entries).thenAccept(this::reportMissing);
@@ -247,13 +249,13 @@ public abstract class OrderedSession implements StoreSession {
   }
 
   /** Reports that another session waits behind a request. */
-  public final void othersWait(RequestId id) {
-    waiters.othersWait(id);
+  public final void reportContention(RequestId id) {
+    waiters.reportContention(id);
   }
 
   /** Reports waiters for everything held, because notifications may have been lost. */
-  public final void othersMayWait() {
-    table.ids().stream().filter(id -> held(id).isPresent()).forEach(this::othersWait);
+  public final void reportPossibleContention() {
+    table.ids().stream().filter(id -> held(id).isPresent()).forEach(this::reportContention);
   }
 
   /** The session's events and life cycle. */
@@ -283,7 +285,7 @@ public abstract class OrderedSession implements StoreSession {
     return translated(
         "",
         () -> completedFuture(null),
-        releases.done(any -> true).thenCompose(done -> closeInStore.get()));
+        releases.whenCompleted(any -> true).thenCompose(done -> closeInStore.get()));
   }
 
   private void cleanUp() {

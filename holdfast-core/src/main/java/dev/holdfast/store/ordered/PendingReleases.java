@@ -26,7 +26,7 @@ public final class PendingReleases {
   }
 
   /** Completes when the current releases of some resources have succeeded or failed. */
-  public CompletableFuture<Void> done(Predicate<ResourceId> filter) {
+  public CompletableFuture<Void> whenCompleted(Predicate<ResourceId> filter) {
     return CompletableFuture.allOf(
             pending.stream()
                 .filter(release -> filter.test(release.resource()))

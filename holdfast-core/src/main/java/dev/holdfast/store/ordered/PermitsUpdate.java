@@ -18,23 +18,24 @@ import org.jspecify.annotations.Nullable;
 public record PermitsUpdate(PermitsChange change, QueueSnapshot queue) {
   /** The result, if the change needs no write. */
   public Optional<PermitsAnswer> answerWithoutWrite() {
-    return Optional.ofNullable(outcome()).map(known -> new PermitsAnswer(known, queue.capacity()));
+    return Optional.ofNullable(outcome())
+        .map(result -> new PermitsAnswer(result, queue.capacity()));
   }
 
   private @Nullable Outcome outcome() {
     if (change.action() == Action.DELETE && queue.permits().isPresent()) {
       return null;
     }
-    if (!queue.isSet()) {
+    if (!queue.isInitialized()) {
       return change.action() == Action.SET ? null : Outcome.NOT_SET;
     }
-    if (before().changes().contains(change.id())) {
+    if (previousValue().changes().contains(change.id())) {
       return Outcome.CHANGED;
     }
     if (change.action() == Action.SET) {
       return Outcome.ALREADY_SET;
     }
-    if (before().changes().size() >= PermitsChange.REMEMBERED && !change.age().isZero()) {
+    if (previousValue().changes().size() >= PermitsChange.REMEMBERED && !change.age().isZero()) {
       // An earlier attempt may have dropped out of the list.
       return Outcome.UNKNOWN;
     }
@@ -52,22 +53,24 @@ public record PermitsUpdate(PermitsChange change, QueueSnapshot queue) {
   }
 
   /** The value to write; a tombstone for a deletion. */
-  public PermitsText after() {
+  public PermitsText newValue() {
     List<QueueEntry> holders = queue.holders();
     long lastHolderSequence = holders.isEmpty() ? 0 : holders.get(holders.size() - 1).sequence();
     return change.action() == Action.DELETE
-        ? before().tombstone(lastHolderSequence)
-        : before().withChange(permits(), lastHolderSequence, change.id());
+        ? previousValue().tombstone(lastHolderSequence)
+        : previousValue().withChange(permits(), lastHolderSequence, change.id());
   }
 
   /** The waiters to delete, because they need more permits than remain. */
   public List<QueueEntry> refused() {
     return queue.waiters().stream()
-        .filter(waiter -> waiter.units() > permits() && waiter.sequence() > before().unsettled())
+        .filter(
+            waiter ->
+                waiter.units() > permits() && waiter.sequence() > previousValue().uncertainUpTo())
         .toList();
   }
 
-  private PermitsText before() {
+  private PermitsText previousValue() {
     return queue.permits().orElse(new PermitsText(0, 0, List.of()));
   }
 }

@@ -41,6 +41,6 @@ public record QueueEntry(
 
   /** The session of its client, whatever keeps it alive; 0 if it is only a minimum hold. */
   public long owner() {
-    return text.minimum().map(EntryText.Minimum::owner).orElse(session);
+    return text.minimum().map(EntryText.StoredMinimumHold::owner).orElse(session);
   }
 }

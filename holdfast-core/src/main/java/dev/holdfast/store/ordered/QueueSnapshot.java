@@ -14,8 +14,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The queue of a resource at one moment, and the rule that derives its holders: entries hold in
  * FIFO order, up to the first for which too few units are left. Reducing a semaphore's permits
- * displaces no holder: see {@link PermitsText#granted}. An entry that holds therefore does so until
- * it is deleted.
+ * displaces no holder: see {@link PermitsText#grantedUpTo}. An entry that holds therefore does so
+ * until it is deleted.
  *
  * @param capacity the total number of units; 0 if no permits are set
  * @param permits the stored capacity of a semaphore
@@ -33,7 +33,7 @@ public record QueueSnapshot(
     long free,
     boolean partial,
     long revision) {
-  private static final int FRONT_WAITERS = 32;
+  private static final int PREFIX_WAITERS_MAX = 32;
 
   /** Applies the rule to a whole queue, given oldest first. */
   public static QueueSnapshot of(
@@ -42,9 +42,9 @@ public record QueueSnapshot(
   }
 
   /** The holders and the first waiters, at a cost that does not grow with the queue. */
-  public static QueueSnapshot front(
+  public static QueueSnapshot prefix(
       ResourceId resource, Optional<PermitsText> permits, Iterable<QueueEntry> inOrder) {
-    return derive(resource, permits, inOrder, FRONT_WAITERS);
+    return derive(resource, permits, inOrder, PREFIX_WAITERS_MAX);
   }
 
   /** A queue whose entries were not read. */
@@ -67,7 +67,7 @@ public record QueueSnapshot(
     int capacity = capacityOf(resource, permits);
     // Deleting a semaphore removes its waiters, so the remaining entries all hold.
     boolean deleted = capacity == 0 && permits.isEmpty();
-    long granted = permits.map(PermitsText::granted).orElse(0L);
+    long granted = permits.map(PermitsText::grantedUpTo).orElse(0L);
     long free = capacity;
     boolean partial = false;
     List<QueueEntry> holders = new ArrayList<>();
@@ -89,7 +89,7 @@ public record QueueSnapshot(
   }
 
   /** A copy with the revision at which it was read. */
-  public QueueSnapshot at(long readAt) {
+  public QueueSnapshot withRevision(long readAt) {
     return new QueueSnapshot(capacity, permits, holders, waiters, free, partial, readAt);
   }
 
@@ -104,13 +104,13 @@ public record QueueSnapshot(
   }
 
   /** Whether permits are set; always true for a lock. */
-  public boolean isSet() {
+  public boolean isInitialized() {
     return permits.isPresent() ? !permits.get().deleted() : capacity > 0;
   }
 
   /** Whether a request for this many units can never be granted. */
   public boolean isUnsatisfiable(int units) {
-    return !isSet() || units > capacity;
+    return !isInitialized() || units > capacity;
   }
 
   /** The entry of a request. */
@@ -157,11 +157,11 @@ public record QueueSnapshot(
   }
 
   /** Whether a request of another session may be waiting. */
-  public boolean othersWait(long session) {
-    return partial || firstWaiterOutside(session) != null;
+  public boolean isContended(long session) {
+    return partial || firstWaiterOfOtherSession(session) != null;
   }
 
-  @Nullable QueueEntry firstWaiterOutside(long session) {
+  @Nullable QueueEntry firstWaiterOfOtherSession(long session) {
     for (QueueEntry waiter : waiters) {
       if (waiter.session() != session) {
         return waiter;

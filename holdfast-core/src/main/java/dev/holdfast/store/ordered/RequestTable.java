@@ -35,7 +35,8 @@ final class RequestTable {
   boolean promote(QueueEntry entry) {
     Row row =
         rows.computeIfPresent(
-            entry.id(), (id, known) -> known.entry().isSame(entry) ? new Row(entry, true) : known);
+            entry.id(),
+            (id, existing) -> existing.entry().isSame(entry) ? new Row(entry, true) : existing);
     return row != null && row.entry().isSame(entry);
   }
 
@@ -45,8 +46,10 @@ final class RequestTable {
     Row row =
         rows.compute(
             entry.id(),
-            (id, known) ->
-                known != null && known.holds() && known.entry().isSame(entry) ? known : next);
+            (id, existing) ->
+                existing != null && existing.holds() && existing.entry().isSame(entry)
+                    ? existing
+                    : next);
     return row == null || !row.holds();
   }
 

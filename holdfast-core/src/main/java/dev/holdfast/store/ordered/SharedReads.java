@@ -40,12 +40,12 @@ public final class SharedReads<K, V> {
 
   private void start(K key, Supplier<CompletableFuture<V>> read, CompletableFuture<V> result) {
     CompletableFuture<V> sent = new CompletableFuture<>();
-    Futures.pass(read, sent);
+    Futures.forward(read, sent);
     var unused =
         sent.whenComplete(
             (value, failure) -> {
               if (failure != null) {
-                CompletableFuture<V> next = takeNext(key, false);
+                CompletableFuture<V> next = removeNext(key, false);
                 result.completeExceptionally(failure);
                 if (next != null) {
                   next.completeExceptionally(failure);
@@ -54,14 +54,14 @@ public final class SharedReads<K, V> {
               }
               // Completed first, so that callers that read again share the next read.
               result.complete(value);
-              CompletableFuture<V> next = takeNext(key, true);
+              CompletableFuture<V> next = removeNext(key, true);
               if (next != null) {
                 start(key, read, next);
               }
             });
   }
 
-  private synchronized @Nullable CompletableFuture<V> takeNext(K key, boolean continues) {
+  private synchronized @Nullable CompletableFuture<V> removeNext(K key, boolean continues) {
     CompletableFuture<V> next = running.remove(key);
     if (next != null && continues) {
       running.put(key, null);

@@ -63,7 +63,7 @@ public final class CallLimiter {
     Runnable start =
         () -> {
           var unused = result.whenComplete((value, failure) -> serial.run(this::onFinished));
-          Futures.pass(call, result);
+          Futures.forward(call, result);
         };
     serial.run(
         () -> {

@@ -16,7 +16,7 @@ public final class Futures {
   private Futures() {}
 
   /** Starts a stage and copies its outcome to a future, including a failure to start. */
-  public static <T> void pass(
+  public static <T> void forward(
       Supplier<? extends CompletionStage<T>> from, CompletableFuture<T> to) {
     CompletionStage<T> started;
     try {

@@ -60,7 +60,7 @@ public final class SessionEventDispatcher extends ForwardingSessionListener impl
   }
 
   /** Calls {@link #known} in order with the events; empty once delivery has stopped. */
-  public CompletableFuture<List<Known>> knownInOrder() {
+  public CompletableFuture<List<Known>> trackedRequestsInOrder() {
     return CompletableFuture.supplyAsync(() -> stopped ? List.of() : List.copyOf(known()), this);
   }
 

@@ -21,7 +21,7 @@ public final class StaggeredRace<C, T> {
 
   private final Function<C, CompletionStage<T>> attempt;
   private final Consumer<T> discard;
-  private final Predicate<Throwable> conclusive;
+  private final Predicate<Throwable> isFatal;
   private final Scheduler scheduler;
   private final Duration delay;
   private final CompletableFuture<T> result = new CompletableFuture<>();
@@ -29,8 +29,8 @@ public final class StaggeredRace<C, T> {
 
   // Confined to the serial executor.
   private final Queue<C> remaining;
-  private int running;
-  private @Nullable Throwable reason;
+  private int runningAttempts;
+  private @Nullable Throwable failureToReport;
 
   /**
    * Starts nothing yet.
@@ -38,19 +38,19 @@ public final class StaggeredRace<C, T> {
    * @param candidates at least one
    * @param attempt must complete within a bounded time
    * @param discard closes a result that lost the race
-   * @param conclusive whether a failure rules out the candidates that have not started
+   * @param isFatal whether a failure rules out the candidates that have not started
    */
   public StaggeredRace(
       List<C> candidates,
       Function<C, CompletionStage<T>> attempt,
       Consumer<T> discard,
-      Predicate<Throwable> conclusive,
+      Predicate<Throwable> isFatal,
       Scheduler scheduler,
       Duration delay) {
     this.remaining = new ArrayDeque<>(candidates);
     this.attempt = attempt;
     this.discard = discard;
-    this.conclusive = conclusive;
+    this.isFatal = isFatal;
     this.scheduler = scheduler;
     this.delay = delay;
   }
@@ -65,14 +65,15 @@ public final class StaggeredRace<C, T> {
     if (result.isDone() || remaining.isEmpty()) {
       return;
     }
-    running++;
+    runningAttempts++;
     // Composed, so that an attempt that throws counts as failed.
     CompletionStage<T> started =
         CompletableFuture.completedFuture(remaining.remove()).thenCompose(attempt);
-    Scheduler.Timer slow = scheduler.schedule(() -> serial.run(this::startNext), delay.toNanos());
+    Scheduler.Timer staggerTimer =
+        scheduler.schedule(() -> serial.run(this::startNext), delay.toNanos());
     started.whenComplete(
         (value, failure) -> {
-          slow.cancel();
+          staggerTimer.cancel();
           if (failure != null) {
             serial.run(() -> onFailure(failure));
           } else if (!result.complete(value)) {
@@ -82,15 +83,15 @@ public final class StaggeredRace<C, T> {
   }
 
   private void onFailure(Throwable failure) {
-    running--;
-    if (conclusive.test(failure)) {
+    runningAttempts--;
+    if (isFatal.test(failure)) {
       remaining.clear();
-      reason = failure;
-    } else if (reason == null) {
-      reason = failure;
+      failureToReport = failure;
+    } else if (failureToReport == null) {
+      failureToReport = failure;
     }
-    if (running == 0 && remaining.isEmpty()) {
-      result.completeExceptionally(reason);
+    if (runningAttempts == 0 && remaining.isEmpty()) {
+      result.completeExceptionally(failureToReport);
     } else {
       startNext();
     }

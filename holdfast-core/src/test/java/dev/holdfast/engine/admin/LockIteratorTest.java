@@ -33,11 +33,13 @@ class LockIteratorTest {
 
     try (LockClient client = LockClient.connect("memory://LockIteratorTest")) {
       EngineContext real = ((SessionServices) client).context();
-      LockStore store = returning(LockStore.class, real.store(), "list", completedFuture(page));
+      LockStore store =
+          withStubbedMethod(LockStore.class, real.store(), "list", completedFuture(page));
       EngineContext context =
           new EngineContext(store, real.time(), real.scheduler(), real.callbacks());
       new LockIterator(
-              returning(SessionServices.class, client, "context", context), NamePattern.of("*"))
+              withStubbedMethod(SessionServices.class, client, "context", context),
+              NamePattern.of("*"))
           .forEachRemaining(lock -> names.add(lock.name()));
     }
 
@@ -45,7 +47,7 @@ class LockIteratorTest {
         .containsExactly("n100000", "n100001", "n100001");
   }
 
-  private static <T> T returning(Class<T> type, Object real, String method, Object result) {
+  private static <T> T withStubbedMethod(Class<T> type, Object real, String method, Object result) {
     return type.cast(
         Proxy.newProxyInstance(
             type.getClassLoader(),

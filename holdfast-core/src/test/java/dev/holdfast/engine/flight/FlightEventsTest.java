@@ -19,7 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Tests the lock events in a flight recording. */
 class FlightEventsTest {
 
-  private static final Duration LONG = Duration.ofSeconds(20);
+  private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
   private static List<RecordedEvent> eventsOfType(List<RecordedEvent> events, String kind) {
     return events.stream()
@@ -45,12 +45,12 @@ class FlightEventsTest {
                 .listener(counting)
                 .connect()) {
       recording.start();
-      Lease lease = client.lock("held").acquire(LONG);
+      Lease lease = client.lock("held").acquire(TIMEOUT);
       assertThat(client.lock("held").tryAcquire(Duration.ZERO)).isEmpty();
-      client.lock("async").acquireAsync(LONG).join().close();
-      Lease lost = client.lock("lost").leaseTime(Duration.ofMillis(50)).acquire(LONG);
-      await().atMost(LONG).until(() -> lost.lossReason().isPresent());
-      await().atMost(LONG).until(() -> renewals.get() > 0);
+      client.lock("async").acquireAsync(TIMEOUT).join().close();
+      Lease lost = client.lock("lost").leaseTime(Duration.ofMillis(50)).acquire(TIMEOUT);
+      await().atMost(TIMEOUT).until(() -> lost.lossReason().isPresent());
+      await().atMost(TIMEOUT).until(() -> renewals.get() > 0);
       lease.close();
       recording.stop();
       recording.dump(file);

@@ -62,7 +62,7 @@ class CallQueueTest {
   }
 
   @Test
-  void slowConnection_shrinksTheWindow_andAFastOneRestoresIt() {
+  void slowResponses_shrinkWindow_andFastResponsesRestoreIt() {
     request(10_000);
     respond(1_000, Duration.ZERO);
     assertThat(inFlight).hasSize(CallWindow.SIZE_MAX);
@@ -77,7 +77,7 @@ class CallQueueTest {
   }
 
   @Test
-  void longRoundTrip_belowTheTarget_stillOpensTheWindow() {
+  void longRoundTripBelowTarget_stillGrowsWindow() {
     request(20_000);
     for (int round = 0; round < 25; round++) {
       time.advance(Duration.ofMillis(400));
@@ -93,10 +93,10 @@ class CallQueueTest {
     var unused = submit(Priority.BACKGROUND, "cancel");
     sent.clear();
 
-    for (int i = 0; i <= CallQueue.LEASE_RESERVE; i++) {
+    for (int i = 0; i <= CallQueue.RESERVED_LEASE_SLOTS; i++) {
       unused = submit(Priority.LEASE, "release");
     }
-    assertThat(sent).hasSize(CallQueue.LEASE_RESERVE).containsOnly("release");
+    assertThat(sent).hasSize(CallQueue.RESERVED_LEASE_SLOTS).containsOnly("release");
     sent.clear();
     respond(20, Duration.ZERO);
 

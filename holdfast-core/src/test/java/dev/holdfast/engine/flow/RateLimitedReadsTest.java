@@ -36,7 +36,7 @@ class RateLimitedReadsTest {
   }
 
   @Test
-  void callersShareTheReadInFlight_andOneCannotCancelItForOthers() {
+  void readInFlight_isShared_andSurvivesCancellationByOneCaller() {
     read("a").cancel(false);
     time.advance(WINDOW.multipliedBy(3));
 
@@ -45,7 +45,7 @@ class RateLimitedReadsTest {
   }
 
   @Test
-  void aBusyKeyReusesItsLastResult_untilTheWindowEnds() {
+  void keyAtItsLimit_reusesLastResultUntilWindowEnds() {
     assertThat(read("a", "first")).contains("first");
     assertThat(read("a", "second")).contains("second");
     assertThat(read("a", "third")).contains("second");
@@ -56,7 +56,7 @@ class RateLimitedReadsTest {
   }
 
   @Test
-  void keysBeyondTheTotalAreSkipped_untilTheWindowEnds() {
+  void totalLimitReached_skipsNewKeysUntilWindowEnds() {
     List.of("a", "b", "c").forEach(key -> assertThat(read(key, key)).contains(key));
     assertThat(read("d", "d")).isEmpty();
 
@@ -76,7 +76,7 @@ class RateLimitedReadsTest {
   }
 
   @Test
-  void aFailedReadHasAnEmptyResult() {
+  void failedRead_yieldsEmptyResult() {
     CompletableFuture<Optional<String>> failed = read("a");
     calls.get(0).completeExceptionally(new IllegalStateException("unreachable"));
     CompletableFuture<Optional<String>> thrown =

@@ -15,7 +15,7 @@ class HandoffBudgetTest {
   private final HandoffBudget budget = new HandoffBudget();
 
   @Test
-  void uncontended_isLimitedByTheTokenAndAThirdOfTheTtl() {
+  void uncontended_isLimitedByHandoffMaxAndThirdOfTtl() {
     budget.begin(new Grant(1, false), START);
     assertThat(budget.allows(Token.HANDOFFS_MAX - 1, START + TTL / 3 - 1, TTL)).isTrue();
     assertThat(budget.allows(Token.HANDOFFS_MAX, START, TTL)).isFalse();
@@ -44,15 +44,15 @@ class HandoffBudgetTest {
     budget.begin(new Grant(1, false), START);
     long later = START + TimeUnit.SECONDS.toNanos(1);
     budget.recordHandoff();
-    budget.onOthersWait(later);
+    budget.onWaiterReported(later);
     assertThat(budget.allows(500, later, TTL)).isTrue();
-    budget.onOthersWait(later + TimeUnit.MILLISECONDS.toNanos(19));
+    budget.onWaiterReported(later + TimeUnit.MILLISECONDS.toNanos(19));
     assertThat(budget.allows(500, later + TimeUnit.MILLISECONDS.toNanos(20), TTL)).isFalse();
   }
 
   @Test
-  void notificationThatOvertakesTheGrant_isKept() {
-    budget.onOthersWait(START);
+  void notificationBeforeGrant_isKept() {
+    budget.onWaiterReported(START);
     budget.begin(new Grant(1, false), START);
     assertThat(budget.contended()).isTrue();
     assertThat(budget.waiterReported()).isTrue();
@@ -60,7 +60,7 @@ class HandoffBudgetTest {
 
   @Test
   void uncontendedGrant_overridesAssumedContention() {
-    budget.onOthersMayWait(START);
+    budget.onPossibleContention(START);
     budget.begin(new Grant(1, false), START);
     assertThat(budget.allows(100, START + TimeUnit.SECONDS.toNanos(1), TTL)).isTrue();
   }

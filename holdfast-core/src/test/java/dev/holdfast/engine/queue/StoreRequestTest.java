@@ -97,28 +97,29 @@ class StoreRequestTest {
   }
 
   @Test
-  void renewalThatCountsFromBeforeASuspension_confirmsNothing() {
+  void renewalDatedBeforeSuspend_doesNotConfirmSession() {
     store.renewalLag = Duration.ofMillis(50);
     EngineLease lease = acquire();
     time.advance(Duration.ofMillis(100));
     time.suspend(TTL.dividedBy(2));
-    Waiter heldBack =
+    Waiter withheldWaiter =
         Waiter.withCallback(
             AcquireSpec.of(Request.ALL, Waits.NANOS_MAX, time.nanos(), LockOptions.NONE, false),
             () -> {});
-    new LocalQueue(queue.client(), new ResourceId(ResourceKind.LOCK, "other")).addWaiter(heldBack);
+    new LocalQueue(queue.client(), new ResourceId(ResourceKind.LOCK, "other"))
+        .addWaiter(withheldWaiter);
 
     time.advance(Duration.ofMillis(1));
     assertThat(lease.held(time.nanos())).isFalse();
-    assertThat(heldBack.state()).isEqualTo(Waiter.State.WAITING);
+    assertThat(withheldWaiter.state()).isEqualTo(Waiter.State.WAITING);
 
     time.advance(TTL.dividedBy(2));
     assertThat(lease.held(time.nanos())).isTrue();
-    assertThat(heldBack.state()).isEqualTo(Waiter.State.GRANTED);
+    assertThat(withheldWaiter.state()).isEqualTo(Waiter.State.GRANTED);
   }
 
   @Test
-  void waitThatEndsWhileItsGrantIsHeldBack_isUnavailable_notBusy() {
+  void timeoutWhileGrantAwaitsRenewal_failsAsUnavailable_notAsBusy() {
     acquire();
     store.renewal = new CompletableFuture<>();
     time.suspend(TTL.dividedBy(2));
@@ -126,16 +127,17 @@ class StoreRequestTest {
         Waiter.withCallback(
             AcquireSpec.of(Request.ALL, Waits.NANOS_MAX, time.nanos(), LockOptions.NONE, false),
             () -> {});
-    LocalQueue free = new LocalQueue(queue.client(), new ResourceId(ResourceKind.LOCK, "free"));
-    free.addWaiter(waiter);
+    LocalQueue freeLockQueue =
+        new LocalQueue(queue.client(), new ResourceId(ResourceKind.LOCK, "free"));
+    freeLockQueue.addWaiter(waiter);
 
-    assertThat(free.timeOut(waiter)).isTrue();
+    assertThat(freeLockQueue.timeOut(waiter)).isTrue();
 
     assertThat(waiter.failure()).isInstanceOf(StoreUnavailableException.class);
   }
 
   @Test
-  void attachSentBeforeASuspension_confirmsNothing() {
+  void attachSentBeforeSuspend_doesNotConfirmSession() {
     EngineLease lease = acquire();
     time.advance(Duration.ofMillis(100));
     long sentNanos = time.nanos();
@@ -242,7 +244,7 @@ class StoreRequestTest {
   }
 
   @Test
-  void unsentRequest_isNotReportedAsKnownAfterAFailover() {
+  void unsentRequest_isNotListedForVerificationAfterFailover() {
     EngineLease lease = acquire();
     store.down = true;
     LockOptions fair = LockOptions.NONE.withFair(true);
@@ -320,7 +322,7 @@ class StoreRequestTest {
           ok ok missingOnAttach               | DONE       | request
           ok ok renew sessionLost ok          | DONE       | request request
           """)
-  void transitions(String events, RequestState state, String calls) {
+  void eventSequence_leadsToExpectedStateAndCalls(String events, RequestState state, String calls) {
     store.manual = true;
     LockOptions fair = LockOptions.NONE.withFair(true);
     Waiter waiter =
@@ -457,16 +459,16 @@ class StoreRequestTest {
     private final List<String> calls = new ArrayList<>();
     private boolean manual;
     private boolean down;
-    private CompletableFuture<RenewAnswer> renewal = done(RenewAnswer.RENEWED);
+    private CompletableFuture<RenewAnswer> renewal = completed(RenewAnswer.RENEWED);
     private Duration renewalLag = Duration.ZERO;
     private SessionListener listener;
-    private CompletableFuture<Object> inFlight = done(null);
+    private CompletableFuture<Object> inFlight = completed(null);
     private Object defaultResponse;
 
     @SuppressWarnings("unchecked") // The table pairs each call with a response of its type.
     private <T> CompletionStage<T> respond(String call, T response) {
       if (!manual) {
-        return done(response);
+        return completed(response);
       }
       calls.add(inFlight.isDone() ? call : "OVERLAP");
       defaultResponse = response;
@@ -480,7 +482,7 @@ class StoreRequestTest {
           .filter(failure -> down);
     }
 
-    private static <T> CompletableFuture<T> done(T value) {
+    private static <T> CompletableFuture<T> completed(T value) {
       return CompletableFuture.completedFuture(value);
     }
 

@@ -21,12 +21,12 @@ class HeldLockSamplerTest {
   private static final class Member extends StubMember {
 
     private final boolean holds;
-    private final Optional<Boolean> known;
+    private final Optional<Boolean> reportedHeld;
 
-    Member(String name, boolean holds, Optional<Boolean> known) {
+    Member(String name, boolean holds, Optional<Boolean> reportedHeld) {
       super(name);
       this.holds = holds;
-      this.known = known;
+      this.reportedHeld = reportedHeld;
     }
 
     @Override
@@ -35,8 +35,8 @@ class HeldLockSamplerTest {
     }
 
     @Override
-    public Optional<Known> known() {
-      return known.map(held -> new Known(id(), resource(), held));
+    public Optional<Known> trackedRequest() {
+      return reportedHeld.map(held -> new Known(id(), resource(), held));
     }
   }
 
@@ -53,7 +53,7 @@ class HeldLockSamplerTest {
   private Set<String> nextSample() {
     List<Known> chosen = sampler.nextSample();
     Set<String> names = new HashSet<>();
-    chosen.forEach(known -> names.add(known.id().value()));
+    chosen.forEach(reportedHeld -> names.add(reportedHeld.id().value()));
     assertThat(names).hasSameSizeAs(chosen);
     return names;
   }
@@ -66,7 +66,7 @@ class HeldLockSamplerTest {
   }
 
   @Test
-  void upToAHundred_areAllChosen_everyTime() {
+  void upToHundredLocks_areAllSampledEveryTime() {
     for (int count = 1; count <= HeldLockSampler.SAMPLE_MAX; count++) {
       addHolders(count - 1, count);
       add(new Member("waits-" + count, false, Optional.of(false)));
@@ -76,7 +76,7 @@ class HeldLockSamplerTest {
   }
 
   @Test
-  void moreThanAHundred_areChosenInRotation_eachOncePerRound() {
+  void moreThanHundredLocks_areSampledInRotation_oncePerRound() {
     addHolders(0, 250);
     for (int round = 0; round < 3; round++) {
       Set<String> all = new HashSet<>();
@@ -92,7 +92,7 @@ class HeldLockSamplerTest {
   @Test
   void lockReleasedDuringSelection_isNotChosen() {
     add(new Member("being-released", true, Optional.empty()));
-    add(new Member("not-any-more", true, Optional.of(false)));
+    add(new Member("no-longer-held", true, Optional.of(false)));
     addHolders(0, 1);
     assertThat(nextSample()).containsExactly("held-0");
   }

@@ -12,7 +12,7 @@ class InterruptsTest {
   private final Interrupts interrupts = new Interrupts(pool::add);
 
   @Test
-  void flush_takesOverAnInterruptThatIsStillQueued() {
+  void flush_deliversQueuedInterruptOnCallingThread() {
     interrupts.request(Thread.currentThread()).run();
     assertThat(Thread.interrupted()).isFalse();
 

@@ -14,7 +14,7 @@ class LeaseClockTest {
   private final LeaseClock clock = new LeaseClock(time, TTL, time.nanos(), time.wallMillis());
 
   @Test
-  void fresh_isValidForLessThanTheTtl() {
+  void newSession_isValidForLessThanTtl() {
     long remaining = clock.remainingNanos(time.nanos());
     assertThat(Duration.ofNanos(remaining)).isBetween(Duration.ofSeconds(29), TTL.minusMillis(300));
   }
@@ -26,7 +26,7 @@ class LeaseClockTest {
   }
 
   @Test
-  void confirmed_countsFromTheSendTime() {
+  void confirmation_countsFromSendTime() {
     time.advance(Duration.ofSeconds(10));
     long sent = time.nanos();
     long sentWall = time.wallMillis();
@@ -38,7 +38,7 @@ class LeaseClockTest {
   }
 
   @Test
-  void confirmedLate_neverShortens() {
+  void lateConfirmation_neverShortensValidity() {
     long early = time.nanos();
     long earlyWall = time.wallMillis();
     time.advance(Duration.ofSeconds(10));
@@ -77,8 +77,8 @@ class LeaseClockTest {
   @Test
   void shortTtl_keepsMostOfItsValidity() {
     Duration ttl = Duration.ofMillis(500);
-    LeaseClock small = new LeaseClock(time, ttl, time.nanos(), time.wallMillis());
-    assertThat(Duration.ofNanos(small.remainingNanos(time.nanos())))
+    LeaseClock shortTtlClock = new LeaseClock(time, ttl, time.nanos(), time.wallMillis());
+    assertThat(Duration.ofNanos(shortTtlClock.remainingNanos(time.nanos())))
         .isBetween(Duration.ofMillis(450), Duration.ofMillis(490));
   }
 }

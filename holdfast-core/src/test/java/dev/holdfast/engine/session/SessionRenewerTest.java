@@ -34,7 +34,7 @@ class SessionRenewerTest {
   private final ManualTime time = new ManualTime();
   private final FakeSession session = new FakeSession();
   private final List<Long> confirmed = new ArrayList<>();
-  private int gone;
+  private int goneCount;
 
   private SessionRenewer newRenewer() {
     EngineContext context =
@@ -54,7 +54,7 @@ class SessionRenewerTest {
 
           @Override
           public void onGone() {
-            gone++;
+            goneCount++;
           }
         },
         () -> List.of(HELD));
@@ -72,7 +72,7 @@ class SessionRenewerTest {
   }
 
   @Test
-  void shortestTtl_isRenewedEveryThirdToo() {
+  void minimumTtl_isAlsoRenewedEveryThirdOfTtl() {
     session.ttl = Duration.ofMillis(500);
     newRenewer().start();
     for (int period = 1; period <= 30; period++) {
@@ -107,7 +107,7 @@ class SessionRenewerTest {
     assertThat(session.renewals).hasSize(13);
     session.last().complete(RenewAnswer.RENEWED);
     assertThat(confirmed).hasSize(1);
-    assertThat(gone).isZero();
+    assertThat(goneCount).isZero();
   }
 
   @Test
@@ -144,7 +144,7 @@ class SessionRenewerTest {
     session.last().complete(RenewAnswer.GONE);
     renewer.stop();
     time.advance(Duration.ofMinutes(5));
-    assertThat(gone).isEqualTo(1);
+    assertThat(goneCount).isEqualTo(1);
     assertThat(session.renewals).hasSize(1);
   }
 

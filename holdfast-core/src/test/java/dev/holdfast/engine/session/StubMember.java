@@ -40,7 +40,7 @@ class StubMember implements SessionMember {
   }
 
   @Override
-  public void onOthersWait() {
+  public void onContended() {
     throw new AssertionError();
   }
 
@@ -90,7 +90,7 @@ class StubMember implements SessionMember {
   }
 
   @Override
-  public Optional<Known> known() {
+  public Optional<Known> trackedRequest() {
     throw new AssertionError();
   }
 }

@@ -70,7 +70,7 @@ class WaiterPollerTest {
   }
 
   @Test
-  void waitersOfOneQueue_costTwoPolls_theOldestAndTheOthersInTurn() {
+  void waitersOfOneQueue_eachPollCoversOldestAndOneOtherRoundRobin() {
     List.of("k:a", "k:b", "k:c", "k:d").forEach(name -> poller.add(new RecordingWaiter(name), TTL));
     time.advance(Duration.ofSeconds(40));
     assertThat(polled).containsExactly("k:a", "k:b", "k:a", "k:c", "k:a", "k:d", "k:a", "k:b");

@@ -10,12 +10,12 @@ import org.junit.jupiter.api.Test;
 
 class WaitsTest {
 
-  private static final Duration LONGEST = Duration.ofSeconds(Long.MAX_VALUE, 999_999_999);
+  private static final Duration MAX_DURATION = Duration.ofSeconds(Long.MAX_VALUE, 999_999_999);
 
   @Test
   void longestWaits_saturate() {
     long max = Waits.MAX.toNanos();
-    assertThat(Waits.checkedNanos(LONGEST)).isEqualTo(max);
+    assertThat(Waits.checkedNanos(MAX_DURATION)).isEqualTo(max);
     assertThat(Waits.nanos(Long.MAX_VALUE, TimeUnit.DAYS)).isEqualTo(max);
     assertThat(Waits.nanos(Long.MAX_VALUE, TimeUnit.NANOSECONDS)).isEqualTo(max);
   }
@@ -39,17 +39,17 @@ class WaitsTest {
 
   @Test
   void longestLeaseTimes_saturate() {
-    assertThat(Waits.checkedLeaseTime(LONGEST)).isEqualTo(Waits.MAX);
+    assertThat(Waits.checkedLeaseTime(MAX_DURATION)).isEqualTo(Waits.MAX);
     assertThat(Waits.checkedLeaseTime(Long.MAX_VALUE, TimeUnit.DAYS)).contains(Waits.MAX);
   }
 
   @Test
-  void leaseTimesBelowAMillisecond_areRefused() {
-    for (Duration refused :
+  void leaseTimesBelowOneMillisecond_areRejected() {
+    for (Duration invalid :
         new Duration[] {Duration.ZERO, Duration.ofNanos(999_999), Duration.ofSeconds(-1)}) {
-      assertThatThrownBy(() -> Waits.checkedLeaseTime(refused))
+      assertThatThrownBy(() -> Waits.checkedLeaseTime(invalid))
           .isInstanceOf(IllegalArgumentException.class)
-          .hasMessageContaining(DurationText.of(refused));
+          .hasMessageContaining(DurationText.of(invalid));
     }
     assertThatThrownBy(() -> Waits.checkedLeaseTime(0, TimeUnit.SECONDS))
         .isInstanceOf(IllegalArgumentException.class);

@@ -51,7 +51,7 @@ class LatchTableTest {
   }
 
   private LatchState read(String session) {
-    return state(fixture.space.latch(fixture.now(), session, 0, new Look(id("look"), LATCH)));
+    return state(fixture.space.latch(fixture.now(), session, 0, new Look(id("read"), LATCH)));
   }
 
   private static LatchState state(LatchAnswer answer) {
@@ -102,7 +102,7 @@ class LatchTableTest {
   }
 
   @Test
-  void roundNumber_isTheClock_orExceedsTheHighestSeen() {
+  void roundNumber_followsWallClock_andExceedsHighestSeenSequence() {
     fixture.open("a");
     long first = startRound(0);
     assertThat(first).isEqualTo(fixture.wallMillis * 1_000);
@@ -128,7 +128,7 @@ class LatchTableTest {
     fixture.advance(TTL.minusMillis(1));
     fixture.renew("a");
     fixture.advance(Duration.ofMillis(1));
-    assertThat(fixture.space.awaiting(fixture.now(), LATCH)).isZero();
+    assertThat(fixture.space.subscriberCount(fixture.now(), LATCH)).isZero();
     assertThat(await("b", "w1")).isEqualTo(new Gone());
     countDown("a", "c1", round);
     assertThat(fixture.events).isEmpty();

@@ -52,12 +52,12 @@ final class LockSpaceFixture implements SessionNotifier {
   }
 
   @Override
-  public void othersWait(String session, RequestId id) {
+  public void contended(String session, RequestId id) {
     events.add(session + ": others wait " + id);
   }
 
   @Override
-  public void refused(String session, RequestId id) {
+  public void retryNeeded(String session, RequestId id) {
     events.add(session + ": refused " + id);
   }
 
@@ -102,8 +102,8 @@ final class LockSpaceFixture implements SessionNotifier {
     return space.release(now(), session, highestSeen, LOCK, new RequestId(id));
   }
 
-  SettleAnswer settle(String session, String id, Duration leaseTime) {
-    return space.settle(now(), session, LOCK, new RequestId(id), leaseTime);
+  SettleAnswer startLeaseTime(String session, String id, Duration leaseTime) {
+    return space.startLeaseTime(now(), session, LOCK, new RequestId(id), leaseTime);
   }
 
   ShrinkAnswer shrink(String session, String id, int units) {

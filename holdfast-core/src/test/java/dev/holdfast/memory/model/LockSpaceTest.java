@@ -49,7 +49,7 @@ class LockSpaceTest {
   }
 
   @Test
-  void request_held_queuedOnceInOrderOfArrival() {
+  void request_lockHeld_isQueuedOnceInArrivalOrder() {
     fixture.send("a", "a1");
     fixture.advance(SECOND);
     assertThat(fixture.send("b", "b1")).isEqualTo(new Queued(1, Duration.ofSeconds(29)));
@@ -61,7 +61,7 @@ class LockSpaceTest {
   }
 
   @Test
-  void request_mayNotWait_refusedWithoutATrace() {
+  void request_nonWaiting_isRefusedAndLeavesNoState() {
     fixture.send("a", "a1");
     assertThat(fixture.send("b", nonWaiting("b1"))).isEqualTo(new Refused());
     assertThat(fixture.inspect().queue()).isEmpty();
@@ -106,7 +106,7 @@ class LockSpaceTest {
   }
 
   @Test
-  void release_waiting_leavesNothing() {
+  void release_ofWaitingRequest_leavesNoState() {
     fixture.send("a", "a1");
     fixture.send("b", "b1");
     assertThat(fixture.release("b", "b1")).isEqualTo(new ReleaseAnswer(Outcome.RELEASED, true));
@@ -128,7 +128,7 @@ class LockSpaceTest {
     assertThat(fixture.renew("a")).isEqualTo(RenewAnswer.GONE);
     assertThat(fixture.send("a", "a1")).isEqualTo(new Gone());
     assertThat(fixture.release("a", "a1")).isEqualTo(new ReleaseAnswer(Outcome.GONE, false));
-    assertThat(fixture.settle("a", "a1", SECOND)).isEqualTo(SettleAnswer.NOT_HOLDING);
+    assertThat(fixture.startLeaseTime("a", "a1", SECOND)).isEqualTo(SettleAnswer.NOT_HOLDING);
     assertThat(fixture.space.sessions(fixture.now())).isEmpty();
     assertThat(fixture.space.locks(fixture.now())).isEmpty();
   }
@@ -197,20 +197,20 @@ class LockSpaceTest {
   }
 
   @Test
-  void leaseTime_queuedGrant_startsAtTheFirstSettleCall() {
+  void leaseTime_queuedGrant_startsWhenFirstSet() {
     fixture.send("a", "a1");
     fixture.send("b", withLeaseTime("b1", SECOND));
     fixture.release("a", "a1");
     assertThat(fixture.inspect().holders().get(0).remaining()).isEqualTo(TTL);
-    assertThat(fixture.settle("b", "b1", SECOND)).isEqualTo(SettleAnswer.SETTLED);
+    assertThat(fixture.startLeaseTime("b", "b1", SECOND)).isEqualTo(SettleAnswer.SETTLED);
     fixture.advance(SECOND.dividedBy(2));
-    assertThat(fixture.settle("b", "b1", SECOND)).isEqualTo(SettleAnswer.SETTLED);
+    assertThat(fixture.startLeaseTime("b", "b1", SECOND)).isEqualTo(SettleAnswer.SETTLED);
     fixture.advance(SECOND.dividedBy(2));
-    assertThat(fixture.settle("b", "b1", SECOND)).isEqualTo(SettleAnswer.NOT_HOLDING);
+    assertThat(fixture.startLeaseTime("b", "b1", SECOND)).isEqualTo(SettleAnswer.NOT_HOLDING);
   }
 
   @Test
-  void othersWait_isSentForEachRequestOfTheFirstForeignWaiter() {
+  void holderIsNotified_eachTimeFirstWaiterOfAnotherSessionSendsItsRequest() {
     fixture.send("a", "a1");
     fixture.send("a", "a2");
     assertThat(fixture.events).isEmpty();
@@ -288,7 +288,7 @@ class LockSpaceTest {
   }
 
   @Test
-  void sequence_hasTheClockAndTheHighestSeenAsFloors() {
+  void sequence_isAtLeastWallClock_andExceedsHighestSeen() {
     long first = sequence(fixture.send("a", "a1"));
     assertThat(first).isEqualTo(1_000_000_000L);
     fixture.release("a", "a1");
@@ -308,7 +308,7 @@ class LockSpaceTest {
   }
 
   @Test
-  void forget_leavesNoTrace_andTheNextRequestIsGranted() {
+  void deletedLock_leavesNoState_andNextRequestIsGranted() {
     fixture.send("a", "a1");
     fixture.send("b", "b1");
     fixture.space.forget(LOCK);
@@ -329,7 +329,7 @@ class LockSpaceTest {
   }
 
   @Test
-  void revoke_notifiesUntilAcknowledged_heldUntilReleased() {
+  void revoke_notifiesUntilAcknowledged_andLockStaysHeldUntilReleased() {
     long sequence = sequence(fixture.send("a", "a1"));
     assertThat(fixture.revoke(sequence)).isEqualTo(new Noted(new RequestId("a1"), false));
     assertThat(fixture.revoke(sequence)).isEqualTo(new Noted(new RequestId("a1"), true));

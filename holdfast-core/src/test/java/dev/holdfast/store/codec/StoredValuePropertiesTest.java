@@ -45,7 +45,7 @@ class StoredValuePropertiesTest {
   }
 
   @Property(seed = "2")
-  void malformedNumber_leavesNothingToGrant(@ForAll("malformedNumbers") String number) {
+  void malformedNumber_parsesToSafeDefault(@ForAll("malformedNumbers") String number) {
     EntryText entry = EntryText.parse("v=1 units=" + number + " lease=" + number);
 
     assertThat(entry.units()).isEqualTo(Request.ALL);

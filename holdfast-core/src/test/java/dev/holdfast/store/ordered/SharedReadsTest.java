@@ -22,7 +22,7 @@ class SharedReadsTest {
   }
 
   @Test
-  void laterCallers_shareAReadThatIsSentAfterTheirCalls() {
+  void laterCallers_shareNextRead() {
     CompletableFuture<Integer> first = read("a");
     List<CompletableFuture<Integer>> later = List.of(read("a"), read("a"));
     assertThat(sent).hasSize(1);

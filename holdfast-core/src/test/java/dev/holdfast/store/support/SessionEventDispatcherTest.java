@@ -50,7 +50,7 @@ class SessionEventDispatcherTest {
         });
     events.onGone();
 
-    assertThat(events.knownInOrder()).isCompletedWithValue(List.of());
+    assertThat(events.trackedRequestsInOrder()).isCompletedWithValue(List.of());
     assertThat(events.hasEnded()).isTrue();
     assertThat(calls).containsExactly("closed true");
   }

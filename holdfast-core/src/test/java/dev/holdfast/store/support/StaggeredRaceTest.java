@@ -46,7 +46,7 @@ class StaggeredRaceTest {
   }
 
   @Test
-  void conclusiveFailure_startsNoNewAttempt_butAwaitsRunningAttempts() {
+  void fatalFailure_startsNoNewAttempt_butAwaitsRunningAttempts() {
     timers.remove(0).run();
     started.get("b").completeExceptionally(refused);
     assertThat(result).isNotDone();

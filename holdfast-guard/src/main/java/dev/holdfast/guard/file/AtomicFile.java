@@ -47,9 +47,10 @@ final class AtomicFile {
   }
 
   /** The new file gets the permissions of the old one before any content is written. */
-  private static void write(Path temp, byte[] content, Path old) throws IOException {
-    PosixFileAttributeView view = Files.getFileAttributeView(old, PosixFileAttributeView.class);
-    boolean hasPermissions = view != null && Files.exists(old);
+  private static void write(Path temp, byte[] content, Path original) throws IOException {
+    PosixFileAttributeView view =
+        Files.getFileAttributeView(original, PosixFileAttributeView.class);
+    boolean hasPermissions = view != null && Files.exists(original);
     FileAttribute<?>[] initialAttributes =
         hasPermissions
             ? new FileAttribute<?>[] {
@@ -72,14 +73,14 @@ final class AtomicFile {
     }
   }
 
-  private static void copyPermissions(PosixFileAttributes old, Path temp) throws IOException {
+  private static void copyPermissions(PosixFileAttributes original, Path temp) throws IOException {
     PosixFileAttributeView view = Files.getFileAttributeView(temp, PosixFileAttributeView.class);
     try {
-      view.setGroup(old.group());
+      view.setGroup(original.group());
     } catch (IOException notAMember) {
       // Only a member can assign a file to a group; it keeps the writer's group, as documented.
     }
-    view.setPermissions(old.permissions());
+    view.setPermissions(original.permissions());
   }
 
   private static void syncDirectory(Path file) throws IOException {

@@ -36,38 +36,38 @@ final class ExclusiveAccess {
   }
 
   /** Waits for exclusive access, then runs the action. */
-  static <T> T runLocked(Path lock, Work<T> work) throws IOException {
-    acquireInProcess(lock);
+  static <T> T runLocked(Path lockFile, Work<T> work) throws IOException {
+    acquireInProcess(lockFile);
     try {
-      synchronized (("dev.holdfast.guard.file:" + lock).intern()) {
+      synchronized (("dev.holdfast.guard.file:" + lockFile).intern()) {
         // Unlocked when the channel is closed, or by the operating system when the process dies.
         try (FileChannel channel =
-                FileChannel.open(lock, StandardOpenOption.CREATE, StandardOpenOption.WRITE);
-            FileLock held = channel.lock()) {
+                FileChannel.open(lockFile, StandardOpenOption.CREATE, StandardOpenOption.WRITE);
+            FileLock fileLock = channel.lock()) {
           return work.run();
         }
       }
     } finally {
-      releaseInProcess(lock);
+      releaseInProcess(lockFile);
     }
   }
 
-  private static void acquireInProcess(Path lock) throws InterruptedIOException {
+  private static void acquireInProcess(Path lockFile) throws InterruptedIOException {
     synchronized (LOCKED_FILES) {
-      while (!LOCKED_FILES.add(lock)) {
+      while (!LOCKED_FILES.add(lockFile)) {
         try {
           LOCKED_FILES.wait();
         } catch (InterruptedException e) {
           Thread.currentThread().interrupt();
-          throw new InterruptedIOException("Interrupted while waiting for " + lock);
+          throw new InterruptedIOException("Interrupted while waiting for " + lockFile);
         }
       }
     }
   }
 
-  private static void releaseInProcess(Path lock) {
+  private static void releaseInProcess(Path lockFile) {
     synchronized (LOCKED_FILES) {
-      LOCKED_FILES.remove(lock);
+      LOCKED_FILES.remove(lockFile);
       LOCKED_FILES.notifyAll();
     }
   }

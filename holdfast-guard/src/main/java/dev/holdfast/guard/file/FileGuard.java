@@ -39,13 +39,13 @@ public final class FileGuard {
   private static final int MAX_LINKS = 40;
 
   private final Path file;
-  private final Path fence;
-  private final Path lock;
+  private final Path fenceFile;
+  private final Path lockFile;
 
   private FileGuard(Path file) {
     this.file = file;
-    this.fence = file.resolveSibling(file.getFileName() + ".fence");
-    this.lock = file.resolveSibling(file.getFileName() + ".fence.lock");
+    this.fenceFile = file.resolveSibling(file.getFileName() + ".fence");
+    this.lockFile = file.resolveSibling(file.getFileName() + ".fence.lock");
   }
 
   /**
@@ -71,11 +71,11 @@ public final class FileGuard {
       return new FileGuard(target.toRealPath());
     }
     // A path that does not exist is not a root, so it has a file name and a parent.
-    Path folder = target.resolveSibling("").toRealPath();
-    if (!Files.isDirectory(folder)) {
-      throw new NotDirectoryException(folder.toString());
+    Path directory = target.resolveSibling("").toRealPath();
+    if (!Files.isDirectory(directory)) {
+      throw new NotDirectoryException(directory.toString());
     }
-    return new FileGuard(folder.resolve(target.getFileName()));
+    return new FileGuard(directory.resolve(target.getFileName()));
   }
 
   /**
@@ -105,7 +105,7 @@ public final class FileGuard {
    */
   public void update(long token, UnaryOperator<byte[]> change) throws IOException {
     Objects.requireNonNull(change, "change");
-    runFenced(token, () -> replace(change.apply(content().orElse(new byte[0]))));
+    runFenced(token, () -> replace(change.apply(readContent().orElse(new byte[0]))));
   }
 
   /**
@@ -118,7 +118,7 @@ public final class FileGuard {
    * @throws IllegalArgumentException if the token is not positive
    */
   public Optional<byte[]> read(long token) throws IOException {
-    return runFenced(token, this::content);
+    return runFenced(token, this::readContent);
   }
 
   /**
@@ -130,14 +130,14 @@ public final class FileGuard {
   public OptionalLong acceptedToken() throws IOException {
     String text;
     try {
-      text = Files.readString(fence, StandardCharsets.US_ASCII).strip();
+      text = Files.readString(fenceFile, StandardCharsets.US_ASCII).strip();
     } catch (NoSuchFileException missing) {
       return OptionalLong.empty();
     }
     try {
       return OptionalLong.of(FencingTokens.parse(text));
     } catch (IllegalArgumentException corrupt) {
-      throw new IOException(fence + " is corrupt: " + corrupt.getMessage(), corrupt);
+      throw new IOException(fenceFile + " is corrupt: " + corrupt.getMessage(), corrupt);
     }
   }
 
@@ -146,16 +146,16 @@ public final class FileGuard {
       throws IOException {
     FencingTokens.requireToken(token);
     return ExclusiveAccess.runLocked(
-        lock,
+        lockFile,
         () -> {
           long accepted = acceptedToken().orElse(0);
           if (accepted > token) {
-            throw new StaleTokenException(file.toString(), fence.toString(), token, accepted);
+            throw new StaleTokenException(file.toString(), fenceFile.toString(), token, accepted);
           }
           if (accepted < token) {
             // A leftover temporary file may have filled the disk, and the token needs space.
             AtomicFile.deleteTempFile(file);
-            AtomicFile.replace(fence, (token + "\n").getBytes(StandardCharsets.US_ASCII));
+            AtomicFile.replace(fenceFile, (token + "\n").getBytes(StandardCharsets.US_ASCII));
           }
           return work.run();
         });
@@ -166,7 +166,7 @@ public final class FileGuard {
     return Optional.of(content);
   }
 
-  private Optional<byte[]> content() throws IOException {
+  private Optional<byte[]> readContent() throws IOException {
     try {
       return Optional.of(Files.readAllBytes(file));
     } catch (NoSuchFileException missing) {

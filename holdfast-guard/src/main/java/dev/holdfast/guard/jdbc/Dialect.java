@@ -23,7 +23,7 @@ enum Dialect {
   /** If two writers insert the row concurrently, the second waits and then conflicts with it. */
   POSTGRESQL("postgresql", " FOR UPDATE") {
     @Override
-    long raise(GuardRow row) throws SQLException {
+    long raiseToken(GuardRow row) throws SQLException {
       return raiseByUpsert(row);
     }
   },
@@ -31,7 +31,7 @@ enum Dialect {
   /** Like PostgreSQL, but only one transaction writes at a time, so rows need no locks. */
   SQLITE("sqlite", "") {
     @Override
-    long raise(GuardRow row) throws SQLException {
+    long raiseToken(GuardRow row) throws SQLException {
       return raiseByUpsert(row);
     }
   },
@@ -48,7 +48,7 @@ enum Dialect {
    */
   MYSQL("mysql", " FOR UPDATE") {
     @Override
-    long raise(GuardRow row) throws SQLException {
+    long raiseToken(GuardRow row) throws SQLException {
       int changed =
           row.execute(
               "INSERT INTO "
@@ -63,7 +63,7 @@ enum Dialect {
   /** Has no upsert that is safe for concurrent inserts, so the primary key decides between them. */
   H2("h2", " FOR UPDATE") {
     @Override
-    long raise(GuardRow row) throws SQLException {
+    long raiseToken(GuardRow row) throws SQLException {
       String update = " SET token = ?2, checks = checks + 1 WHERE resource = ?1 AND token <= ?2";
       for (int attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
         if (row.execute("UPDATE " + row.table() + update, 1) == 1) {
@@ -118,7 +118,7 @@ enum Dialect {
    *
    * @return the row's token afterwards: the given one, or the higher one
    */
-  abstract long raise(GuardRow row) throws SQLException;
+  abstract long raiseToken(GuardRow row) throws SQLException;
 
   /**
    * Binds the resource name. The column is binary in databases whose collation can treat different

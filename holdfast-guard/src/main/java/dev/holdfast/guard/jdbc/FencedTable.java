@@ -42,13 +42,13 @@ public final class FencedTable {
   private final String table;
   private final String keyColumn;
   private final String fenceColumn;
-  private final TokenColumn tokens;
+  private final TokenColumn tokenColumn;
 
   private FencedTable(String table, String keyColumn, String fenceColumn) {
     this.table = table;
     this.keyColumn = keyColumn;
     this.fenceColumn = fenceColumn;
-    this.tokens = new TokenColumn(table, fenceColumn);
+    this.tokenColumn = new TokenColumn(table, fenceColumn);
   }
 
   /**
@@ -90,10 +90,10 @@ public final class FencedTable {
       @Nullable Object @Nullable ... values)
       throws SQLException {
     // Java passes a single null argument as a null array.
-    List<@Nullable Object> all = Arrays.asList(values == null ? new Object[1] : values);
-    Placeholders.check(set, all.size());
+    List<@Nullable Object> valueList = Arrays.asList(values == null ? new Object[1] : values);
+    Placeholders.check(set, valueList.size());
     // The line break is needed because the clause may end with a comment.
-    return write(connection, key, token, set + "\n, ", all);
+    return write(connection, key, token, set + "\n, ", valueList);
   }
 
   /**
@@ -134,7 +134,7 @@ public final class FencedTable {
    */
   public boolean delete(Connection connection, Object key, long token) throws SQLException {
     String sql = "DELETE FROM " + table + condition();
-    return run(connection, key, token, sql, List.of(key, token));
+    return executeFenced(connection, key, token, sql, List.of(key, token));
   }
 
   private boolean write(
@@ -143,7 +143,7 @@ public final class FencedTable {
     String sql = "UPDATE " + table + " SET " + set + fenceColumn + " = ?" + condition();
     List<@Nullable Object> parameters = new ArrayList<>(values);
     parameters.addAll(List.of(token, key, token));
-    return run(connection, key, token, sql, parameters);
+    return executeFenced(connection, key, token, sql, parameters);
   }
 
   private String condition() {
@@ -156,11 +156,11 @@ public final class FencedTable {
    * MySQL counts only changed rows and the row already has the new values. A retry resolves both
    * cases.
    */
-  private boolean run(
+  private boolean executeFenced(
       Connection connection, Object key, long token, String sql, List<@Nullable Object> parameters)
       throws SQLException {
     FencingTokens.requireToken(token);
-    tokens.requireFits(connection, token);
+    tokenColumn.requireFits(connection, token);
     for (int attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
       int rows = execute(connection, sql, parameters);
       if (rows > 1) {

@@ -20,9 +20,9 @@ record GuardRow(Dialect dialect, Connection connection, String table, String res
   /** The standard SQLState for a unique key violation, which H2 uses. */
   private static final String DUPLICATE_KEY = "23505";
 
-  /** See {@link Dialect#raise}. */
-  long raise() throws SQLException {
-    return dialect.raise(this);
+  /** See {@link Dialect#raiseToken}. */
+  long raiseToken() throws SQLException {
+    return dialect.raiseToken(this);
   }
 
   /**

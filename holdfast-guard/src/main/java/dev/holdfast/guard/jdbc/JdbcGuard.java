@@ -53,11 +53,11 @@ public final class JdbcGuard {
   private static final long NO_TOKEN = 0;
 
   private final String table;
-  private final TokenColumn tokens;
+  private final TokenColumn tokenColumn;
 
   private JdbcGuard(String table) {
     this.table = table;
-    this.tokens = new TokenColumn(table, "token");
+    this.tokenColumn = new TokenColumn(table, "token");
   }
 
   /**
@@ -162,8 +162,8 @@ public final class JdbcGuard {
               + "' was checked outside of a transaction: it protects what is written in the"
               + " same transaction, so begin one (auto-commit off) before the check");
     }
-    tokens.requireFits(connection, token);
-    long accepted = row(connection, resource, tokenToRecord).raise();
+    tokenColumn.requireFits(connection, token);
+    long accepted = row(connection, resource, tokenToRecord).raiseToken();
     if (accepted > token) {
       throw new StaleTokenException(resource, "table " + table, token, accepted);
     }

@@ -41,7 +41,7 @@ final class TokenColumn {
     Capacity capacity = cached;
     // A refusal is never cached, so widening the column needs no restart.
     if (capacity == null || !capacity.database().equals(database) || token > capacity.max()) {
-      capacity = lookUp(connection, database);
+      capacity = queryCapacity(connection, database);
       cached = capacity;
     }
     if (token > capacity.max()) {
@@ -52,7 +52,7 @@ final class TokenColumn {
     }
   }
 
-  private Capacity lookUp(Connection connection, String database) throws SQLException {
+  private Capacity queryCapacity(Connection connection, String database) throws SQLException {
     String sql = "SELECT " + column + " FROM " + table + " WHERE 1 = 0";
     try (PreparedStatement statement = connection.prepareStatement(sql)) {
       if ("SQLite".equals(connection.getMetaData().getDatabaseProductName())) {
@@ -84,13 +84,13 @@ final class TokenColumn {
    */
   private static long max(ResultSetMetaData columns) throws SQLException {
     String type = typeName(columns);
-    int sign = type.contains("UNSIGNED") ? 0 : 1;
+    int signBits = type.contains("UNSIGNED") ? 0 : 1;
     return switch (type.split(" ", 2)[0]) {
       case "BIT", "BOOLEAN" -> 1;
-      case "TINYINT" -> 0xFFL >> sign;
-      case "SMALLINT", "INT2" -> 0xFFFFL >> sign;
-      case "MEDIUMINT" -> 0xFF_FFFFL >> sign;
-      case "INT", "INTEGER", "INT4" -> 0xFFFF_FFFFL >> sign;
+      case "TINYINT" -> 0xFFL >> signBits;
+      case "SMALLINT", "INT2" -> 0xFFFFL >> signBits;
+      case "MEDIUMINT" -> 0xFF_FFFFL >> signBits;
+      case "INT", "INTEGER", "INT4" -> 0xFFFF_FFFFL >> signBits;
       case "FLOAT", "FLOAT4", "REAL" -> FLOAT_MAX;
       case "DOUBLE", "FLOAT8" -> DOUBLE_MAX;
       case "DECIMAL", "NUMERIC" -> maxDecimal(columns.getPrecision(1), columns.getScale(1));

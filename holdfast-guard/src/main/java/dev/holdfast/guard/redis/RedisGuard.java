@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class RedisGuard {
 
-  private static final String SCRIPT = script();
+  private static final String SCRIPT = loadScript();
 
   private final RedisEval redis;
 
@@ -63,7 +63,7 @@ public final class RedisGuard {
    * @throws IllegalArgumentException if the token is not positive
    */
   public void set(String key, long token, String value) {
-    requireDone(call(key, token, "set", value, ""));
+    requireDone(runScript(key, token, "set", value, ""));
   }
 
   /**
@@ -82,7 +82,7 @@ public final class RedisGuard {
       throw new IllegalArgumentException(
           "The TTL of a value must be at least 1ms, not " + DurationText.of(ttl));
     }
-    requireDone(call(key, token, "set", value, Long.toString(millis)));
+    requireDone(runScript(key, token, "set", value, Long.toString(millis)));
   }
 
   /**
@@ -94,7 +94,7 @@ public final class RedisGuard {
    * @throws IllegalArgumentException if the token is not positive
    */
   public void delete(String key, long token) {
-    requireDone(call(key, token, "delete", "", ""));
+    requireDone(runScript(key, token, "delete", "", ""));
   }
 
   /**
@@ -107,7 +107,7 @@ public final class RedisGuard {
    * @throws IllegalArgumentException if the token is not positive
    */
   public Optional<String> get(String key, long token) {
-    List<?> reply = call(key, token, "get", "", "");
+    List<?> reply = runScript(key, token, "get", "", "");
     return switch (stringAt(reply, 0)) {
       case "value" -> Optional.of(stringAt(reply, 1));
       case "none" -> Optional.empty();
@@ -115,10 +115,11 @@ public final class RedisGuard {
     };
   }
 
-  private List<?> call(String key, long token, String operation, String value, String ttlMillis) {
+  private List<?> runScript(
+      String key, long token, String operation, String value, String ttlMillis) {
     FencingTokens.requireToken(token);
     List<String> keys = List.of(key, fenceKey(key));
-    Object reply = redis.eval(SCRIPT, keys, List.of(padded(token), operation, value, ttlMillis));
+    Object reply = redis.eval(SCRIPT, keys, List.of(zeroPad(token), operation, value, ttlMillis));
     if (!(reply instanceof List<?> list) || list.isEmpty()) {
       throw unexpectedReply(reply);
     }
@@ -146,7 +147,7 @@ public final class RedisGuard {
     return canBeTag ? "{" + key + "}:fence" : "fence:" + key;
   }
 
-  private static String padded(long token) {
+  private static String zeroPad(long token) {
     String digits = Long.toString(token);
     return "0".repeat(19 - digits.length()) + digits;
   }
@@ -167,7 +168,7 @@ public final class RedisGuard {
         "The guard's script returns a list of strings, but the Redis client returned: " + reply);
   }
 
-  private static String script() {
+  private static String loadScript() {
     try (InputStream in = RedisGuard.class.getResourceAsStream("guarded-value-2.lua")) {
       if (in == null) {
         throw new IllegalStateException("guarded-value-2.lua is missing");

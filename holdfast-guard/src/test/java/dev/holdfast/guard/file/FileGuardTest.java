@@ -50,7 +50,7 @@ class FileGuardTest {
   }
 
   @Test
-  void risingAndEqualTokens_write_lowerOnesAreRefused() throws IOException {
+  void write_acceptsHigherOrEqualToken_rejectsLowerToken() throws IOException {
     assertThat(guard.acceptedToken()).isEmpty();
     guard.write(TOKEN, bytes("first"));
     guard.write(TOKEN, bytes("again"));
@@ -71,8 +71,8 @@ class FileGuardTest {
   @Test
   void write_leavesOnlyContentFenceAndLockFiles() throws IOException {
     guard.write(TOKEN, bytes("x"));
-    try (Stream<Path> left = Files.list(folder)) {
-      assertThat(left.map(path -> path.getFileName().toString()))
+    try (Stream<Path> files = Files.list(folder)) {
+      assertThat(files.map(path -> path.getFileName().toString()))
           .containsExactlyInAnyOrder("report", "report.fence", "report.fence.lock");
     }
     assertThat(folder.resolve("report.fence")).hasContent(TOKEN + "\n");
@@ -133,7 +133,7 @@ class FileGuardTest {
             threads.submit(
                 () -> {
                   for (int n = 0; n < 25; n++) {
-                    FileGuard.of(file).update(TOKEN, FileGuardTest::plusOne);
+                    FileGuard.of(file).update(TOKEN, FileGuardTest::increment);
                   }
                   return null;
                 }));
@@ -147,7 +147,7 @@ class FileGuardTest {
     assertThat(file).hasContent("100");
   }
 
-  static byte[] plusOne(byte[] number) {
+  static byte[] increment(byte[] number) {
     String text = new String(number, StandardCharsets.UTF_8);
     return bytes(Integer.toString((text.isEmpty() ? 0 : Integer.parseInt(text)) + 1));
   }
@@ -290,12 +290,12 @@ class FileGuardTest {
         Class<?> type = loader.loadClass(FileGuard.class.getName());
         Object loaded = type.getMethod("of", Path.class).invoke(null, file);
         Method update = type.getMethod("update", long.class, UnaryOperator.class);
-        UnaryOperator<byte[]> plusOne = FileGuardTest::plusOne;
+        UnaryOperator<byte[]> increment = FileGuardTest::increment;
         futures.add(
             threads.submit(
                 () -> {
                   for (int n = 0; n < 50; n++) {
-                    update.invoke(loaded, TOKEN, plusOne);
+                    update.invoke(loaded, TOKEN, increment);
                   }
                   return null;
                 }));

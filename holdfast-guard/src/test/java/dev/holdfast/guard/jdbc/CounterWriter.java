@@ -43,10 +43,10 @@ public final class CounterWriter {
   /** Checks the token, then reads the counter. */
   public long read(Connection connection, long token) throws SQLException {
     guard.check(connection, resource, token);
-    return value(connection);
+    return readUnguarded(connection);
   }
 
-  public long value(Connection connection) throws SQLException {
+  public long readUnguarded(Connection connection) throws SQLException {
     try (PreparedStatement select =
         connection.prepareStatement("SELECT n FROM counter WHERE resource = ?")) {
       select.setString(1, resource);
@@ -58,16 +58,16 @@ public final class CounterWriter {
   }
 
   /** Writes {@code read + 1} and appends it to the history. Does not commit. */
-  public void write(Connection connection, long token, long read) throws SQLException {
+  public void write(Connection connection, long token, long previousValue) throws SQLException {
     try (PreparedStatement update =
             connection.prepareStatement("UPDATE counter SET n = ? WHERE resource = ?");
         PreparedStatement insert =
             connection.prepareStatement(
                 "INSERT INTO history (n, token, resource) VALUES (?, ?, ?)")) {
-      update.setLong(1, read + 1);
+      update.setLong(1, previousValue + 1);
       update.setString(2, resource);
       update.executeUpdate();
-      insert.setLong(1, read + 1);
+      insert.setLong(1, previousValue + 1);
       insert.setLong(2, token);
       insert.setString(3, resource);
       insert.executeUpdate();

@@ -22,9 +22,9 @@ import org.junit.jupiter.params.provider.MethodSource;
 class FencedTableTest {
 
   private static final int ID = 42;
-  private static final int MISSING = 43;
+  private static final int MISSING_ID = 43;
 
-  private final String table = TestDatabase.unique("report");
+  private final String table = TestDatabase.uniqueName("report");
   private final FencedTable reports = FencedTable.of(table, "id", "fence");
 
   private void create(TestDatabase database) throws SQLException {
@@ -42,7 +42,8 @@ class FencedTableTest {
 
   @ParameterizedTest
   @EachDatabase
-  void risingAndEqualTokens_write_lowerOnesAreRefused(TestDatabase database) throws SQLException {
+  void update_acceptsHigherOrEqualToken_rejectsLowerToken(TestDatabase database)
+      throws SQLException {
     create(database);
     try (Connection connection = database.connect()) {
       assertThat(reports.update(connection, ID, 33, "body = ?", "by 33")).isTrue();
@@ -66,7 +67,7 @@ class FencedTableTest {
   /** Some drivers would write another row. */
   @ParameterizedTest
   @EachDatabase
-  void moreOrFewerValuesThanParameters_areRefused(TestDatabase database) throws SQLException {
+  void wrongNumberOfValues_isRejected(TestDatabase database) throws SQLException {
     create(database);
     database.execute("INSERT INTO " + table + " (id, body) VALUES (33, 'other')");
     try (Connection connection = database.connect()) {
@@ -108,10 +109,10 @@ class FencedTableTest {
   void missingRow_returnsFalse(TestDatabase database) throws SQLException {
     create(database);
     try (Connection connection = database.connect()) {
-      assertThat(reports.update(connection, MISSING, 33, "body = ?", "x")).isFalse();
-      assertThat(reports.delete(connection, MISSING, 33)).isFalse();
+      assertThat(reports.update(connection, MISSING_ID, 33, "body = ?", "x")).isFalse();
+      assertThat(reports.delete(connection, MISSING_ID, 33)).isFalse();
       connection.setAutoCommit(false);
-      assertThat(reports.check(connection, MISSING, 33)).isFalse();
+      assertThat(reports.check(connection, MISSING_ID, 33)).isFalse();
       connection.rollback();
     }
   }
@@ -151,29 +152,29 @@ class FencedTableTest {
   @EachDatabase
   void check_blocksAndThenRejectsAnEarlierHolder(TestDatabase database) throws Exception {
     create(database);
-    ExecutorService other = Executors.newSingleThreadExecutor();
-    CountDownLatch writing = new CountDownLatch(1);
-    try (Connection later = database.begin()) {
-      assertThat(reports.check(later, ID, 34)).isTrue();
-      Future<Boolean> earlier =
-          other.submit(
+    ExecutorService executor = Executors.newSingleThreadExecutor();
+    CountDownLatch writeStarted = new CountDownLatch(1);
+    try (Connection laterHolder = database.begin()) {
+      assertThat(reports.check(laterHolder, ID, 34)).isTrue();
+      Future<Boolean> earlierWrite =
+          executor.submit(
               () -> {
                 try (Connection connection = database.connect()) {
-                  writing.countDown();
+                  writeStarted.countDown();
                   return reports.update(connection, ID, 33, "body = ?", "late");
                 }
               });
-      assertThat(writing.await(10, TimeUnit.SECONDS)).isTrue();
-      String read = body(later);
-      reports.update(later, ID, 34, "body = ?", read + " and more");
-      later.commit();
+      assertThat(writeStarted.await(10, TimeUnit.SECONDS)).isTrue();
+      String read = body(laterHolder);
+      reports.update(laterHolder, ID, 34, "body = ?", read + " and more");
+      laterHolder.commit();
 
-      assertThatThrownBy(() -> earlier.get(30, TimeUnit.SECONDS))
+      assertThatThrownBy(() -> earlierWrite.get(30, TimeUnit.SECONDS))
           .hasCauseInstanceOf(StaleTokenException.class);
-      assertThat(body(later)).isEqualTo("first and more");
-      later.rollback();
+      assertThat(body(laterHolder)).isEqualTo("first and more");
+      laterHolder.rollback();
     } finally {
-      other.shutdownNow();
+      executor.shutdownNow();
     }
   }
 

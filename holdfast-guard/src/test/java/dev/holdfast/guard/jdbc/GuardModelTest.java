@@ -36,9 +36,9 @@ class GuardModelTest {
   private static final int MAX_TOKEN_LAG = 8;
 
   private final JdbcGuard guard = JdbcGuard.create();
-  private final String resource = TestDatabase.unique("model");
+  private final String resource = TestDatabase.uniqueName("model");
   private final CounterWriter writer = new CounterWriter(guard, resource);
-  private final AtomicLong newest = new AtomicLong(1_000);
+  private final AtomicLong newestToken = new AtomicLong(1_000);
   private final Queue<Long> rejectingTokens = new ConcurrentLinkedQueue<>();
   private final long seed = Long.getLong("seed", System.nanoTime());
 
@@ -57,8 +57,8 @@ class GuardModelTest {
           Random random = new Random(seed + i);
           writers.add(threads.submit(() -> write(pool, random)));
         }
-        for (Future<Integer> one : writers) {
-          committed += one.get();
+        for (Future<Integer> first : writers) {
+          committed += first.get();
         }
       } finally {
         threads.shutdownNow();
@@ -67,7 +67,7 @@ class GuardModelTest {
 
     List<CounterWriter.Entry> history = writer.history(level.database());
     try (Connection connection = level.database().connect()) {
-      assertThat(CounterWriter.violations(history, writer.value(connection))).isEmpty();
+      assertThat(CounterWriter.violations(history, writer.readUnguarded(connection))).isEmpty();
       assertThat(guard.acceptedToken(connection, resource))
           .hasValue(history.get(history.size() - 1).token());
     }
@@ -90,9 +90,10 @@ class GuardModelTest {
 
   private int write(HikariDataSource pool, Random random) throws SQLException {
     int committed = 0;
-    for (int done = 0; done < TRANSACTIONS; done++) {
+    for (int transaction = 0; transaction < TRANSACTIONS; transaction++) {
       boolean stale = random.nextInt(3) == 0;
-      long token = stale ? newest.get() - random.nextInt(MAX_TOKEN_LAG) : newest.incrementAndGet();
+      long token =
+          stale ? newestToken.get() - random.nextInt(MAX_TOKEN_LAG) : newestToken.incrementAndGet();
       boolean rollback = random.nextInt(10) == 0;
       while (true) {
         try (Connection connection = pool.getConnection()) {
@@ -122,10 +123,13 @@ class GuardModelTest {
 
   @Test
   void model_detectsViolations() {
-    CounterWriter.Entry one = new CounterWriter.Entry(1, 7);
-    assertThat(CounterWriter.violations(List.of(one, new CounterWriter.Entry(2, 7)), 2)).isEmpty();
-    assertThat(CounterWriter.violations(List.of(one, new CounterWriter.Entry(2, 6)), 2)).hasSize(1);
-    assertThat(CounterWriter.violations(List.of(one, new CounterWriter.Entry(1, 8)), 1)).hasSize(2);
-    assertThat(CounterWriter.violations(List.of(one), 2)).hasSize(1);
+    CounterWriter.Entry first = new CounterWriter.Entry(1, 7);
+    assertThat(CounterWriter.violations(List.of(first, new CounterWriter.Entry(2, 7)), 2))
+        .isEmpty();
+    assertThat(CounterWriter.violations(List.of(first, new CounterWriter.Entry(2, 6)), 2))
+        .hasSize(1);
+    assertThat(CounterWriter.violations(List.of(first, new CounterWriter.Entry(1, 8)), 1))
+        .hasSize(2);
+    assertThat(CounterWriter.violations(List.of(first), 2)).hasSize(1);
   }
 }

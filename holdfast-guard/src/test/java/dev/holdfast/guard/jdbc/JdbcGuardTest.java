@@ -29,12 +29,12 @@ import org.junit.jupiter.params.provider.MethodSource;
 class JdbcGuardTest {
 
   /** A realistic token: above 2^53, where floating-point numbers cannot distinguish neighbours. */
-  private static final long FIRST = 1_849_201_939_281_920_001L;
+  private static final long BASE_TOKEN = 1_849_201_939_281_920_001L;
 
   private final JdbcGuard guard = JdbcGuard.create();
-  private final String resource = TestDatabase.unique("r");
+  private final String resource = TestDatabase.uniqueName("r");
 
-  private void commit(TestDatabase database, String name, long token) throws SQLException {
+  private void checkAndCommit(TestDatabase database, String name, long token) throws SQLException {
     try (Connection connection = database.begin()) {
       guard.check(connection, name, token);
       connection.commit();
@@ -43,31 +43,34 @@ class JdbcGuardTest {
 
   @ParameterizedTest
   @EachDatabase
-  void risingAndEqualTokens_pass_lowerOnesAreRefused(TestDatabase database) throws SQLException {
-    for (long token : List.of(FIRST, FIRST, FIRST + 1, FIRST + 1_024, FIRST + 1_024)) {
-      commit(database, resource, token);
+  void check_acceptsHigherOrEqualToken_rejectsLowerToken(TestDatabase database)
+      throws SQLException {
+    for (long token :
+        List.of(BASE_TOKEN, BASE_TOKEN, BASE_TOKEN + 1, BASE_TOKEN + 1_024, BASE_TOKEN + 1_024)) {
+      checkAndCommit(database, resource, token);
     }
 
-    assertThatThrownBy(() -> commit(database, resource, FIRST + 1_023))
+    assertThatThrownBy(() -> checkAndCommit(database, resource, BASE_TOKEN + 1_023))
         .isInstanceOfSatisfying(
             StaleTokenException.class,
             refusal -> {
-              assertThat(refusal.token()).isEqualTo(FIRST + 1_023);
-              assertThat(refusal.acceptedToken()).isEqualTo(FIRST + 1_024);
+              assertThat(refusal.token()).isEqualTo(BASE_TOKEN + 1_023);
+              assertThat(refusal.acceptedToken()).isEqualTo(BASE_TOKEN + 1_024);
               assertThat(refusal.lockName()).isEqualTo(resource);
             })
         .hasMessageContaining(resource)
         .hasMessageContaining("table holdfast_guard");
-    commit(database, resource, Long.MAX_VALUE);
-    assertThatThrownBy(() -> commit(database, resource, 1)).isInstanceOf(StaleTokenException.class);
+    checkAndCommit(database, resource, Long.MAX_VALUE);
+    assertThatThrownBy(() -> checkAndCommit(database, resource, 1))
+        .isInstanceOf(StaleTokenException.class);
   }
 
   @ParameterizedTest
   @EachDatabase
   void refusal_leavesTheTransactionUsable_andTheTokenUnchanged(TestDatabase database)
       throws SQLException {
-    String other = TestDatabase.unique("other");
-    commit(database, resource, FIRST);
+    String other = TestDatabase.uniqueName("other");
+    checkAndCommit(database, resource, BASE_TOKEN);
     try (Connection connection = database.begin()) {
       assertThatThrownBy(() -> guard.check(connection, resource, 7))
           .isInstanceOf(StaleTokenException.class);
@@ -77,7 +80,7 @@ class JdbcGuardTest {
 
     try (Connection connection = database.connect()) {
       assertThat(guard.acceptedToken(connection, other)).hasValue(7);
-      assertThat(guard.acceptedToken(connection, resource)).hasValue(FIRST);
+      assertThat(guard.acceptedToken(connection, resource)).hasValue(BASE_TOKEN);
     }
   }
 
@@ -91,7 +94,7 @@ class JdbcGuardTest {
       }
       assertThat(guard.acceptedToken(connection, resource)).isEmpty();
       connection.commit();
-      commit(database, resource, 6);
+      checkAndCommit(database, resource, 6);
       assertThatThrownBy(() -> guard.checkReader(connection, resource, 5))
           .isInstanceOf(StaleTokenException.class);
       guard.checkReader(connection, resource, 9);
@@ -100,46 +103,46 @@ class JdbcGuardTest {
       assertThat(guard.acceptedToken(connection, resource)).hasValue(6);
       connection.commit();
     }
-    commit(database, resource, 6);
+    checkAndCommit(database, resource, 6);
   }
 
   @ParameterizedTest
   @EachDatabase
   void rollback_restoresThePreviousToken(TestDatabase database) throws SQLException {
     try (Connection connection = database.begin()) {
-      guard.check(connection, resource, FIRST);
+      guard.check(connection, resource, BASE_TOKEN);
       connection.rollback();
       assertThat(guard.acceptedToken(connection, resource)).isEqualTo(OptionalLong.empty());
       guard.check(connection, resource, 5);
       connection.commit();
       guard.check(connection, resource, 9);
       Savepoint before = connection.setSavepoint();
-      guard.check(connection, resource, FIRST);
+      guard.check(connection, resource, BASE_TOKEN);
       connection.rollback(before);
       connection.commit();
       assertThat(guard.acceptedToken(connection, resource)).hasValue(9);
       connection.rollback();
     }
-    commit(database, resource, 9);
+    checkAndCommit(database, resource, 9);
   }
 
   @ParameterizedTest
   @EachDatabase
   void repeatedChecksAndABatch_workInOneTransaction(TestDatabase database) throws SQLException {
-    String table = TestDatabase.unique("lines");
+    String table = TestDatabase.uniqueName("lines");
     database.execute("CREATE TABLE " + table + " (n INT NOT NULL)");
     try (Connection connection = database.begin();
         PreparedStatement insert =
             connection.prepareStatement("INSERT INTO " + table + " (n) VALUES (?)")) {
-      guard.check(connection, resource, FIRST);
+      guard.check(connection, resource, BASE_TOKEN);
       for (int n = 0; n < 3; n++) {
         insert.setInt(1, n);
         insert.addBatch();
       }
       insert.executeBatch();
-      guard.check(connection, resource, FIRST);
+      guard.check(connection, resource, BASE_TOKEN);
       connection.commit();
-      assertThatThrownBy(() -> guard.check(connection, resource, FIRST - 1))
+      assertThatThrownBy(() -> guard.check(connection, resource, BASE_TOKEN - 1))
           .isInstanceOf(StaleTokenException.class);
       connection.rollback();
     }
@@ -161,10 +164,10 @@ class JdbcGuardTest {
     List<String> suffixes =
         List.of("A", "a", "a ", " a", "caf\u00e9", "cafe\u0301", "cafe", "\ud83d\udd12", "'", "%");
     for (int i = 0; i < suffixes.size(); i++) {
-      commit(database, resource + suffixes.get(i), 100 - i);
+      checkAndCommit(database, resource + suffixes.get(i), 100 - i);
     }
     String longest = "\u00e9".repeat(512);
-    commit(database, longest, 1);
+    checkAndCommit(database, longest, 1);
     try (Connection connection = database.connect()) {
       for (int i = 0; i < suffixes.size(); i++) {
         assertThat(guard.acceptedToken(connection, resource + suffixes.get(i))).hasValue(100 - i);
@@ -175,9 +178,9 @@ class JdbcGuardTest {
 
   @ParameterizedTest
   @EachDatabase
-  void outsideOfATransaction_isRefused(TestDatabase database) throws SQLException {
+  void checkOutsideTransaction_isRejected(TestDatabase database) throws SQLException {
     try (Connection connection = database.connect()) {
-      assertThatThrownBy(() -> guard.check(connection, resource, FIRST))
+      assertThatThrownBy(() -> guard.check(connection, resource, BASE_TOKEN))
           .isInstanceOf(IllegalStateException.class)
           .hasMessageContaining("auto-commit off");
       assertThat(guard.acceptedToken(connection, resource)).isEmpty();
@@ -199,7 +202,7 @@ class JdbcGuardTest {
   @ParameterizedTest
   @EachDatabase
   void concurrentCreateTable_succeeds(TestDatabase database) throws Exception {
-    JdbcGuard other = JdbcGuard.inTable(TestDatabase.unique("guard"));
+    JdbcGuard other = JdbcGuard.inTable(TestDatabase.uniqueName("guard"));
     ExecutorService threads = Executors.newFixedThreadPool(4);
     try {
       List<Future<Void>> creations =
@@ -229,7 +232,7 @@ class JdbcGuardTest {
   /** Applications often have write privileges but may not create tables. */
   @Test
   void existingTable_needsNoCreatePrivilege() throws SQLException {
-    String role = TestDatabase.unique("app");
+    String role = TestDatabase.uniqueName("app");
     try (Connection connection = TestDatabase.POSTGRESQL.connect();
         Statement statement = connection.createStatement()) {
       statement.execute("CREATE ROLE " + role);
@@ -282,7 +285,7 @@ class JdbcGuardTest {
         guard.check(connection, lease);
         assertThat(guard.acceptedToken(connection, resource)).hasValue(lease.fencingToken());
       }
-      String second = TestDatabase.unique("second");
+      String second = TestDatabase.uniqueName("second");
       try (Lease both =
           locks
               .multiLock(locks.lock(second), locks.lock(resource))

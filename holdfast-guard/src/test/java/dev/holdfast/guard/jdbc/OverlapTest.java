@@ -25,11 +25,11 @@ class OverlapTest {
   private static final int MAX_RETRIES = 5;
 
   private final JdbcGuard guard = JdbcGuard.create();
-  private final ExecutorService other = Executors.newSingleThreadExecutor();
+  private final ExecutorService executor = Executors.newSingleThreadExecutor();
 
   @AfterEach
   void shutDownExecutor() {
-    other.shutdownNow();
+    executor.shutdownNow();
   }
 
   /** How the first transaction ends. */
@@ -43,10 +43,10 @@ class OverlapTest {
 
   @ParameterizedTest
   @MethodSource("dev.holdfast.guard.jdbc.TestDatabase#levels")
-  void laterHolder_waitsForTheEarlier_andReadsWhatItWrote(TestDatabase.Level level)
+  void higherToken_waitsForOpenTransaction_andReadsItsWrite(TestDatabase.Level level)
       throws Exception {
-    for (boolean isNew : new boolean[] {true, false}) {
-      Outcome second = overlap(level, isNew, LOW, Completion.COMMIT, HIGH);
+    for (boolean newResource : new boolean[] {true, false}) {
+      Outcome second = overlap(level, newResource, LOW, Completion.COMMIT, HIGH);
       assertThat(second.refused()).isFalse();
       assertThat(second.read()).isEqualTo(1);
       assertThat(second.ranAfterFirst()).isTrue();
@@ -55,9 +55,9 @@ class OverlapTest {
 
   @ParameterizedTest
   @MethodSource("dev.holdfast.guard.jdbc.TestDatabase#levels")
-  void earlierHolder_isRefused_onceTheLaterHasCommitted(TestDatabase.Level level) throws Exception {
-    for (boolean isNew : new boolean[] {true, false}) {
-      Outcome second = overlap(level, isNew, HIGH, Completion.COMMIT, LOW);
+  void lowerToken_isRejected_afterHigherTokenCommits(TestDatabase.Level level) throws Exception {
+    for (boolean newResource : new boolean[] {true, false}) {
+      Outcome second = overlap(level, newResource, HIGH, Completion.COMMIT, LOW);
       assertThat(second.refused()).isTrue();
       assertThat(second.ranAfterFirst()).isTrue();
     }
@@ -65,9 +65,9 @@ class OverlapTest {
 
   @ParameterizedTest
   @MethodSource("dev.holdfast.guard.jdbc.TestDatabase#levels")
-  void earlierHolder_passes_whenTheLaterRolledBack(TestDatabase.Level level) throws Exception {
-    for (boolean isNew : new boolean[] {true, false}) {
-      Outcome second = overlap(level, isNew, HIGH, Completion.ROLLBACK, LOW);
+  void lowerToken_isAccepted_afterHigherTokenRollsBack(TestDatabase.Level level) throws Exception {
+    for (boolean newResource : new boolean[] {true, false}) {
+      Outcome second = overlap(level, newResource, HIGH, Completion.ROLLBACK, LOW);
       assertThat(second.refused()).isFalse();
       assertThat(second.read()).isZero();
     }
@@ -76,8 +76,8 @@ class OverlapTest {
   @ParameterizedTest
   @MethodSource("dev.holdfast.guard.jdbc.TestDatabase#levels")
   void twoTransactionsOfOneLease_areSerialized(TestDatabase.Level level) throws Exception {
-    for (boolean isNew : new boolean[] {true, false}) {
-      Outcome second = overlap(level, isNew, HIGH, Completion.COMMIT, HIGH);
+    for (boolean newResource : new boolean[] {true, false}) {
+      Outcome second = overlap(level, newResource, HIGH, Completion.COMMIT, HIGH);
       assertThat(second.refused()).isFalse();
       assertThat(second.read()).isEqualTo(1);
       assertThat(second.ranAfterFirst()).isTrue();
@@ -86,30 +86,31 @@ class OverlapTest {
 
   private Outcome overlap(
       TestDatabase.Level level,
-      boolean isNew,
+      boolean newResource,
       long firstToken,
       Completion completion,
       long secondToken)
       throws Exception {
-    String resource = TestDatabase.unique("overlap");
+    String resource = TestDatabase.uniqueName("overlap");
     CounterWriter.create(level.database(), resource);
-    if (!isNew) {
+    if (!newResource) {
       try (Connection before = begin(level)) {
         guard.check(before, resource, 1);
         before.commit();
       }
     }
     CounterWriter writer = new CounterWriter(guard, resource);
-    CountDownLatch checking = new CountDownLatch(1);
-    CountDownLatch ending = new CountDownLatch(1);
+    CountDownLatch secondCheckStarted = new CountDownLatch(1);
+    CountDownLatch firstEnding = new CountDownLatch(1);
     try (Connection first = begin(level)) {
       long read = writer.read(first, firstToken);
       Future<Outcome> second =
-          other.submit(() -> runSecond(level, writer, secondToken, checking, ending));
-      assertThat(checking.await(10, TimeUnit.SECONDS)).isTrue();
+          executor.submit(
+              () -> runSecond(level, writer, secondToken, secondCheckStarted, firstEnding));
+      assertThat(secondCheckStarted.await(10, TimeUnit.SECONDS)).isTrue();
       writer.write(first, firstToken, read);
       // If the second transaction was not blocked, it has passed its check by now, or soon will.
-      ending.countDown();
+      firstEnding.countDown();
       if (completion == Completion.COMMIT) {
         first.commit();
       } else {
@@ -123,19 +124,19 @@ class OverlapTest {
       TestDatabase.Level level,
       CounterWriter writer,
       long token,
-      CountDownLatch checking,
-      CountDownLatch ending)
+      CountDownLatch secondCheckStarted,
+      CountDownLatch firstEnding)
       throws SQLException {
     for (int failures = 0; ; failures++) {
       try (Connection connection = begin(level)) {
-        checking.countDown();
+        secondCheckStarted.countDown();
         long read = writer.read(connection, token);
-        boolean ranAfterFirst = ending.getCount() == 0;
+        boolean ranAfterFirst = firstEnding.getCount() == 0;
         writer.write(connection, token, read);
         connection.commit();
         return new Outcome(false, read, ranAfterFirst, failures);
       } catch (StaleTokenException refused) {
-        return new Outcome(true, -1, ending.getCount() == 0, failures);
+        return new Outcome(true, -1, firstEnding.getCount() == 0, failures);
       } catch (SQLException e) {
         // At higher isolation levels, the transaction that waited may have to be retried.
         if (failures == MAX_RETRIES || !Conflicts.isConflict(e)) {

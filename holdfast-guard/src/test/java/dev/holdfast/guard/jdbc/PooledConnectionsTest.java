@@ -19,7 +19,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 class PooledConnectionsTest {
 
   private final JdbcGuard guard = JdbcGuard.create();
-  private final String resource = TestDatabase.unique("pooled");
+  private final String resource = TestDatabase.uniqueName("pooled");
 
   private static HikariDataSource pool(TestDatabase database, int size) {
     HikariConfig config = new HikariConfig();

@@ -20,7 +20,7 @@ class SnapshotConflictTest {
 
   private static final TestDatabase DATABASE = TestDatabase.MARIADB;
 
-  private final String table = TestDatabase.unique("snapshot");
+  private final String table = TestDatabase.uniqueName("snapshot");
   private final JdbcGuard guard = JdbcGuard.inTable(table);
   private Connection connection;
 

@@ -70,7 +70,7 @@ public enum TestDatabase {
     }
   };
 
-  private static final AtomicInteger NAMES = new AtomicInteger();
+  private static final AtomicInteger NAME_COUNTER = new AtomicInteger();
 
   private final List<Integer> isolations;
   private String url;
@@ -149,8 +149,8 @@ public enum TestDatabase {
   }
 
   /** Returns a table or resource name that is unique in this JVM. */
-  public static String unique(String prefix) {
-    return prefix + ProcessHandle.current().pid() + "_" + NAMES.incrementAndGet();
+  public static String uniqueName(String prefix) {
+    return prefix + ProcessHandle.current().pid() + "_" + NAME_COUNTER.incrementAndGet();
   }
 
   private static String startServer(DatabaseProgram program) {

@@ -20,10 +20,10 @@ class TokenColumnTest {
 
   private static final long TOKEN = (1L << 60) + 1;
 
-  private final String table = TestDatabase.unique("narrow");
+  private final String table = TestDatabase.uniqueName("narrow");
   private final FencedTable fenced = FencedTable.of(table, "id", "token");
 
-  private static Connection lenient(TestDatabase database) throws SQLException {
+  private static Connection connectWithoutStrictMode(TestDatabase database) throws SQLException {
     Connection connection = database.connect();
     if (database == TestDatabase.MARIADB || database == TestDatabase.MYSQL) {
       try (Statement statement = connection.createStatement()) {
@@ -68,7 +68,7 @@ class TokenColumnTest {
   void fencedTable_acceptsOnlyTokensThatFit(TestDatabase database, String type, long max)
       throws SQLException {
     create(database, type);
-    try (Connection connection = lenient(database)) {
+    try (Connection connection = connectWithoutStrictMode(database)) {
       assertRefused(() -> fenced.update(connection, 1, TOKEN, "body = 1"));
       assertThat(fenced.update(connection, 1, 5, "body = 2")).as("nothing was written").isTrue();
       assertThat(fenced.update(connection, 1, max, "body = 3")).isTrue();
@@ -111,7 +111,7 @@ class TokenColumnTest {
   void guardTable_isRefusedUntilItsColumnIsWidened(TestDatabase database) throws SQLException {
     database.execute(Dialect.MYSQL.createTable(table).replace("token BIGINT", "token INT"));
     JdbcGuard guard = JdbcGuard.inTable(table);
-    try (Connection connection = lenient(database)) {
+    try (Connection connection = connectWithoutStrictMode(database)) {
       connection.setAutoCommit(false);
       assertRefused(() -> guard.check(connection, "r", TOKEN));
       assertRefused(() -> guard.checkReader(connection, "r", TOKEN));

@@ -80,7 +80,7 @@ public final class ContendingWriterMain {
 
   private void write(long token) throws SQLException {
     try {
-      long read = guarded ? writer.read(connection, token) : writer.value(connection);
+      long read = guarded ? writer.read(connection, token) : writer.readUnguarded(connection);
       simulateWork();
       writer.write(connection, token, read);
       simulateWork();

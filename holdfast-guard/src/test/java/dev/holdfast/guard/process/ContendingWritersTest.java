@@ -36,7 +36,7 @@ class ContendingWritersTest {
   private static final int SECONDS = Integer.getInteger("crowd.seconds", 5);
   private static final int PROCESSES = Integer.getInteger("crowd.processes", 3);
 
-  private final String resource = TestDatabase.unique("crowd");
+  private final String resource = TestDatabase.uniqueName("crowd");
   private final CounterWriter writer = new CounterWriter(JdbcGuard.create(), resource);
   private final long seed = Long.getLong("seed", System.nanoTime() % 1_000_000);
   private final Random random = new Random(seed);
@@ -47,9 +47,9 @@ class ContendingWritersTest {
   @ParameterizedTest
   @EachDatabase
   void pausedAndKilledWriters_commitNoStaleWrite(TestDatabase database) throws Exception {
-    BooleanSupplier isSufficient =
+    BooleanSupplier hasEnoughWrites =
         () -> countLines("refused") > 0 && countLines("committed") > PROCESSES;
-    run(database, "guarded", Duration.ofSeconds(SECONDS), true, isSufficient);
+    run(database, "guarded", Duration.ofSeconds(SECONDS), true, hasEnoughWrites);
 
     List<CounterWriter.Entry> history = writer.history(database);
     System.out.printf(
@@ -83,17 +83,20 @@ class ContendingWritersTest {
   private List<String> violations(TestDatabase database, List<CounterWriter.Entry> history)
       throws Exception {
     try (Connection connection = database.connect()) {
-      return CounterWriter.violations(history, writer.value(connection));
+      return CounterWriter.violations(history, writer.readUnguarded(connection));
     }
   }
 
-  /** Runs for at least {@code time}, and on a busy machine until {@code isSufficient} is true. */
+  /**
+   * Runs for at least {@code duration}, and on a busy machine until {@code hasEnoughWrites} is
+   * true.
+   */
   private void run(
       TestDatabase database,
       String mode,
-      Duration time,
+      Duration duration,
       boolean injectFaults,
-      BooleanSupplier isSufficient)
+      BooleanSupplier hasEnoughWrites)
       throws Exception {
     CounterWriter.create(database, resource);
     List<LineProcess> processes = new ArrayList<>();
@@ -104,8 +107,8 @@ class ContendingWritersTest {
       for (LineProcess process : processes) {
         process.await("ready", RESPONSE_TIMEOUT);
       }
-      long end = System.nanoTime() + time.toNanos();
-      while (System.nanoTime() < end || !isSufficient.getAsBoolean()) {
+      long end = System.nanoTime() + duration.toNanos();
+      while (System.nanoTime() < end || !hasEnoughWrites.getAsBoolean()) {
         sleep(Duration.ofMillis(50 + random.nextInt(300)));
         if (injectFaults) {
           int victim = random.nextInt(PROCESSES);
@@ -159,8 +162,8 @@ class ContendingWritersTest {
   }
 
   /** Sleeps for a fixed time: the duration is the test input, so there is no condition to await. */
-  private static void sleep(Duration time) {
-    long end = System.nanoTime() + time.toNanos();
+  private static void sleep(Duration duration) {
+    long end = System.nanoTime() + duration.toNanos();
     while (System.nanoTime() < end) {
       LockSupport.parkNanos(end - System.nanoTime());
     }

@@ -21,7 +21,7 @@ public final class FileWriterMain {
     int rounds = Integer.parseInt(arguments[2]);
     System.out.println("ready");
     for (int i = 0; i < rounds; i++) {
-      guard.update(token, FileWriterMain::plusOne);
+      guard.update(token, FileWriterMain::increment);
     }
     while (rounds == 0) {
       token++;
@@ -30,7 +30,7 @@ public final class FileWriterMain {
     }
   }
 
-  static byte[] plusOne(byte[] number) {
+  static byte[] increment(byte[] number) {
     String text = new String(number, StandardCharsets.UTF_8);
     int next = (text.isEmpty() ? 0 : Integer.parseInt(text)) + 1;
     return Integer.toString(next).getBytes(StandardCharsets.UTF_8);

@@ -62,7 +62,7 @@ class KilledFileWriterTest {
         ChildJvm.of(FileWriterMain.class, file.toString(), "1", "100").start()) {
       other.await("ready", RESPONSE_TIMEOUT);
       for (int i = 0; i < 100; i++) {
-        guard.update(1, FileWriterMain::plusOne);
+        guard.update(1, FileWriterMain::increment);
       }
       assertThat(other.awaitExit(RESPONSE_TIMEOUT)).isZero();
     }

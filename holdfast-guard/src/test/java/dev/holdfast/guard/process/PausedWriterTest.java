@@ -42,7 +42,7 @@ class PausedWriterTest {
 
   private static RedisServer redis;
 
-  private final String resource = TestDatabase.unique("paused");
+  private final String resource = TestDatabase.uniqueName("paused");
   private final CounterWriter writer = new CounterWriter(JdbcGuard.create(), resource);
 
   @BeforeAll
@@ -79,13 +79,13 @@ class PausedWriterTest {
     List<CounterWriter.Entry> history = writer.history(database);
     assertThat(history).isEqualTo(expected);
     try (Connection connection = database.connect()) {
-      assertThat(CounterWriter.violations(history, writer.value(connection))).isEmpty();
+      assertThat(CounterWriter.violations(history, writer.readUnguarded(connection))).isEmpty();
     }
   }
 
   @ParameterizedTest
   @EachDatabase
-  void holderPausedBeforeItsCheck_isRefused_andPausedAfterIt_commitsFirst(TestDatabase database)
+  void pausedHolder_isRejectedIfNotYetChecked_otherwiseCommitsBeforeSuccessor(TestDatabase database)
       throws Exception {
     try (LineProcess holder = start(database, "");
         LockClient locks = LockClient.connect(redis.uri());

@@ -56,7 +56,7 @@ class RedisGuardTest {
 
   @ParameterizedTest
   @EnumSource(RedisVersion.class)
-  void risingAndEqualTokens_write_lowerOnesAreRefused(RedisVersion version) {
+  void set_acceptsHigherOrEqualToken_rejectsLowerToken(RedisVersion version) {
     try (RedisServer other = RedisServer.start(version.assumeAvailable());
         RawRedis redis = other.raw()) {
       RedisGuard versionGuard =

@@ -25,8 +25,8 @@ import org.springframework.transaction.support.TransactionTemplate;
 
 class JdbcTemplateGuardTest {
 
-  private final String resource = TestDatabase.unique("spring");
-  private final String table = TestDatabase.unique("note");
+  private final String resource = TestDatabase.uniqueName("spring");
+  private final String table = TestDatabase.uniqueName("note");
 
   @ParameterizedTest
   @EachDatabase
@@ -77,7 +77,7 @@ class JdbcTemplateGuardTest {
     TransactionTemplate nested = new TransactionTemplate(manager);
     nested.setPropagationBehavior(TransactionDefinition.PROPAGATION_NESTED);
     JdbcTemplateGuard guard = new JdbcTemplateGuard(new JdbcTemplate(source));
-    String inner = TestDatabase.unique("inner");
+    String inner = TestDatabase.uniqueName("inner");
 
     outer.executeWithoutResult(
         status -> {

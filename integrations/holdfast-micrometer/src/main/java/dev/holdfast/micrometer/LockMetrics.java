@@ -38,7 +38,7 @@ public final class LockMetrics {
   private static final List<LockKind> KINDS = List.of(LockKind.LOCK, LockKind.SEMAPHORE);
 
   private final MeterRegistry registry;
-  private final Tags store;
+  private final Tags storeTags;
   private final Function<String, String> groups;
 
   /**
@@ -61,7 +61,7 @@ public final class LockMetrics {
    */
   public LockMetrics(MeterRegistry registry, String store, Function<String, String> groups) {
     this.registry = Objects.requireNonNull(registry, "registry");
-    this.store = Tags.of("store", Objects.requireNonNull(store, "store"));
+    this.storeTags = Tags.of("store", Objects.requireNonNull(store, "store"));
     this.groups = Objects.requireNonNull(groups, "groups");
     register();
   }
@@ -95,7 +95,7 @@ public final class LockMetrics {
     client.addListener(new MeterListener());
     StatusCache statusCache = new StatusCache(client, registry.config().clock());
     for (LockKind kind : KINDS) {
-      Tags tags = store.and("kind", tagValue(kind));
+      Tags tags = storeTags.and("kind", tagValue(kind));
       gauge(
           "holdfast.lock.held",
           "Leases held by this process",
@@ -152,7 +152,7 @@ public final class LockMetrics {
       ToDoubleFunction<ClientStatus> millis) {
     TimeGauge.builder(name, () -> millis.applyAsDouble(statusCache.get()), TimeUnit.MILLISECONDS)
         .description(description)
-        .tags(store)
+        .tags(storeTags)
         .register(registry);
   }
 
@@ -164,7 +164,7 @@ public final class LockMetrics {
   private Timer acquireTimer(LockKind kind, String group, AcquireOutcome outcome) {
     return Timer.builder("holdfast.lock.acquire")
         .description("Time spent waiting to acquire")
-        .tags(store)
+        .tags(storeTags)
         .tags(
             "kind",
             tagValue(kind),
@@ -197,7 +197,7 @@ public final class LockMetrics {
   private Timer holdTimer(LockKind kind, String group, boolean lost) {
     return Timer.builder("holdfast.lock.hold")
         .description("How long leases were held")
-        .tags(store)
+        .tags(storeTags)
         .tags("kind", tagValue(kind), "lock", group, "outcome", lost ? "lost" : "released")
         .register(registry);
   }
@@ -205,7 +205,7 @@ public final class LockMetrics {
   private Counter handoffs(boolean local) {
     return Counter.builder("holdfast.lock.handoffs")
         .description("Releases, by local handoff or to the store")
-        .tags(store)
+        .tags(storeTags)
         .tag("via", local ? "local" : "store")
         .register(registry);
   }
@@ -213,7 +213,7 @@ public final class LockMetrics {
   private Timer renewals(boolean success) {
     return Timer.builder("holdfast.session.renewals")
         .description("Duration of session renewal attempts")
-        .tags(store)
+        .tags(storeTags)
         .tag("outcome", success ? "success" : "failure")
         .register(registry);
   }
@@ -221,7 +221,7 @@ public final class LockMetrics {
   private Counter sessionLosses(LossReason reason) {
     return Counter.builder("holdfast.session.losses")
         .description("Lost sessions; each loses all its leases")
-        .tags(store)
+        .tags(storeTags)
         .tag("reason", tagValue(reason))
         .register(registry);
   }

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Records lock waits as the observation {@code holdfast.lock.wait}, for tracing. Its tags are
- * {@code store} and {@code outcome} ({@code acquired}, {@code busy}, {@code error}, or {@code
+ * {@code store} and {@code outcome} ({@code recordAcquired}, {@code busy}, {@code error}, or {@code
  * unknown} while waiting). Only the span has {@code holdfast.lock.name} and {@code
  * holdfast.fencing.token}.
  *
@@ -64,7 +64,7 @@ public final class LockObservations {
     Observation observation = Observation.start(null, convention, () -> context, registry);
     try (Observation.Scope scope = observation.openScope()) {
       Optional<Lease> lease = lock.tryAcquire(wait);
-      lease.ifPresentOrElse(it -> acquired(context, it), context::busy);
+      lease.ifPresentOrElse(it -> recordAcquired(context, it), context::busy);
       return lease;
     } catch (InterruptedException | RuntimeException | Error failure) {
       observation.error(failure);
@@ -97,7 +97,7 @@ public final class LockObservations {
             (lease, failure) -> {
               try {
                 if (failure == null) {
-                  acquired(context, lease);
+                  recordAcquired(context, lease);
                 } else if (failure instanceof LockNotAcquiredException) {
                   context.busy();
                 } else {
@@ -116,7 +116,7 @@ public final class LockObservations {
     return result;
   }
 
-  private static void acquired(LockWaitContext context, Lease lease) {
+  private static void recordAcquired(LockWaitContext context, Lease lease) {
     context.acquired(lease.members().size() == 1 ? lease.fencingToken() : 0);
   }
 }

@@ -68,7 +68,7 @@ class HoldfastLockProviderTest {
   }
 
   @Test
-  void lockAtLeastFor_thatHasPassed_holdsNothing() {
+  void lockAtLeastFor_alreadyElapsed_doesNotDelayRelease() {
     LockConfiguration late =
         new LockConfiguration(Instant.now().minus(LONG), "report", LONG.multipliedBy(2), LONG);
 

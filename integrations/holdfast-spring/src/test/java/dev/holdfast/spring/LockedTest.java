@@ -167,9 +167,9 @@ class LockedTest {
 
   @Test
   void readers_runConcurrently() throws Exception {
-    try (Lease reading = other.readWriteLock("k:d").readLock().acquire(TIMEOUT)) {
+    try (Lease readLease = other.readWriteLock("k:d").readLock().acquire(TIMEOUT)) {
       assertThat(service.<Boolean>read("d", () -> isFree("d"))).isFalse();
-      assertThat(reading.isHeld()).isTrue();
+      assertThat(readLease.isHeld()).isTrue();
     }
   }
 

@@ -3,10 +3,10 @@ package dev.holdfast.etcd;
 import dev.holdfast.LockView;
 import dev.holdfast.QueueHead;
 import dev.holdfast.StoreFinding;
+import dev.holdfast.etcd.admin.ConcurrencyLayoutLister;
 import dev.holdfast.etcd.admin.LockLister;
 import dev.holdfast.etcd.admin.QueueInspector;
 import dev.holdfast.etcd.admin.RevokeOperation;
-import dev.holdfast.etcd.admin.SharedLayoutLister;
 import dev.holdfast.etcd.connection.Cluster;
 import dev.holdfast.etcd.connection.EtcdErrors;
 import dev.holdfast.etcd.connection.EtcdOptions;
@@ -39,13 +39,13 @@ final class EtcdStore implements LockStore {
   private final EtcdErrors errors;
   private final Cluster cluster;
   private final PendingReleases releases = new PendingReleases();
-  private final SessionOpener sessions;
+  private final SessionOpener sessionOpener;
 
   EtcdStore(EtcdOptions options, StoreContext context) {
     this.options = options;
     this.errors = new EtcdErrors(options);
     this.cluster = new Cluster(options, errors, context);
-    this.sessions = new SessionOpener(cluster, releases);
+    this.sessionOpener = new SessionOpener(cluster, releases);
   }
 
   @Override
@@ -66,7 +66,7 @@ final class EtcdStore implements LockStore {
   @Override
   public Duration commandTimeout() {
     // In the shared layout a call may have to wait for the one before it.
-    return options.sharedLayout() ? options.timeout().multipliedBy(2) : options.timeout();
+    return options.concurrencyLayout() ? options.timeout().multipliedBy(2) : options.timeout();
   }
 
   @Override
@@ -86,7 +86,7 @@ final class EtcdStore implements LockStore {
 
   @Override
   public boolean sharesUnits() {
-    return !options.sharedLayout();
+    return !options.concurrencyLayout();
   }
 
   @Override
@@ -96,7 +96,7 @@ final class EtcdStore implements LockStore {
 
   @Override
   public boolean takesTogether() {
-    return !options.sharedLayout();
+    return !options.concurrencyLayout();
   }
 
   @Override
@@ -107,13 +107,13 @@ final class EtcdStore implements LockStore {
   @Override
   public CompletionStage<StoreSession> openSession(
       int shard, Duration ttl, SessionListener listener) {
-    return translateErrors("", () -> sessions.open(ttl, listener));
+    return translateErrors("", () -> sessionOpener.open(ttl, listener));
   }
 
   @Override
   public CompletionStage<LockView> inspect(ResourceId resource) {
-    if (options.sharedLayout() && resource.kind() != ResourceKind.LOCK) {
-      return notInLayout(resource);
+    if (options.concurrencyLayout() && resource.kind() != ResourceKind.LOCK) {
+      return unsupportedByLayout(resource);
     }
     return translateErrors(
         resource.name(),
@@ -121,29 +121,32 @@ final class EtcdStore implements LockStore {
             resource.kind() == ResourceKind.LATCH
                 ? new LatchViews(cluster).view(resource)
                 : releases
-                    .done(resource::equals)
+                    .whenCompleted(resource::equals)
                     .thenCompose(done -> inspector().inspect(resource)));
   }
 
   @Override
   public CompletionStage<QueueHead> inspectHead(ResourceId resource) {
-    if (options.sharedLayout() && resource.kind() != ResourceKind.LOCK) {
-      return notInLayout(resource);
+    if (options.concurrencyLayout() && resource.kind() != ResourceKind.LOCK) {
+      return unsupportedByLayout(resource);
     }
     return translateErrors(
         resource.name(),
-        () -> releases.done(resource::equals).thenCompose(done -> inspector().head(resource)));
+        () ->
+            releases
+                .whenCompleted(resource::equals)
+                .thenCompose(done -> inspector().inspectHead(resource)));
   }
 
   @Override
   public CompletionStage<Optional<Permits>> permits(ResourceId semaphore) {
-    return options.sharedLayout()
-        ? notInLayout(semaphore)
+    return options.concurrencyLayout()
+        ? unsupportedByLayout(semaphore)
         : translateErrors(
             semaphore.name(),
             () ->
                 releases
-                    .done(semaphore::equals)
+                    .whenCompleted(semaphore::equals)
                     .thenCompose(done -> inspector().permits(semaphore)));
   }
 
@@ -152,8 +155,8 @@ final class EtcdStore implements LockStore {
     return translateErrors(
         "",
         () ->
-            options.sharedLayout()
-                ? new SharedLayoutLister(cluster, pattern, options.prefix()).page(cursor)
+            options.concurrencyLayout()
+                ? new ConcurrencyLayoutLister(cluster, pattern, options.prefix()).page(cursor)
                 : new LockLister(cluster, pattern).page(cursor));
   }
 
@@ -164,9 +167,9 @@ final class EtcdStore implements LockStore {
         resource.name(), () -> new RevokeOperation(cluster, resource).run(sequence, token, force));
   }
 
-  private <T> CompletionStage<T> notInLayout(ResourceId resource) {
+  private <T> CompletionStage<T> unsupportedByLayout(ResourceId resource) {
     String feature = resource.kind() == ResourceKind.LATCH ? "latches" : "semaphores";
-    return CompletableFuture.failedFuture(errors.notInLayout(feature, resource.name()));
+    return CompletableFuture.failedFuture(errors.unsupportedByLayout(feature, resource.name()));
   }
 
   private <T> CompletionStage<T> translateErrors(
@@ -174,7 +177,7 @@ final class EtcdStore implements LockStore {
     if (cluster.isClosed()) {
       return CompletableFuture.failedFuture(errors.unavailable("was closed", lockName, null));
     }
-    return Futures.mapFailure(call.get(), failure -> errors.of(failure, lockName));
+    return Futures.mapFailure(call.get(), failure -> errors.translate(failure, lockName));
   }
 
   private QueueInspector inspector() {

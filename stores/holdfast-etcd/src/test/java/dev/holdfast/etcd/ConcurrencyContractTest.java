@@ -10,5 +10,5 @@ import org.junit.platform.suite.api.ConfigurationParameter;
 @ConcurrentContracts
 @ConfigurationParameter(
     key = StoreUnderTest.PARAMETER,
-    value = "dev.holdfast.etcd.EtcdUnderTest$SharedLayout")
+    value = "dev.holdfast.etcd.EtcdUnderTest$ConcurrencyLayout")
 class ConcurrencyContractTest {}

@@ -11,6 +11,6 @@ import org.junit.platform.suite.api.IncludePackages;
 @ConcurrentContracts
 @ConfigurationParameter(
     key = StoreUnderTest.PARAMETER,
-    value = "dev.holdfast.etcd.EtcdUnderTest$SharedLayout")
+    value = "dev.holdfast.etcd.EtcdUnderTest$ConcurrencyLayout")
 @IncludePackages("dev.holdfast.tck.lock")
 class ConcurrencyLockContractTest {}

@@ -84,7 +84,7 @@ class CredentialsTest {
   }
 
   @Test
-  void supplierOverridesTheAddress_andOneOfThemMustNameTheUser() throws Exception {
+  void supplierOverridesAddress_andUserNameIsRequired() throws Exception {
     try (EtcdServer server = start("simple");
         LockClient client =
             LockClient.builder(uri("other:wrong@", server))
@@ -92,9 +92,9 @@ class CredentialsTest {
                 .connect()) {
       client.lock("n").acquire(WAIT).close();
 
-      var nameless =
+      var builderWithoutUser =
           LockClient.builder(uri("", server)).credentials(() -> Credentials.ofPassword("first"));
-      assertThatThrownBy(() -> nameless.connect().close())
+      assertThatThrownBy(() -> builderWithoutUser.connect().close())
           .isInstanceOf(StoreRefusedException.class)
           .hasMessageContaining("no default user");
     }
@@ -122,7 +122,7 @@ class CredentialsTest {
   }
 
   @Test
-  void watchesStayRefused_isLogged_andTheyResumeWithThePermission() throws Exception {
+  void watchPermissionRevoked_warningIsLogged_andWatchesResumeOnceGranted() throws Exception {
     String role = "{\"name\":\"locks\",\"user\":\"locks\",\"role\":\"locks\"}";
     try (EtcdServer server = start("simple");
         TcpProxy network = TcpProxy.ofBytes("127.0.0.1", server.port());

@@ -34,7 +34,7 @@ class DiagnosisTest {
   }
 
   @Test
-  void cluster_isLeftEmpty_andADeadMemberIsNamed() {
+  void diagnose_leavesNoKeys_andReportsDeadMember() {
     try (EtcdCluster cluster = EtcdCluster.start()) {
       EtcdServer leader = cluster.leader();
       for (String layout : List.of("", "&layout=concurrency")) {
@@ -86,7 +86,7 @@ class DiagnosisTest {
   }
 
   @Test
-  void documentedRoleSuffices_andADenialNamesUserAndPrefix() {
+  void documentedRole_isSufficient_andPermissionErrorNamesUserAndPrefix() {
     try (EtcdServer server = EtcdServer.start()) {
       server.raw().addUser("locks", "s3cret", "hf/");
       server.raw().enableAuth("root");

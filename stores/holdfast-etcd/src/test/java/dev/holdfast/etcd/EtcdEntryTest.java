@@ -32,7 +32,7 @@ class EtcdEntryTest {
   private static final Duration WAIT = Duration.ofSeconds(20);
 
   /** On a busy machine a new JVM is slow. */
-  private static final Duration START = Duration.ofSeconds(60);
+  private static final Duration JVM_START_TIMEOUT = Duration.ofSeconds(60);
 
   private static EtcdServer server;
   private static Client jetcd;
@@ -99,7 +99,7 @@ class EtcdEntryTest {
     String uri = server.uri() + "?ttl=5s";
     try (LineProcess paused = ChildJvm.of(WritingProcess.class, uri, "paused").start();
         LockClient other = LockClient.connect(server.uri())) {
-      paused.await("ready", START);
+      paused.await("ready", JVM_START_TIMEOUT);
       paused.send("in time");
       assertThat(paused.await("held", WAIT)).isEqualTo("held true, written true");
       paused.pause();

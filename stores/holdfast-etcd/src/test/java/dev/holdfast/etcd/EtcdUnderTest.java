@@ -34,10 +34,10 @@ public abstract sealed class EtcdUnderTest implements StoreUnderTest {
   }
 
   /** One member, with {@code layout=concurrency}. */
-  public static final class SharedLayout extends EtcdUnderTest {
+  public static final class ConcurrencyLayout extends EtcdUnderTest {
 
     /** Called by the suite. */
-    public SharedLayout() {
+    public ConcurrencyLayout() {
       super(singleMember(), "hf:session:");
     }
 

@@ -193,7 +193,7 @@ class EtcdctlTest {
   }
 
   @Test
-  void unsupportedPrimitives_areRejected_namingTheDefaultLayout() {
+  void unsupportedPrimitives_areRejected_withAdviceToUseDefaultLayout() {
     List<ThrowingCallable> refused =
         List.of(
             () -> client.readWriteLock("n"),

@@ -90,7 +90,7 @@ class LoadTest {
     }
     held.close();
     if (!cancelled) {
-      assertThat(all(times(count, i -> waits.get(i).thenAcceptAsync(Permits::close))))
+      assertThat(allOf(times(count, i -> waits.get(i).thenAcceptAsync(Permits::close))))
           .succeedsWithin(WAIT);
     }
     awaitEntries(name, 0);
@@ -98,7 +98,7 @@ class LoadTest {
   }
 
   @Test
-  void cancellingRequestsInDoubt_doesNotReadTheQueue() throws Exception {
+  void cancellingRequestsWithUnknownOutcome_doesNotReadTheQueue() throws Exception {
     holdAll("s");
     DistributedSemaphore semaphore = client(proxy.port(), "ttl=5m&timeout=1s").semaphore("s");
     List<CompletableFuture<Permits>> waiting = times(1000, i -> semaphore.acquireAsync(1, WAIT));
@@ -133,11 +133,12 @@ class LoadTest {
    * reads.
    */
   @Test
-  void manyHandoffsOverASlowLink_letRenewalsPass() throws Exception {
+  void manyHandoffsOverSlowLink_doNotStarveRenewals() throws Exception {
     LockClient first = clientWithLongTimeouts(server.port());
-    assertThat(all(times(1500, i -> first.lock("k" + i).acquireAsync(WAIT)))).succeedsWithin(WAIT);
+    assertThat(allOf(times(1500, i -> first.lock("k" + i).acquireAsync(WAIT))))
+        .succeedsWithin(WAIT);
     LockClient second = client(proxy.port(), "ttl=15s");
-    Lease bystander = second.lock("bystander").acquire(WAIT);
+    Lease unrelatedLease = second.lock("bystander").acquire(WAIT);
     List<CompletableFuture<Lease>> waits =
         times(1500, i -> second.lock("k" + i).acquireAsync(WAIT));
     Waits.await("all watches")
@@ -147,8 +148,8 @@ class LoadTest {
     // At most 50 kB per second.
     nanosPerByte = 20_000;
     first.close();
-    assertThat(all(waits)).succeedsWithin(WAIT);
-    assertThat(bystander.isHeld()).isTrue();
+    assertThat(allOf(waits)).succeedsWithin(WAIT);
+    assertThat(unrelatedLease.isHeld()).isTrue();
     assertThat(requests() - requests).isLessThan(1500 * 8);
   }
 
@@ -178,7 +179,7 @@ class LoadTest {
     return IntStream.range(0, count).mapToObj(each).toList();
   }
 
-  private static CompletableFuture<Void> all(List<? extends CompletableFuture<?>> futures) {
+  private static CompletableFuture<Void> allOf(List<? extends CompletableFuture<?>> futures) {
     return CompletableFuture.allOf(futures.toArray(CompletableFuture<?>[]::new));
   }
 }

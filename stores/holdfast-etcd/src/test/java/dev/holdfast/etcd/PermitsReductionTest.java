@@ -128,7 +128,7 @@ class PermitsReductionTest {
   }
 
   @Test
-  void reductionStallsAfterItsFirstWrite_otherChangesSpareThePromotedWaiter() throws Exception {
+  void reductionStallsAfterFirstWrite_otherChangesKeepPromotedWaiter() throws Exception {
     Race race = promoteDuringReduction(140);
     network.delay(Direction.TO_SERVER, Duration.ofSeconds(1));
     network.heal();
@@ -149,7 +149,7 @@ class PermitsReductionTest {
   }
 
   @Test
-  void deletedWithMoreWaitersThanATransactionRemoves_noneIsGranted() throws Exception {
+  void deleteWithMoreWaitersThanTxnLimit_grantsNoWaiter() throws Exception {
     holderClient.semaphore("p").trySetPermits(1);
     Permits held = holderClient.semaphore("p").acquire();
     List<CompletableFuture<Permits>> all = new ArrayList<>();

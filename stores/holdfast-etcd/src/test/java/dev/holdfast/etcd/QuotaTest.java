@@ -37,7 +37,7 @@ class QuotaTest {
     return LockClient.connect(server.uri() + "?connectTimeout=30s&ttl=" + ttl.toSeconds() + "s");
   }
 
-  private void fill() {
+  private void exhaustQuota() {
     assertThatThrownBy(
             () -> {
               for (int i = 0; i < 1_000; i++) {
@@ -63,12 +63,12 @@ class QuotaTest {
   }
 
   @Test
-  void onlyTheLeaseThatCannotReturnToItsSession_isLost() throws Exception {
+  void quotaExceeded_onlyLeaseWithLongMinimumHoldIsLost() throws Exception {
     try (LockClient client = connect(TTL)) {
       Lease plain = client.lock("plain").acquire(WAIT);
       Lease refused = client.lock("refused").acquire(WAIT);
       Lease minimum = client.lock("minimum").atLeast(TTL.plusSeconds(5)).acquire(WAIT);
-      fill();
+      exhaustQuota();
       assertThatThrownBy(() -> refused.holdAtLeast(TTL.plusSeconds(1)))
           .isInstanceOf(StoreRefusedException.class);
 
@@ -87,11 +87,11 @@ class QuotaTest {
   }
 
   @Test
-  void releaseWithinAMinimum_succeeds_andTheEntryIsDeletedWhenThatEnds() throws Exception {
+  void releaseDuringMinimumHold_succeeds_andEntryIsDeletedWhenHoldEnds() throws Exception {
     try (LockClient client = connect(Duration.ofMinutes(10))) {
       Lease plain = client.lock("plain").acquire(WAIT);
       Lease minimum = client.lock("minimum").atLeast(Duration.ofSeconds(8)).acquire(WAIT);
-      fill();
+      exhaustQuota();
       minimum.close();
       assertThat(entries("minimum")).hasSize(1);
       await().atMost(WAIT).until(() -> entries("minimum").isEmpty());
@@ -100,11 +100,11 @@ class QuotaTest {
   }
 
   @Test
-  void close_keepsAMinimumOnTheSessionsLease_andFreesTheOtherLocks() throws Exception {
+  void close_keepsMinimumHoldOnSessionLease_andReleasesOtherLocks() throws Exception {
     try (LockClient client = connect(Duration.ofMinutes(10))) {
       client.lock("plain").lock();
       client.lock("minimum").atLeast(Duration.ofMinutes(5)).lock();
-      fill();
+      exhaustQuota();
     }
     assertThat(entries("plain")).isEmpty();
     assertThat(entries("minimum")).hasSize(1);
@@ -114,7 +114,7 @@ class QuotaTest {
   void release_worksAfterATimedOutAcquisition() throws Exception {
     try (LockClient client = connect(Duration.ofMinutes(10))) {
       Lease plain = client.lock("plain").acquire(WAIT);
-      fill();
+      exhaustQuota();
       server.pause();
       try {
         assertThatThrownBy(() -> client.lock("unanswered").tryLock())

@@ -35,7 +35,7 @@ class TlsAndLoginTest {
 
   @Test
   @Tag("slow")
-  void mutualTls() throws Exception {
+  void mutualTls_worksWithFileAndInMemoryCertificates() throws Exception {
     TestCertificates certificates = TestCertificates.create(folder);
     try (EtcdServer server = EtcdServer.start(certificates)) {
       String own = "&cert=" + certificates.clientCertificate() + "&key=" + certificates.clientKey();
@@ -85,7 +85,7 @@ class TlsAndLoginTest {
   }
 
   @Test
-  void userAndPassword() throws Exception {
+  void passwordAuthentication_acceptsOnlyValidCredentials() throws Exception {
     try (EtcdServer server = EtcdServer.start()) {
       server.raw().enableAuth("s3cret");
       assertWorks("etcd://root:s3cret@" + server.hostAndPort());

@@ -91,7 +91,7 @@ class TxnLimitTest {
   }
 
   @Test
-  void semaphore_grantsToMany_andRefusesManyWhenLowered() throws Exception {
+  void semaphore_grantsAndRefusesMoreWaitersThanTxnLimit() throws Exception {
     client.semaphore("p").trySetPermits(2 * MANY);
     Permits all = client.semaphore("p").acquire(2 * MANY);
     var requests =

@@ -31,10 +31,10 @@ class WrongAddressTest {
 
   @ParameterizedTest
   @CsvSource({"http, etcd", "https, etcds", "ectd, etcd", "etdcs, etcds", "memry, memory"})
-  void httpOrMistypedScheme_suggestsTheRightOne(String written, String meant) {
-    assertThatThrownBy(() -> connect(written + "://127.0.0.1:2379"))
+  void httpOrMistypedScheme_suggestsCorrectScheme(String scheme, String suggestion) {
+    assertThatThrownBy(() -> connect(scheme + "://127.0.0.1:2379"))
         .isInstanceOf(IllegalArgumentException.class)
-        .hasMessageContaining("did you mean " + meant + "://…?");
+        .hasMessageContaining("did you mean " + suggestion + "://…?");
   }
 
   @Test

@@ -48,27 +48,30 @@ final class RedisStore implements LockStore {
   private final ShardCharset charset = ShardCharset.ofThisJvm();
   private final RedisOptions options;
   private final RedisErrors errors;
-  private final ConnectionManager network;
+  private final ConnectionManager connectionManager;
   private final List<RedisShard> shards;
   private final StoreContext context;
   // Null unless the address has layout=redisson.
-  private final @Nullable HashCommands hashes;
+  private final @Nullable HashCommands redissonHashes;
   private final CompletableFuture<Void> closed = new CompletableFuture<>();
 
   RedisStore(RedisOptions options, StoreContext context) {
     this.options = options;
     this.errors = new RedisErrors(options);
-    this.network = new ConnectionManager(options, context, errors);
+    this.connectionManager = new ConnectionManager(options, context, errors);
     var outOfMemoryRetry = new OutOfMemoryRetry(context, options.timeout(), this::reclaimMemory);
     this.shards =
-        IntStream.range(0, ShardKeys.count(options.topology() == Topology.CLUSTER))
+        IntStream.range(0, ShardKeys.shardCount(options.topology() == Topology.CLUSTER))
             .mapToObj(
                 number ->
-                    new RedisShard(number, options, context, errors, network, outOfMemoryRetry))
+                    new RedisShard(
+                        number, options, context, errors, connectionManager, outOfMemoryRetry))
             .toList();
     this.context = context;
-    this.hashes =
-        options.redissonLayout() ? new HashCommands(network.router(), options, errors) : null;
+    this.redissonHashes =
+        options.redissonLayout()
+            ? new HashCommands(connectionManager.router(), options, errors)
+            : null;
   }
 
   /** The shards of a server share its memory, so any of them may hold the dead locks. */
@@ -128,22 +131,22 @@ final class RedisStore implements LockStore {
 
   @Override
   public List<String> warnings() {
-    return network.warnings();
+    return connectionManager.warnings();
   }
 
   @Override
   public CompletionStage<List<StoreFinding>> diagnose(Duration ttl) {
-    return new RedisDoctor(network).diagnose(ttl);
+    return new RedisDoctor(connectionManager).diagnose(ttl);
   }
 
   @Override
   public CompletionStage<Supplier<CompletionStage<Void>>> prepareCleanup(ResourceId scratch) {
-    return new RedisDoctor(network).prepareCleanup(shardOf(scratch));
+    return new RedisDoctor(connectionManager).prepareCleanup(shardOf(scratch));
   }
 
   @Override
   public boolean sharesUnits() {
-    return hashes == null;
+    return redissonHashes == null;
   }
 
   @Override
@@ -154,7 +157,7 @@ final class RedisStore implements LockStore {
   @Override
   public boolean takesTogether() {
     // With minReplicas, each grant is confirmed, and if necessary released, individually.
-    return options.minReplicas() == 0 && hashes == null;
+    return options.minReplicas() == 0 && redissonHashes == null;
   }
 
   /**
@@ -185,17 +188,20 @@ final class RedisStore implements LockStore {
   @Override
   public CompletionStage<StoreSession> openSession(
       int shard, Duration ttl, SessionListener listener) {
-    return hashes == null
+    return redissonHashes == null
         ? shards.get(shard).openSession(ttl, listener)
         : RedissonSession.open(
-            hashes, context, listener, events -> shards.get(shard).openSession(ttl, events));
+            redissonHashes,
+            context,
+            listener,
+            events -> shards.get(shard).openSession(ttl, events));
   }
 
   @Override
   public CompletionStage<LockView> inspect(ResourceId resource) {
-    return hashes == null
+    return redissonHashes == null
         ? inspectNative(resource)
-        : new RedissonViews(hashes, this::inspectNative).inspect(resource);
+        : new RedissonViews(redissonHashes, this::inspectNative).inspect(resource);
   }
 
   private CompletionStage<LockView> inspectNative(ResourceId resource) {
@@ -205,9 +211,9 @@ final class RedisStore implements LockStore {
   @Override
   public CompletionStage<QueueHead> inspectHead(ResourceId resource) {
     CompletionStage<QueueHead> head = shards.get(shardOf(resource)).admin().inspectHead(resource);
-    return hashes == null
+    return redissonHashes == null
         ? head
-        : new RedissonViews(hashes, this::inspectNative).inspectHead(resource, head);
+        : new RedissonViews(redissonHashes, this::inspectNative).inspectHead(resource, head);
   }
 
   @Override
@@ -217,9 +223,9 @@ final class RedisStore implements LockStore {
 
   @Override
   public CompletionStage<ListPage> list(NamePattern pattern, String cursor) {
-    return hashes == null
+    return redissonHashes == null
         ? listNative(pattern, cursor)
-        : new RedissonViews(hashes, this::inspectNative)
+        : new RedissonViews(redissonHashes, this::inspectNative)
             .list(pattern, cursor, from -> listNative(pattern, from));
   }
 
@@ -250,14 +256,14 @@ final class RedisStore implements LockStore {
         .revoke(resource, sequence, token, force)
         .thenCompose(
             reply ->
-                hashes == null
+                redissonHashes == null
                     ? CompletableFuture.completedFuture(reply)
-                    : hashes.revoke(resource.name(), sequence, reply));
+                    : redissonHashes.revoke(resource.name(), sequence, reply));
   }
 
   @Override
   public CompletionStage<Void> close() {
-    network
+    connectionManager
         .close()
         .whenComplete(
             (done, failure) -> {

@@ -30,7 +30,7 @@ class AddressMistakesTest {
   }
 
   @Test
-  void passwordThatTheServerEchoes_isInNoMessageOrCause() {
+  void passwordEchoedByServer_isOmittedFromMessagesAndCauses() {
     try (RedisServer server =
         RedisServer.builder()
             .config("rename-command AUTH \"\"")

@@ -44,7 +44,7 @@ class BatchingTest {
 
   private static List<CompletionStage<RequestAnswer>> acquire(Peer client, int count) {
     return IntStream.range(0, count)
-        .mapToObj(i -> client.session().request(Peer.waiting("r" + i, "n" + i)))
+        .mapToObj(i -> client.session().request(Peer.waitingRequest("r" + i, "n" + i)))
         .toList();
   }
 
@@ -75,7 +75,7 @@ class BatchingTest {
   }
 
   @Test
-  void flushedScript_isSentAgain() throws Exception {
+  void flushedScript_isResent() throws Exception {
     raw.command("SCRIPT", "FLUSH");
     assertGranted(peer.callOnNetworkThread(raw, () -> acquire(peer, 10)));
     assertThat(raw.commandStats()).containsEntry("eval", 2L);
@@ -96,12 +96,13 @@ class BatchingTest {
   @ParameterizedTest
   @CsvSource({"''", "&protocol=resp2"})
   @Tag("slow")
-  void closeHolding_releasesAll_servesWaiters_andKeepsMinimumHolds(String option) throws Exception {
+  void closeHolding_releasesAllLocks_grantsWaiters_andKeepsMinimumHolds(String option)
+      throws Exception {
     try (Peer closing = Peer.connect(server.uri() + Peer.LONG_TIMEOUT + option, "b")) {
       assertGranted(acquire(closing, 500));
       Peer.get(
           closing.session().holdAtLeast(Peer.lock("n2"), new RequestId("r2"), Duration.ofHours(1)));
-      peer.request(Peer.waiting("w", "n1"));
+      peer.request(Peer.waitingRequest("w", "n1"));
       raw.resetStats();
 
       Peer.get(
@@ -117,8 +118,10 @@ class BatchingTest {
           .containsExactlyInAnyOrder("{hf:0}:l:n1", "{hf:0}:l:n2");
       assertThat(raw.commandStats().get("evalsha")).as("batched").isLessThan(250);
       peer.awaitEvents(SessionLog.Event.Granted.class, 1);
-      assertThat(peer.request(Peer.once("x", "n2"))).isInstanceOf(RequestAnswer.Refused.class);
-      assertThat(peer.request(Peer.once("y", "n3"))).isInstanceOf(RequestAnswer.Granted.class);
+      assertThat(peer.request(Peer.tryOnceRequest("x", "n2")))
+          .isInstanceOf(RequestAnswer.Refused.class);
+      assertThat(peer.request(Peer.tryOnceRequest("y", "n3")))
+          .isInstanceOf(RequestAnswer.Granted.class);
     }
   }
 

@@ -39,7 +39,7 @@ class ClusterPrimaryFailureTest {
 
   private static final Duration TTL = Duration.ofSeconds(5);
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
-  private static final int SHARDS = ShardKeys.count(true);
+  private static final int SHARDS = ShardKeys.shardCount(true);
 
   private static RedisCluster cluster;
 
@@ -76,7 +76,7 @@ class ClusterPrimaryFailureTest {
   private static String name(String prefix, int shard) {
     for (int i = 0; ; i++) {
       String name = prefix + "-" + shard + "-" + i;
-      if (ShardKeys.of(name, SHARDS) == shard) {
+      if (ShardKeys.shardOf(name, SHARDS) == shard) {
         return name;
       }
     }
@@ -95,8 +95,8 @@ class ClusterPrimaryFailureTest {
     List<Lease> onServer = new ArrayList<>();
     List<Lease> others = new ArrayList<>();
     for (int shard = 0; shard < SHARDS; shard++) {
-      boolean same = primaryOf(shard) == server;
-      (same ? onServer : others).add(client.lock(name(prefix, shard)).acquire(TIMEOUT));
+      boolean storedOnServer = primaryOf(shard) == server;
+      (storedOnServer ? onServer : others).add(client.lock(name(prefix, shard)).acquire(TIMEOUT));
     }
     assertThat(onServer).isNotEmpty();
     assertThat(others).hasSizeGreaterThan(onServer.size());
@@ -131,7 +131,7 @@ class ClusterPrimaryFailureTest {
       assertStayHeld(leases.get(false));
       assertThatThrownBy(() -> client.lock(name("while-frozen", 0)).tryLock(Duration.ofSeconds(1)))
           .isInstanceOf(StoreUnavailableException.class);
-      int otherShard = ShardKeys.of(leases.get(false).get(0).name(), SHARDS);
+      int otherShard = ShardKeys.shardOf(leases.get(false).get(0).name(), SHARDS);
       client.lock(name("meanwhile", otherShard)).acquire(TIMEOUT).close();
     } finally {
       frozen.resume();
@@ -227,7 +227,7 @@ class ClusterPrimaryFailureTest {
   }
 
   @Test
-  void flushedScripts_areSentAgain() throws Exception {
+  void flushedScripts_areResent() throws Exception {
     DistributedLock lock = client.lock(name("scripts", 0));
     lock.acquire(TIMEOUT).close();
     for (RedisServer server : cluster.servers()) {

@@ -2,8 +2,8 @@ package dev.holdfast.redis;
 
 import static dev.holdfast.redis.Peer.get;
 import static dev.holdfast.redis.Peer.lock;
-import static dev.holdfast.redis.Peer.once;
-import static dev.holdfast.redis.Peer.waiting;
+import static dev.holdfast.redis.Peer.tryOnceRequest;
+import static dev.holdfast.redis.Peer.waitingRequest;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -97,7 +97,7 @@ class ClusterTest {
   /** Returns a lock name in shard 0, where the peers have their sessions. */
   private static String name(String prefix) {
     for (int i = 0; ; i++) {
-      if (ShardKeys.of(prefix + i, ShardKeys.count(true)) == 0) {
+      if (ShardKeys.shardOf(prefix + i, ShardKeys.shardCount(true)) == 0) {
         return prefix + i;
       }
     }
@@ -151,18 +151,18 @@ class ClusterTest {
   @Test
   void migratedSlot_isFollowed_andLocksStayHeld() throws Exception {
     String name = name("moved");
-    Granted granted = (Granted) a.request(waiting("r1", name));
+    Granted granted = (Granted) a.request(waitingRequest("r1", name));
     a.log.setKnown(held("r1", name));
     RedisServer from = primary();
     RedisServer to = otherPrimary(from);
     cluster.slotMigration(SESSION_TABLE, from, to).begin().complete();
-    assertThat(a.requestWithRetry(waiting("r1", name))).isEqualTo(granted);
+    assertThat(a.requestWithRetry(waitingRequest("r1", name))).isEqualTo(granted);
     a.awaitEvents(Event.Attached.class, 1);
     assertThat(lastAttached(a).processChanged()).isTrue();
     assertThat(lastAttached(a).missing()).isEmpty();
-    assertThat(b.requestWithRetry(once("r2", name))).isEqualTo(new Refused());
+    assertThat(b.requestWithRetry(tryOnceRequest("r2", name))).isEqualTo(new Refused());
     assertThat(a.release("r1", name).outcome()).isEqualTo(Outcome.RELEASED);
-    Granted next = (Granted) b.request(waiting("r3", name));
+    Granted next = (Granted) b.request(waitingRequest("r3", name));
     assertThat(next.grant().sequence()).isGreaterThan(granted.grant().sequence());
     b.release("r3", name);
   }
@@ -180,28 +180,29 @@ class ClusterTest {
   void partlyMigratedSlot_neverAppearsFree_andRenewalsContinue(MigratedKeys migrated)
       throws Exception {
     String name = name("half-" + migrated);
-    a.request(waiting("r1", name));
+    a.request(waitingRequest("r1", name));
     a.log.setKnown(held("r1", name));
     RedisServer from = primary();
     RedisServer to = otherPrimary(from);
-    SlotMigration move = cluster.slotMigration(SESSION_TABLE, from, to).begin();
+    SlotMigration migration = cluster.slotMigration(SESSION_TABLE, from, to).begin();
     switch (migrated) {
       case NOTHING -> {}
-      case SESSIONS -> move.migrateKeys(SESSION_TABLE);
-      case LOCK -> move.migrateKeys(record(name));
-      case ALL -> move.migrateKeys(SESSION_TABLE, KEYS.descriptions(), KEYS.layout(), record(name));
+      case SESSIONS -> migration.migrateKeys(SESSION_TABLE);
+      case LOCK -> migration.migrateKeys(record(name));
+      case ALL ->
+          migration.migrateKeys(SESSION_TABLE, KEYS.descriptions(), KEYS.layout(), record(name));
     }
     for (int i = 0; i < 20; i++) {
       assertThat(get(a.session().renew())).isEqualTo(RenewAnswer.RENEWED);
       assertThat(get(b.session().renew())).isEqualTo(RenewAnswer.RENEWED);
-      assertNotGranted(once("once-" + i, name));
+      assertNotGranted(tryOnceRequest("once-" + i, name));
     }
-    move.complete();
+    migration.complete();
     assertThat(renewWithRetry(a)).isEqualTo(RenewAnswer.RENEWED);
-    assertThat(b.requestWithRetry(once("late", name))).isEqualTo(new Refused());
-    assertThat(a.requestWithRetry(waiting("r1", name))).isInstanceOf(Granted.class);
+    assertThat(b.requestWithRetry(tryOnceRequest("late", name))).isEqualTo(new Refused());
+    assertThat(a.requestWithRetry(waitingRequest("r1", name))).isInstanceOf(Granted.class);
     assertThat(releaseWithRetry(a, "r1", name)).isEqualTo(Outcome.RELEASED);
-    assertThat(b.requestWithRetry(once("then", name))).isInstanceOf(Granted.class);
+    assertThat(b.requestWithRetry(tryOnceRequest("then", name))).isInstanceOf(Granted.class);
     b.release("then", name);
   }
 
@@ -213,11 +214,11 @@ class ClusterTest {
       assertThat(renewWithRetry(peer)).isEqualTo(RenewAnswer.RENEWED);
       RedisServer from = primary();
       RedisServer to = otherPrimary(from);
-      SlotMigration move = cluster.slotMigration(SESSION_TABLE, from, to).begin();
+      SlotMigration migration = cluster.slotMigration(SESSION_TABLE, from, to).begin();
       RedisServer replica = cluster.replicasOf(tableMigrated ? to : from).get(0);
       try {
         if (tableMigrated) {
-          move.migrateKeys(SESSION_TABLE);
+          migration.migrateKeys(SESSION_TABLE);
         }
         assertThat(get(peer.session().renew())).isEqualTo(RenewAnswer.RENEWED);
         assertThat(get(peer.session().renew())).isEqualTo(RenewAnswer.RENEWED);
@@ -226,7 +227,7 @@ class ClusterTest {
         assertThatThrownBy(() -> get(peer.session().renew())).hasMessageContaining("minReplicas=1");
       } finally {
         replica.resume();
-        move.complete();
+        migration.complete();
       }
     }
   }
@@ -236,15 +237,15 @@ class ClusterTest {
   void batch_inAMigratingSlot_changesNothing_andSucceedsAfterwards(MigratedKeys migrated)
       throws Exception {
     String name = name("batch-" + migrated);
-    a.request(waiting("r1", name));
+    a.request(waitingRequest("r1", name));
     a.log.setKnown(held("r1", name));
     List<Request> requests =
         IntStream.range(0, 8)
-            .mapToObj(i -> once("b" + i, i == 0 ? name : name(name + "-" + i)))
+            .mapToObj(i -> tryOnceRequest("b" + i, i == 0 ? name : name(name + "-" + i)))
             .toList();
     RedisServer from = primary();
     RedisServer to = otherPrimary(from);
-    SlotMigration move = cluster.slotMigration(SESSION_TABLE, from, to).begin();
+    SlotMigration migration = cluster.slotMigration(SESSION_TABLE, from, to).begin();
     try (RawRedis raw = from.raw()) {
       // Blocks the network thread, so that the keys move after its last reply and before the batch.
       List<CompletionStage<RequestAnswer>> replies =
@@ -253,9 +254,9 @@ class ClusterTest {
               () -> {
                 switch (migrated) {
                   case NOTHING -> {}
-                  case SESSIONS -> move.migrateKeys(SESSION_TABLE);
-                  case LOCK -> move.migrateKeys(record(name));
-                  case ALL -> move.complete();
+                  case SESSIONS -> migration.migrateKeys(SESSION_TABLE);
+                  case LOCK -> migration.migrateKeys(record(name));
+                  case ALL -> migration.complete();
                 }
                 return requests.stream().map(b.session()::request).toList();
               });
@@ -274,7 +275,7 @@ class ClusterTest {
       }
     } finally {
       if (migrated != MigratedKeys.ALL) {
-        move.complete();
+        migration.complete();
       }
     }
     assertThat(b.requestWithRetry(requests.get(0))).isEqualTo(new Refused());
@@ -303,22 +304,23 @@ class ClusterTest {
 
   @Test
   void list_duringSlotMigration_includesOtherShards() throws Exception {
-    String moving = name("listed");
-    String elsewhere = "listed-elsewhere";
-    assertThat(ShardKeys.of(elsewhere, ShardKeys.count(true))).isNotZero();
+    String migratingName = name("listed");
+    String otherShardName = "listed-elsewhere";
+    assertThat(ShardKeys.shardOf(otherShardName, ShardKeys.shardCount(true))).isNotZero();
     RedisServer from = primary();
     try (LockClient client = LockClient.connect(cluster.uri());
-        Lease one = client.lock(moving).acquire();
-        Lease other = client.lock(elsewhere).acquire()) {
-      assertThat(listed(client)).containsExactlyInAnyOrder(moving, elsewhere);
-      SlotMigration move = cluster.slotMigration(SESSION_TABLE, from, otherPrimary(from)).begin();
-      assertThat(listed(client)).contains(elsewhere);
-      move.complete();
+        Lease migratingLease = client.lock(migratingName).acquire();
+        Lease other = client.lock(otherShardName).acquire()) {
+      assertThat(listed(client)).containsExactlyInAnyOrder(migratingName, otherShardName);
+      SlotMigration migration =
+          cluster.slotMigration(SESSION_TABLE, from, otherPrimary(from)).begin();
+      assertThat(listed(client)).contains(otherShardName);
+      migration.complete();
       await()
           .atMost(TIMEOUT)
           .ignoreExceptions()
-          .until(() -> listed(client).containsAll(List.of(moving, elsewhere)));
-      assertThat(List.of(one, other)).allMatch(Lease::isHeld);
+          .until(() -> listed(client).containsAll(List.of(migratingName, otherShardName)));
+      assertThat(List.of(migratingLease, other)).allMatch(Lease::isHeld);
     }
   }
 
@@ -329,32 +331,32 @@ class ClusterTest {
   @Test
   void contendedLock_isHandedOffAfterSlotMigrationCompletes() throws Exception {
     String name = name("contended");
-    a.request(waiting("r1", name));
+    a.request(waitingRequest("r1", name));
     a.log.setKnown(held("r1", name));
-    b.request(waiting("r2", name));
+    b.request(waitingRequest("r2", name));
     b.log.setKnown(new Known(new RequestId("r2"), lock(name), false));
     RedisServer from = primary();
     RedisServer to = otherPrimary(from);
-    SlotMigration move = cluster.slotMigration(SESSION_TABLE, from, to).begin();
-    move.migrateKeys(KEYS.lock(lock(name)).forRequests());
+    SlotMigration migration = cluster.slotMigration(SESSION_TABLE, from, to).begin();
+    migration.migrateKeys(KEYS.lock(lock(name)).forRequests());
     // For a key that exists on neither node, Redis cannot rule out that the other one has it.
     assertThatThrownBy(() -> a.release("r1", name))
         .isInstanceOf(StoreUnavailableException.class)
         .hasMessageContaining("TRYAGAIN");
-    move.complete();
+    migration.complete();
     assertThat(releaseWithRetry(a, "r1", name)).isEqualTo(Outcome.RELEASED);
-    assertThat(b.requestWithRetry(waiting("r2", name))).isInstanceOf(Granted.class);
+    assertThat(b.requestWithRetry(waitingRequest("r2", name))).isInstanceOf(Granted.class);
     assertThat(releaseWithRetry(b, "r2", name)).isEqualTo(Outcome.RELEASED);
   }
 
   @Test
   void manualFailover_isFollowed() throws Exception {
     String name = name("manual");
-    Granted granted = (Granted) a.request(waiting("r1", name));
+    Granted granted = (Granted) a.request(waitingRequest("r1", name));
     a.log.setKnown(held("r1", name));
     RedisServer former = primary();
     cluster.failOverTo(cluster.replicasOf(former).get(0));
-    assertThat(a.requestWithRetry(waiting("r1", name))).isEqualTo(granted);
+    assertThat(a.requestWithRetry(waitingRequest("r1", name))).isEqualTo(granted);
     assertThat(lastAttached(a).processChanged()).isTrue();
     assertThat(releaseWithRetry(a, "r1", name)).isEqualTo(Outcome.RELEASED);
   }
@@ -363,15 +365,15 @@ class ClusterTest {
   @Test
   void waiterUnawareOfFailover_receivesNoFalseGrant() throws Exception {
     String name = name("unaware");
-    a.request(waiting("r1", name));
+    a.request(waitingRequest("r1", name));
     a.log.setKnown(held("r1", name));
-    b.request(waiting("r2", name));
+    b.request(waitingRequest("r2", name));
     b.log.setKnown(new Known(new RequestId("r2"), lock(name), false));
     RedisServer former = primary();
     cluster.failOverTo(cluster.replicasOf(former).get(0));
-    assertThat(a.requestWithRetry(waiting("r1", name))).isInstanceOf(Granted.class);
+    assertThat(a.requestWithRetry(waitingRequest("r1", name))).isInstanceOf(Granted.class);
     assertThat(a.release("r1", name).outcome()).isEqualTo(Outcome.RELEASED);
-    if (a.request(once("r3", name)) instanceof Granted) {
+    if (a.request(tryOnceRequest("r3", name)) instanceof Granted) {
       assertThat(b.log.grants()).isEmpty();
       a.release("r3", name);
     } else {
@@ -379,14 +381,14 @@ class ClusterTest {
       b.awaitEvents(Event.Granted.class, 1);
     }
     assertThat(renewWithRetry(b)).isEqualTo(RenewAnswer.RENEWED);
-    assertThat(b.requestWithRetry(waiting("r2", name))).isInstanceOf(Granted.class);
+    assertThat(b.requestWithRetry(waitingRequest("r2", name))).isInstanceOf(Granted.class);
     assertThat(releaseWithRetry(b, "r2", name)).isEqualTo(Outcome.RELEASED);
   }
 
   @Test
   void killedPrimary_isReplacedByItsReplica() throws Exception {
     String name = name("killed");
-    Granted granted = (Granted) a.request(waiting("r1", name));
+    Granted granted = (Granted) a.request(waitingRequest("r1", name));
     a.log.setKnown(held("r1", name));
     RedisServer former = primary();
     try (RawRedis raw = former.raw()) {
@@ -397,9 +399,9 @@ class ClusterTest {
     former.kill();
     a.awaitEvents(Event.Attached.class, 1);
     assertThat(lastAttached(a).missing()).isEmpty();
-    assertThat(a.requestWithRetry(waiting("r1", name))).isEqualTo(granted);
+    assertThat(a.requestWithRetry(waitingRequest("r1", name))).isEqualTo(granted);
     assertThat(releaseWithRetry(a, "r1", name)).isEqualTo(Outcome.RELEASED);
-    Granted next = (Granted) b.requestWithRetry(waiting("r2", name));
+    Granted next = (Granted) b.requestWithRetry(waitingRequest("r2", name));
     assertThat(next.grant().sequence()).isGreaterThan(granted.grant().sequence());
     releaseWithRetry(b, "r2", name);
     former.restartWithData();
@@ -412,9 +414,9 @@ class ClusterTest {
     try (Peer peer = Peer.connect(cluster.uri(), "quick")) {
       former.pause();
       try {
-        assertThatThrownBy(() -> peer.request(waiting("r1", name)))
+        assertThatThrownBy(() -> peer.request(waitingRequest("r1", name)))
             .isInstanceOf(StoreUnavailableException.class);
-        assertThat(peer.requestWithRetry(waiting("r1", name))).isInstanceOf(Granted.class);
+        assertThat(peer.requestWithRetry(waitingRequest("r1", name))).isInstanceOf(Granted.class);
         releaseWithRetry(peer, "r1", name);
       } finally {
         former.resume();
@@ -445,8 +447,8 @@ class ClusterTest {
     RedisServer to = otherPrimary(from);
     cluster.slotMigration(SESSION_TABLE, from, to).begin().complete();
     assertThat(renewWithRetry(b)).isEqualTo(RenewAnswer.RENEWED);
-    a.requestWithRetry(waiting("r1", name));
-    assertThat(b.requestWithRetry(waiting("r2", name))).isInstanceOf(Queued.class);
+    a.requestWithRetry(waitingRequest("r1", name));
+    assertThat(b.requestWithRetry(waitingRequest("r2", name))).isInstanceOf(Queued.class);
     long granted = b.log.count(Event.Granted.class);
     assertThat(a.release("r1", name).outcome()).isEqualTo(Outcome.RELEASED);
     b.awaitEvents(Event.Granted.class, granted + 1);
@@ -479,8 +481,8 @@ class ClusterTest {
     }
     try (Peer peer = Peer.connect(uri, "p")) {
       String name = name("protocol");
-      a.request(waiting("r1", name));
-      peer.request(waiting("r2", name));
+      a.request(waitingRequest("r1", name));
+      peer.request(waitingRequest("r2", name));
       a.release("r1", name);
       peer.awaitEvents(Event.Granted.class, 1);
       peer.release("r2", name);

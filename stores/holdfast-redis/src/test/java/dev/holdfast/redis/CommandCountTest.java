@@ -1,7 +1,7 @@
 package dev.holdfast.redis;
 
-import static dev.holdfast.redis.Peer.once;
-import static dev.holdfast.redis.Peer.waiting;
+import static dev.holdfast.redis.Peer.tryOnceRequest;
+import static dev.holdfast.redis.Peer.waitingRequest;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.spi.ReleaseAnswer;
@@ -74,7 +74,7 @@ class CommandCountTest {
 
   @Test
   void uncontended_twoScriptCalls_andEightNestedCommands() throws Exception {
-    a.request(waiting("r1", "n"));
+    a.request(waitingRequest("r1", "n"));
     a.release("r1", "n");
     assertThat(drainCommandCounts())
         .isEqualTo(
@@ -85,8 +85,8 @@ class CommandCountTest {
 
   @Test
   void contended_oneCommandToQueue_oneMessageToHandOff() throws Exception {
-    a.request(waiting("r1", "n"));
-    b.request(waiting("r2", "n"));
+    a.request(waitingRequest("r1", "n"));
+    b.request(waitingRequest("r2", "n"));
     assertThat(drainCommandCounts()).containsEntry("evalsha", 2L).containsEntry("publish", 1L);
     a.release("r1", "n");
     b.awaitEvents(Event.Granted.class, 1);
@@ -98,7 +98,7 @@ class CommandCountTest {
   void renewal_isOneCommand_regardlessOfHeldLocks() throws Exception {
     List<CompletableFuture<RequestAnswer>> requests = new ArrayList<>();
     for (int i = 0; i < 1_000; i++) {
-      requests.add(a.session().request(waiting("r" + i, "n" + i)).toCompletableFuture());
+      requests.add(a.session().request(waitingRequest("r" + i, "n" + i)).toCompletableFuture());
     }
     for (CompletableFuture<RequestAnswer> request : requests) {
       assertThat(Peer.get(request)).isInstanceOf(Granted.class);
@@ -113,7 +113,7 @@ class CommandCountTest {
   void renewalThatVerifiesLocks_isOneCommand() throws Exception {
     List<Known> held = new ArrayList<>();
     for (int i = 0; i < 100; i++) {
-      a.request(waiting("r" + i, "n" + i));
+      a.request(waitingRequest("r" + i, "n" + i));
       held.add(new Known(new RequestId("r" + i), Peer.lock("n" + i), true));
     }
     raw.command("DEL", "{hf:0}:l:n42");
@@ -135,13 +135,13 @@ class CommandCountTest {
     List<CompletableFuture<RequestAnswer>> acquires = new ArrayList<>();
     List<CompletableFuture<RequestAnswer>> waiters = new ArrayList<>();
     for (int i = 0; i < count; i++) {
-      acquires.add(a.session().request(waiting("h" + i, "n" + i)).toCompletableFuture());
+      acquires.add(a.session().request(waitingRequest("h" + i, "n" + i)).toCompletableFuture());
     }
     for (CompletableFuture<RequestAnswer> request : acquires) {
       assertThat(Peer.get(request)).isInstanceOf(Granted.class);
     }
     for (int i = 0; i < count; i++) {
-      waiters.add(b.session().request(waiting("w" + i, "n" + i)).toCompletableFuture());
+      waiters.add(b.session().request(waitingRequest("w" + i, "n" + i)).toCompletableFuture());
     }
     for (CompletableFuture<RequestAnswer> request : waiters) {
       assertThat(Peer.get(request)).isInstanceOf(Queued.class);
@@ -167,7 +167,7 @@ class CommandCountTest {
       String name = "name-" + i;
       String id = "r" + i;
       a.session()
-          .request(once(id, name))
+          .request(tryOnceRequest(id, name))
           .thenCompose(granted -> a.session().release(Peer.lock(name), new RequestId(id)))
           .whenComplete(
               (reply, failure) -> {

@@ -1,10 +1,10 @@
 package dev.holdfast.redis;
 
-import static dev.holdfast.redis.Peer.fair;
+import static dev.holdfast.redis.Peer.fairRequest;
 import static dev.holdfast.redis.Peer.get;
 import static dev.holdfast.redis.Peer.lock;
-import static dev.holdfast.redis.Peer.once;
-import static dev.holdfast.redis.Peer.waiting;
+import static dev.holdfast.redis.Peer.tryOnceRequest;
+import static dev.holdfast.redis.Peer.waitingRequest;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -83,12 +83,12 @@ class FailoverRecoveryTest {
   }
 
   @Test
-  void restartWithData_knownRequestsMoveToANewSession() throws Exception {
+  void restartWithData_trackedRequestsMoveToANewSession() throws Exception {
     String oldSession = peer.session().id();
-    Granted granted = (Granted) peer.request(waiting("r1", "n"));
+    Granted granted = (Granted) peer.request(waitingRequest("r1", "n"));
     try (Peer other = Peer.connect(server.uri(), "b")) {
-      other.request(waiting("r2", "m"));
-      peer.request(fair("r3", "m"));
+      other.request(waitingRequest("r2", "m"));
+      peer.request(fairRequest("r3", "m"));
       peer.log.setKnown(held("r1", "n"), queued("r3", "m"));
       other.log.setKnown(held("r2", "m"));
       server.restartWithData();
@@ -97,8 +97,8 @@ class FailoverRecoveryTest {
       assertThat(lastAttached().processChanged()).isTrue();
       assertThat(lastAttached().missing()).isEmpty();
       assertThat(peer.session().id()).isNotEqualTo(oldSession);
-      assertThat(peer.request(waiting("r1", "n"))).isEqualTo(granted);
-      assertThat(((Queued) peer.request(fair("r3", "m"))).place()).isEqualTo(1);
+      assertThat(peer.request(waitingRequest("r1", "n"))).isEqualTo(granted);
+      assertThat(((Queued) peer.request(fairRequest("r3", "m"))).place()).isEqualTo(1);
       other.release("r2", "m");
       peer.awaitEvents(Event.Granted.class, 1);
     }
@@ -109,40 +109,40 @@ class FailoverRecoveryTest {
   }
 
   @Test
-  void restartWithData_unknownRequestsAreReleased() throws Exception {
-    peer.request(waiting("forgotten", "n"));
+  void restartWithData_untrackedRequestsAreReleased() throws Exception {
+    peer.request(waitingRequest("forgotten", "n"));
     server.restartWithData();
     peer.awaitEvents(Event.Attached.class, 1);
-    assertThat(peer.request(once("r2", "n"))).isInstanceOf(Granted.class);
+    assertThat(peer.request(tryOnceRequest("r2", "n"))).isInstanceOf(Granted.class);
   }
 
   @Test
   void restartWithoutData_heldLocksAreReportedMissing_andSequencesIncrease() throws Exception {
-    Granted before = (Granted) peer.request(waiting("r1", "n"));
+    Granted before = (Granted) peer.request(waitingRequest("r1", "n"));
     peer.log.setKnown(held("r1", "n"), queued("r2", "m"));
     server.restartWithoutData();
     peer.awaitEvents(Event.Attached.class, 1);
     assertThat(lastAttached().processChanged()).isTrue();
     assertThat(lastAttached().missing()).containsExactly(new RequestId("r1"));
     assertThat(peer.log.count(Event.Gone.class)).isZero();
-    Granted after = (Granted) peer.request(waiting("r3", "n"));
+    Granted after = (Granted) peer.request(waitingRequest("r3", "n"));
     assertThat(after.grant().sequence()).isGreaterThan(before.grant().sequence());
   }
 
   @Test
   void dataOlderThanTheGrant_requestIsReportedMissingAndDequeued() throws Exception {
-    peer.request(waiting("r1", "n"));
-    peer.request(waiting("r2", "n"));
+    peer.request(waitingRequest("r1", "n"));
+    peer.request(waitingRequest("r2", "n"));
     peer.log.setKnown(held("r2", "n"));
     server.restartWithData();
     peer.awaitEvents(Event.Attached.class, 1);
     assertThat(lastAttached().missing()).containsExactly(new RequestId("r2"));
     await().untilAsserted(() -> assertThat(get(peer.store().inspect(lock("n"))).queue()).isEmpty());
-    assertThat(peer.request(once("r3", "n"))).isInstanceOf(Granted.class);
+    assertThat(peer.request(tryOnceRequest("r3", "n"))).isInstanceOf(Granted.class);
   }
 
   @Test
-  void restartWithData_knownSharersMove_andUnknownOnesAreReleased() throws Exception {
+  void restartWithData_trackedSharedHoldersMove_andUntrackedAreReleased() throws Exception {
     ResourceId permits = new ResourceId(ResourceKind.SEMAPHORE, "n");
     RequestId set = new RequestId("set");
     get(peer.session().changePermits(new PermitsChange(set, permits, Action.SET, 5)));
@@ -161,7 +161,7 @@ class FailoverRecoveryTest {
 
   @Test
   void dataOlderThanAPartialRelease_releaseIsRepeated() throws Exception {
-    peer.request(waiting("r1", "n"));
+    peer.request(waitingRequest("r1", "n"));
     peer.log.setKnown(new Known(new RequestId("r1"), lock("n"), true, 1));
     server.restartWithData();
     peer.awaitEvents(Event.Attached.class, 1);
@@ -178,7 +178,7 @@ class FailoverRecoveryTest {
 
   @Test
   void sessionThatEndedBeforeTheReconnect_isStillReplaced() throws Exception {
-    peer.request(waiting("r1", "n"));
+    peer.request(waitingRequest("r1", "n"));
     peer.log.setKnown(held("r1", "n"));
     proxy.refuse();
     proxy.cut();
@@ -190,12 +190,12 @@ class FailoverRecoveryTest {
     proxy.restore();
     peer.awaitEvents(Event.Attached.class, 1);
     assertThat(lastAttached().missing()).isEmpty();
-    assertThat(peer.request(waiting("r1", "n"))).isInstanceOf(Granted.class);
+    assertThat(peer.request(waitingRequest("r1", "n"))).isInstanceOf(Granted.class);
   }
 
   @Test
   void flushAll_onTheSameProcess_endsTheSession_andSequencesIncrease() throws Exception {
-    Granted before = (Granted) peer.request(waiting("r1", "n"));
+    Granted before = (Granted) peer.request(waitingRequest("r1", "n"));
     try (RawRedis raw = server.raw()) {
       raw.command("FLUSHALL");
       raw.command("HSET", "{hf:0}:s", "#", "0000000000000001");
@@ -212,28 +212,28 @@ class FailoverRecoveryTest {
   @Test
   @Tag("slow")
   void interruptedRecovery_restarts_andLosesNoLock() throws Exception {
-    List<Known> known = new ArrayList<>();
+    List<Known> tracked = new ArrayList<>();
     for (int i = 0; i < 20; i++) {
-      peer.request(waiting("held-" + i, "n" + i));
-      known.add(held("held-" + i, "n" + i));
+      peer.request(waitingRequest("held-" + i, "n" + i));
+      tracked.add(held("held-" + i, "n" + i));
     }
-    peer.log.setKnown(known.toArray(Known[]::new));
+    peer.log.setKnown(tracked.toArray(Known[]::new));
     for (int nth : List.of(1, 2, 5, 20, 21, 22)) {
       long attachments = peer.log.count(Event.Attached.class);
-      FaultTrap broken =
+      FaultTrap disconnect =
           proxy.cutAfter(new MessageMatcher(nth, request -> request.contains("EVALSHA"), "call"));
       server.restartWithData();
-      broken.awaitTriggered(TIMEOUT);
+      disconnect.awaitTriggered(TIMEOUT);
       peer.awaitEvents(Event.Attached.class, attachments + 1);
       assertThat(lastAttached().processChanged()).isTrue();
       assertThat(lastAttached().missing()).as("after disconnect " + nth).isEmpty();
     }
     for (int i = 0; i < 20; i++) {
-      assertThat(peer.request(waiting("held-" + i, "n" + i))).isInstanceOf(Granted.class);
+      assertThat(peer.request(waitingRequest("held-" + i, "n" + i))).isInstanceOf(Granted.class);
     }
     try (Peer other = Peer.connect(server.uri(), "b")) {
       for (int i = 0; i < 20; i++) {
-        assertThat(other.request(once("other", "n" + i))).isEqualTo(new Refused());
+        assertThat(other.request(tryOnceRequest("other", "n" + i))).isEqualTo(new Refused());
       }
     }
     try (RawRedis raw = server.raw()) {
@@ -248,7 +248,7 @@ class FailoverRecoveryTest {
 
   @Test
   void pendingRevocation_isDeliveredToTheNewSession() throws Exception {
-    Granted granted = (Granted) peer.request(waiting("r1", "n"));
+    Granted granted = (Granted) peer.request(waitingRequest("r1", "n"));
     peer.log.setKnown(held("r1", "n"));
     try (Peer operator = Peer.connect(server.uri(), "b")) {
       get(
@@ -268,7 +268,7 @@ class FailoverRecoveryTest {
 
   @Test
   void delayedMoveOfAnEarlierAttempt_hasNoEffect() throws Exception {
-    Granted granted = (Granted) peer.request(waiting("req-1", "n"));
+    Granted granted = (Granted) peer.request(waitingRequest("req-1", "n"));
     peer.log.setKnown(held("req-1", "n"));
     HeldRequest late = proxy.hold(MessageMatcher.containing("req-1"));
     server.restartWithData();
@@ -282,7 +282,7 @@ class FailoverRecoveryTest {
     try (RawRedis raw = server.raw()) {
       assertThat(String.valueOf(raw.command("GET", "{hf:0}:l:n"))).contains(" " + session + " ");
     }
-    assertThat(peer.request(waiting("req-1", "n"))).isEqualTo(granted);
+    assertThat(peer.request(waitingRequest("req-1", "n"))).isEqualTo(granted);
   }
 
   private long evalshaCalls() {
@@ -293,19 +293,19 @@ class FailoverRecoveryTest {
 
   @Test
   void manyHeldLocks_areMovedInChunks() throws Exception {
-    List<Known> known = new ArrayList<>();
+    List<Known> tracked = new ArrayList<>();
     for (int i = 0; i < 1_234; i++) {
-      known.add(held("held-" + i, "n" + i));
+      tracked.add(held("held-" + i, "n" + i));
     }
-    for (Known request : known) {
-      peer.session().request(waiting(request.id().value(), request.resource().name()));
+    for (Known request : tracked) {
+      peer.session().request(waitingRequest(request.id().value(), request.resource().name()));
     }
-    peer.request(waiting("last", "last"));
-    peer.log.setKnown(known.toArray(Known[]::new));
+    peer.request(waitingRequest("last", "last"));
+    peer.log.setKnown(tracked.toArray(Known[]::new));
     server.restartWithData();
     peer.awaitEvents(Event.Attached.class, 1);
     assertThat(lastAttached().missing()).isEmpty();
-    assertThat(peer.request(waiting("held-1233", "n1233"))).isInstanceOf(Granted.class);
+    assertThat(peer.request(waitingRequest("held-1233", "n1233"))).isInstanceOf(Granted.class);
   }
 
   @Test
@@ -318,20 +318,20 @@ class FailoverRecoveryTest {
       }
       raw.command("SCRIPT", "FLUSH");
     }
-    long probes = proxy.requests("EVAL");
-    assertThat(peer.request(waiting("r1", "n"))).isInstanceOf(Granted.class);
-    assertThat(proxy.requests("EVAL")).isEqualTo(probes + 1);
+    long evalCallsBefore = proxy.requests("EVAL");
+    assertThat(peer.request(waitingRequest("r1", "n"))).isInstanceOf(Granted.class);
+    assertThat(proxy.requests("EVAL")).isEqualTo(evalCallsBefore + 1);
   }
 
   @Test
   void replyLostDuringRecovery_losesNoLock() throws Exception {
-    peer.request(waiting("req-1", "n"));
+    peer.request(waitingRequest("req-1", "n"));
     peer.log.setKnown(held("req-1", "n"));
     FaultTrap lost = proxy.dropReply(MessageMatcher.containing("req-1"), AfterDrop.CUT);
     server.restartWithData();
     lost.awaitTriggered(TIMEOUT);
     peer.awaitEvents(Event.Attached.class, 1);
     assertThat(lastAttached().missing()).isEmpty();
-    assertThat(peer.request(waiting("req-1", "n"))).isInstanceOf(Granted.class);
+    assertThat(peer.request(waitingRequest("req-1", "n"))).isInstanceOf(Granted.class);
   }
 }

@@ -1,7 +1,7 @@
 package dev.holdfast.redis;
 
 import static dev.holdfast.redis.Peer.get;
-import static dev.holdfast.redis.Peer.waiting;
+import static dev.holdfast.redis.Peer.waitingRequest;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.redis.script.Script;
@@ -46,7 +46,7 @@ class ForbiddenMessagesTest {
         Peer b = Peer.connect(server.uri() + Peer.LONG_TIMEOUT, "b")) {
       raw.command("ACL", "SETUSER", "default", "-publish");
       handOff(a, b);
-      Granted polled = (Granted) b.request(waiting("r2", "n"));
+      Granted polled = (Granted) b.request(waitingRequest("r2", "n"));
       get(a.store().revoke(Peer.lock("n"), polled.grant().sequence(), OptionalLong.empty(), false));
       assertThat(b.log.events()).isEmpty();
       get(b.session().renew());
@@ -55,8 +55,8 @@ class ForbiddenMessagesTest {
   }
 
   private static void handOff(Peer a, Peer b) throws Exception {
-    a.request(waiting("r1", "n"));
-    assertThat(b.request(waiting("r2", "n"))).isInstanceOf(Queued.class);
+    a.request(waitingRequest("r1", "n"));
+    assertThat(b.request(waitingRequest("r2", "n"))).isInstanceOf(Queued.class);
     assertThat(a.release("r1", "n")).isEqualTo(new ReleaseAnswer(Outcome.RELEASED, true));
   }
 

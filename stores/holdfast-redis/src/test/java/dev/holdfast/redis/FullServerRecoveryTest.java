@@ -49,7 +49,7 @@ class FullServerRecoveryTest {
             .mapToObj(i -> client.lock(PADDING + i).acquireAsync())
             .toList()
             .forEach(lease -> assertThat(lease).succeedsWithin(WAIT_TIMEOUT));
-        limit = lowerLimit(raw);
+        limit = reduceMemoryLimit(raw);
         assertFull(client);
       }
       assertThat(keyCount(raw)).isLessThan(PERMANENT_KEYS);
@@ -67,7 +67,7 @@ class FullServerRecoveryTest {
                 .start();
         RawRedis raw = server.raw()) {
       simulateCrashedClient(server.uri(), raw, "{hf:0}:s");
-      long limit = lowerLimit(raw);
+      long limit = reduceMemoryLimit(raw);
       try (LockClient client =
           lenientBuilder("redis://holdfast:s3cret@" + TestClients.hostAndPort(server)).connect()) {
         awaitAcquired(() -> client.lock("new").tryLock());
@@ -86,11 +86,11 @@ class FullServerRecoveryTest {
       client.lock("held").lock();
       // One step of the sweep frees this lock's large key, however slow the machine is.
       try (Peer peer = Peer.connect(server.uri() + Peer.LONG_TIMEOUT, "killed")) {
-        peer.request(Peer.once("r", "dead"));
+        peer.request(Peer.tryOnceRequest("r", "dead"));
         raw.command("SETRANGE", "{hf:0}:h:dead", Long.toString(4 * EXCESS_BYTES), "x");
         expire(peer, raw, "{hf:0}:s");
       }
-      lowerLimit(raw);
+      reduceMemoryLimit(raw);
       boolean succeeded =
           switch (kind) {
             case "lock" -> client.lock("a").tryLock();
@@ -113,7 +113,8 @@ class FullServerRecoveryTest {
       raw.command("CONFIG", "SET", "maxmemory", "1");
       raw.resetStats();
       for (int i = 0; i < 20; i++) {
-        assertThatThrownBy(() -> peer.request(Peer.once("r", "n"))).hasMessageContaining("OOM");
+        assertThatThrownBy(() -> peer.request(Peer.tryOnceRequest("r", "n")))
+            .hasMessageContaining("OOM");
       }
       assertThat(raw.commandStats()).containsEntry("hrandfield", 1L);
     }
@@ -126,7 +127,7 @@ class FullServerRecoveryTest {
     try (RedisCluster cluster = RedisCluster.builder().replicas(0).start();
         RawRedis raw = cluster.primaryOf(sessionTable).orElseThrow().raw()) {
       simulateCrashedClient(cluster.uri(), raw, sessionTable);
-      long limit = lowerLimit(raw);
+      long limit = reduceMemoryLimit(raw);
       String name =
           IntStream.range(0, 1_000)
               .mapToObj(i -> "new" + i)
@@ -156,7 +157,9 @@ class FullServerRecoveryTest {
           IntStream.range(0, LOCKS)
               .<CompletableFuture<?>>mapToObj(
                   i ->
-                      peer.session().request(Peer.once("r" + i, PADDING + i)).toCompletableFuture())
+                      peer.session()
+                          .request(Peer.tryOnceRequest("r" + i, PADDING + i))
+                          .toCompletableFuture())
               .toList();
       calls.forEach(call -> assertThat(call).succeedsWithin(WAIT_TIMEOUT));
       expire(peer, raw, sessionTable);
@@ -168,7 +171,7 @@ class FullServerRecoveryTest {
     raw.command("HSET", sessionTable, peer.session().id(), "1000000000000 0000030000 1");
   }
 
-  private static long lowerLimit(RawRedis raw) {
+  private static long reduceMemoryLimit(RawRedis raw) {
     long limit = usedMemory(raw) - EXCESS_BYTES;
     raw.command("CONFIG", "SET", "maxmemory", Long.toString(limit));
     assertThatThrownBy(() -> raw.command("SET", "{hf:0.61}probe", "")).hasMessageContaining("OOM");

@@ -144,8 +144,8 @@ class FullServerTest {
         Peer holder = Peer.connect(server.uri() + Peer.LONG_TIMEOUT + protocol, "holder");
         Peer waiter = Peer.connect(server.uri() + Peer.LONG_TIMEOUT + protocol, "waiter")) {
       assumeSubscribeNeedsMemory(raw);
-      holder.request(Peer.waiting("h", NAME));
-      waiter.request(Peer.waiting("w", NAME));
+      holder.request(Peer.waitingRequest("h", NAME));
+      waiter.request(Peer.waitingRequest("w", NAME));
       fill(server);
       raw.command("CLIENT", "KILL", "USER", "default");
       holder.awaitEvents(Event.Attached.class, 1);
@@ -153,20 +153,20 @@ class FullServerTest {
       String channel = "{hf:0}:c:" + waiter.session().id();
       assertThat(raw.command("PUBSUB", "NUMSUB", channel)).isEqualTo(List.of(channel, 0L));
 
-      assertThat(waiter.request(Peer.waiting("w", NAME)))
+      assertThat(waiter.request(Peer.waitingRequest("w", NAME)))
           .isEqualTo(new RequestAnswer.Queued(1, Duration.ofSeconds(1)));
       holder.release("h", NAME);
-      assertThat(waiter.request(Peer.waiting("w", NAME)))
+      assertThat(waiter.request(Peer.waitingRequest("w", NAME)))
           .isInstanceOfSatisfying(
               RequestAnswer.Granted.class, g -> assertThat(g.grant().othersWait()).isTrue());
 
       raw.command("DEL", FILLER);
       waiter.awaitEvents(Event.Attached.class, 2);
       holder.awaitEvents(Event.Attached.class, 2);
-      assertThat(waiter.request(Peer.once("other", "other")))
+      assertThat(waiter.request(Peer.tryOnceRequest("other", "other")))
           .isInstanceOfSatisfying(
               RequestAnswer.Granted.class, g -> assertThat(g.grant().othersWait()).isFalse());
-      holder.request(Peer.waiting("next", NAME));
+      holder.request(Peer.waitingRequest("next", NAME));
       waiter.release("w", NAME);
       holder.awaitEvents(Event.Granted.class, 1);
     }
@@ -198,7 +198,7 @@ class FullServerTest {
   }
 
   @Test
-  void plainWaiter_subscribesOnceThereIsMemory() throws Exception {
+  void plainWaiter_subscribesOnceMemoryIsAvailable() throws Exception {
     try (RedisServer server = start();
         RawRedis raw = server.raw();
         LockClient holder =

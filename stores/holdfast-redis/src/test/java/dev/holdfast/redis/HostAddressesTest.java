@@ -131,7 +131,7 @@ class HostAddressesTest {
   }
 
   @Test
-  void refusalOfTheServer_isReported_ratherThanTheDeadAddress() {
+  void serverRefusal_isReportedInsteadOfTheUnreachableAddress() {
     try (RedisServer server = RedisServer.builder().password("secret").start()) {
       assertThat(outcome("redis://:wrong@cache.test:" + server.port())).contains("WRONGPASS");
     }

@@ -1,7 +1,7 @@
 package dev.holdfast.redis;
 
 import static dev.holdfast.redis.Peer.lock;
-import static dev.holdfast.redis.Peer.waiting;
+import static dev.holdfast.redis.Peer.waitingRequest;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -49,7 +49,7 @@ class LateCommandTest {
   /** Sends a request that the proxy delays, and forces the client to reconnect. */
   private HeldRequest delayRequestAndReconnect(String id) {
     HeldRequest delayed = proxy.hold(MessageMatcher.containing(id));
-    CompletionStage<RequestAnswer> lost = peer.session().request(waiting(id, "n"));
+    CompletionStage<RequestAnswer> lost = peer.session().request(waitingRequest(id, "n"));
     delayed.awaitIntercepted(TIMEOUT);
     proxy.cut();
     await().until(() -> lost.toCompletableFuture().isCompletedExceptionally());
@@ -80,7 +80,7 @@ class LateCommandTest {
   @Test
   void lateAcquire_afterRetryAndRelease_grantsNothing() throws Exception {
     HeldRequest delayed = delayRequestAndReconnect("req-1");
-    assertThat(peer.request(waiting("req-1", "n"))).isInstanceOf(Granted.class);
+    assertThat(peer.request(waitingRequest("req-1", "n"))).isInstanceOf(Granted.class);
     assertThat(peer.release("req-1", "n").outcome()).isEqualTo(Outcome.RELEASED);
     releaseAndAwaitExecution(delayed);
     assertFree();
@@ -103,7 +103,7 @@ class LateCommandTest {
     await().until(() -> lost.toCompletableFuture().isCompletedExceptionally());
     peer.awaitEvents(Event.Attached.class, 1);
     releaseAndAwaitExecution(delayed);
-    assertThat(peer.request(waiting("req-1", "n"))).isInstanceOf(Granted.class);
+    assertThat(peer.request(waitingRequest("req-1", "n"))).isInstanceOf(Granted.class);
   }
 
   private void assertFree() throws Exception {

@@ -20,17 +20,17 @@ import org.junit.jupiter.api.Test;
 class LongListTest {
 
   private static final int LOCKS = 10_000;
-  private static final int KEYS_PER_STEP = 1_000;
+  private static final int KEYS_PER_SCAN = 1_000;
 
   @Test
   void tenThousandLocks_areListedLazilyInPages() throws Exception {
     try (RedisServer server = RedisServer.start(RedisVersion.DISTRIBUTION.assumeAvailable());
         RawRedis raw = server.raw();
-        LockClient holding = LockClient.connect(server.uri() + "?timeout=1m");
+        LockClient holder = LockClient.connect(server.uri() + "?timeout=1m");
         LockClient operator = LockClient.connect(server.uri() + "?timeout=1m")) {
       List<CompletableFuture<Lease>> leases = new ArrayList<>();
       for (int i = 0; i < LOCKS; i++) {
-        leases.add(holding.lock("job:" + i).acquireAsync());
+        leases.add(holder.lock("job:" + i).acquireAsync());
       }
       for (CompletableFuture<Lease> lease : leases) {
         lease.get(1, TimeUnit.MINUTES);
@@ -38,9 +38,9 @@ class LongListTest {
       raw.resetStats();
       Iterator<LockSummary> iterator = operator.list("job:*").iterator();
       assertThat(iterator.next().name()).startsWith("job:");
-      assertThat(calls(raw, "scan")).isLessThan(LOCKS / KEYS_PER_STEP);
+      assertThat(calls(raw, "scan")).isLessThan(LOCKS / KEYS_PER_SCAN);
       assertThat(operator.list("job:*").map(LockSummary::name).distinct()).hasSize(LOCKS);
-      assertThat(calls(raw, "scan")).isGreaterThan(LOCKS / KEYS_PER_STEP);
+      assertThat(calls(raw, "scan")).isGreaterThan(LOCKS / KEYS_PER_SCAN);
       assertThat(calls(raw, "keys")).isZero();
     }
   }

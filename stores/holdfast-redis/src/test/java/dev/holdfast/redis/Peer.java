@@ -78,22 +78,22 @@ final class Peer implements AutoCloseable {
     return new ResourceId(ResourceKind.LOCK, name);
   }
 
-  static Request waiting(String id, String name) {
+  static Request waitingRequest(String id, String name) {
     return new Request(
         new RequestId(id), lock(name), true, false, Optional.empty(), "thread-" + id, "");
   }
 
-  static Request once(String id, String name) {
+  static Request tryOnceRequest(String id, String name) {
     return new Request(
         new RequestId(id), lock(name), false, false, Optional.empty(), "thread-" + id, "");
   }
 
-  static Request fair(String id, String name) {
+  static Request fairRequest(String id, String name) {
     return new Request(
         new RequestId(id), lock(name), true, true, Optional.empty(), "thread-" + id, "");
   }
 
-  static Request leased(String id, String name, Duration lease) {
+  static Request leasedRequest(String id, String name, Duration lease) {
     return new Request(
         new RequestId(id), lock(name), true, false, Optional.of(lease), "thread-" + id, "");
   }

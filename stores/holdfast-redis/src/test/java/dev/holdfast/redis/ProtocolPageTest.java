@@ -63,15 +63,15 @@ class ProtocolPageTest {
     billing.request(request("Ab3dE6gH.7", "worker-3", "nightly run"));
     reports.request(request("Xy9zW2vU.3", "main", ""));
     await().until(() -> billing.log.count(Event.OthersWait.class) == 1);
-    billing.request(units("Ab3dE6gH.8", Peer.lock("report"), 1, "worker-3"));
-    reports.request(units("Xy9zW2vU.4", Peer.lock("report"), 1, "main"));
+    billing.request(unitsRequest("Ab3dE6gH.8", Peer.lock("report"), 1, "worker-3"));
+    reports.request(unitsRequest("Xy9zW2vU.4", Peer.lock("report"), 1, "main"));
     ResourceId printers = new ResourceId(ResourceKind.SEMAPHORE, "printers");
     RequestId change = new RequestId("Ab3dE6gH.9");
     Peer.get(
         billing
             .session()
             .changePermits(new PermitsChange(change, printers, PermitsChange.Action.SET, 5)));
-    reports.request(units("Xy9zW2vU.5", printers, 3, "main"));
+    reports.request(unitsRequest("Xy9zW2vU.5", printers, 3, "main"));
     prepareLatch(billing, reports);
     List<Step> steps = steps();
     assertThat(steps).hasSizeGreaterThan(10);
@@ -114,7 +114,7 @@ class ProtocolPageTest {
         new RequestId(id), Peer.lock("orders"), true, false, Optional.empty(), thread, note);
   }
 
-  private static Request units(String id, ResourceId resource, int units, String thread) {
+  private static Request unitsRequest(String id, ResourceId resource, int units, String thread) {
     return new Request(
         new RequestId(id), resource, units, true, false, Optional.empty(), thread, "");
   }

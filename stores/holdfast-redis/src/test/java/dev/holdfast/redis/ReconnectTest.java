@@ -2,8 +2,8 @@ package dev.holdfast.redis;
 
 import static dev.holdfast.redis.Peer.get;
 import static dev.holdfast.redis.Peer.lock;
-import static dev.holdfast.redis.Peer.once;
-import static dev.holdfast.redis.Peer.waiting;
+import static dev.holdfast.redis.Peer.tryOnceRequest;
+import static dev.holdfast.redis.Peer.waitingRequest;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -80,14 +80,14 @@ class ReconnectTest {
 
   @Test
   void cutConnection_isReplaced_andTheSessionVerified() throws Exception {
-    Granted before = (Granted) peer.request(waiting("r1", "n"));
+    Granted before = (Granted) peer.request(waitingRequest("r1", "n"));
     proxy.cut();
     peer.awaitEvents(Event.Attached.class, 1);
     assertThat(peer.log.events().get(0)).isEqualTo(new Event.Detached());
     Event.Attached attached = (Event.Attached) peer.log.events().get(1);
     assertThat(attached.processChanged()).isFalse();
     assertThat(attached.missing()).isEmpty();
-    assertThat(peer.request(waiting("r1", "n"))).isEqualTo(before);
+    assertThat(peer.request(waitingRequest("r1", "n"))).isEqualTo(before);
   }
 
   @Test
@@ -98,7 +98,7 @@ class ReconnectTest {
     List<CompletionStage<?>> calls =
         List.of(
             peer.session().renew(),
-            peer.session().request(waiting("r1", "n")),
+            peer.session().request(waitingRequest("r1", "n")),
             peer.session().release(lock("n"), new RequestId("r1")),
             peer.session().settle(lock("n"), new RequestId("r1"), Duration.ofSeconds(1)),
             peer.store().openSession(0, Peer.TTL, peer.log),
@@ -113,17 +113,17 @@ class ReconnectTest {
     }
     proxy.restore();
     peer.awaitEvents(Event.Attached.class, 1);
-    assertThat(peer.request(waiting("r1", "n"))).isInstanceOf(Granted.class);
+    assertThat(peer.request(waitingRequest("r1", "n"))).isInstanceOf(Granted.class);
   }
 
   @Test
   void replyLostOnDisconnect_isRecoveredByRetrying() throws Exception {
     proxy.dropReply(MessageMatcher.containing("req-1"), AfterDrop.CUT);
-    assertThatThrownBy(() -> peer.request(waiting("req-1", "n")))
+    assertThatThrownBy(() -> peer.request(waitingRequest("req-1", "n")))
         .isInstanceOf(StoreUnavailableException.class);
     peer.awaitEvents(Event.Attached.class, 1);
     long held = holderSequence("n");
-    Granted granted = (Granted) peer.request(waiting("req-1", "n"));
+    Granted granted = (Granted) peer.request(waitingRequest("req-1", "n"));
     assertThat(granted.grant().sequence()).isEqualTo(held);
     proxy.dropReply(MessageMatcher.containing("req-1"), AfterDrop.CUT);
     assertThatThrownBy(() -> peer.release("req-1", "n"))
@@ -142,22 +142,22 @@ class ReconnectTest {
   @Test
   void grantMessageLostOnDisconnect_isRecoveredByPolling() throws Exception {
     try (Peer holder = Peer.connect(server.uri(), "b")) {
-      holder.request(waiting("r0", "n"));
-      assertThat(peer.request(waiting("r1", "n"))).isInstanceOf(Queued.class);
+      holder.request(waitingRequest("r0", "n"));
+      assertThat(peer.request(waitingRequest("r1", "n"))).isInstanceOf(Queued.class);
       proxy.refuse();
       proxy.cut();
       peer.awaitEvents(Event.Detached.class, 1);
       holder.release("r0", "n");
       proxy.restore();
       peer.awaitEvents(Event.Attached.class, 1);
-      assertThat(peer.request(waiting("r1", "n"))).isInstanceOf(Granted.class);
+      assertThat(peer.request(waitingRequest("r1", "n"))).isInstanceOf(Granted.class);
       assertThat(peer.log.grants()).isEmpty();
     }
   }
 
   @Test
   void lostRevocationMessage_isDeliveredOnReattach() throws Exception {
-    Granted granted = (Granted) peer.request(waiting("r1", "n"));
+    Granted granted = (Granted) peer.request(waitingRequest("r1", "n"));
     proxy.refuse();
     proxy.cut();
     peer.awaitEvents(Event.Detached.class, 1);
@@ -177,8 +177,8 @@ class ReconnectTest {
     try (Peer holder = Peer.connect(server.uri(), "b")) {
       proxy.cut();
       peer.awaitEvents(Event.Attached.class, 1);
-      holder.request(waiting("r0", "n"));
-      peer.request(waiting("r1", "n"));
+      holder.request(waitingRequest("r0", "n"));
+      peer.request(waitingRequest("r1", "n"));
       holder.release("r0", "n");
       peer.awaitEvents(Event.Granted.class, 1);
     }
@@ -191,7 +191,8 @@ class ReconnectTest {
       proxy.blackHole();
       List<CompletableFuture<?>> calls = new ArrayList<>();
       for (int i = 0; i < 100; i++) {
-        calls.add(shortTimeout.session().request(waiting("r" + i, "n")).toCompletableFuture());
+        calls.add(
+            shortTimeout.session().request(waitingRequest("r" + i, "n")).toCompletableFuture());
       }
       for (CompletableFuture<?> call : calls) {
         assertThatThrownBy(() -> get(call))
@@ -201,7 +202,8 @@ class ReconnectTest {
       await().until(() -> proxy.connectionsAccepted() > connections);
       proxy.restore();
       shortTimeout.awaitEvents(Event.Attached.class, 1);
-      assertThat(shortTimeout.requestWithRetry(waiting("r0", "n"))).isInstanceOf(Granted.class);
+      assertThat(shortTimeout.requestWithRetry(waitingRequest("r0", "n")))
+          .isInstanceOf(Granted.class);
     }
   }
 
@@ -222,8 +224,8 @@ class ReconnectTest {
   void disconnectedWaiter_isGrantedOnlyAfterReconnecting() throws Exception {
     try (Peer other = Peer.connect(server.uri(), "b");
         RawRedis raw = server.raw()) {
-      other.request(waiting("r1", "n"));
-      peer.request(waiting("r2", "n"));
+      other.request(waitingRequest("r1", "n"));
+      peer.request(waitingRequest("r2", "n"));
       proxy.refuse();
       proxy.cut();
       awaitSubscribers(raw, 1);
@@ -233,7 +235,7 @@ class ReconnectTest {
       assertThat(get(other.store().inspect(lock("n"))).holders()).isEmpty();
       proxy.restore();
       peer.awaitEvents(Event.Attached.class, 1);
-      assertThat(peer.request(waiting("r2", "n"))).isInstanceOf(Granted.class);
+      assertThat(peer.request(waitingRequest("r2", "n"))).isInstanceOf(Granted.class);
       assertThat(peer.log.grants()).isEmpty();
     }
   }
@@ -242,19 +244,19 @@ class ReconnectTest {
   void disconnectedWaiter_isOvertakenByANewRequest_andKeepsItsPosition() throws Exception {
     try (Peer other = Peer.connect(server.uri(), "b");
         RawRedis raw = server.raw()) {
-      other.request(waiting("r1", "n"));
-      peer.request(waiting("r2", "n"));
+      other.request(waitingRequest("r1", "n"));
+      peer.request(waitingRequest("r2", "n"));
       proxy.refuse();
       proxy.cut();
       awaitSubscribers(raw, 1);
       other.release("r1", "n");
 
-      Granted next = (Granted) other.request(once("r3", "n"));
+      Granted next = (Granted) other.request(tryOnceRequest("r3", "n"));
 
       assertThat(next.grant().othersWait()).isTrue();
       proxy.restore();
       peer.awaitEvents(Event.Attached.class, 1);
-      assertThat(((Queued) peer.request(waiting("r2", "n"))).place()).isEqualTo(1);
+      assertThat(((Queued) peer.request(waitingRequest("r2", "n"))).place()).isEqualTo(1);
       other.release("r3", "n");
       peer.awaitEvents(Event.Granted.class, 1);
     }
@@ -271,7 +273,7 @@ class ReconnectTest {
   @Test
   void pausedServer_sessionReattachesAfterResume() throws Exception {
     try (Peer shortTtl = Peer.connect(uri(LONG_TIMEOUT), "short-ttl", SHORT_TTL)) {
-      shortTtl.request(waiting("r1", "n"));
+      shortTtl.request(waitingRequest("r1", "n"));
       server.pause();
       try {
         assertThatThrownBy(() -> get(shortTtl.session().renew()))
@@ -286,25 +288,25 @@ class ReconnectTest {
 
   @Test
   void attachWithALostReply_isRetried() throws Exception {
-    peer.request(waiting("r1", "n"));
+    peer.request(waitingRequest("r1", "n"));
     // The first request that names the session subscribes, the second one attaches.
     FaultTrap lost =
         proxy.dropReply(MessageMatcher.containing(peer.session().id()).nth(2), AfterDrop.CUT);
     proxy.cut();
     lost.awaitTriggered(Duration.ofSeconds(10));
     peer.awaitEvents(Event.Attached.class, 1);
-    assertThat(peer.request(waiting("r1", "n"))).isInstanceOf(Granted.class);
+    assertThat(peer.request(waitingRequest("r1", "n"))).isInstanceOf(Granted.class);
     assertThat(peer.log.count(Event.Attached.class)).isEqualTo(1);
   }
 
   @Test
   void rapidDisconnects_leaveTheSessionAttached() throws Exception {
-    peer.request(waiting("r1", "n"));
+    peer.request(waitingRequest("r1", "n"));
     for (int i = 0; i < 20; i++) {
       await().until(() -> proxy.connectionsOpen() > 0);
       proxy.cut();
     }
-    assertThat(peer.requestWithRetry(waiting("r1", "n"))).isInstanceOf(Granted.class);
+    assertThat(peer.requestWithRetry(waitingRequest("r1", "n"))).isInstanceOf(Granted.class);
     assertThat(peer.log.count(Event.Gone.class)).isZero();
     // The request can succeed before the listener receives the last attach event.
     await()
@@ -312,7 +314,7 @@ class ReconnectTest {
   }
 
   @Test
-  void sessionThatEndedWhileDisconnected_isReportedGone() throws Exception {
+  void sessionThatEndedWhileDisconnected_isReportedAsEnded() throws Exception {
     proxy.refuse();
     proxy.cut();
     peer.awaitEvents(Event.Detached.class, 1);
@@ -322,7 +324,7 @@ class ReconnectTest {
     proxy.restore();
     peer.awaitEvents(Event.Gone.class, 1);
     assertThat(peer.log.count(Event.Attached.class)).isZero();
-    assertThat(peer.request(waiting("r1", "n"))).isEqualTo(new RequestAnswer.Gone());
+    assertThat(peer.request(waitingRequest("r1", "n"))).isEqualTo(new RequestAnswer.Gone());
   }
 
   @Test

@@ -2,8 +2,8 @@ package dev.holdfast.redis;
 
 import static dev.holdfast.redis.Peer.get;
 import static dev.holdfast.redis.Peer.lock;
-import static dev.holdfast.redis.Peer.once;
-import static dev.holdfast.redis.Peer.waiting;
+import static dev.holdfast.redis.Peer.tryOnceRequest;
+import static dev.holdfast.redis.Peer.waitingRequest;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -60,37 +60,37 @@ class RedisStoreTest {
   }
 
   @Test
-  void request_free_isGrantedWithASequenceFromTheServerClock() throws Exception {
-    Granted granted = (Granted) a.request(waiting("r1", "n"));
+  void request_freeLock_isGrantedWithASequenceFromTheServerClock() throws Exception {
+    Granted granted = (Granted) a.request(waitingRequest("r1", "n"));
     assertThat(granted.grant().othersWait()).isFalse();
     assertThat(granted.grant().sequence())
         .isBetween(1_700_000_000_000_000L, 4_000_000_000_000_000L);
-    assertThat(a.request(waiting("r1", "n"))).isEqualTo(granted);
+    assertThat(a.request(waitingRequest("r1", "n"))).isEqualTo(granted);
   }
 
   @Test
-  void request_held_isQueuedAndTheHolderIsNotified() throws Exception {
-    a.request(waiting("r1", "n"));
-    Queued queued = (Queued) b.request(waiting("r2", "n"));
+  void request_heldLock_isQueuedAndTheHolderIsNotified() throws Exception {
+    a.request(waitingRequest("r1", "n"));
+    Queued queued = (Queued) b.request(waitingRequest("r2", "n"));
     assertThat(queued.place()).isEqualTo(1);
     assertThat(queued.checkAgainIn()).isBetween(Duration.ofSeconds(20), Peer.TTL);
     await().until(() -> a.log.events().contains(new Event.OthersWait(new RequestId("r1"))));
-    assertThat(((Granted) a.request(waiting("r1", "n"))).grant().othersWait()).isTrue();
+    assertThat(((Granted) a.request(waitingRequest("r1", "n"))).grant().othersWait()).isTrue();
   }
 
   @Test
-  void request_heldAndMayNotWait_isRefusedWithoutATrace() throws Exception {
-    a.request(waiting("r1", "n"));
-    assertThat(b.request(once("r2", "n"))).isEqualTo(new Refused());
+  void requestWithoutWaiting_heldLock_isRefusedAndLeavesNoKeys() throws Exception {
+    a.request(waitingRequest("r1", "n"));
+    assertThat(b.request(tryOnceRequest("r2", "n"))).isEqualTo(new Refused());
     a.release("r1", "n");
     assertOnlyPermanentKeys();
   }
 
   @Test
   void release_withWaiters_handsOffInFifoOrderByMessage() throws Exception {
-    Granted first = (Granted) a.request(waiting("r1", "n"));
-    b.request(waiting("r2", "n"));
-    b.request(waiting("r3", "n"));
+    Granted first = (Granted) a.request(waitingRequest("r1", "n"));
+    b.request(waitingRequest("r2", "n"));
+    b.request(waitingRequest("r3", "n"));
     assertThat(a.release("r1", "n")).isEqualTo(new ReleaseAnswer(Outcome.RELEASED, true));
     b.awaitEvents(Event.Granted.class, 1);
     Event.Granted second = b.log.grants().get(0);
@@ -109,29 +109,29 @@ class RedisStoreTest {
   }
 
   @Test
-  void release_ofAWaiter_leavesNoTrace() throws Exception {
-    a.request(waiting("r1", "n"));
-    b.request(waiting("r2", "n"));
+  void release_ofAWaiter_leavesNoKeys() throws Exception {
+    a.request(waitingRequest("r1", "n"));
+    b.request(waitingRequest("r2", "n"));
     assertThat(b.release("r2", "n")).isEqualTo(new ReleaseAnswer(Outcome.RELEASED, true));
-    assertThat(((Granted) a.request(waiting("r1", "n"))).grant().othersWait()).isFalse();
+    assertThat(((Granted) a.request(waitingRequest("r1", "n"))).grant().othersWait()).isFalse();
     assertThat(a.release("r1", "n")).isEqualTo(new ReleaseAnswer(Outcome.RELEASED, false));
     assertThat(b.log.grants()).isEmpty();
     assertOnlyPermanentKeys();
   }
 
   @Test
-  void request_leaseTimePassed_isGrantedToTheNextWithoutARelease() throws Exception {
-    a.request(Peer.leased("r1", "n", Duration.ofSeconds(3)));
-    Queued queued = (Queued) b.request(waiting("r2", "n"));
+  void request_holderLeaseExpired_isGrantedWithoutARelease() throws Exception {
+    a.request(Peer.leasedRequest("r1", "n", Duration.ofSeconds(3)));
+    Queued queued = (Queued) b.request(waitingRequest("r2", "n"));
     assertThat(queued.checkAgainIn()).isLessThanOrEqualTo(Duration.ofMillis(3_001));
-    await().until(() -> b.request(waiting("r2", "n")), Granted.class::isInstance);
+    await().until(() -> b.request(waitingRequest("r2", "n")), Granted.class::isInstance);
     assertThat(a.release("r1", "n")).isEqualTo(new ReleaseAnswer(Outcome.NOT_HOLDING, true));
   }
 
   @Test
   void settle_grantedFromTheQueue_setsTheLeaseTimeOnce() throws Exception {
-    a.request(waiting("r1", "n"));
-    b.request(waiting("r2", "n"));
+    a.request(waitingRequest("r1", "n"));
+    b.request(waitingRequest("r2", "n"));
     a.release("r1", "n");
     RequestId second = new RequestId("r2");
     Duration longLease = Duration.ofMinutes(1);
@@ -139,39 +139,39 @@ class RedisStoreTest {
         .isEqualTo(SettleAnswer.SETTLED);
     assertThat(get(b.session().settle(lock("n"), second, longLease)))
         .isEqualTo(SettleAnswer.SETTLED);
-    Queued queued = (Queued) a.request(waiting("r3", "n"));
+    Queued queued = (Queued) a.request(waitingRequest("r3", "n"));
     assertThat(queued.checkAgainIn()).isLessThanOrEqualTo(Duration.ofMillis(3_001));
-    await().until(() -> a.request(waiting("r3", "n")), Granted.class::isInstance);
+    await().until(() -> a.request(waitingRequest("r3", "n")), Granted.class::isInstance);
     assertThat(get(b.session().settle(lock("n"), second, longLease)))
         .isEqualTo(SettleAnswer.NOT_HOLDING);
   }
 
   @Test
   void close_session_releasesItsLocks() throws Exception {
-    a.request(waiting("r1", "n"));
+    a.request(waitingRequest("r1", "n"));
     get(a.session().close());
-    assertThat(b.request(once("r2", "n"))).isInstanceOf(Granted.class);
-    assertThat(a.request(waiting("r3", "m"))).isEqualTo(new RequestAnswer.Gone());
+    assertThat(b.request(tryOnceRequest("r2", "n"))).isInstanceOf(Granted.class);
+    assertThat(a.request(waitingRequest("r3", "m"))).isEqualTo(new RequestAnswer.Gone());
     assertThat(get(a.session().renew())).isEqualTo(RenewAnswer.GONE);
     assertThat(a.log.count(Event.Gone.class)).isZero();
   }
 
   @Test
-  void renew_sessionRemovedInTheStore_isReportedGoneOnce() throws Exception {
+  void renew_sessionRemovedFromTheStore_reportsSessionEndOnce() throws Exception {
     try (RawRedis raw = server.raw()) {
       assertThat(get(a.session().renew())).isEqualTo(RenewAnswer.RENEWED);
       raw.command("HDEL", "{hf:0}:s", a.session().id());
     }
     assertThat(get(a.session().renew())).isEqualTo(RenewAnswer.GONE);
-    assertThat(a.request(waiting("r1", "n"))).isEqualTo(new RequestAnswer.Gone());
+    assertThat(a.request(waitingRequest("r1", "n"))).isEqualTo(new RequestAnswer.Gone());
     a.awaitEvents(Event.Gone.class, 1);
     assertThat(a.log.count(Event.Gone.class)).isEqualTo(1);
   }
 
   @Test
   void inspect_showsHolderAndQueue() throws Exception {
-    Granted granted = (Granted) a.request(waiting("r1", "n"));
-    b.request(waiting("r2", "n"));
+    Granted granted = (Granted) a.request(waitingRequest("r1", "n"));
+    b.request(waitingRequest("r2", "n"));
     LockView view = get(a.store().inspect(lock("n")));
     assertThat(view.name()).isEqualTo("n");
     assertThat(view.holders()).hasSize(1);

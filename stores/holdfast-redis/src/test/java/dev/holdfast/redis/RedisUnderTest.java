@@ -209,11 +209,11 @@ public abstract sealed class RedisUnderTest implements StoreUnderTest {
         Object text = raw.command("GET", key);
         String holder = text == null ? "" : text.toString().split(" ", 6)[4];
         yield holder.isEmpty()
-            ? hasOnlyDeadSharers(raw, tag + "w:" + name, live)
+            ? hasOnlyDeadSharedHolders(raw, tag + "w:" + name, live)
             : !live.contains(holder);
       }
-      case "w", "h" -> hasOnlyDeadSharers(raw, tag + "w:" + name, live);
-      case "mw", "mh" -> hasOnlyDeadSharers(raw, tag + "mw:" + name, live);
+      case "w", "h" -> hasOnlyDeadSharedHolders(raw, tag + "w:" + name, live);
+      case "mw", "mh" -> hasOnlyDeadSharedHolders(raw, tag + "mw:" + name, live);
       case "d" -> hasEnded(raw, key);
       case "dw" -> awaiting(raw, key, live) == 0;
       default -> false;
@@ -254,11 +254,11 @@ public abstract sealed class RedisUnderTest implements StoreUnderTest {
         .toList();
   }
 
-  private static boolean hasOnlyDeadSharers(RawRedis raw, String waiters, List<String> live) {
+  private static boolean hasOnlyDeadSharedHolders(RawRedis raw, String waiters, List<String> live) {
     List<?> table = (List<?>) raw.command("HGETALL", waiters);
     for (int i = 0; i < table.size(); i += 2) {
-      String[] words = table.get(i + 1).toString().split(" ", 3);
-      if (!table.get(i).equals("#") && (!words[0].equals("h") || live.contains(words[1]))) {
+      String[] fields = table.get(i + 1).toString().split(" ", 3);
+      if (!table.get(i).equals("#") && (!fields[0].equals("h") || live.contains(fields[1]))) {
         return false;
       }
     }

@@ -54,17 +54,17 @@ class RedissonLayoutTest {
   @AutoClose private final TcpProxy proxy = TcpProxy.to(server.host(), server.port());
   private final String uri = "redis://127.0.0.1:" + proxy.port() + OPTIONS;
 
-  private void redissonLocks() {
+  private void lockAsRedisson() {
     raw.command("HSET", "n", OWNER, "1");
     raw.command("PEXPIRE", "n", "600000");
   }
 
-  private void redissonUnlocks() {
+  private void unlockAsRedisson() {
     raw.command("DEL", "n");
     raw.command("PUBLISH", "redisson_lock__channel:{n}", "0");
   }
 
-  private long expiry() {
+  private long hashTtlMillis() {
     return (Long) raw.command("PTTL", "n");
   }
 
@@ -81,7 +81,7 @@ class RedissonLayoutTest {
       await().atMost(WAIT).until(() -> client.inspect("n").isEmpty());
     }
     assertThat(raw.command("GET", "n")).isEqualTo("data");
-    assertThat(expiry()).isEqualTo(-1);
+    assertThat(hashTtlMillis()).isEqualTo(-1);
   }
 
   @Test
@@ -113,20 +113,20 @@ class RedissonLayoutTest {
   }
 
   @Test
-  void leaseTime_capsTheHash_andStartsAfterRedissonsRelease() throws Exception {
+  void leaseTime_capsTheHashTtl_andStartsAfterRedissonReleases() throws Exception {
     try (LockClient client = LockClient.connect(uri + "&ttl=10m")) {
       DistributedLock lock = client.lock("n").leaseTime(Duration.ofMinutes(1));
       try (Lease lease = lock.acquire(WAIT)) {
-        await().atMost(WAIT).until(() -> expiry() <= 60_000);
+        await().atMost(WAIT).until(() -> hashTtlMillis() <= 60_000);
       }
-      redissonLocks();
+      lockAsRedisson();
       CompletableFuture<Lease> waiting = lock.acquireAsync(WAIT);
       await().atMost(WAIT).until(() -> lock.inspect().queue().size() == 1);
       assertThat((String) raw.command("GET", "{hf:0}:l:n")).startsWith("- 0000000000000");
-      redissonUnlocks();
+      unlockAsRedisson();
       try (Lease lease = waiting.get()) {
-        await().atMost(WAIT).until(() -> expiry() <= 60_000);
-        assertThat(expiry()).isGreaterThan(lease.remaining().toMillis());
+        await().atMost(WAIT).until(() -> hashTtlMillis() <= 60_000);
+        assertThat(hashTtlMillis()).isGreaterThan(lease.remaining().toMillis());
       }
     }
   }
@@ -141,39 +141,41 @@ class RedissonLayoutTest {
     try (LockClient operator = LockClient.connect(uri)) {
       assertThat(operator.revoke("n", 1, RevokeMode.HOLDER, WAIT))
           .isEqualTo(RevokeOutcome.NOT_HELD);
-      assertThat(expiry()).isGreaterThan(3_000_000);
+      assertThat(hashTtlMillis()).isGreaterThan(3_000_000);
       assertThat(operator.revoke("n", token, RevokeMode.HOLDER, WAIT))
           .isEqualTo(RevokeOutcome.RELEASED);
     }
-    assertThat(expiry()).isEqualTo(-2);
+    assertThat(hashTtlMillis()).isEqualTo(-2);
   }
 
   @Test
   void nativeGrantLostDuringTheWait_isNotGranted() throws Exception {
     try (Peer peer = Peer.connect(uri, "a");
         Peer other = Peer.connect(server.uri() + Peer.LONG_TIMEOUT, "b")) {
-      redissonLocks();
-      assertThat(peer.request(Peer.waiting("r1", "n"))).isInstanceOf(RequestAnswer.Queued.class);
-      other.request(Peer.waiting("r2", "n"));
+      lockAsRedisson();
+      assertThat(peer.request(Peer.waitingRequest("r1", "n")))
+          .isInstanceOf(RequestAnswer.Queued.class);
+      other.request(Peer.waitingRequest("r2", "n"));
       other.release("r1", "n");
-      redissonUnlocks();
-      assertThat(peer.request(Peer.waiting("r1", "n"))).isInstanceOf(RequestAnswer.Queued.class);
-      await().atMost(WAIT).until(() -> expiry() == -2);
+      unlockAsRedisson();
+      assertThat(peer.request(Peer.waitingRequest("r1", "n")))
+          .isInstanceOf(RequestAnswer.Queued.class);
+      await().atMost(WAIT).until(() -> hashTtlMillis() == -2);
     }
   }
 
   @Test
-  void delayedAcquire_leavesTheNextHoldersHash() throws Exception {
+  void delayedAcquire_doesNotOverwriteTheNextHolder() throws Exception {
     try (Peer peer = Peer.connect(uri, "a")) {
       // Loads the script.
-      peer.request(Peer.once("r0", "other"));
+      peer.request(Peer.tryOnceRequest("r0", "other"));
       HeldRequest delayed = proxy.hold(MessageMatcher.containing("holdfast hf r1"));
-      peer.session().request(Peer.waiting("r1", "n"));
+      peer.session().request(Peer.waitingRequest("r1", "n"));
       delayed.awaitIntercepted(WAIT);
       proxy.cut();
-      peer.requestWithRetry(Peer.waiting("r1", "n"));
+      peer.requestWithRetry(Peer.waitingRequest("r1", "n"));
       peer.release("r1", "n");
-      peer.request(Peer.once("r2", "n"));
+      peer.request(Peer.tryOnceRequest("r2", "n"));
       long reads = raw.commandStats().get("pttl");
       delayed.release();
       await().atMost(WAIT).until(() -> raw.commandStats().get("pttl") > reads);
@@ -193,7 +195,7 @@ class RedissonLayoutTest {
           .until(
               () -> {
                 proxy.cut();
-                return expiry() == -2;
+                return hashTtlMillis() == -2;
               });
       assertThat(lease.isHeld()).isFalse();
     }
@@ -206,12 +208,12 @@ class RedissonLayoutTest {
       int start = text.indexOf("ACL SETUSER holdfast ");
       raw.command(text.substring(start, text.indexOf("```", start)).trim().split("\\s+"));
     }
-    redissonLocks();
+    lockAsRedisson();
     try (LockClient client = LockClient.connect(uri.replace("//", "//holdfast:SECRET@"));
         Lease lease = client.lock("lock:7").acquire(WAIT)) {
       assertThat(client.list("*")).extracting(LockSummary::name).containsExactly("lock:7");
       assertThat(client.diagnose())
-          .noneMatch(found -> found.status() == StoreFinding.Status.FAILED);
+          .noneMatch(finding -> finding.status() == StoreFinding.Status.FAILED);
       assertThatThrownBy(() -> client.lock("n").lock()).hasMessageContaining("NOPERM");
       await().atMost(WAIT).until(() -> raw.command("EXISTS", "{hf:0}:l:n").equals(0L));
     }
@@ -221,7 +223,7 @@ class RedissonLayoutTest {
   void forceUnlock_isNoticedWithoutARenewal() throws Exception {
     try (LockClient client = LockClient.connect(uri + "&ttl=1h")) {
       Lease early = client.lock("n").acquire(WAIT);
-      redissonUnlocks();
+      unlockAsRedisson();
       await().atMost(WAIT).until(() -> !early.isHeld() && subscribers() == 0);
 
       raw.command("CONFIG", "RESETSTAT");
@@ -230,7 +232,7 @@ class RedissonLayoutTest {
           .atMost(WAIT)
           .until(() -> subscribers() == 1 && raw.commandStats().containsKey("hgetall"));
       assertThat(late.isHeld()).isTrue();
-      redissonUnlocks();
+      unlockAsRedisson();
       await().atMost(WAIT).until(() -> !late.isHeld() && subscribers() == 0);
     }
   }

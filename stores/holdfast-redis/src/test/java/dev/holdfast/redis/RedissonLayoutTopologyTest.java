@@ -27,7 +27,7 @@ class RedissonLayoutTopologyTest {
 
   private static final String NAME = "orders";
 
-  private static long expiry(RedisServer server) {
+  private static long hashTtlMillis(RedisServer server) {
     try (RawRedis raw = server.raw()) {
       return (Long) raw.command("PTTL", NAME);
     }
@@ -39,19 +39,20 @@ class RedissonLayoutTopologyTest {
         .atMost(WAIT)
         .ignoreExceptions()
         .until(() -> Peer.get(peer.session().renew()) == RenewAnswer.RENEWED);
-    assertThat(expiry(primary)).isGreaterThan(120_000);
+    assertThat(hashTtlMillis(primary)).isGreaterThan(120_000);
   }
 
   @Test
   void sentinel_keepsTheHashThroughAFailover() throws Exception {
     try (RedisSentinel group = RedisSentinel.builder().downAfter(TTL).start();
         Peer peer = Peer.connect(group.uri() + OPTIONS, "a", TTL)) {
-      assertThat(peer.request(Peer.once("r1", NAME))).isInstanceOf(RequestAnswer.Granted.class);
+      assertThat(peer.request(Peer.tryOnceRequest("r1", NAME)))
+          .isInstanceOf(RequestAnswer.Granted.class);
       RedisServer promoted = group.failOver();
       peer.awaitEvents(SessionLog.Event.Attached.class, 1);
       assertRenewsOn(promoted, peer);
       peer.release("r1", NAME);
-      assertThat(expiry(promoted)).isEqualTo(-2);
+      assertThat(hashTtlMillis(promoted)).isEqualTo(-2);
     }
   }
 
@@ -59,12 +60,13 @@ class RedissonLayoutTopologyTest {
   void cluster_followsTheHash_andWaitsForTheReplicasOfItsPrimary() throws Exception {
     try (RedisCluster cluster = RedisCluster.builder().replicas(1).nodeTimeout(WAIT).start();
         Peer peer = Peer.connect(cluster.uri() + OPTIONS, "a", TTL)) {
-      assertThat(peer.request(Peer.once("r1", NAME))).isInstanceOf(RequestAnswer.Granted.class);
+      assertThat(peer.request(Peer.tryOnceRequest("r1", NAME)))
+          .isInstanceOf(RequestAnswer.Granted.class);
       RedisServer source = cluster.primaryOf(NAME).orElseThrow();
       RedisServer target = cluster.primaryOf("{hf:15.2}").orElseThrow();
-      var move = cluster.slotMigration(NAME, source, target).begin();
+      var migration = cluster.slotMigration(NAME, source, target).begin();
       assertRenewsOn(source, peer);
-      move.complete();
+      migration.complete();
       assertRenewsOn(target, peer);
 
       RedisServer promoted = cluster.replicasOf(target).get(0);
@@ -75,10 +77,10 @@ class RedissonLayoutTopologyTest {
       assertThatThrownBy(() -> Peer.get(peer.session().renew()))
           .hasMessageContaining("minReplicas=1");
       assertThat(peer.release("r1", NAME).outcome()).isEqualTo(ReleaseAnswer.Outcome.RELEASED);
-      assertThatThrownBy(() -> peer.request(Peer.once("r2", NAME)))
+      assertThatThrownBy(() -> peer.request(Peer.tryOnceRequest("r2", NAME)))
           .hasMessageContaining("minReplicas=1");
       peer.release("r2", NAME);
-      assertThat(expiry(promoted)).isEqualTo(-2);
+      assertThat(hashTtlMillis(promoted)).isEqualTo(-2);
     }
   }
 }

@@ -1,7 +1,7 @@
 package dev.holdfast.redis;
 
-import static dev.holdfast.redis.Peer.once;
-import static dev.holdfast.redis.Peer.waiting;
+import static dev.holdfast.redis.Peer.tryOnceRequest;
+import static dev.holdfast.redis.Peer.waitingRequest;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -105,7 +105,7 @@ class RefusalTest {
       for (String login :
           List.of(":p%25w+d%2F%40%3A%3F", "default:p%25w+d%2F%40%3A%3F", "app:s3cret")) {
         try (Peer peer = Peer.connect("redis://" + login + "@" + address, "a")) {
-          assertThat(peer.request(waiting("r-" + login.length(), "n" + login.length())))
+          assertThat(peer.request(waitingRequest("r-" + login.length(), "n" + login.length())))
               .isInstanceOf(Granted.class);
           assertThat(peer.store().address()).isEqualTo("redis://" + address);
         }
@@ -137,16 +137,16 @@ class RefusalTest {
               .formatted(server.host(), server.port(), protocol);
       try (Peer a = Peer.connect(uri, "a");
           Peer b = Peer.connect(uri, "b")) {
-        a.request(waiting("r1", "n"));
-        b.request(waiting("r2", "n"));
-        b.request(waiting("r2", "n"));
+        a.request(waitingRequest("r1", "n"));
+        b.request(waitingRequest("r2", "n"));
+        b.request(waitingRequest("r2", "n"));
         a.release("r1", "n");
         b.awaitEvents(Event.Granted.class, 1);
         Peer.get(b.session().settle(Peer.lock("n"), new RequestId("r2"), Peer.TTL));
         Peer.get(b.session().renew());
         Peer.get(b.store().inspect(Peer.lock("n")));
         Peer.get(b.session().close());
-        assertThat(a.request(once("r3", "n"))).isInstanceOf(Granted.class);
+        assertThat(a.request(tryOnceRequest("r3", "n"))).isInstanceOf(Granted.class);
       }
       try (RawRedis raw = server.raw()) {
         assertThat((List<?>) raw.command("ACL", "LOG")).isEmpty();
@@ -163,7 +163,7 @@ class RefusalTest {
             .start()) {
       String uri = "redis://holdfast:s3cret@%s:%d".formatted(server.host(), server.port());
       try (Peer a = Peer.connect(uri, "a")) {
-        assertThat(a.request(waiting("r1", "n"))).isInstanceOf(Granted.class);
+        assertThat(a.request(waitingRequest("r1", "n"))).isInstanceOf(Granted.class);
       }
     }
   }
@@ -177,8 +177,8 @@ class RefusalTest {
             .start()) {
       String uri = "redis://holdfast:s3cret@%s:%d".formatted(server.host(), server.port());
       try (Peer a = Peer.connect(uri, "a")) {
-        a.request(waiting("r1", "n"));
-        assertThatThrownBy(() -> a.request(waiting("r2", "n")))
+        a.request(waitingRequest("r1", "n"));
+        assertThatThrownBy(() -> a.request(waitingRequest("r2", "n")))
             .isInstanceOf(StoreRefusedException.class)
             .hasMessageContaining("(SETRANGE in formats.lua:")
             .hasMessageContaining("docs/protocol/redis.md");
@@ -191,9 +191,9 @@ class RefusalTest {
     try (RedisServer server = RedisServer.start(version.assumeAvailable());
         Peer a = Peer.connect(server.uri(), "a");
         RawRedis raw = server.raw()) {
-      a.request(waiting("r1", "n"));
+      a.request(waitingRequest("r1", "n"));
       raw.command("CONFIG", "SET", "maxmemory", "1");
-      assertThatThrownBy(() -> a.request(waiting("r2", "m")))
+      assertThatThrownBy(() -> a.request(waitingRequest("r2", "m")))
           .isInstanceOf(StoreRefusedException.class)
           .hasMessageContaining("OOM")
           .hasMessageContaining("give it more memory");
@@ -209,7 +209,7 @@ class RefusalTest {
         Peer a = Peer.connect(server.uri(), "a");
         RawRedis raw = server.raw()) {
       raw.command("LPUSH", "{hf:0}:l:n", "x");
-      assertThatThrownBy(() -> a.request(waiting("r1", "n")))
+      assertThatThrownBy(() -> a.request(waitingRequest("r1", "n")))
           .isInstanceOf(StoreRefusedException.class)
           .hasMessageContaining("WRONGTYPE")
           .hasMessageContaining("{hf:0}:l:n")
@@ -227,7 +227,7 @@ class RefusalTest {
           .isInstanceOf(StoreRefusedException.class)
           .hasMessageContaining("'{hf:0}:v' is '2'");
       try (Peer other = Peer.connect(server.uri() + "?prefix=other", "b")) {
-        assertThat(other.request(waiting("r1", "n"))).isInstanceOf(Granted.class);
+        assertThat(other.request(waitingRequest("r1", "n"))).isInstanceOf(Granted.class);
       }
       assertThat(raw.command("GET", "{hf:0}:v")).isEqualTo("2");
       assertThat(raw.command("GET", "{other:0}:v")).isEqualTo("1");
@@ -235,11 +235,11 @@ class RefusalTest {
   }
 
   @Test
-  void database_isSelected_andAMissingOneRefused() throws Exception {
+  void database_isSelected_andUnknownDatabaseIsRefused() throws Exception {
     try (RedisServer server = RedisServer.start(version.assumeAvailable());
         RawRedis raw = server.raw()) {
       try (Peer peer = Peer.connect(server.uri() + "/5", "a")) {
-        peer.request(waiting("r1", "n"));
+        peer.request(waitingRequest("r1", "n"));
       }
       assertThat(raw.command("DBSIZE")).isEqualTo(0L);
       raw.command("SELECT", "5");
@@ -261,10 +261,10 @@ class RefusalTest {
           .hasMessageContaining("is a replica now");
       raw.command("REPLICAOF", "NO", "ONE");
       try (Peer a = Peer.connect(replica.uri(), "a")) {
-        Granted granted = (Granted) a.request(waiting("r1", "n"));
+        Granted granted = (Granted) a.request(waitingRequest("r1", "n"));
         a.log.setKnown(new Known(new RequestId("r1"), Peer.lock("n"), true));
         raw.command("REPLICAOF", primary.host(), Integer.toString(primary.port()));
-        assertThatThrownBy(() -> a.request(waiting("r2", "m")))
+        assertThatThrownBy(() -> a.request(waitingRequest("r2", "m")))
             .isInstanceOf(StoreUnavailableException.class);
         a.awaitEvents(Event.Detached.class, 1);
         await().until(() -> raw.info("replication").get("master_link_status").equals("up"));
@@ -273,7 +273,7 @@ class RefusalTest {
         Event.Attached attached = (Event.Attached) a.log.events().get(a.log.events().size() - 1);
         assertThat(attached.processChanged()).isTrue();
         assertThat(attached.missing()).hasSize(1);
-        Granted after = (Granted) a.request(waiting("r3", "n"));
+        Granted after = (Granted) a.request(waitingRequest("r3", "n"));
         assertThat(after.grant().sequence()).isGreaterThan(granted.grant().sequence());
       }
     }
@@ -286,7 +286,7 @@ class RefusalTest {
         RawRedis raw = server.raw()) {
       assertThat(raw.command("CLIENT", "LIST").toString())
           .contains(" name=holdfast:name_with_sp_ces ");
-      peer.request(waiting("r1", "n"));
+      peer.request(waitingRequest("r1", "n"));
       assertThat(Peer.get(peer.store().inspect(Peer.lock("n"))).holders().get(0).party().client())
           .isEqualTo("name with späces");
     }

@@ -1,7 +1,7 @@
 package dev.holdfast.redis;
 
-import static dev.holdfast.redis.Peer.once;
-import static dev.holdfast.redis.Peer.waiting;
+import static dev.holdfast.redis.Peer.tryOnceRequest;
+import static dev.holdfast.redis.Peer.waitingRequest;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -34,10 +34,10 @@ class ReplicaSubscriberTest {
         RawRedis raw = primary.raw();
         RawRedis subscriber = replica.raw()) {
       await().until(() -> raw.command("WAIT", "1", "1000").equals(1L));
-      holder.request(waiting("r1", "n"));
+      holder.request(waitingRequest("r1", "n"));
       String channel;
       try (Peer waiter = Peer.connect(primary.uri(), "waiter")) {
-        waiter.request(waiting("r2", "n"));
+        waiter.request(waitingRequest("r2", "n"));
         channel = "{hf:0}:c:" + waiter.session().id();
       }
       await()
@@ -50,7 +50,7 @@ class ReplicaSubscriberTest {
       raw.command("PUBLISH", channel, "last");
       assertThat(subscriber.awaitPush(Duration.ofSeconds(10)).orElseThrow().get(2))
           .isEqualTo("last");
-      assertThat(holder.request(once("r3", "n"))).isInstanceOf(Granted.class);
+      assertThat(holder.request(tryOnceRequest("r3", "n"))).isInstanceOf(Granted.class);
     }
   }
 }

@@ -111,7 +111,7 @@ class ReplicasTest {
    * Whether a lease is valid beyond {@code nanos}. A pause of this thread cannot cause a false
    * positive.
    */
-  private static boolean outlasts(Lease lease, long nanos) {
+  private static boolean isValidBeyond(Lease lease, long nanos) {
     long nowNanos = System.nanoTime();
     Duration left = lease.remaining();
     return !left.isZero() && nowNanos + left.toNanos() - nanos > 0;
@@ -179,11 +179,11 @@ class ReplicasTest {
     Peer peer = register(Peer.connect(primary.uri() + "?minReplicas=1&minReplicasTimeout=3s", "a"));
     Peer.get(peer.session().renew());
     replica.pause();
-    var first = peer.session().request(Peer.waiting("r1", "k")).toCompletableFuture();
+    var first = peer.session().request(Peer.waitingRequest("r1", "k")).toCompletableFuture();
     // The second call starts later, so that it has time left when the first has timed out.
     var second =
         CompletableFuture.supplyAsync(
-                () -> Peer.waiting("r1", "k"),
+                () -> Peer.waitingRequest("r1", "k"),
                 CompletableFuture.delayedExecutor(2, TimeUnit.SECONDS, threads))
             .thenCompose(peer.session()::request);
     assertRefused(first, "minReplicas=1");
@@ -274,7 +274,7 @@ class ReplicasTest {
         .atMost(TIMEOUT)
         .until(
             () -> {
-              assertThat(outlasts(lease, deadline)).isFalse();
+              assertThat(isValidBeyond(lease, deadline)).isFalse();
               return !lease.isHeld();
             });
   }
@@ -287,7 +287,7 @@ class ReplicasTest {
     long deadline = deadlineNanos(lease);
     try (RawRedis raw = primary.raw()) {
       while (lease.isHeld()) {
-        assertThat(outlasts(lease, deadline)).isFalse();
+        assertThat(isValidBeyond(lease, deadline)).isFalse();
         raw.command("CLIENT", "KILL", "TYPE", "normal");
         raw.command("CLIENT", "KILL", "TYPE", "pubsub");
         await().pollDelay(Duration.ofMillis(200)).until(() -> true);
@@ -309,7 +309,7 @@ class ReplicasTest {
         .until(
             () -> {
               assertThat(lease.isHeld()).isTrue();
-              return outlasts(lease, deadline);
+              return isValidBeyond(lease, deadline);
             });
   }
 

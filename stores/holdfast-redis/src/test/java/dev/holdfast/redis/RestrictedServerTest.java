@@ -88,8 +88,7 @@ class RestrictedServerTest {
     "redis_version:, ERR unknown command 'INFO', twemproxy",
     "opened, ERR Can't execute 'evalsha': only PING / QUIT are allowed in this context, protocol=resp2"
   })
-  void errorOfAProxy_comesWithAdvice(String replaced, String error, String advice)
-      throws Exception {
+  void proxyError_includesAdvice(String replaced, String error, String advice) throws Exception {
     try (RedisServer server = RedisServer.start();
         RewritingProxy proxy =
             new RewritingProxy(
@@ -112,7 +111,7 @@ class RestrictedServerTest {
         RewritingProxy proxy = RewritingProxy.hiding(server, field);
         Peer peer = Peer.connect("redis://" + proxy.address(), "a")) {
       for (String name : List.of("kept", "lost")) {
-        peer.request(Peer.waiting(name, name));
+        peer.request(Peer.waitingRequest(name, name));
         peer.log.setKnown(new Known(new RequestId(name), Peer.lock(name), true));
       }
       // What a failover to a lagging replica looks like behind a proxy.
@@ -133,11 +132,11 @@ class RestrictedServerTest {
   void withoutServerIds_aRedlockNodeHasNoVoteAfterAReconnect() throws Exception {
     String info =
         "redis_version:7.2.0\r\nuptime_in_seconds:99999999\r\nmaxmemory_policy:noeviction";
-    String constant = "$" + info.length() + "\r\n" + info + "\r\n";
+    String fixedInfoReply = "$" + info.length() + "\r\n" + info + "\r\n";
     try (RedisServer server = RedisServer.start();
         RewritingProxy proxy =
             new RewritingProxy(
-                server, reply -> reply.contains("redis_version:") ? constant : reply);
+                server, reply -> reply.contains("redis_version:") ? fixedInfoReply : reply);
         LockClient client =
             lenientBuilder("redlock://" + proxy.address() + "?longestTtl=10m").connect()) {
       assertCanLock(client);

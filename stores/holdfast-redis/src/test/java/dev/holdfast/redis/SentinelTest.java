@@ -1,7 +1,7 @@
 package dev.holdfast.redis;
 
 import static dev.holdfast.redis.Peer.lock;
-import static dev.holdfast.redis.Peer.waiting;
+import static dev.holdfast.redis.Peer.waitingRequest;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -87,14 +87,14 @@ class SentinelTest {
   @Test
   void failover_isFollowed_andLocksStayHeld() throws Exception {
     try (Peer peer = Peer.connect(uri(), "a")) {
-      Granted granted = (Granted) peer.request(waiting("r1", "orderly"));
+      Granted granted = (Granted) peer.request(waitingRequest("r1", "orderly"));
       peer.log.setKnown(new Known(new RequestId("r1"), lock("orderly"), true));
       awaitReplication(group.primary());
       RedisServer next = group.failOver();
       peer.awaitEvents(Event.Attached.class, 1);
       assertThat(lastAttached(peer).processChanged()).isTrue();
       assertThat(lastAttached(peer).missing()).isEmpty();
-      assertThat(peer.requestWithRetry(waiting("r1", "orderly"))).isEqualTo(granted);
+      assertThat(peer.requestWithRetry(waitingRequest("r1", "orderly"))).isEqualTo(granted);
       assertStoredOn(next, "orderly");
       assertThat(peer.release("r1", "orderly").outcome()).isEqualTo(Outcome.RELEASED);
     }
@@ -103,7 +103,7 @@ class SentinelTest {
   @Test
   void killedPrimary_isReplacedByAReplica() throws Exception {
     try (Peer peer = Peer.connect(uri(), "a")) {
-      Granted granted = (Granted) peer.request(waiting("r1", "killed"));
+      Granted granted = (Granted) peer.request(waitingRequest("r1", "killed"));
       peer.log.setKnown(new Known(new RequestId("r1"), lock("killed"), true));
       RedisServer primary = group.primary();
       awaitReplication(primary);
@@ -113,7 +113,7 @@ class SentinelTest {
       assertThat(lastAttached(peer).missing()).isEmpty();
       assertStoredOn(next, "killed");
       peer.release("r1", "killed");
-      Granted later = (Granted) peer.requestWithRetry(waiting("r2", "killed"));
+      Granted later = (Granted) peer.requestWithRetry(waitingRequest("r2", "killed"));
       assertThat(later.grant().sequence()).isGreaterThan(granted.grant().sequence());
       peer.release("r2", "killed");
       primary.restartWithData();
@@ -124,7 +124,7 @@ class SentinelTest {
   @Test
   void primaryUnreachableOnlyForSentinels_isAbandoned() throws Exception {
     try (Peer peer = Peer.connect(uri(), "a")) {
-      peer.request(waiting("r1", "cut-off"));
+      peer.request(waitingRequest("r1", "cut-off"));
       peer.log.setKnown(new Known(new RequestId("r1"), lock("cut-off"), true));
       RedisServer former = group.primary();
       awaitReplication(former);
@@ -152,10 +152,11 @@ class SentinelTest {
       RedisServer primary = group.primary();
       primary.pause();
       try {
-        assertThatThrownBy(() -> peer.request(waiting("r1", "frozen")))
+        assertThatThrownBy(() -> peer.request(waitingRequest("r1", "frozen")))
             .isInstanceOf(StoreUnavailableException.class);
         group.awaitNewPrimary(primary);
-        assertThat(peer.requestWithRetry(waiting("r1", "frozen"))).isInstanceOf(Granted.class);
+        assertThat(peer.requestWithRetry(waitingRequest("r1", "frozen")))
+            .isInstanceOf(Granted.class);
       } finally {
         primary.resume();
       }
@@ -167,14 +168,14 @@ class SentinelTest {
     List<RedisServer> sentinels = group.sentinels();
     sentinels.get(0).pause();
     try (Peer peer = Peer.connect(uri(), "a")) {
-      assertThat(peer.request(waiting("r1", "frozen-sentinel"))).isInstanceOf(Granted.class);
+      assertThat(peer.request(waitingRequest("r1", "frozen-sentinel"))).isInstanceOf(Granted.class);
       peer.release("r1", "frozen-sentinel");
     } finally {
       sentinels.get(0).resume();
     }
     String withDeadSentinel = uri().replace("/main", ",127.0.0.1:" + Ports.free() + "/main");
     try (Peer peer = Peer.connect(withDeadSentinel, "a")) {
-      assertThat(peer.request(waiting("r1", "dead-sentinel"))).isInstanceOf(Granted.class);
+      assertThat(peer.request(waitingRequest("r1", "dead-sentinel"))).isInstanceOf(Granted.class);
       peer.release("r1", "dead-sentinel");
     }
   }
@@ -223,7 +224,7 @@ class SentinelTest {
   void database_isSelected() throws Exception {
     try (Peer peer = Peer.connect(uri() + "&db=3", "a");
         RawRedis raw = group.primary().raw()) {
-      peer.request(waiting("r1", "in-three"));
+      peer.request(waitingRequest("r1", "in-three"));
       raw.command("SELECT", "3");
       assertThat(raw.command("EXISTS", "{hf:0}:l:in-three")).isEqualTo(1L);
       peer.release("r1", "in-three");
@@ -252,7 +253,7 @@ class SentinelTest {
     String server = "Redis at " + primary.host() + ":" + primary.port();
     try (WarningCapture driverLog = WarningCapture.of("io.lettuce")) {
       try (Peer a = Peer.connect(uri(), "a")) {
-        a.request(waiting("r1", "closed-once"));
+        a.request(waitingRequest("r1", "closed-once"));
         for (RedisServer each : group.sentinels()) {
           try (RawRedis raw = each.raw()) {
             raw.command("CLIENT", "KILL", "TYPE", "pubsub");
@@ -260,13 +261,14 @@ class SentinelTest {
         }
         primary.pause();
         try {
-          assertThatThrownBy(() -> a.request(waiting("r2", "closed-once")))
+          assertThatThrownBy(() -> a.request(waitingRequest("r2", "closed-once")))
               .isInstanceOf(StoreUnavailableException.class)
               .hasMessageStartingWith(server + " can't be reached: ");
         } finally {
           primary.resume();
         }
-        assertThat(a.requestWithRetry(waiting("r1", "closed-once"))).isInstanceOf(Granted.class);
+        assertThat(a.requestWithRetry(waitingRequest("r1", "closed-once")))
+            .isInstanceOf(Granted.class);
         a.release("r1", "closed-once");
       }
       assertThat(driverLog.warnings()).isEmpty();

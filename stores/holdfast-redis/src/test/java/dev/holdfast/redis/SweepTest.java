@@ -65,7 +65,7 @@ class SweepTest {
     try (RedisServer server = RedisServer.start(RedisVersion.EMBEDDED_6_2.assumeAvailable());
         RawRedis raw = server.raw();
         Peer peer = Peer.connect(server.uri() + "?timeout=5m", "a", Duration.ofHours(1), time)) {
-      peer.request(Peer.once("mine", "held"));
+      peer.request(Peer.tryOnceRequest("mine", "held"));
       simulateCrashedClient(server.uri() + Peer.LONG_TIMEOUT, raw, SESSION_TABLE, 200);
       time.advance(Duration.ofMinutes(1));
       Peer.get(peer.session().renew());
@@ -113,10 +113,11 @@ class SweepTest {
       StoreSession session = peer.session();
       RequestId id = new RequestId("r");
       for (int i = 0; i < mutexes; i++) {
-        peer.request(Peer.once("r" + i, "größe {" + i + "}"));
+        peer.request(Peer.tryOnceRequest("r" + i, "größe {" + i + "}"));
       }
       Peer.get(
-          session.requestTogether(List.of(Peer.once("a", "one"), Peer.once("b", "two")), true));
+          session.requestTogether(
+              List.of(Peer.tryOnceRequest("a", "one"), Peer.tryOnceRequest("b", "two")), true));
       ResourceId permits = new ResourceId(ResourceKind.SEMAPHORE, "permits");
       Peer.get(
           session.changePermits(
@@ -124,7 +125,7 @@ class SweepTest {
       peer.request(oneUnit("holder", permits));
       peer.request(oneUnit("waiter", permits));
       peer.request(oneUnit("reader", Peer.lock("read")));
-      peer.request(Peer.waiting("writer", "read"));
+      peer.request(Peer.waitingRequest("writer", "read"));
       ResourceId open = new ResourceId(ResourceKind.LATCH, "open");
       Peer.get(session.latch(new LatchRequest.SetCount(id, open, 0, 1)));
       Peer.get(session.latch(new LatchRequest.Await(id, open)));

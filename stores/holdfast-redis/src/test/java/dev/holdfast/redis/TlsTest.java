@@ -1,6 +1,6 @@
 package dev.holdfast.redis;
 
-import static dev.holdfast.redis.Peer.waiting;
+import static dev.holdfast.redis.Peer.waitingRequest;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -48,8 +48,8 @@ class TlsTest {
   private void assertWorks(String uri) throws Exception {
     try (Peer a = Peer.connect(uri, "a");
         Peer b = Peer.connect(uri, "b")) {
-      assertThat(a.request(waiting("r1", "n"))).isInstanceOf(Granted.class);
-      b.request(waiting("r2", "n"));
+      assertThat(a.request(waitingRequest("r1", "n"))).isInstanceOf(Granted.class);
+      b.request(waitingRequest("r2", "n"));
       a.release("r1", "n");
       b.awaitEvents(Event.Granted.class, 1);
       b.release("r2", "n");
@@ -156,13 +156,13 @@ class TlsTest {
                 "rediss://127.0.0.1:%d?timeout=3s&ca=%s"
                     .formatted(proxy.port(), certificates.caCertificate()),
                 "a")) {
-      peer.request(waiting("r1", "n"));
+      peer.request(waitingRequest("r1", "n"));
       proxy.blackHole();
       assertThatThrownBy(() -> Peer.get(peer.session().renew()))
           .isInstanceOf(StoreUnavailableException.class);
       proxy.restore();
       peer.awaitEvents(Event.Attached.class, 1);
-      assertThat(peer.request(waiting("r1", "n"))).isInstanceOf(Granted.class);
+      assertThat(peer.request(waitingRequest("r1", "n"))).isInstanceOf(Granted.class);
     }
   }
 }

@@ -1,7 +1,7 @@
 package dev.holdfast.redis;
 
 import static dev.holdfast.redis.Peer.lock;
-import static dev.holdfast.redis.Peer.waiting;
+import static dev.holdfast.redis.Peer.waitingRequest;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -60,7 +60,7 @@ class TlsTopologiesTest {
   }
 
   private static void hold(Peer peer, String name) throws Exception {
-    assertThat(peer.request(waiting("r1", name))).isInstanceOf(Granted.class);
+    assertThat(peer.request(waitingRequest("r1", name))).isInstanceOf(Granted.class);
     peer.log.setKnown(new Known(new RequestId("r1"), lock(name), true));
   }
 
@@ -119,7 +119,7 @@ class TlsTopologiesTest {
         RedisServer primary = cluster.primaryOf(sessionTable).orElseThrow();
         awaitReplication(primary, 1);
         cluster.failOverTo(cluster.replicasOf(primary).get(0));
-        assertThat(peer.requestWithRetry(waiting("r1", name))).isInstanceOf(Granted.class);
+        assertThat(peer.requestWithRetry(waitingRequest("r1", name))).isInstanceOf(Granted.class);
         assertNothingLostAndRelease(peer, name);
       }
       assertRefused(cluster.uri() + "?verify=full");
@@ -132,7 +132,7 @@ class TlsTopologiesTest {
 
   private static String nameInShardZero() {
     for (int i = 0; ; i++) {
-      if (ShardKeys.of("n" + i, ShardKeys.count(true)) == 0) {
+      if (ShardKeys.shardOf("n" + i, ShardKeys.shardCount(true)) == 0) {
         return "n" + i;
       }
     }

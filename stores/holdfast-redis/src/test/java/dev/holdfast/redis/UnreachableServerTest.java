@@ -45,7 +45,7 @@ class UnreachableServerTest {
   }
 
   @Test
-  void serverThatStartsLater_isConnectedTo() {
+  void lazyClient_connectsOnceTheServerStarts() {
     try (RedisServer server = RedisServer.start()) {
       server.kill();
       try (LockClient client = LockClient.builder(server.uri()).lazyConnect(true).connect()) {

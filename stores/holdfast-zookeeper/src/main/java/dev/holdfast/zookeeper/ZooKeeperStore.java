@@ -48,7 +48,7 @@ final class ZooKeeperStore implements LockStore {
             options.prefix().isEmpty() ? "" : "/" + options.prefix(), options.curatorLayout());
     this.connector = new Connector(options, context);
     this.sessions = new Sessions(connector, options, paths, context);
-    this.sweeper = new Sweeper(context.scheduler(), sessions::any);
+    this.sweeper = new Sweeper(context.scheduler(), sessions::anyOpen);
   }
 
   @Override

@@ -22,9 +22,9 @@ class BurstTest extends ServerFixture {
 
   @Test
   void stall_losesNoLease_andCostIsIndependentOfHeldLeases() throws Exception {
-    long few = bytesToRecover(50);
-    long many = bytesToRecover(5000);
-    assertThat(many).isLessThan(3 * few).isLessThan(500 * 5_000);
+    long bytesWithFewLeases = bytesToRecover(50);
+    long bytesWithManyLeases = bytesToRecover(5000);
+    assertThat(bytesWithManyLeases).isLessThan(3 * bytesWithFewLeases).isLessThan(500 * 5_000);
   }
 
   private long bytesToRecover(int count) throws Exception {
@@ -35,20 +35,20 @@ class BurstTest extends ServerFixture {
     assertThat(all(held)).succeedsWithin(LONG);
     bytes.set(0);
     proxy.blackHole();
-    List<CompletableFuture<Lease>> more = acquire(client, "more" + count, 500);
+    List<CompletableFuture<Lease>> duringStall = acquire(client, "more" + count, 500);
     Thread.sleep(2500);
     proxy.heal();
-    assertThat(all(more)).succeedsWithin(LONG);
+    assertThat(all(duringStall)).succeedsWithin(LONG);
     assertThat(held).allMatch(lease -> lease.join().isHeld());
-    assertThat(entries()).isEqualTo(count + 500);
+    assertThat(requestNodeCount()).isEqualTo(count + 500);
     long total = bytes.get();
     client.close();
-    await(() -> entries() == 0);
+    await(() -> requestNodeCount() == 0);
     return total;
   }
 
   @Test
-  void moreRequestsThanASessionHasRoomFor_areGrantedOrRefused() throws Exception {
+  void requestsBeyondSessionNodeLimit_areRefused_andOthersAreGranted() throws Exception {
     LockClient client = defaultClient(server.getClientPort());
     Lease bystander = client.lock("bystander").acquire(WAIT);
     List<CompletableFuture<Lease>> waits = acquire(client, "twenty-byte-name", 20_000);
@@ -65,10 +65,10 @@ class BurstTest extends ServerFixture {
       }
     }
     assertThat(granted).isBetween(8000, 10_000);
-    assertThat(entries()).isEqualTo(1 + granted);
+    assertThat(requestNodeCount()).isEqualTo(1 + granted);
     assertThat(bystander.isHeld()).isTrue();
     client.close();
-    await(() -> entries() == 0);
+    await(() -> requestNodeCount() == 0);
   }
 
   /**
@@ -76,11 +76,11 @@ class BurstTest extends ServerFixture {
    * reads.
    */
   @Test
-  void manyHandoffsOverASlowLink_letRenewalsPass() throws Exception {
+  void manyHandoffsOverSlowLink_doNotStarveRenewals() throws Exception {
     LockClient first = client();
     assertThat(all(acquire(first, "k", 2000))).succeedsWithin(LONG);
     TcpProxy proxy = proxy();
-    LockClient second = closing(LockClient.connect(address(proxy.port()) + "?ttl=15s"));
+    LockClient second = closeAfterTest(LockClient.connect(address(proxy.port()) + "?ttl=15s"));
     Lease bystander = second.lock("bystander").acquire(WAIT);
     List<CompletableFuture<Lease>> waits = acquire(second, "k", 2000);
     await(() -> server.tree().getWatchCount() >= 2000);
@@ -102,6 +102,6 @@ class BurstTest extends ServerFixture {
 
   private static List<CompletableFuture<Lease>> acquire(
       LockClient client, String prefix, int count) {
-    return times(count, i -> client.lock(prefix + i).acquireAsync(LONG));
+    return generate(count, i -> client.lock(prefix + i).acquireAsync(LONG));
   }
 }

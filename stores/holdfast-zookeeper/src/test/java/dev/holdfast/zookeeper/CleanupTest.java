@@ -11,7 +11,7 @@ import dev.holdfast.tck.time.PausableTime;
 import dev.holdfast.testing.process.ChildJvm;
 import dev.holdfast.testing.process.LineProcess;
 import dev.holdfast.zookeeper.admin.Sweeper;
-import dev.holdfast.zookeeper.client.Calls;
+import dev.holdfast.zookeeper.client.SessionCalls;
 import dev.holdfast.zookeeper.connection.Connector;
 import dev.holdfast.zookeeper.connection.ZooKeeperOptions;
 import dev.holdfast.zookeeper.layout.NodePaths;
@@ -76,17 +76,17 @@ class CleanupTest extends ServerFixture {
     client.lock("k").atLeast(Duration.ofMillis(500)).acquire(WAIT).close();
     client.close();
     String latch = path("k").replace("/lock/", "/latch/");
-    PausableTime time = closing(new PausableTime());
+    PausableTime time = closeAfterTest(new PausableTime());
     StoreContext context = new StoreContext("sweeper", "host", 1, time, time);
     ZooKeeperOptions options =
         ZooKeeperOptions.of(
             StoreAddress.parse("zookeeper://" + server.hostAndPort() + "?timeout=30s"), false);
     Connector connector = new Connector(options, context);
-    closing(() -> connector.close().get());
-    Calls calls =
-        new Calls(
+    closeAfterTest(() -> connector.close().get());
+    SessionCalls calls =
+        new SessionCalls(
             connector.open(WAIT, event -> {}).get(), options, new NodePaths("/hf", false), context);
-    calls.multi(List.of(Calls.touch("/hf")), calls.deadline()).get();
+    calls.multi(List.of(SessionCalls.touch("/hf")), calls.deadline()).get();
     await(
         () -> {
           Sweeper.sweep(calls, NodePaths.bucket("k")).get();
@@ -100,16 +100,16 @@ class CleanupTest extends ServerFixture {
 
   @Test
   @Tag("slow")
-  void minimumHold_survivesAKill_andEndsForClientsThatOnlyTry() throws Exception {
+  void minimumHold_survivesKill_andExpiresWithoutAWaiter() throws Exception {
     LineProcess job =
-        closing(ChildJvm.of(Job.class, uri(server.getClientPort(), "ttl=4s")).start());
+        closeAfterTest(ChildJvm.of(Job.class, uri(server.getClientPort(), "ttl=4s")).start());
     long start = Long.parseLong(job.await("held ", WAIT).substring(5));
     job.kill();
     await(() -> server.getSessionTracker().globalSessions().isEmpty());
     assertThat(children(path("k"))).singleElement().asString().startsWith("v1~hold~");
     await(
         () -> {
-          try (LockClient once = LockClient.connect(uri(server.getClientPort(), QUIET))) {
+          try (LockClient once = LockClient.connect(uri(server.getClientPort(), LONG_TTL))) {
             return once.lock("k").tryAcquire(Duration.ZERO).isPresent();
           }
         });

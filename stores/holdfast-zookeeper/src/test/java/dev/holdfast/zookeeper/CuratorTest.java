@@ -23,8 +23,9 @@ class CuratorTest extends ServerFixture {
   private static final String PATH = "/locks/orders";
 
   private final CuratorFramework curator =
-      closing(CuratorFrameworkFactory.newClient(server.hostAndPort(), new RetryOneTime(100)));
-  private final LockClient client = client(QUIET + "&layout=curator");
+      closeAfterTest(
+          CuratorFrameworkFactory.newClient(server.hostAndPort(), new RetryOneTime(100)));
+  private final LockClient client = client(LONG_TTL + "&layout=curator");
   private final DistributedLock lock = client.lock(PATH);
   private final InterProcessMutex mutex;
 
@@ -75,10 +76,10 @@ class CuratorTest extends ServerFixture {
   }
 
   @Test
-  void pathOfTheServersOwnNodes_isOrdinaryUnderAChroot() throws Exception {
+  void reservedZooKeeperPath_isAllowedUnderChroot() throws Exception {
     curator.create().forPath("/app");
     String uri = uri(server.getClientPort(), "layout=curator").replace("?", "/app?");
-    closing(LockClient.connect(uri)).lock("/zookeeper/k").acquire(WAIT);
+    closeAfterTest(LockClient.connect(uri)).lock("/zookeeper/k").acquire(WAIT);
     assertThat(children("/app/zookeeper/k")).hasSize(1);
   }
 

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 @Tag("slow")
 class LocalSessionsTest {
   @Test
-  void sessionsThatCannotBeUpgraded_nameTheSettingAtEveryServer() {
+  void upgradingDisabled_errorNamesTheSettingOnEveryServer() {
     try (ZooKeeperEnsemble ensemble = ZooKeeperEnsemble.start("localSessionsEnabled=true")) {
       for (ZooKeeperNode member : ensemble.members()) {
         try (LockClient client = LockClient.connect(member.uri() + "?connectTimeout=1m")) {

@@ -73,9 +73,10 @@ class LongQueueTest extends ServerFixture {
     AtomicLong bytes = new AtomicLong();
     AtomicLong requests = new AtomicLong();
     TcpProxy proxy = countingProxy(bytes);
-    List<LockClient> clients = List.of(client(proxy.port(), QUIET), client(proxy.port(), QUIET));
+    List<LockClient> clients =
+        List.of(client(proxy.port(), LONG_TTL), client(proxy.port(), LONG_TTL));
     AutoCloseable blocker = block(kind, name);
-    int before = entries();
+    int before = requestNodeCount();
     server.observe(request -> requests.incrementAndGet());
     List<CompletableFuture<?>> waits = new ArrayList<>();
     for (int i = 0; i < count; i++) {
@@ -83,7 +84,7 @@ class LongQueueTest extends ServerFixture {
     }
     // A client's latch waiters share a node.
     int nodes = kind == Kind.LATCH ? 2 : count;
-    await(() -> entries() >= before + nodes);
+    await(() -> requestNodeCount() >= before + nodes);
     if (outcome == WaitOutcome.CANCELLED_NEWEST_FIRST) {
       Collections.reverse(waits);
     }
@@ -91,13 +92,13 @@ class LongQueueTest extends ServerFixture {
       for (int i = 0; i < count; i++) {
         waits.get(i).cancel(false);
       }
-      await(() -> entries() == before);
+      await(() -> requestNodeCount() == before);
     }
     blocker.close();
     if (outcome == WaitOutcome.SERVED) {
       assertThat(all(waits)).succeedsWithin(LONG);
     }
-    await(() -> entries() == 0);
+    await(() -> requestNodeCount() == 0);
     return new Cost(requests.get(), bytes.get());
   }
 
@@ -140,14 +141,14 @@ class LongQueueTest extends ServerFixture {
     LockClient client = defaultClient(countingProxy(bytes).port());
     Lease bystander = client.lock("bystander").acquire(WAIT);
     Permits holder = semaphore(client(), "s", 16).acquire(16, WAIT);
-    List<CompletableFuture<?>> waits = times(8191, i -> waitFor(Kind.SEMAPHORE, client, "s"));
-    Waits.await("a full queue").atMost(LONG).until(() -> entries() == 2 + 8191);
+    List<CompletableFuture<?>> waits = generate(8191, i -> waitFor(Kind.SEMAPHORE, client, "s"));
+    Waits.await("a full queue").atMost(LONG).until(() -> requestNodeCount() == 2 + 8191);
     for (LockClient late : List.of(client, client())) {
       assertThatThrownBy(() -> late.semaphore("s").acquire(1, WAIT))
           .isInstanceOf(StoreRefusedException.class)
           .hasMessageContaining("8191 waiters");
     }
-    assertThat(entries()).isEqualTo(2 + 8191);
+    assertThat(requestNodeCount()).isEqualTo(2 + 8191);
     holder.close();
     assertThat(all(waits)).succeedsWithin(LONG);
     assertThat(bystander.isHeld()).isTrue();
@@ -162,7 +163,7 @@ class LongQueueTest extends ServerFixture {
       held.add(semaphore.acquire(1, WAIT));
     }
     DistributedSemaphore other = client().semaphore("s");
-    List<CompletableFuture<Permits>> waits = inOrder(i -> other.acquireAsync(1, LONG));
+    List<CompletableFuture<Permits>> waits = enqueueInOrder(i -> other.acquireAsync(1, LONG));
     held.get(0).close();
     held.set(0, waits.get(0).get());
     semaphore.addPermits(-2);
@@ -179,12 +180,12 @@ class LongQueueTest extends ServerFixture {
   void morePermitsThanExist_areRefusedAtOnce() throws Exception {
     semaphore(client(), "s", 1).acquire(1, WAIT);
     DistributedSemaphore other = client().semaphore("s");
-    List<CompletableFuture<Permits>> waits = inOrder(i -> other.acquireAsync(1, LONG));
+    List<CompletableFuture<Permits>> waits = enqueueInOrder(i -> other.acquireAsync(1, LONG));
     assertThat(other.acquireAsync(2))
         .failsWithin(WAIT)
         .withThrowableThat()
         .withMessageContaining("permits");
-    await(() -> entries() == 1 + waits.size());
+    await(() -> requestNodeCount() == 1 + waits.size());
   }
 
   @Test
@@ -192,7 +193,7 @@ class LongQueueTest extends ServerFixture {
     Lease holder = client().lock("k").acquire(WAIT);
     DistributedLock lock = client().fairLock("k");
     List<CompletableFuture<Lease>> waits =
-        inOrder(i -> (i == 2 ? lock.atLeast(Duration.ofHours(1)) : lock).acquireAsync(LONG));
+        enqueueInOrder(i -> (i == 2 ? lock.atLeast(Duration.ofHours(1)) : lock).acquireAsync(LONG));
     holder.close();
     for (int i = 0; i < 3; i++) {
       waits.get(i).get().close();
@@ -205,7 +206,7 @@ class LongQueueTest extends ServerFixture {
   void deletedWaiters_areEnqueuedAgain() throws Exception {
     Lease holder = client().lock("k").acquire(WAIT);
     LockClient client = client("ttl=9s");
-    List<CompletableFuture<?>> waits = inOrder(i -> waitFor(Kind.FAIR, client, "k"));
+    List<CompletableFuture<?>> waits = enqueueInOrder(i -> waitFor(Kind.FAIR, client, "k"));
     List<EntryName> queue =
         children(path("k")).stream()
             .map(name -> EntryName.parse(name).orElseThrow())
@@ -220,14 +221,14 @@ class LongQueueTest extends ServerFixture {
     assertThat(all(waits)).succeedsWithin(WAIT);
   }
 
-  private <T> List<T> inOrder(IntFunction<T> request) {
-    int before = entries();
+  private <T> List<T> enqueueInOrder(IntFunction<T> request) {
+    int before = requestNodeCount();
     List<T> waits = new ArrayList<>();
     for (int i = 0; i < WAITERS; i++) {
       waits.add(request.apply(i));
       Waits.await("a node")
           .pollInterval(Duration.ofMillis(1))
-          .until(() -> entries() == before + waits.size());
+          .until(() -> requestNodeCount() == before + waits.size());
     }
     return waits;
   }

@@ -62,13 +62,13 @@ class ReleaseSignalTest extends ServerFixture {
   }
 
   @Test
-  void cancelledPredecessor_grantsNothing() {
+  void cancelledPredecessor_doesNotGrantLock() {
     second.cancel(false);
     assertThirdWaitsForFirst();
   }
 
   @Test
-  void closedPredecessor_grantsNothing() {
+  void closedPredecessor_doesNotGrantLock() {
     secondClient.close();
     assertThirdWaitsForFirst();
   }

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 /** Counts the server requests of an uncontended acquisition and of a handoff. */
 class RequestCountTest extends ServerFixture {
   @Test
-  void freeLock_costsOneRequestEachWay() throws Exception {
+  void freeLock_costsOneRequestToAcquireAndOneToRelease() throws Exception {
     DistributedLock lock = client().lock("k");
     lock.acquire(WAIT).close();
     List<Integer> requests = recordRequests();
@@ -74,8 +74,8 @@ class RequestCountTest extends ServerFixture {
   }
 
   @Test
-  void soleUser_needsOnlyACreate_andNoticesAnotherHolder() throws Exception {
-    DistributedLock lock = usedTwice(client());
+  void singleClient_usesPlainCreate_andDetectsAnotherHolder() throws Exception {
+    DistributedLock lock = lockAcquiredTwice(client());
     List<Integer> requests = recordRequests();
     lock.acquire(WAIT).close();
     assertThat(requests).containsExactly(OpCode.create2, OpCode.delete);
@@ -84,15 +84,15 @@ class RequestCountTest extends ServerFixture {
   }
 
   @Test
-  void soleUser_waitsForItsOwnMinimumHold() throws Exception {
-    DistributedLock lock = usedTwice(client());
+  void singleClient_isBlockedByItsOwnMinimumHold() throws Exception {
+    DistributedLock lock = lockAcquiredTwice(client());
     lock.atLeast(Duration.ofHours(1)).acquire(WAIT).close();
     assertThat(lock.tryLock()).isFalse();
   }
 
   @Test
-  void soleUser_recreatesARemovedParent() throws Exception {
-    DistributedLock lock = usedTwice(client());
+  void singleClient_recreatesRemovedParent() throws Exception {
+    DistributedLock lock = lockAcquiredTwice(client());
     server.reapContainers();
     await(() -> server.tree().getNode(path("k")) == null);
     assertThat(lock.tryLock()).isTrue();
@@ -100,8 +100,8 @@ class RequestCountTest extends ServerFixture {
   }
 
   @Test
-  void nextCounterOfARecreatedParent_grantsNothing() throws Exception {
-    DistributedLock lock = usedTwice(client());
+  void consecutiveCounterUnderRecreatedParent_doesNotGrantLock() throws Exception {
+    DistributedLock lock = lockAcquiredTwice(client());
     DistributedLock other = client().lock("k");
     server.reapContainers();
     await(() -> server.tree().getNode(path("k")) == null);

@@ -28,7 +28,7 @@ public abstract class ServerFixture {
   protected static final Duration WAIT = Duration.ofSeconds(30);
 
   /** An address option with such a long TTL that no renewal or ping occurs during a test. */
-  protected static final String QUIET = "ttl=10m";
+  protected static final String LONG_TTL = "ttl=10m";
 
   protected final InProcessServer server = InProcessServer.start();
   private final Deque<AutoCloseable> opened = new ArrayDeque<>();
@@ -42,13 +42,13 @@ public abstract class ServerFixture {
     }
   }
 
-  protected final <T extends AutoCloseable> T closing(T resource) {
+  protected final <T extends AutoCloseable> T closeAfterTest(T resource) {
     opened.push(resource);
     return resource;
   }
 
   protected final LockClient client() {
-    return client(QUIET);
+    return client(LONG_TTL);
   }
 
   protected final LockClient client(String options) {
@@ -56,14 +56,14 @@ public abstract class ServerFixture {
   }
 
   protected final LockClient client(int port, String options) {
-    return closing(LockClient.connect(uri(port, options)));
+    return closeAfterTest(LockClient.connect(uri(port, options)));
   }
 
   /**
    * Returns lock "k" of the server's only client, whose next acquisition is a plain create. That
    * takes two acquisitions with no other transaction between them.
    */
-  protected final DistributedLock usedTwice(LockClient client) throws InterruptedException {
+  protected final DistributedLock lockAcquiredTwice(LockClient client) throws InterruptedException {
     client.lock("other").acquire(WAIT).close();
     // The session that tested the connection is closed in the background.
     await(() -> server.getZKDatabase().getSessionWithTimeOuts().size() == 1);
@@ -83,7 +83,7 @@ public abstract class ServerFixture {
 
   /** A client with the default TTL and request timeout. */
   protected final LockClient defaultClient(int port) {
-    return closing(LockClient.connect(address(port) + "?connectTimeout=1m"));
+    return closeAfterTest(LockClient.connect(address(port) + "?connectTimeout=1m"));
   }
 
   /** A proxy that adds up the bytes of both directions. */
@@ -98,11 +98,11 @@ public abstract class ServerFixture {
   }
 
   /** The number of ephemeral nodes that belong to requests. */
-  protected final int entries() {
+  protected final int requestNodeCount() {
     return server.tree().getEphemeralsCount() - children("/hf/session").size();
   }
 
-  protected static <T> List<T> times(int count, IntFunction<T> each) {
+  protected static <T> List<T> generate(int count, IntFunction<T> each) {
     return IntStream.range(0, count).mapToObj(each).toList();
   }
 
@@ -111,11 +111,11 @@ public abstract class ServerFixture {
   }
 
   protected final TcpProxy proxy() {
-    return closing(TcpProxy.ofBytes("127.0.0.1", server.getClientPort()));
+    return closeAfterTest(TcpProxy.ofBytes("127.0.0.1", server.getClientPort()));
   }
 
   protected final ZooKeeper raw() throws Exception {
-    return closing(new ZooKeeper(server.hostAndPort(), 60_000, event -> {}));
+    return closeAfterTest(new ZooKeeper(server.hostAndPort(), 60_000, event -> {}));
   }
 
   protected static String path(String lock) {

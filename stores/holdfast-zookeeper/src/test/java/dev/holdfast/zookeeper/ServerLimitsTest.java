@@ -81,8 +81,8 @@ class ServerLimitsTest extends ServerFixture {
 
   @Test
   void listingOverMaxBuffer_failsClearly_andLeavesNoNode() throws Exception {
-    DistributedLock own = client(QUIET + "&maxBuffer=65536").lock("k");
-    DistributedLock shared = client(QUIET + "&maxBuffer=65536&layout=curator").lock(path("k"));
+    DistributedLock own = client(LONG_TTL + "&maxBuffer=65536").lock("k");
+    DistributedLock shared = client(LONG_TTL + "&maxBuffer=65536&layout=curator").lock(path("k"));
     own.acquire(WAIT).close();
     raw()
         .multi(
@@ -105,7 +105,7 @@ class ServerLimitsTest extends ServerFixture {
 
   @Test
   void session_hasNoMoreNodesThanOneTransactionCanDelete() throws Exception {
-    LockClient client = client(QUIET + "&maxBuffer=65536");
+    LockClient client = client(LONG_TTL + "&maxBuffer=65536");
     List<Lease> held = new ArrayList<>();
     assertThatThrownBy(
             () -> {
@@ -130,7 +130,7 @@ class ServerLimitsTest extends ServerFixture {
     }
     CompletableFuture<?> tooLarge = client().semaphore(name).acquireAsync(2, WAIT.multipliedBy(2));
     await(() -> semaphore.inspect().queue().size() == 1);
-    client(QUIET + "&maxBuffer=65536").semaphore(name).addPermits(-39);
+    client(LONG_TTL + "&maxBuffer=65536").semaphore(name).addPermits(-39);
     await(tooLarge::isCompletedExceptionally);
     assertThat(semaphore.inspect().holders()).hasSameSizeAs(held);
     assertThat(semaphore.inspect().queue()).isEmpty();
@@ -149,7 +149,7 @@ class ServerLimitsTest extends ServerFixture {
 
   @Test
   void latchWaiters_countTowardsTheNodesOfASession() throws Exception {
-    LockClient client = client(QUIET + "&maxBuffer=16384");
+    LockClient client = client(LONG_TTL + "&maxBuffer=16384");
     List<DistributedCountDownLatch> latches =
         IntStream.range(0, 5).mapToObj(i -> client.countDownLatch("/".repeat(1000) + i)).toList();
     latches.forEach(latch -> latch.trySetCount(1));
@@ -178,7 +178,7 @@ class ServerLimitsTest extends ServerFixture {
   @Test
   void shorterTimeoutAfterAReconnect_endsTheSession() throws Exception {
     var proxy = proxy();
-    Lease lease = client(proxy.port(), QUIET).lock("k").acquire(WAIT);
+    Lease lease = client(proxy.port(), LONG_TTL).lock("k").acquire(WAIT);
     server.setMaxSessionTimeout(300_000);
     proxy.cutClientSide();
     await(() -> !lease.isHeld());
@@ -186,14 +186,14 @@ class ServerLimitsTest extends ServerFixture {
   }
 
   @Test
-  void numberOnlyWrite_doesNotOverwriteARecreatedSemaphore() throws Exception {
+  void permitsOnlyWrite_doesNotOverwriteRecreatedSemaphore() throws Exception {
     String name = "s".repeat(1000);
     DistributedSemaphore semaphore = client().semaphore(name);
     semaphore.trySetPermits(40);
     for (int i = 0; i < 10; i++) {
       semaphore.acquire(1, WAIT);
     }
-    LockClient slow = client(QUIET + "&maxBuffer=16384");
+    LockClient slow = client(LONG_TTL + "&maxBuffer=16384");
     slow.lock("k").acquire(WAIT).close();
     CompletableFuture<Runnable> write = server.delayNextTransaction();
     CompletableFuture<?> added =

@@ -28,7 +28,7 @@ class SessionLossTest extends ServerFixture {
   @Test
   void shortDisconnect_keepsTheLease() throws Exception {
     TcpProxy proxy = proxy();
-    LockClient client = client(proxy.port(), QUIET);
+    LockClient client = client(proxy.port(), LONG_TTL);
     Lease lease = client.lock("k").acquire(WAIT);
     proxy.refuse();
     proxy.cut();
@@ -46,7 +46,8 @@ class SessionLossTest extends ServerFixture {
   void unansweredReconnect_isRetriedAfterTheConnectTimeout_andKeepsTheLease() throws Exception {
     TcpProxy proxy = proxy();
     LockClient client =
-        closing(LockClient.connect("zookeeper://127.0.0.1:" + proxy.port() + "?" + QUIET));
+        closeAfterTest(
+            LockClient.connect("zookeeper://127.0.0.1:" + proxy.port() + "?" + LONG_TTL));
     Lease lease = client.lock("k").acquire(WAIT);
     long before = proxy.connectionsAccepted();
     proxy.blackHole();
@@ -58,7 +59,7 @@ class SessionLossTest extends ServerFixture {
   }
 
   @Test
-  void partitionedHolder_losesBeforeTheNextAcquires() throws Exception {
+  void partitionedHolder_losesLeaseBeforeNextWaiterAcquires() throws Exception {
     TcpProxy proxy = proxy();
     Lease lease = client(proxy.port(), "ttl=3s").lock("k").acquire(WAIT);
     CompletableFuture<Boolean> overlapped =
@@ -91,7 +92,7 @@ class SessionLossTest extends ServerFixture {
   @Test
   void lostCreateResponse_findsTheSameNode() throws Exception {
     TcpProxy proxy = proxy();
-    DistributedLock lock = client(proxy.port(), QUIET).lock("k");
+    DistributedLock lock = client(proxy.port(), LONG_TTL).lock("k");
     lock.acquire(WAIT).close();
     AtomicBoolean lost = loseNextResponse(proxy);
     Lease lease = lock.acquire(WAIT);
@@ -104,7 +105,7 @@ class SessionLossTest extends ServerFixture {
   @Test
   void interruptsWhileACreateIsInDoubt_leaveNoNode() throws Exception {
     TcpProxy proxy = proxy();
-    DistributedLock lock = client(proxy.port(), QUIET).lock("k");
+    DistributedLock lock = client(proxy.port(), LONG_TTL).lock("k");
     lock.acquire(WAIT).close();
     Lease holder = client().lock("k").acquire(WAIT);
     AtomicBoolean lost = loseNextResponse(proxy);
@@ -124,7 +125,7 @@ class SessionLossTest extends ServerFixture {
   }
 
   @Test
-  void concurrentFirstCalls_andFailingOnes_shareOneSession() throws Exception {
+  void concurrentAndFailingCalls_shareOneSession() throws Exception {
     LockClient first = client();
     List<CompletableFuture<Lease>> leases =
         IntStream.range(0, 6).mapToObj(i -> first.lock("k" + i).acquireAsync(WAIT)).toList();
@@ -148,7 +149,7 @@ class SessionLossTest extends ServerFixture {
   }
 
   @Test
-  void waiterThatMovesToANewSession_doesNotHoldThroughItsOldNode() throws Exception {
+  void waiterInNewSession_isNotGrantedByItsOldNode() throws Exception {
     Lease holder = client().lock("k").acquire(WAIT);
     LockClient client = client();
     CompletableFuture<Lease> waiting = client.lock("k").acquireAsync(WAIT);
@@ -172,7 +173,7 @@ class SessionLossTest extends ServerFixture {
   @Tag("slow")
   void lostResponses_neitherLeakNorAddPermits() throws Exception {
     TcpProxy proxy = proxy();
-    DistributedSemaphore semaphore = client(proxy.port(), QUIET).semaphore("k");
+    DistributedSemaphore semaphore = client(proxy.port(), LONG_TTL).semaphore("k");
     semaphore.trySetPermits(2);
     AtomicBoolean lost = loseNextResponse(proxy);
     Permits permit = semaphore.acquire(1, WAIT);

@@ -18,12 +18,12 @@ import org.junit.jupiter.api.Test;
 /** Failures of the lone create and delete that a lock's only user sends. */
 class WriteFailureTest extends ServerFixture {
   private final TcpProxy proxy = proxy();
-  private final LockClient client = client(proxy.port(), QUIET);
+  private final LockClient client = client(proxy.port(), LONG_TTL);
   private DistributedLock lock;
 
   @BeforeEach
   void useTwice() throws Exception {
-    lock = usedTwice(client);
+    lock = lockAcquiredTwice(client);
   }
 
   @Test

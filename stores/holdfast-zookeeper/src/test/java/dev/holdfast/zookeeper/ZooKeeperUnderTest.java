@@ -214,11 +214,11 @@ public abstract sealed class ZooKeeperUnderTest implements StoreUnderTest {
     byte[] password = owner.getSessionPasswd();
     while (true) {
       CompletableFuture<Watcher.Event.KeeperState> state = new CompletableFuture<>();
-      ZooKeeper twin =
+      ZooKeeper takeover =
           new ZooKeeper(
               cluster.hosts(), 30_000, event -> state.complete(event.getState()), id, password);
       boolean ended = state.get(1, TimeUnit.MINUTES) == Watcher.Event.KeeperState.Expired;
-      twin.close();
+      takeover.close();
       if (ended) {
         return true;
       }

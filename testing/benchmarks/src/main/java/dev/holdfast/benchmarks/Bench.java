@@ -151,8 +151,8 @@ public final class Bench implements Callable<Integer> {
    */
   static int run(String... arguments) {
     return new CommandLine(new Bench(List.of(arguments)))
-        .registerConverter(Duration.class, converter(Bench::duration))
-        .registerConverter(Integer.class, converter(Bench::count))
+        .registerConverter(Duration.class, converter(Bench::parseDuration))
+        .registerConverter(Integer.class, converter(Bench::parseCount))
         .registerConverter(BenchCase.class, converter(BenchCase::of))
         .registerConverter(ContestantKind.class, converter(ContestantKind::of))
         .setParameterExceptionHandler(Bench::usageError)
@@ -214,14 +214,14 @@ public final class Bench implements Callable<Integer> {
     return Path.of("testing", "benchmarks", "results", name);
   }
 
-  private static Integer count(String text) {
+  private static Integer parseCount(String text) {
     if (!text.matches("[1-9][0-9]{0,8}")) {
       throw new IllegalArgumentException("'" + text + "' is not a number from 1 to 999999999");
     }
     return Integer.valueOf(text);
   }
 
-  private static Duration duration(String text) {
+  private static Duration parseDuration(String text) {
     Duration duration = DurationText.parse("time", text);
     if (duration.isZero()) {
       throw new IllegalArgumentException("time=" + text + " is nothing; it must be more");

@@ -4,10 +4,10 @@ import static dev.holdfast.benchmarks.BenchStore.ETCD;
 import static dev.holdfast.benchmarks.BenchStore.REDIS;
 import static dev.holdfast.benchmarks.BenchStore.REDLOCK;
 import static dev.holdfast.benchmarks.BenchStore.ZOOKEEPER;
-import static dev.holdfast.benchmarks.Comparison.with;
+import static dev.holdfast.benchmarks.Comparison.versus;
 import static dev.holdfast.benchmarks.Scenario.Cycles.LOW_LOAD;
-import static dev.holdfast.benchmarks.Scenario.Cycles.oneKey;
-import static dev.holdfast.benchmarks.Scenario.Cycles.ownKey;
+import static dev.holdfast.benchmarks.Scenario.Cycles.keyPerThread;
+import static dev.holdfast.benchmarks.Scenario.Cycles.sharedKey;
 import static dev.holdfast.benchmarks.contestant.ContestantKind.CURATOR;
 import static dev.holdfast.benchmarks.contestant.ContestantKind.HOLDFAST;
 import static dev.holdfast.benchmarks.contestant.ContestantKind.HOLDFAST_FAIR;
@@ -33,42 +33,42 @@ import java.util.stream.Stream;
  */
 @SuppressWarnings("ImmutableEnumChecker") // Records and an unmodifiable list.
 public enum BenchCase {
-  OWN_KEY_64(REDIS, ownKey(64), with(RAW, 1.2), with(SPRING, 1.4), with(REDISSON, 3.5)),
-  OWN_KEY_1(REDIS, ownKey(1), with(RAW, 0.9), with(SPRING), with(REDISSON)),
-  SEMAPHORE_64(REDIS, ownKey(64).of(SEMAPHORE), with(REDISSON, 2)),
-  SEMAPHORE_1(REDIS, ownKey(1).of(SEMAPHORE), with(REDISSON, 1)),
-  READ_64(REDIS, ownKey(64).of(READ_LOCK), with(REDISSON, 3)),
-  READ_1(REDIS, ownKey(1).of(READ_LOCK), with(REDISSON, 1.4)),
-  ONE_READ_8(REDIS, oneKey(1, 8).of(READ_LOCK), with(REDISSON, 10)),
-  ONE_KEY_8(REDIS, oneKey(1, 8), with(SPRING), with(REDISSON, 50)),
+  OWN_KEY_64(REDIS, keyPerThread(64), versus(RAW, 1.2), versus(SPRING, 1.4), versus(REDISSON, 3.5)),
+  OWN_KEY_1(REDIS, keyPerThread(1), versus(RAW, 0.9), versus(SPRING), versus(REDISSON)),
+  SEMAPHORE_64(REDIS, keyPerThread(64).withPrimitive(SEMAPHORE), versus(REDISSON, 2)),
+  SEMAPHORE_1(REDIS, keyPerThread(1).withPrimitive(SEMAPHORE), versus(REDISSON, 1)),
+  READ_64(REDIS, keyPerThread(64).withPrimitive(READ_LOCK), versus(REDISSON, 3)),
+  READ_1(REDIS, keyPerThread(1).withPrimitive(READ_LOCK), versus(REDISSON, 1.4)),
+  ONE_READ_8(REDIS, sharedKey(1, 8).withPrimitive(READ_LOCK), versus(REDISSON, 10)),
+  ONE_KEY_8(REDIS, sharedKey(1, 8), versus(SPRING), versus(REDISSON, 50)),
   HANDOFF(
       REDIS,
-      oneKey(4, 2),
-      with(SPRING),
-      with(REDISSON, 15),
-      with(REDISSON_FAIR, 4).using(HOLDFAST_FAIR)),
-  HANDOFF_CALM(REDIS, LOW_LOAD, with(SPRING), with(REDISSON)),
+      sharedKey(4, 2),
+      versus(SPRING),
+      versus(REDISSON, 15),
+      versus(REDISSON_FAIR, 4).using(HOLDFAST_FAIR)),
+  HANDOFF_CALM(REDIS, LOW_LOAD, versus(SPRING), versus(REDISSON)),
   RECOVERY(REDIS, new Scenario.Recovery()),
 
-  REDLOCK_OWN_KEY_64(REDLOCK, ownKey(64)),
-  REDLOCK_OWN_KEY_1(REDLOCK, ownKey(1)),
+  REDLOCK_OWN_KEY_64(REDLOCK, keyPerThread(64)),
+  REDLOCK_OWN_KEY_1(REDLOCK, keyPerThread(1)),
   REDLOCK_HANDOFF_CALM(REDLOCK, LOW_LOAD),
   REDLOCK_RECOVERY(REDLOCK, new Scenario.Recovery()),
 
-  ETCD_OWN_KEY_64(ETCD, ownKey(64), with(JETCD)),
-  ETCD_OWN_KEY_1(ETCD, ownKey(1), with(JETCD)),
-  ETCD_ONE_KEY_8(ETCD, oneKey(1, 8), with(JETCD)),
-  ETCD_HANDOFF(ETCD, oneKey(8, 1), with(JETCD, 1.5)),
+  ETCD_OWN_KEY_64(ETCD, keyPerThread(64), versus(JETCD)),
+  ETCD_OWN_KEY_1(ETCD, keyPerThread(1), versus(JETCD)),
+  ETCD_ONE_KEY_8(ETCD, sharedKey(1, 8), versus(JETCD)),
+  ETCD_HANDOFF(ETCD, sharedKey(8, 1), versus(JETCD, 1.5)),
   ETCD_HANDOFF_CALM(ETCD, LOW_LOAD),
-  ETCD_HELD_5(ETCD, oneKey(4, 1).paced(5, 0), with(JETCD)),
-  ETCD_HELD_50(ETCD, oneKey(4, 1).paced(50, 0), with(JETCD)),
-  ETCD_HELD_150(ETCD, oneKey(4, 1).paced(150, 0), with(JETCD)),
+  ETCD_HELD_5(ETCD, sharedKey(4, 1).withDelays(5, 0), versus(JETCD)),
+  ETCD_HELD_50(ETCD, sharedKey(4, 1).withDelays(50, 0), versus(JETCD)),
+  ETCD_HELD_150(ETCD, sharedKey(4, 1).withDelays(150, 0), versus(JETCD)),
   ETCD_RECOVERY(ETCD, new Scenario.Recovery()),
 
-  ZOOKEEPER_OWN_KEY_64(ZOOKEEPER, ownKey(64), with(CURATOR)),
-  ZOOKEEPER_OWN_KEY_1(ZOOKEEPER, ownKey(1), with(CURATOR, 1.2)),
-  ZOOKEEPER_ONE_KEY_8(ZOOKEEPER, oneKey(1, 8), with(CURATOR, 20)),
-  ZOOKEEPER_HANDOFF(ZOOKEEPER, oneKey(4, 1), with(CURATOR, 1)),
+  ZOOKEEPER_OWN_KEY_64(ZOOKEEPER, keyPerThread(64), versus(CURATOR)),
+  ZOOKEEPER_OWN_KEY_1(ZOOKEEPER, keyPerThread(1), versus(CURATOR, 1.2)),
+  ZOOKEEPER_ONE_KEY_8(ZOOKEEPER, sharedKey(1, 8), versus(CURATOR, 20)),
+  ZOOKEEPER_HANDOFF(ZOOKEEPER, sharedKey(4, 1), versus(CURATOR, 1)),
   ZOOKEEPER_HANDOFF_CALM(ZOOKEEPER, LOW_LOAD),
   ZOOKEEPER_RECOVERY(ZOOKEEPER, new Scenario.Recovery()),
 
@@ -115,7 +115,7 @@ public enum BenchCase {
   /** The default contestants: Holdfast and those of the comparisons. */
   public List<ContestantKind> contestants() {
     Stream<ContestantKind> compared =
-        comparisons.stream().flatMap(pair -> Stream.of(pair.ours(), pair.peer()));
+        comparisons.stream().flatMap(pair -> Stream.of(pair.holdfast(), pair.peer()));
     return Stream.concat(Stream.of(HOLDFAST), compared).distinct().sorted().toList();
   }
 

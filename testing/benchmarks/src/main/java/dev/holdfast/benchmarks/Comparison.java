@@ -8,13 +8,13 @@ import java.util.OptionalDouble;
  *
  * @param target the lowest ratio that we aim for, if any
  */
-public record Comparison(ContestantKind ours, ContestantKind peer, OptionalDouble target) {
+public record Comparison(ContestantKind holdfast, ContestantKind peer, OptionalDouble target) {
 
-  static Comparison with(ContestantKind peer) {
+  static Comparison versus(ContestantKind peer) {
     return new Comparison(ContestantKind.HOLDFAST, peer, OptionalDouble.empty());
   }
 
-  static Comparison with(ContestantKind peer, double target) {
+  static Comparison versus(ContestantKind peer, double target) {
     return new Comparison(ContestantKind.HOLDFAST, peer, OptionalDouble.of(target));
   }
 

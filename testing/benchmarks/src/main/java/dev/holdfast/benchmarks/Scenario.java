@@ -25,22 +25,22 @@ public sealed interface Scenario {
       implements Scenario {
 
     /** Leaves the CPUs mostly idle, so that a handoff does not wait for one. */
-    public static final Cycles LOW_LOAD = oneKey(4, 2).paced(1, 2);
+    public static final Cycles LOW_LOAD = sharedKey(4, 2).withDelays(1, 2);
 
     /** Each thread of one JVM has its own lock. */
-    public static Cycles ownKey(int threads) {
+    public static Cycles keyPerThread(int threads) {
       return new Cycles(Primitive.LOCK, 1, threads, false, 0, 0);
     }
 
-    static Cycles oneKey(int jvms, int threads) {
+    static Cycles sharedKey(int jvms, int threads) {
       return new Cycles(Primitive.LOCK, jvms, threads, true, 0, 0);
     }
 
-    Cycles of(Primitive other) {
+    Cycles withPrimitive(Primitive other) {
       return new Cycles(other, jvms, threads, contended, holdMillis, pauseMillis);
     }
 
-    Cycles paced(int hold, int pause) {
+    Cycles withDelays(int hold, int pause) {
       return new Cycles(primitive, jvms, threads, contended, hold, pause);
     }
 

@@ -45,7 +45,7 @@ final class Suite {
           print(
               List.of(
                   "", "%s (%s), started at %d s".formatted(benchCase, benchCase.title(), seconds)));
-          print(attempt(benchCase, testbed));
+          print(runCase(benchCase, testbed));
         }
       }
     }
@@ -60,7 +60,7 @@ final class Suite {
     return !caseFailed && !contestantFailed;
   }
 
-  private List<String> attempt(BenchCase benchCase, Testbed testbed) throws InterruptedException {
+  private List<String> runCase(BenchCase benchCase, Testbed testbed) throws InterruptedException {
     try {
       return measure(benchCase, testbed);
     } catch (IOException | RuntimeException | AssertionError e) {

@@ -24,7 +24,7 @@ class BenchTest {
   @TempDir Path folder;
 
   @Test
-  void everyContestant_measuresItsOwnKey() throws IOException {
+  void uncontendedCases_measureEveryContestant() throws IOException {
     List<String> report =
         quickRun(
             "--case",
@@ -70,7 +70,7 @@ class BenchTest {
   }
 
   @Test
-  void redisThatDoesNotStart_leavesTheEtcdCaseMeasuredAndSaved() throws IOException {
+  void redisFailsToStart_etcdCaseIsStillMeasuredAndSaved() throws IOException {
     List<String> report =
         quickRun(1, "--redis", "/usr/bin/false", "--case", "own-key-1,etcd-held-5");
 

@@ -44,7 +44,7 @@ final class Screen implements AutoCloseable {
     if (term.isEmpty() || term.equals("dumb")) {
       return Optional.empty();
     }
-    Optional<Screen> screen = measure().map(size -> new Screen(command, size));
+    Optional<Screen> screen = querySize().map(size -> new Screen(command, size));
     screen.ifPresent(Screen::enter);
     return screen;
   }
@@ -54,13 +54,13 @@ final class Screen implements AutoCloseable {
     Runtime.getRuntime().addShutdownHook(new Thread(this::close, "holdfast-screen-restore"));
     command.write(ENTER);
     draw();
-    Thread follower = new Thread(this::followSize, "holdfast-screen");
-    follower.setDaemon(true);
-    follower.start();
+    Thread resizeWatcher = new Thread(this::watchSize, "holdfast-screen");
+    resizeWatcher.setDaemon(true);
+    resizeWatcher.start();
   }
 
   /** Java 17 cannot query a terminal; stty can, on its standard input. */
-  private static Optional<Size> measure() throws InterruptedException {
+  private static Optional<Size> querySize() throws InterruptedException {
     try {
       Process stty =
           new ProcessBuilder("/bin/sh", "-c", "exec stty size <&1 >&2")
@@ -84,11 +84,11 @@ final class Screen implements AutoCloseable {
     }
   }
 
-  private void followSize() {
+  private void watchSize() {
     try {
       do {
         Thread.sleep(REDRAW_MILLIS);
-      } while (resize(measure()));
+      } while (resize(querySize()));
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }

@@ -35,7 +35,9 @@ final class Caller {
       encoded.append(variables.get(PREFIX + "ENV" + part));
     }
     entries =
-        isRecorded() ? split(Base64.getDecoder().decode(encoded.toString())) : read("environ");
+        isRecorded()
+            ? split(Base64.getDecoder().decode(encoded.toString()))
+            : readProcFile("environ");
   }
 
   /** False if the JVM was started without the start script. */
@@ -50,11 +52,11 @@ final class Caller {
         .toList();
   }
 
-  long blocked() {
+  long blockedSignals() {
     return Long.parseUnsignedLong(variables.getOrDefault(PREFIX + "BLOCKED", "0"), 16);
   }
 
-  long ignored() {
+  long ignoredSignals() {
     return Long.parseUnsignedLong(variables.getOrDefault(PREFIX + "IGNORED", "0"), 16);
   }
 
@@ -88,7 +90,7 @@ final class Caller {
    * bytes.
    */
   static List<String> rawArguments(List<String> args) throws IOException {
-    List<String> line = read("cmdline");
+    List<String> line = readProcFile("cmdline");
     List<String> raw = new ArrayList<>();
     int index = line.size() - args.size();
     for (String arg : args) {
@@ -110,7 +112,7 @@ final class Caller {
     }
   }
 
-  private static List<String> read(String file) {
+  private static List<String> readProcFile(String file) {
     try {
       return split(Files.readAllBytes(Path.of("/proc/self", file)));
     } catch (IOException noProc) {

@@ -78,7 +78,7 @@ final class Libc {
   }
 
   /** As {@link #call}, for a function that reports failure with -1 and {@code errno}. */
-  int checked(String name, Object... arguments) throws IOException {
+  int callChecked(String name, Object... arguments) throws IOException {
     int result = call(name, arguments);
     if (result == -1) {
       throw failure(Native.getLastError());
@@ -93,7 +93,7 @@ final class Libc {
   /** The read end and the write end of a new pipe. */
   int[] pipe() throws IOException {
     int[] ends = new int[2];
-    checked("pipe", (Object) ends);
+    callChecked("pipe", (Object) ends);
     return ends;
   }
 

@@ -35,12 +35,12 @@ final class NativeChild implements Child {
   @Override
   public int waitFor() {
     int[] status = new int[1];
-    int ended;
+    int reapedPid;
     do {
-      ended = libc.call("waitpid", -1, status, 0);
-    } while (ended != pid && ended != -1);
+      reapedPid = libc.call("waitpid", -1, status, 0);
+    } while (reapedPid != pid && reapedPid != -1);
     reaped = true;
-    if (ended == -1) {
+    if (reapedPid == -1) {
       return ExitCode.INTERNAL.code();
     }
     int signal = status[0] & 0x7f;

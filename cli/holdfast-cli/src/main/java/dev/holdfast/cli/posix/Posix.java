@@ -26,7 +26,7 @@ public final class Posix implements AutoCloseable {
 
   private final Caller caller;
   private @Nullable Libc libc;
-  private @Nullable QuitPipe quit;
+  private @Nullable QuitPipe quitPipe;
 
   /** The read end of a pipe that reports EOF when this process dies. */
   private int parentDeathPipe;
@@ -40,10 +40,10 @@ public final class Posix implements AutoCloseable {
     try {
       Libc loaded = Libc.load();
       parentDeathPipe = loaded.pipe()[0];
-      quit = caller.isRecorded() ? new QuitPipe(loaded, onQuit) : null;
+      quitPipe = caller.isRecorded() ? new QuitPipe(loaded, onQuit) : null;
       loaded.call("signal", SIGCHLD, SIG_DFL); // Ignoring it would discard exit codes.
       for (int signal = 1; signal <= Long.SIZE; signal++) {
-        if ((caller.ignored() & (1L << (signal - 1))) != 0 && !RESERVED.contains(signal)) {
+        if ((caller.ignoredSignals() & (1L << (signal - 1))) != 0 && !RESERVED.contains(signal)) {
           loaded.ignore(signal);
         }
       }
@@ -67,16 +67,16 @@ public final class Posix implements AutoCloseable {
     }
     Map<Integer, Integer> descriptors = new HashMap<>();
     caller.descriptors().forEach(descriptor -> descriptors.put(descriptor, descriptor));
-    if (quit != null) {
-      descriptors.replace(QuitPipe.DESCRIPTOR, quit.displaced());
+    if (quitPipe != null) {
+      descriptors.replace(QuitPipe.DESCRIPTOR, quitPipe.savedDescriptor());
     }
     Spawn spawn =
         new Spawn(
             Caller.rawArguments(argv),
             caller.rawEnvironment(environment),
             descriptors,
-            caller.blocked(),
-            caller.isRecorded() ? caller.ignored() : -1,
+            caller.blockedSignals(),
+            caller.isRecorded() ? caller.ignoredSignals() : -1,
             false);
     return new NativeChild(libc, spawn.start(libc));
   }
@@ -86,7 +86,7 @@ public final class Posix implements AutoCloseable {
    *
    * @return its pid; empty if it cannot be started
    */
-  public OptionalLong startIdle(String name, boolean ownGroup) {
+  public OptionalLong startIdleShell(String name, boolean ownGroup) {
     if (libc == null) {
       return OptionalLong.empty();
     }
@@ -101,8 +101,8 @@ public final class Posix implements AutoCloseable {
 
   @Override
   public void close() {
-    if (quit != null) {
-      quit.close();
+    if (quitPipe != null) {
+      quitPipe.close();
     }
     while (libc != null && libc.call("waitpid", -1, new int[1], WNOHANG) > 0) {
       // In a container without an init process, nothing else would reap the idle shells.

@@ -15,14 +15,14 @@ final class QuitPipe implements AutoCloseable {
   static final int DESCRIPTOR = Signal.QUIT.number();
 
   private final Libc libc;
-  private final int displaced;
+  private final int savedDescriptor;
 
   /** Runs the action on a thread of its own for each QUIT. */
   QuitPipe(Libc libc, Runnable action) throws IOException {
     this.libc = libc;
-    displaced = libc.checked("dup", DESCRIPTOR);
+    savedDescriptor = libc.callChecked("dup", DESCRIPTOR);
     int[] pipe = libc.pipe();
-    libc.checked("dup2", pipe[1], DESCRIPTOR);
+    libc.callChecked("dup2", pipe[1], DESCRIPTOR);
     libc.call("close", pipe[1]);
     libc.call("signal", Signal.QUIT.number(), libc.function("eventfd_write"));
     Thread reader =
@@ -38,8 +38,8 @@ final class QuitPipe implements AutoCloseable {
   }
 
   /** Where the caller's descriptor 3 is now. */
-  int displaced() {
-    return displaced;
+  int savedDescriptor() {
+    return savedDescriptor;
   }
 
   /** Ends the reader, because an exiting JVM waits 300 ms for a thread in a native call. */

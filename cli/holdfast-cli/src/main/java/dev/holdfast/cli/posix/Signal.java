@@ -32,7 +32,7 @@ public enum Signal {
   }
 
   /** Whether it ends a run whose command has not started yet. */
-  public boolean endsWait() {
+  public boolean abortsLockWait() {
     return this != USR1 && this != USR2 && this != CONT && this != WINCH;
   }
 }

@@ -12,7 +12,7 @@ import java.util.logging.SimpleFormatter;
  */
 public final class DriverLog {
 
-  private static final String CONFIGURED_BY = "java.util.logging.config.class";
+  private static final String CONFIG_CLASS_PROPERTY = "java.util.logging.config.class";
 
   /** Called by java.util.logging. */
   public DriverLog() {
@@ -29,7 +29,7 @@ public final class DriverLog {
    * java.util.logging.
    */
   public static void install() {
-    System.setProperty(CONFIGURED_BY, DriverLog.class.getName());
+    System.setProperty(CONFIG_CLASS_PROPERTY, DriverLog.class.getName());
   }
 
   private static final class NoticeHandler extends Handler {

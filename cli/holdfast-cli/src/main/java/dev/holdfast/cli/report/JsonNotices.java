@@ -78,12 +78,12 @@ public final class JsonNotices implements Notices {
 
   @Override
   public void losing(String lock, Optional<LossReason> reason, Duration killIn) {
-    String value = reason.map(JsonNotices::value).orElse("its validity is nearly over");
+    String value = reason.map(JsonNotices::reasonText).orElse("its validity is nearly over");
     emit("lost", fields("lock", lock, "reason", value, "killInMillis", killIn.toMillis()));
   }
 
   /** Scripts match these values, so they must not be reworded. */
-  private static String value(LossReason reason) {
+  private static String reasonText(LossReason reason) {
     return switch (reason) {
       case EXPIRED -> "its validity ran out";
       case STORE_SAID -> "the store knows nothing of it any more";
@@ -115,9 +115,9 @@ public final class JsonNotices implements Notices {
 
   @Override
   public void log(System.Logger.Level level, String message) {
-    List<System.Logger.Level> always =
+    List<System.Logger.Level> alwaysLogged =
         List.of(System.Logger.Level.ERROR, System.Logger.Level.WARNING);
-    if (always.contains(level) || verbosity == Verbosity.VERBOSE) {
+    if (alwaysLogged.contains(level) || verbosity == Verbosity.VERBOSE) {
       emit("log", fields("level", level.getName(), "message", message));
     }
   }

@@ -49,12 +49,12 @@ final class ChildCommand {
   }
 
   /** Records its current descendants, while their parents still link them to it. */
-  void track() {
+  void scanDescendants() {
     tree.scan();
     watchdog.watch(tree);
   }
 
-  /** Its processes as of the last {@link #track}. */
+  /** Its processes as of the last {@link #scanDescendants}. */
   List<Long> pids() {
     return tree.pids();
   }
@@ -65,7 +65,7 @@ final class ChildCommand {
 
   /** Sends TERM to it and its descendants, except those that have already received the signal. */
   void terminate(SignalScope scope) {
-    track();
+    scanDescendants();
     signal(Signal.TERM, scope);
     tree.terminateExcept(process.pid(), scope);
   }

@@ -29,7 +29,7 @@ import java.util.concurrent.TimeUnit;
 final class LeaseMonitor {
 
   /** The action to apply to the command. */
-  enum Verdict {
+  enum Action {
     /** No action. */
     SAFE,
     /** Send TERM now. Returned only once. */
@@ -73,14 +73,14 @@ final class LeaseMonitor {
   }
 
   /** Checks the lease and advances the state. */
-  Verdict check(long nowNanos) {
+  Action check(long nowNanos) {
     long remainingNanos = remainingNanos(nowNanos);
     if (state == State.ENDING) {
       return checkEnding(remainingNanos, nowNanos);
     }
     if (remainingNanos > graceNanos) {
       state = State.SAFE;
-      return Verdict.SAFE;
+      return Action.SAFE;
     }
     if (remainingNanos == 0 && lease.lossReason().isEmpty()) {
       if (state == State.SAFE) {
@@ -88,14 +88,15 @@ final class LeaseMonitor {
         suspectSinceNanos = nowNanos;
       }
       if (nowNanos - suspectSinceNanos < SUSPECT_MAX_NANOS) {
-        return Verdict.SAFE;
+        return Action.SAFE;
       }
     }
     state = State.ENDING;
     termSentNanos = nowNanos;
-    long leftNanos = isRevoked() && observedHeld ? observedExpiryNanos - nowNanos : remainingNanos;
-    killNanos = nowNanos + Math.min(graceNanos, killDelayNanos(leftNanos));
-    return Verdict.TERMINATE;
+    long validityNanos =
+        isRevoked() && observedHeld ? observedExpiryNanos - nowNanos : remainingNanos;
+    killNanos = nowNanos + Math.min(graceNanos, killDelayNanos(validityNanos));
+    return Action.TERMINATE;
   }
 
   private long remainingNanos(long nowNanos) {
@@ -111,14 +112,14 @@ final class LeaseMonitor {
     return lease.lossReason().filter(reason -> reason == LossReason.REVOKED).isPresent();
   }
 
-  private Verdict checkEnding(long remainingNanos, long nowNanos) {
+  private Action checkEnding(long remainingNanos, long nowNanos) {
     if (remainingNanos == 0 && !(isRevoked() && observedHeld)) {
       long earliestKillNanos = termSentNanos + MIN_GRACE.toNanos();
       if (killNanos - earliestKillNanos > 0) {
         killNanos = earliestKillNanos;
       }
     }
-    return nowNanos - killNanos >= 0 ? Verdict.KILL : Verdict.ENDING;
+    return nowNanos - killNanos >= 0 ? Action.KILL : Action.ENDING;
   }
 
   private static long killDelayNanos(long remainingNanos) {
@@ -126,7 +127,7 @@ final class LeaseMonitor {
   }
 
   /** Whether TERM was ordered because the lease is expiring or lost. */
-  boolean isLosing() {
+  boolean isTerminating() {
     return state == State.ENDING;
   }
 

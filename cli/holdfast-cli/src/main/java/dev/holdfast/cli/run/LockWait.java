@@ -65,7 +65,7 @@ final class LockWait {
         return new Failed(notGranted.cause());
       } else if (event instanceof RunEvent.Inspected inspected) {
         progress.report(inspected.view(), nowNanos);
-      } else if (event instanceof RunEvent.Signalled s && s.signal().endsWait()) {
+      } else if (event instanceof RunEvent.Signalled s && s.signal().abortsLockWait()) {
         request.cancel(false); // The library releases a grant that races with this.
         return new Stopped(ExitCode.ofSignal(s.signal().number()));
       }

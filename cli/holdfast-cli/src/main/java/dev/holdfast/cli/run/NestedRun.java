@@ -18,7 +18,7 @@ final class NestedRun {
    * The reason why the lock must not be requested; empty if it may be. The environment alone is not
    * conclusive: the enclosing run may use another store, or may have ended.
    */
-  static Optional<String> refusal(
+  static Optional<String> rejectionReason(
       DistributedLock lock, boolean mayWait, Map<String, String> environment) {
     List<String> tokens = CommandEnvironment.enclosingTokens(environment, lock.name());
     if (tokens.isEmpty()) {

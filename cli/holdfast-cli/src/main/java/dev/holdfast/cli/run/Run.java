@@ -71,7 +71,7 @@ public final class Run {
   private synchronized void onSignal(Signal signal) {
     if (requested) {
       events.add(new RunEvent.Signalled(signal));
-    } else if (signal.endsWait()) {
+    } else if (signal.abortsLockWait()) {
       System.exit(ExitCode.ofSignal(signal.number()));
     }
   }
@@ -94,7 +94,7 @@ public final class Run {
       throws InterruptedException {
     DistributedLock lock = lock(client);
     boolean mayWait = options.waitMax().filter(Duration::isZero).isEmpty();
-    Optional<String> nested = NestedRun.refusal(lock, mayWait, environment);
+    Optional<String> nested = NestedRun.rejectionReason(lock, mayWait, environment);
     if (nested.isPresent()) {
       int code = options.busyExitCode().orElse(ExitCode.BUSY.code());
       notices.failed(options.name(), code, nested.get());
@@ -110,7 +110,7 @@ public final class Run {
     } else if (result instanceof LockWait.Stopped stopped) {
       return stopped.exitCode();
     }
-    return notGranted(((LockWait.Failed) result).cause());
+    return reportNotGranted(((LockWait.Failed) result).cause());
   }
 
   private DistributedLock lock(LockClient client) {
@@ -140,7 +140,7 @@ public final class Run {
     Duration leaseDuration =
         options.leaseTime().filter(time -> time.compareTo(ttl) < 0).orElse(ttl);
     LeaseMonitor monitor = new LeaseMonitor(lease, options.killAfter(), leaseDuration);
-    return new Guarding(lease, command, monitor, events, notices, options.killAfter())
+    return new CommandSupervisor(lease, command, monitor, events, notices, options.killAfter())
         .superviseAndRelease();
   }
 
@@ -158,7 +158,7 @@ public final class Run {
                     : time.minus(time.dividedBy(100)));
   }
 
-  private int notGranted(Throwable cause) {
+  private int reportNotGranted(Throwable cause) {
     Failure failure = Failure.of(cause);
     if (cause instanceof LockNotAcquiredException) {
       int code = options.busyExitCode().orElse(failure.code().code());

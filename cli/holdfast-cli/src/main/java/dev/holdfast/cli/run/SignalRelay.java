@@ -32,8 +32,8 @@ final class SignalRelay {
   private final Queue<Arrival> pending = new ArrayDeque<>();
 
   // The most recent time of each signal.
-  private final Map<Signal, Long> seenInside = new EnumMap<>(Signal.class);
-  private final Map<Signal, Long> seenOutside = new EnumMap<>(Signal.class);
+  private final Map<Signal, Long> seenInGroup = new EnumMap<>(Signal.class);
+  private final Map<Signal, Long> seenOutsideGroup = new EnumMap<>(Signal.class);
   private final Map<Signal, Long> delivered = new EnumMap<>(Signal.class);
 
   private boolean hasWitness;
@@ -66,10 +66,10 @@ final class SignalRelay {
    * Polls the witnesses, and passes the signals whose window has elapsed to the receiver, in order.
    */
   void deliver(long nowNanos, BiConsumer<Signal, SignalScope> receiver) {
-    OptionalLong inside = groupWitness.get();
-    hasWitness = inside.isPresent();
-    recordSignals(inside, seenInside, nowNanos);
-    recordSignals(outsideWitness.get(), seenOutside, nowNanos);
+    OptionalLong groupSignals = groupWitness.get();
+    hasWitness = groupSignals.isPresent();
+    recordSignals(groupSignals, seenInGroup, nowNanos);
+    recordSignals(outsideWitness.get(), seenOutsideGroup, nowNanos);
     while (nanosUntilNext(nowNanos) <= 0) {
       Arrival arrival = pending.remove();
       SignalScope scope = scopeOf(arrival.signal(), arrival.nanos());
@@ -83,8 +83,8 @@ final class SignalRelay {
 
   /** Which processes have received this signal since one window before the given time. */
   SignalScope scopeOf(Signal signal, long nanos) {
-    if (isRecent(seenInside, signal, nanos)) {
-      return isRecent(seenOutside, signal, nanos) ? SignalScope.ALL : SignalScope.GROUP;
+    if (isRecent(seenInGroup, signal, nanos)) {
+      return isRecent(seenOutsideGroup, signal, nanos) ? SignalScope.ALL : SignalScope.GROUP;
     }
     // Without evidence, assume that INT comes from the terminal.
     return !hasWitness && signal == Signal.INT ? SignalScope.GROUP : SignalScope.PID;

@@ -37,7 +37,7 @@ final class Signals {
       }
     }
 
-    void set(Signal name, Object newHandler) throws InvocationTargetException {
+    void install(Signal name, Object newHandler) throws InvocationTargetException {
       try {
         handle.invoke(null, signal.newInstance(name.name()), newHandler);
       } catch (InstantiationException | IllegalAccessException e) {
@@ -68,7 +68,7 @@ final class Signals {
     Api api = Api.find();
     for (Signal signal : EnumSet.complementOf(EnumSet.of(Signal.KILL, Signal.QUIT))) {
       try {
-        api.set(signal, api.handlerFor(() -> receiver.accept(signal)));
+        api.install(signal, api.handlerFor(() -> receiver.accept(signal)));
       } catch (InvocationTargetException e) {
         // Unknown on this system, or reserved by the JVM; the default action applies.
         System.getLogger(Signals.class.getName())

@@ -18,7 +18,7 @@ import java.util.function.Supplier;
  */
 final class WaitProgress {
 
-  private static final long FIRST_NANOS = Duration.ofSeconds(2).toNanos();
+  private static final long FIRST_REPORT_NANOS = Duration.ofSeconds(2).toNanos();
   private static final long INTERVAL_MAX_NANOS = Duration.ofMinutes(1).toNanos();
 
   private final String lock;
@@ -27,7 +27,7 @@ final class WaitProgress {
   private final Notices notices;
   private final long startNanos;
   private long nextNanos;
-  private long intervalNanos = FIRST_NANOS;
+  private long intervalNanos = FIRST_REPORT_NANOS;
 
   WaitProgress(
       String lock,
@@ -40,7 +40,7 @@ final class WaitProgress {
     this.events = events;
     this.notices = notices;
     this.startNanos = nowNanos;
-    this.nextNanos = nowNanos + FIRST_NANOS;
+    this.nextNanos = nowNanos + FIRST_REPORT_NANOS;
   }
 
   long nanosUntilNext(long nowNanos) {

@@ -28,7 +28,8 @@ public final class Ancestors {
   }
 
   private static boolean ignoresInt(ProcessHandle process) {
-    Matcher mask = IGNORED.matcher(Proc.of(process.pid()).map(it -> it.read("status")).orElse(""));
+    Matcher mask =
+        IGNORED.matcher(ProcessInfo.of(process.pid()).map(it -> it.read("status")).orElse(""));
     return mask.find() && (Integer.parseInt(mask.group(1), 16) & SIGINT_BIT) != 0;
   }
 }

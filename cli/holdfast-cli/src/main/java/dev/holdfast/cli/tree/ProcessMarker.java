@@ -27,7 +27,7 @@ public record ProcessMarker(long id, long since) {
   public static ProcessMarker create() {
     return new ProcessMarker(
         new SecureRandom().nextLong(1L << 61, 1L << 62),
-        Proc.of(ProcessHandle.current().pid()).map(Proc::started).orElse(0L));
+        ProcessInfo.of(ProcessHandle.current().pid()).map(ProcessInfo::startTime).orElse(0L));
   }
 
   /** The name of the environment variable; {@code watchdog.sh} searches for it too. */
@@ -63,7 +63,7 @@ public record ProcessMarker(long id, long since) {
     }
   }
 
-  boolean isOn(Proc process) {
+  boolean isPresentIn(ProcessInfo process) {
     return process.read("limits").contains(" " + id + " ")
         || ("\0" + process.read("environ")).contains("\0" + variable() + "=");
   }

@@ -36,7 +36,7 @@ public final class ProcessTree {
     SERVER
   }
 
-  private record Member(Proc process, Role role) {}
+  private record Member(ProcessInfo process, Role role) {}
 
   private final ProcessMarker marker;
 
@@ -46,12 +46,12 @@ public final class ProcessTree {
   private Map<Long, Member> members = new LinkedHashMap<>();
 
   /** The previous listing; a scan skips those of its pids that are not members. */
-  private Set<Long> examined;
+  private Set<Long> examinedPids;
 
   /** An empty tree; create it just before starting the command. */
   public ProcessTree(ProcessMarker marker) {
     this.marker = marker;
-    this.examined = Proc.pids();
+    this.examinedPids = ProcessInfo.pids();
   }
 
   /** Restores a {@link #snapshot} in another process. */
@@ -59,7 +59,8 @@ public final class ProcessTree {
     ProcessTree tree = new ProcessTree(marker);
     for (int i = 0; i < snapshot.size(); i += 2) {
       tree.add(
-          new Proc(Long.parseLong(snapshot.get(i)), Long.parseLong(snapshot.get(i + 1)), 0, 0));
+          new ProcessInfo(
+              Long.parseLong(snapshot.get(i)), Long.parseLong(snapshot.get(i + 1)), 0, 0));
     }
     tree.rescan();
     return tree;
@@ -68,28 +69,28 @@ public final class ProcessTree {
   /** The pid and start time of each process, separated by spaces. */
   String snapshot() {
     StringJoiner fields = new StringJoiner(" ");
-    for (Proc process : awaited()) {
-      fields.add(process.pid() + " " + process.started());
+    for (ProcessInfo process : awaitedProcesses()) {
+      fields.add(process.pid() + " " + process.startTime());
     }
     return fields.toString();
   }
 
   /** Adds the command itself. */
   public void addRoot(Child root) {
-    Proc.of(root.pid()).filter(process -> root.isAlive()).ifPresent(this::add);
+    ProcessInfo.of(root.pid()).filter(process -> root.isAlive()).ifPresent(this::add);
   }
 
-  private void add(Proc process) {
+  private void add(ProcessInfo process) {
     members.put(process.pid(), new Member(process, Role.COMMAND));
   }
 
   /** The processes that were running at the last scan. */
   public List<Long> pids() {
-    return awaited().stream().map(Proc::pid).toList();
+    return awaitedProcesses().stream().map(ProcessInfo::pid).toList();
   }
 
-  private List<Proc> awaited() {
-    List<Proc> processes = new ArrayList<>();
+  private List<ProcessInfo> awaitedProcesses() {
+    List<ProcessInfo> processes = new ArrayList<>();
     for (Member member : members.values()) {
       if (member.role() != Role.SERVER) {
         processes.add(member.process());
@@ -104,16 +105,16 @@ public final class ProcessTree {
    * their cleanup.
    */
   public void terminateExcept(long alreadySignalled, SignalScope scope) {
-    Set<Long> forwarding = new HashSet<>();
+    Set<Long> nestedRunPids = new HashSet<>();
     for (Member member : members.values()) {
       if (member.role() == Role.WATCHDOG && members.containsKey(member.process().parent())) {
-        forwarding.add(member.process().parent());
+        nestedRunPids.add(member.process().parent());
       }
     }
     for (Member member : members.values()) {
-      Proc process = member.process();
-      if (forwarding.contains(process.parent())) {
-        forwarding.add(process.pid());
+      ProcessInfo process = member.process();
+      if (nestedRunPids.contains(process.parent())) {
+        nestedRunPids.add(process.pid());
       } else if (member.role() == Role.COMMAND
           && process.pid() != alreadySignalled
           && !scope.includes(process.pid())) {
@@ -142,14 +143,14 @@ public final class ProcessTree {
 
   /** Whether the last scan found nothing, and a scan that allows for reused pids confirms it. */
   public boolean hasEnded() {
-    if (awaited().isEmpty()) {
+    if (awaitedProcesses().isEmpty()) {
       rescan();
     }
-    return awaited().isEmpty();
+    return awaitedProcesses().isEmpty();
   }
 
   private void rescan() {
-    examined = Set.of();
+    examinedPids = Set.of();
     scan();
   }
 
@@ -157,33 +158,33 @@ public final class ProcessTree {
   public void scan() {
     boolean complete = false;
     for (int pass = 0; pass < PASSES_MAX && !complete; pass++) {
-      complete = new Pass().run();
+      complete = new ScanPass().run();
     }
   }
 
   /** A scan that may miss processes which are forking, for when the lease is about to end. */
   public void scanOnce() {
-    new Pass().run();
+    new ScanPass().run();
   }
 
   /** One listing of {@code /proc}. */
-  private final class Pass {
+  private final class ScanPass {
 
-    private final Map<Long, Proc> pending = new HashMap<>();
+    private final Map<Long, ProcessInfo> pending = new HashMap<>();
     private final Map<Long, Member> found = new LinkedHashMap<>();
     private boolean complete = true;
 
     /** False if a process ended unexamined: it may have left a child that was not listed yet. */
     boolean run() {
-      Set<Long> listed = Proc.pids();
+      Set<Long> listed = ProcessInfo.pids();
       Set<Long> candidates = new HashSet<>(listed);
-      candidates.removeAll(examined);
+      candidates.removeAll(examinedPids);
       candidates.addAll(members.keySet());
       for (long pid : candidates) {
-        Optional<Proc> process = Proc.of(pid);
+        Optional<ProcessInfo> process = ProcessInfo.of(pid);
         if (process.isEmpty()) {
           complete = false;
-        } else if (process.get().started() >= marker.since()) {
+        } else if (process.get().startTime() >= marker.since()) {
           pending.put(pid, process.get());
         }
       }
@@ -191,46 +192,49 @@ public final class ProcessTree {
         classify(pid);
       }
       members = found;
-      examined = listed;
+      examinedPids = listed;
       return complete;
     }
 
     private void classify(long pid) {
-      Proc process = pending.remove(pid);
+      ProcessInfo process = pending.remove(pid);
       if (process == null) {
         return;
       }
       classify(process.parent());
       Role role = roleOf(process);
       if (role != null) {
-        found.put(pid, new Member(process, role == Role.COMMAND ? byProgram(process) : role));
+        found.put(
+            pid, new Member(process, role == Role.COMMAND ? roleByCommandLine(process) : role));
       } else if (!process.isAlive()) {
         complete = false;
       }
     }
 
-    private @Nullable Role roleOf(Proc process) {
-      Member known = members.get(process.pid());
+    private @Nullable Role roleOf(ProcessInfo process) {
+      Member previous = members.get(process.pid());
       Role role =
-          known != null && known.process().started() == process.started() ? known.role() : null;
+          previous != null && previous.process().startTime() == process.startTime()
+              ? previous.role()
+              : null;
       if (role != null && role != Role.COMMAND) {
         return role;
       }
       Member parent = found.get(process.parent());
-      if (parent != null && parent.process().started() <= process.started()) {
+      if (parent != null && parent.process().startTime() <= process.startTime()) {
         return parent.role();
       }
-      return role != null || marker.isOn(process) ? Role.COMMAND : null;
+      return role != null || marker.isPresentIn(process) ? Role.COMMAND : null;
     }
   }
 
-  private static Role byProgram(Proc process) {
+  private static Role roleByCommandLine(ProcessInfo process) {
     String commandLine = process.read("cmdline");
     if (commandLine.startsWith(String.join("\0", Watchdog.COMMAND))) {
       return Role.WATCHDOG;
     }
     boolean supervisor =
-        commandLine.startsWith("/bin/sh\0./supervise.sh\0") && process.has("cwd/redis.conf");
+        commandLine.startsWith("/bin/sh\0./supervise.sh\0") && process.hasFile("cwd/redis.conf");
     return supervisor ? Role.SERVER : Role.COMMAND;
   }
 }

@@ -13,8 +13,8 @@ public enum SignalScope {
   public boolean includes(long pid) {
     return this == ALL
         || (this == GROUP
-            && Proc.of(pid)
-                .map(Proc::group)
-                .equals(Proc.of(ProcessHandle.current().pid()).map(Proc::group)));
+            && ProcessInfo.of(pid)
+                .map(ProcessInfo::group)
+                .equals(ProcessInfo.of(ProcessHandle.current().pid()).map(ProcessInfo::group)));
   }
 }

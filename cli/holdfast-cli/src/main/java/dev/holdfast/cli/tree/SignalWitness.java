@@ -19,7 +19,7 @@ public final class SignalWitness implements AutoCloseable {
 
   private final Posix posix;
   private final boolean ownGroup;
-  private Optional<Proc> process;
+  private Optional<ProcessInfo> process;
 
   /** Starts a witness, in our process group or in its own. */
   public SignalWitness(Posix posix, boolean ownGroup) {
@@ -28,9 +28,9 @@ public final class SignalWitness implements AutoCloseable {
     process = start();
   }
 
-  private Optional<Proc> start() {
-    OptionalLong pid = posix.startIdle("signal-witness", ownGroup);
-    return pid.isPresent() ? Proc.of(pid.getAsLong()) : Optional.empty();
+  private Optional<ProcessInfo> start() {
+    OptionalLong pid = posix.startIdleShell("signal-witness", ownGroup);
+    return pid.isPresent() ? ProcessInfo.of(pid.getAsLong()) : Optional.empty();
   }
 
   /**
@@ -41,7 +41,7 @@ public final class SignalWitness implements AutoCloseable {
     if (process.isPresent() && (signals.orElse(0) != 0 || !process.get().isAlive())) {
       // Pending signals cannot be cleared, so replace the process. The two overlap, so that none is
       // missed.
-      Optional<Proc> next = start();
+      Optional<ProcessInfo> next = start();
       signals = pending();
       close();
       process = next;
@@ -58,6 +58,6 @@ public final class SignalWitness implements AutoCloseable {
 
   @Override
   public void close() {
-    process.flatMap(Proc::handle).ifPresent(ProcessHandle::destroyForcibly);
+    process.flatMap(ProcessInfo::handle).ifPresent(ProcessHandle::destroyForcibly);
   }
 }

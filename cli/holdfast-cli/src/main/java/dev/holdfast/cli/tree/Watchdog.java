@@ -33,23 +33,23 @@ public final class Watchdog implements AutoCloseable {
       Set.of("PATH", "LD_LIBRARY_PATH", "LANG", "LC_ALL", "LC_CTYPE");
 
   private final ProcessMarker marker;
-  private final Optional<Path> presence;
+  private final Optional<Path> presencePipe;
   private @Nullable Process shell;
-  private @Nullable String sent;
+  private @Nullable String lastSentSnapshot;
 
   /**
    * Creates a watchdog that does nothing until it is started.
    *
-   * @param presence the pipe that keeps the embedded Redis running, if that is the store
+   * @param presencePipe the pipe that keeps the embedded Redis running, if that is the store
    */
-  public Watchdog(ProcessMarker marker, Optional<Path> presence) {
+  public Watchdog(ProcessMarker marker, Optional<Path> presencePipe) {
     this.marker = marker;
-    this.presence = presence;
+    this.presencePipe = presencePipe;
   }
 
   /** Starts the shell and waits until it is ready; warns if this system cannot run it. */
   public void start() {
-    sent = null;
+    lastSentSnapshot = null;
     try {
       shell = builder().start();
       if (shell.getInputStream().read() < 0) {
@@ -79,7 +79,7 @@ public final class Watchdog implements AutoCloseable {
     environment.put("JAVA", System.getProperty("java.home") + "/bin/java");
     environment.put("CLASSPATH", System.getProperty("java.class.path"));
     environment.put("REAPER", Reaper.class.getName());
-    environment.put("PRESENCE", presence.map(Path::toString).orElse(""));
+    environment.put("PRESENCE", presencePipe.map(Path::toString).orElse(""));
     return builder.redirectError(Redirect.DISCARD);
   }
 
@@ -89,15 +89,15 @@ public final class Watchdog implements AutoCloseable {
       start();
     }
     String snapshot = tree.snapshot();
-    if (shell == null || snapshot.equals(sent)) {
+    if (shell == null || snapshot.equals(lastSentSnapshot)) {
       return;
     }
     try {
       shell.getOutputStream().write((snapshot + "\n").getBytes(StandardCharsets.US_ASCII));
       shell.getOutputStream().flush();
-      sent = snapshot;
+      lastSentSnapshot = snapshot;
     } catch (IOException killed) {
-      sent = null; // The next call restarts it.
+      lastSentSnapshot = null; // The next call restarts it.
     }
   }
 

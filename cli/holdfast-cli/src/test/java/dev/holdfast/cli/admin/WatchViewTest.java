@@ -39,7 +39,7 @@ class WatchViewTest {
   }
 
   @Test
-  void limitKeepsTheMostContended_whereverTheyAreListed() {
+  void limit_keepsTheMostContendedLocks_regardlessOfListingOrder() {
     Snapshot top =
         Snapshot.of(Stream.of(lock("a", 1), lock("b", 5), lock("c", 2), lock("d", 9)), 2);
 

@@ -49,7 +49,7 @@ final class CliProcess {
     private boolean installed;
     private String input = "";
     private List<String> wrapper = List.of();
-    private List<String> jvm = List.of();
+    private List<String> jvmOptions = List.of();
 
     private Builder(Path folder, List<String> arguments) {
       this.folder = folder;
@@ -64,8 +64,8 @@ final class CliProcess {
     }
 
     /** Adds JVM options. */
-    Builder jvm(String... options) {
-      jvm = List.of(options);
+    Builder jvmOptions(String... options) {
+      jvmOptions = List.of(options);
       return this;
     }
 
@@ -87,7 +87,7 @@ final class CliProcess {
       Files.createFile(Files.createDirectories(home.resolve("lib")).resolve("empty.jar"));
       Path script = Files.createDirectory(home.resolve("bin")).resolve("holdfast");
       Files.copy(Path.of("src/main/sh/holdfast"), script);
-      List<String> options = new ArrayList<>(jvm);
+      List<String> options = new ArrayList<>(jvmOptions);
       options.addAll(ClassArchive.options());
       // It would override the start script's own recording.
       options.removeIf(option -> option.startsWith("-XX:DumpLoadedClassList"));
@@ -109,7 +109,7 @@ final class CliProcess {
       List<String> command =
           new ArrayList<>(List.of("setsid", "env", "--default-signal=HUP,INT,QUIT"));
       command.addAll(wrapper);
-      command.addAll(installed ? install(run) : program(jvm));
+      command.addAll(installed ? install(run) : cliCommand(jvmOptions));
       command.addAll(arguments);
       ProcessBuilder builder =
           new ProcessBuilder(command)
@@ -130,7 +130,7 @@ final class CliProcess {
   }
 
   /** The command line that starts the CLI. */
-  static List<String> program(List<String> jvmOptions) {
+  static List<String> cliCommand(List<String> jvmOptions) {
     List<String> argv = new ArrayList<>(List.of(java()));
     argv.addAll(ChildJvm.SHORT_LIVED);
     argv.addAll(jvmOptions);
@@ -166,14 +166,14 @@ final class CliProcess {
    * It would otherwise write to the folder while that is being deleted.
    */
   static void killAllIn(Path folder) {
-    String mark = "HOLDFAST_STATE_DIR=" + folder.resolve("state") + "\0";
+    String stateDirEntry = "HOLDFAST_STATE_DIR=" + folder.resolve("state") + "\0";
     Polling.until(
         TIMEOUT,
         () -> {
           // List them on every attempt, because one may have just started another.
           List<ProcessHandle> remaining =
               ProcessHandle.allProcesses()
-                  .filter(process -> environment(process).contains(mark))
+                  .filter(process -> environment(process).contains(stateDirEntry))
                   .toList();
           remaining.forEach(ProcessHandle::destroyForcibly);
           return remaining.isEmpty() && !hasServer(folder);

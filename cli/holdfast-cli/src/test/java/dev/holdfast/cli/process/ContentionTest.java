@@ -153,10 +153,10 @@ class ContentionTest {
   @Test
   void concurrentRuns_areMutuallyExclusive() throws IOException {
     // mkdir fails if another process is in the critical section.
-    String guarded = "mkdir inside || exit 99; sleep 0.05; rmdir inside";
+    String criticalSection = "mkdir inside || exit 99; sleep 0.05; rmdir inside";
     List<CliProcess> runs = new ArrayList<>();
     for (int i = 0; i < 6; i++) {
-      runs.add(start(guarded, i % 2 == 0 ? "--fair" : "--verbose"));
+      runs.add(start(criticalSection, i % 2 == 0 ? "--fair" : "--verbose"));
     }
     for (CliProcess run : runs) {
       run.awaitExit().expect(0);

@@ -53,7 +53,7 @@ class CredentialsTest {
   }
 
   @Test
-  void trailingSpace_isNamedAsTheLikelyCause() throws IOException {
+  void trailingSpace_isReportedAsTheLikelyCause() throws IOException {
     Files.writeString(folder.resolve("pw"), "s3cret-1 \n");
     assertThat(command("ls --password-file pw").run().expect(69).err())
         .contains("trailing spaces")

@@ -31,8 +31,8 @@ class CronTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"exit 137", "kill -s KILL $PPID"})
-  void minimumHold_outlivesTheRunAndTheServer_untilReleased(String end) throws IOException {
-    job(end).run().expect(137);
+  void minimumHold_outlivesTheRunAndTheServer_untilReleased(String script) throws IOException {
+    job(script).run().expect(137);
     Polling.until(
         CliProcess.TIMEOUT,
         () -> !Files.exists(folder.resolve("state/run")),
@@ -42,7 +42,7 @@ class CronTest {
     assertThat(CliProcess.command(folder, "ls").run().expect(0).out()).contains("MIN-HOLD");
 
     // A crashed holder cannot confirm the release.
-    String mode = end.startsWith("kill") ? "--force" : "--wait=20s";
+    String mode = script.startsWith("kill") ? "--force" : "--wait=20s";
     CliProcess.command(folder, "release", "job", "--any-holder", mode).run().expect(0);
     assertThat(job("echo again").run().out()).isEqualTo("again\n");
   }
@@ -54,10 +54,10 @@ class CronTest {
   }
 
   @Test
-  void oddName_isReported_onOneLine() throws IOException {
-    CliProcess.Result ended =
+  void nonNfcNameWithALineBreak_warnsOnOneLine() throws IOException {
+    CliProcess.Result result =
         CliProcess.command(folder, "run", "e\u0301\nx", "-v", "--url", "memory:", "--", "true")
             .run();
-    assertThat(ended.expect(0).err()).contains("NFC", "\\u{a}x").doesNotContain("\nx");
+    assertThat(result.expect(0).err()).contains("NFC", "\\u{a}x").doesNotContain("\nx");
   }
 }

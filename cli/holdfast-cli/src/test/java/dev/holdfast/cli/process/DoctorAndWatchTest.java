@@ -33,7 +33,7 @@ class DoctorAndWatchTest {
   }
 
   @Test
-  void doctor_exitsByItsWorstFinding() throws IOException {
+  void doctor_exitCodeReflectsTheWorstFinding() throws IOException {
     try (RawRedis raw = server.raw()) {
       raw.command("CONFIG", "SET", "appendonly", "no");
       assertThat(command("doctor").run().expect(0).out())
@@ -83,13 +83,13 @@ class DoctorAndWatchTest {
 
   @Test
   void pipedWatch_hasNoEscapeSequences_andEndsWithItsReader() throws IOException {
-    CliProcess.Result ended =
+    CliProcess.Result result =
         command("ls", "--watch", "--interval", "500ms")
             .environment("TERM", "xterm")
             .inScript("\"$@\" | head -n 2")
             .run();
 
-    assertThat(ended.expect(0).out()).contains("0 in use", "WAITING").doesNotContain("\033");
+    assertThat(result.expect(0).out()).contains("0 in use", "WAITING").doesNotContain("\033");
   }
 
   @Test

@@ -70,8 +70,8 @@ class EtcdTest {
     assertThat(runAdmin("show", "demo")).contains("pid " + holder.pid());
     runAdmin("release", "demo", "--any-holder");
     holder.awaitExit().expect(79);
-    CliProcess.Result free = run("echo in").run().expect(0);
-    assertThat(free.out()).contains("in");
-    assertThat(free.err()).as("no driver log").doesNotContain("grpc");
+    CliProcess.Result afterRelease = run("echo in").run().expect(0);
+    assertThat(afterRelease.out()).contains("in");
+    assertThat(afterRelease.err()).as("no driver log").doesNotContain("grpc");
   }
 }

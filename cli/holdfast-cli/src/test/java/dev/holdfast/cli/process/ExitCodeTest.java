@@ -103,7 +103,7 @@ class ExitCodeTest {
   }
 
   @Test
-  void unknownScheme_namesTheKnownOnes() throws IOException {
+  void unknownScheme_listsTheSupportedSchemes() throws IOException {
     assertThat(run("run", "x", "--url", "bogus://h", "--", "true").expect(64).err())
         .contains("bogus:", "redis:", "rediss:", "memory:");
   }

@@ -33,11 +33,11 @@ class InheritanceTest {
 
   /** Runs the script twice: with Holdfast as {@code "$@"}, and with {@code env}. */
   private void assertSameAsEnv(String script) throws IOException {
-    CliProcess.Result ended =
+    CliProcess.Result result =
         script("f() {\n" + script + "\n}; f \"$@\" >a; f env >b; test -s a && diff a b | cat -v")
             .run()
             .expect(0);
-    assertThat(ended.out() + ended.err()).isEmpty();
+    assertThat(result.out() + result.err()).isEmpty();
   }
 
   @Test
@@ -79,15 +79,15 @@ class InheritanceTest {
 
   @Test
   void withoutNativeCalls_theCommandStillRuns() throws IOException {
-    CliProcess.Result ended =
+    CliProcess.Result result =
         CliProcess.command(folder, "run", "x", "--url", "memory:", "--", "env")
             .installed()
-            .jvm("-Djna.nounpack=true")
+            .jvmOptions("-Djna.nounpack=true")
             .environment("JAVA_TOOL_OPTIONS", "-bad")
             .run()
             .expect(0);
-    assertThat(ended.out()).contains("JAVA_TOOL_OPTIONS=-bad").doesNotContain("HOLDFAST_CALLER");
-    assertThat(ended.err()).contains("native calls are unavailable");
+    assertThat(result.out()).contains("JAVA_TOOL_OPTIONS=-bad").doesNotContain("HOLDFAST_CALLER");
+    assertThat(result.err()).contains("native calls are unavailable");
   }
 
   @ParameterizedTest

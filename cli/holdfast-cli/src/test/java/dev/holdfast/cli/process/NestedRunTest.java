@@ -20,8 +20,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("slow")
 class NestedRunTest {
 
-  private static final String INNER =
-      CliProcess.program(List.of()).stream().map(arg -> "'" + arg + "'").collect(joining(" "))
+  private static final String INNER_RUN =
+      CliProcess.cliCommand(List.of()).stream().map(arg -> "'" + arg + "'").collect(joining(" "))
           + " run job ";
 
   private final RedisServer server = RedisServer.start();
@@ -42,30 +42,32 @@ class NestedRunTest {
   @ParameterizedTest
   @ValueSource(strings = {"redis:", "redis-plain:"})
   void nestedRun_exitsBusyAtOnce(String scheme) throws IOException {
-    CliProcess.Result ended = run(server.uri().replace("redis:", scheme), INNER + "-q -- echo ran");
+    CliProcess.Result result =
+        run(server.uri().replace("redis:", scheme), INNER_RUN + "-q -- echo ran");
 
-    assertThat(ended.expect(75).err()).contains("'job' is held by an enclosing 'holdfast run'");
-    assertThat(ended.out()).isEmpty();
+    assertThat(result.expect(75).err()).contains("'job' is held by an enclosing 'holdfast run'");
+    assertThat(result.out()).isEmpty();
   }
 
   @Test
   void nestedRun_usesTheBusyExitCode_andReportsDespiteQuiet() throws IOException {
-    CliProcess.Result ended = run(server.uri(), INNER + "-qn -E 0 -- echo ran");
+    CliProcess.Result result = run(server.uri(), INNER_RUN + "-qn -E 0 -- echo ran");
 
-    assertThat(ended.expect(0).err()).contains("enclosing");
-    assertThat(ended.out()).isEmpty();
+    assertThat(result.expect(0).err()).contains("enclosing");
+    assertThat(result.out()).isEmpty();
   }
 
   @Test
   void nestedRun_inAnotherNamespace_runs() throws IOException {
-    String script = INNER + "--url \"$HOLDFAST_URL&prefix=other\" -- echo ran";
+    String script = INNER_RUN + "--url \"$HOLDFAST_URL&prefix=other\" -- echo ran";
 
     assertThat(run(server.uri(), script).expect(0).out()).isEqualTo("ran\n");
   }
 
   @Test
   void nestedRun_inTheBackground_waitsForTheEnclosingRun() throws IOException {
-    String script = INNER + "-- touch ran 2>log & until grep -qs holdfast: log; do sleep 0.1; done";
+    String script =
+        INNER_RUN + "-- touch ran 2>log & until grep -qs holdfast: log; do sleep 0.1; done";
 
     run(server.uri(), script).expect(0);
 

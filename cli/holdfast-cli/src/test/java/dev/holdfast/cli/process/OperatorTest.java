@@ -167,10 +167,11 @@ class OperatorTest {
   @Test
   void release_waiterAcquiresOnlyAfterTheCommandHasExited() throws Exception {
     Path log = folder.resolve("log");
-    String slow =
+    String slowExitScript =
         "trap 'sleep 1; echo out >> log; exit 0' TERM; echo ready; while :; do sleep 0.1;"
             + " done";
-    CliProcess holder = start("run", "demo", "--", "sh", "-c", slow.replace("log", log.toString()));
+    CliProcess holder =
+        start("run", "demo", "--", "sh", "-c", slowExitScript.replace("log", log.toString()));
     holder.awaitOut("ready");
     CliProcess waiter = start("run", "demo", "--", "sh", "-c", "echo in >> " + log);
     waiter.awaitErr("place 1 of 1");
@@ -247,9 +248,9 @@ class OperatorTest {
             new String[] {"ls"},
             new String[] {"show", "demo"},
             new String[] {"release", "demo", "--any-holder"})) {
-      CliProcess.Result ended = command(args).run().expect(1);
-      assertThat(ended.out()).isEmpty();
-      assertThat(ended.err()).contains("no embedded Redis is running");
+      CliProcess.Result result = command(args).run().expect(1);
+      assertThat(result.out()).isEmpty();
+      assertThat(result.err()).contains("no embedded Redis is running");
     }
     assertThat(Files.exists(folder.resolve("state"))).isFalse();
   }
@@ -262,10 +263,10 @@ class OperatorTest {
         var unused = client.lock("job-" + i).acquire();
       }
 
-      CliProcess.Result ended = command("ls").run().expect(0);
+      CliProcess.Result result = command("ls").run().expect(0);
 
-      assertThat(ended.out().lines().filter(line -> line.startsWith("job-"))).hasSize(1_000);
-      assertThat(ended.err()).contains("--limit");
+      assertThat(result.out().lines().filter(line -> line.startsWith("job-"))).hasSize(1_000);
+      assertThat(result.err()).contains("--limit");
     }
   }
 

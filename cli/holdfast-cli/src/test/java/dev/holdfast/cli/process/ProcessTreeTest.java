@@ -36,7 +36,7 @@ class ProcessTreeTest {
       """;
 
   /** Each worker ignores TERM and keeps forking; the relay also keeps changing its pid. */
-  private static final String TREE =
+  private static final String TREE_SCRIPT =
       """
       sh work child &
       (setsid sh work daemon &)
@@ -65,7 +65,7 @@ class ProcessTreeTest {
     return args;
   }
 
-  private static CliProcess ready(CliProcess.Builder builder) throws IOException {
+  private static CliProcess startAndAwaitReady(CliProcess.Builder builder) throws IOException {
     CliProcess run = builder.start();
     run.awaitOut("ready");
     return run;
@@ -84,7 +84,7 @@ class ProcessTreeTest {
   void treeEnds_beforeTheNextHolderAcquires(String cause) throws Exception {
     try (SharedRedis redis = SharedRedis.join(folder.resolve("state"));
         LockClient next = LockClient.connect(redis.uriWithPassword())) {
-      CliProcess run = ready(run(TREE, "--ttl", "6s", "--kill-after", "200ms"));
+      CliProcess run = startAndAwaitReady(run(TREE_SCRIPT, "--ttl", "6s", "--kill-after", "200ms"));
       assertThat(treeIsAlive()).isTrue();
       int exitCode = 137;
       switch (cause) {
@@ -113,13 +113,15 @@ class ProcessTreeTest {
 
   @Test
   void leaseTimeEnds_treeIsKilled() throws Exception {
-    ready(run(TREE, "--url", "memory:", "--lease", "4s")).awaitExit().expect(79);
+    startAndAwaitReady(run(TREE_SCRIPT, "--url", "memory:", "--lease", "4s"))
+        .awaitExit()
+        .expect(79);
     assertThat(treeIsAlive()).isFalse();
   }
 
   @Test
   void forwardedSignalKillsTheShell_treeIsEnded() throws Exception {
-    CliProcess run = ready(run(TREE, "--url", "memory:", "--kill-after", "0"));
+    CliProcess run = startAndAwaitReady(run(TREE_SCRIPT, "--url", "memory:", "--kill-after", "0"));
     run.signal("USR1");
     run.awaitExit().expect(138);
     assertThat(treeIsAlive()).isFalse();
@@ -127,8 +129,8 @@ class ProcessTreeTest {
 
   /** A new embedded server would grant the lock at once. */
   @Test
-  void onlyUserKilled_embeddedServerOutlivesTheTree() throws Exception {
-    ready(run(TREE)).signal("KILL");
+  void lastClientKilled_embeddedServerRunsUntilTheTreeHasEnded() throws Exception {
+    startAndAwaitReady(run(TREE_SCRIPT)).signal("KILL");
     Polling.until(
         CliProcess.TIMEOUT,
         () -> !Files.exists(folder.resolve("state/run/users")),
@@ -142,7 +144,7 @@ class ProcessTreeTest {
     String script =
         "trap 'echo leaving; exit' TERM;"
             + " env -i prlimit --locks=unlimited: sh work bare & started bare; wait";
-    CliProcess run = ready(run(script, "--url", "memory:", "--kill-after", "1h"));
+    CliProcess run = startAndAwaitReady(run(script, "--url", "memory:", "--kill-after", "1h"));
     run.signal("TERM");
     run.awaitOut("leaving");
     run.signal("KILL");
@@ -151,7 +153,9 @@ class ProcessTreeTest {
 
   @Test
   void killedWatchdog_isReplaced() throws Exception {
-    CliProcess run = ready(run("trap 'echo got-USR1' USR1\n" + TREE + "wait", "--url", "memory:"));
+    CliProcess run =
+        startAndAwaitReady(
+            run("trap 'echo got-USR1' USR1\n" + TREE_SCRIPT + "wait", "--url", "memory:"));
     List<ProcessHandle> first = watchdogs(run);
     first.get(0).destroyForcibly();
     Polling.until(
@@ -186,8 +190,8 @@ class ProcessTreeTest {
   @ValueSource(strings = {"TERM", "KILL"})
   void restOfThePipeline_isNotSignalled(String signal) throws Exception {
     CliProcess pipeline =
-        ready(
-            run(TREE, "--url", "memory:", "--kill-after", "0")
+        startAndAwaitReady(
+            run(TREE_SCRIPT, "--url", "memory:", "--kill-after", "0")
                 .inScript("\"$@\" | { read -r line; (echo $line; exec cat) && echo survived; }"));
     assertThat(shell("kill -s " + signal + " $(cat cli)")).isZero();
     assertThat(pipeline.awaitExit().expect(0).out()).isEqualTo("ready\nsurvived\n");
@@ -197,9 +201,9 @@ class ProcessTreeTest {
   @ValueSource(strings = {"TERM", "KILL"})
   void nestedRun_isEnded_butNotTheServerItStarted(String secondSignal) throws Exception {
     List<String> args = new ArrayList<>(List.of("run", "outer", "--url", "memory:", "--"));
-    args.addAll(CliProcess.program(List.of()));
-    args.addAll(arguments("trap 'echo got-TERM' TERM\n" + TREE + "wait; wait"));
-    CliProcess outer = ready(CliProcess.command(folder, args.toArray(String[]::new)));
+    args.addAll(CliProcess.cliCommand(List.of()));
+    args.addAll(arguments("trap 'echo got-TERM' TERM\n" + TREE_SCRIPT + "wait; wait"));
+    CliProcess outer = startAndAwaitReady(CliProcess.command(folder, args.toArray(String[]::new)));
     try (SharedRedis redis = SharedRedis.join(folder.resolve("state"))) {
       ProcessHandle server =
           ProcessHandle.of(outer.pid())

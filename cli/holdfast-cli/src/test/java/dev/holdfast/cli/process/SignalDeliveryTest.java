@@ -59,9 +59,8 @@ class SignalDeliveryTest {
       String kill = "kill -s " + signal + " -- " + (pids.isEmpty() ? everyProcess(run) : pids);
       new ProcessBuilder("sh", "-c", kill).start().waitFor();
       run.awaitOut(signal);
-      if (pids
-          .isEmpty()) { // The witnesses are replaced; wait, so that the next process list is
-                        // current.
+      if (pids.isEmpty()) { // The witnesses are replaced; wait, so that the next process list is
+        // current.
         Polling.until(
             CliProcess.TIMEOUT,
             () -> witnesses.stream().noneMatch(ProcessHandle::isAlive),
@@ -69,9 +68,9 @@ class SignalDeliveryTest {
       }
     }
     run.signal("ALRM");
-    CliProcess.Result ended = run.awaitExit().expect(9);
-    assertThat(ended.out().lines().skip(1)).containsExactlyElementsOf(SIGNALS);
-    assertThat(ended.err()).contains("released 'x'").doesNotContain("thread dump");
+    CliProcess.Result result = run.awaitExit().expect(9);
+    assertThat(result.out().lines().skip(1)).containsExactlyElementsOf(SIGNALS);
+    assertThat(result.err()).contains("released 'x'").doesNotContain("thread dump");
   }
 
   private static List<ProcessHandle> witnesses(CliProcess run) {

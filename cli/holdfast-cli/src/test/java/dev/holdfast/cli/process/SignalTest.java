@@ -59,9 +59,9 @@ class SignalTest {
   void leaseTimeExpires_commandReceivesTermThenKill() throws IOException {
     CliProcess run = start(PRINT_SIGNALS_SCRIPT, "--lease", "6s", "--kill-after", "2s", "--json");
     run.awaitOut("got-TERM");
-    CliProcess.Result ended = run.awaitExit().expect(79);
-    assertThat(ended.out()).isEqualTo("ready\ngot-TERM\n");
-    assertThat(ended.events())
+    CliProcess.Result result = run.awaitExit().expect(79);
+    assertThat(result.out()).isEqualTo("ready\ngot-TERM\n");
+    assertThat(result.events())
         .extracting(event -> event.get("event"))
         .containsSubsequence("acquired", "lost", "command-ended");
   }

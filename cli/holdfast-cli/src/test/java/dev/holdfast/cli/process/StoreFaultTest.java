@@ -49,8 +49,8 @@ class StoreFaultTest {
   void wrongPassword_isReportedWithoutThePassword(String verbosity) throws IOException {
     try (RedisServer server = RedisServer.builder().password("right").start()) {
       String url = "redis://:s3cret-w0rd@127.0.0.1:" + server.port();
-      CliProcess.Result ended = command(url, "true", verbosity).run().expect(69);
-      assertThat(ended.err()).isNotEmpty().doesNotContain("s3cret-w0rd");
+      CliProcess.Result result = command(url, "true", verbosity).run().expect(69);
+      assertThat(result.err()).isNotEmpty().doesNotContain("s3cret-w0rd");
     }
   }
 
@@ -75,14 +75,14 @@ class StoreFaultTest {
   @Test
   void passwordsInUrls_areNeverShown() throws IOException {
     try (RedisServer server = RedisServer.builder().password("s3cret-w0rd").start()) {
-      CliProcess.Result ended =
+      CliProcess.Result result =
           command(server.uri() + CliProcess.LONG_CONNECT_TIMEOUT, "env", "--verbose")
               .run()
               .expect(0);
-      assertThat(ended.out())
+      assertThat(result.out())
           .contains("HOLDFAST_STORE=redis://127.0.0.1:" + server.port())
           .doesNotContain("s3cret-w0rd");
-      assertThat(ended.err()).doesNotContain("s3cret-w0rd");
+      assertThat(result.err()).doesNotContain("s3cret-w0rd");
     }
     assertThat(command("redis://:s3cret-w0rd@host:port", "true").run().expect(64).err())
         .doesNotContain("s3cret-w0rd");
@@ -106,11 +106,11 @@ class StoreFaultTest {
   void ls_connectionBreaksDuringHandshake_reconnects() throws IOException {
     try (RedisServer server = RedisServer.start();
         TcpProxy proxy = TcpProxy.to(server.host(), server.port())) {
-      FaultTrap broken = proxy.dropReply(MessageMatcher.next(), AfterDrop.CUT);
+      FaultTrap fault = proxy.dropReply(MessageMatcher.next(), AfterDrop.CUT);
       String url = "redis://127.0.0.1:" + proxy.port();
       // Exit code 1 means that the listing succeeded and was empty.
       assertThat(CliProcess.command(folder, "ls", "--url", url).run().expect(1).err()).isEmpty();
-      assertThat(broken.isTriggered()).isTrue();
+      assertThat(fault.isTriggered()).isTrue();
     }
   }
 
@@ -122,8 +122,8 @@ class StoreFaultTest {
               .start();
       run.awaitOut("ready");
       server.restartWithoutData();
-      CliProcess.Result ended = run.awaitExit().expect(79);
-      assertThat(ended.events())
+      CliProcess.Result result = run.awaitExit().expect(79);
+      assertThat(result.events())
           .filteredOn(event -> "command-ended".equals(event.get("event")))
           .extracting(event -> event.get("exitCode"))
           .containsExactly(137L);
@@ -133,13 +133,13 @@ class StoreFaultTest {
   @Test
   void partition_commandReceivesTermThenKill_beforeTheNextHolderAcquires() throws IOException {
     try (RedisServer server = RedisServer.builder().start();
-        TcpProxy network = TcpProxy.to("127.0.0.1", server.port())) {
-      String url = "redis://127.0.0.1:" + network.port();
+        TcpProxy proxy = TcpProxy.to("127.0.0.1", server.port())) {
+      String url = "redis://127.0.0.1:" + proxy.port();
       CliProcess run =
           command(url, PRINT_TERM_SCRIPT, "--ttl", "6s", "--kill-after", "2s", "--json").start();
       run.awaitOut("ready");
       String pid = run.out().strip().substring("ready ".length());
-      network.blackHole();
+      proxy.blackHole();
       run.awaitOut("got-TERM");
       // The next holder must find the first command dead.
       CliProcess next =
@@ -147,10 +147,10 @@ class StoreFaultTest {
                   server.uri() + CliProcess.LONG_CONNECT_TIMEOUT,
                   "if kill -0 " + pid + "; then echo overlap; else echo in; fi")
               .start();
-      CliProcess.Result ended = run.awaitExit().expect(79);
-      assertThat(ended.out()).isEqualTo("ready " + pid + "\ngot-TERM\n");
+      CliProcess.Result result = run.awaitExit().expect(79);
+      assertThat(result.out()).isEqualTo("ready " + pid + "\ngot-TERM\n");
       Map<String, Object> end =
-          ended.events().stream()
+          result.events().stream()
               .filter(event -> "command-ended".equals(event.get("event")))
               .findFirst()
               .orElseThrow();
@@ -162,13 +162,13 @@ class StoreFaultTest {
   @Test
   void connectionReset_commandIsUnaffected() throws IOException {
     try (RedisServer server = RedisServer.builder().start();
-        TcpProxy network = TcpProxy.to("127.0.0.1", server.port())) {
-      String url = "redis://127.0.0.1:" + network.port();
+        TcpProxy proxy = TcpProxy.to("127.0.0.1", server.port())) {
+      String url = "redis://127.0.0.1:" + proxy.port();
       CliProcess run =
           command(url, "trap 'exit 3' TERM; echo ready; for i in $(seq 60); do sleep 0.1; done")
               .start();
       run.awaitOut("ready");
-      network.reset();
+      proxy.reset();
       assertThat(run.awaitExit().expect(0).out()).isEqualTo("ready\n");
     }
   }
@@ -184,8 +184,8 @@ class StoreFaultTest {
       run.awaitOut("ready");
       server.pause();
       java.nio.file.Files.createFile(folder.resolve("stop"));
-      CliProcess.Result ended = run.awaitExit().expect(4);
-      assertThat(ended.err()).contains("demo");
+      CliProcess.Result result = run.awaitExit().expect(4);
+      assertThat(result.err()).contains("demo");
       server.resume();
     }
   }

@@ -39,7 +39,7 @@ class ZooKeeperTest {
             .toArray(String[]::new));
   }
 
-  private CliProcess hold(String args) throws IOException {
+  private CliProcess startHolder(String args) throws IOException {
     CliProcess holder =
         command("run " + args, "--", "sh", "-c", "echo ready; exec sleep 600").start();
     holder.awaitOut("ready");
@@ -48,7 +48,7 @@ class ZooKeeperTest {
 
   @Test
   void lock_isHeldListedAndRevoked_withoutDriverLogs() throws IOException {
-    CliProcess holder = hold("demo");
+    CliProcess holder = startHolder("demo");
 
     command("run demo --wait 0", "--", "true").run().expect(75);
     assertThat(command("ls").run().expect(0).out()).contains("demo");
@@ -62,8 +62,8 @@ class ZooKeeperTest {
 
   @Test
   void killedHolder_releasesItsLock_butNotItsMinimumHold() throws Exception {
-    CliProcess cron = hold("cron --ttl 4s --at-least 10m");
-    CliProcess plain = hold("plain --ttl 4s");
+    CliProcess cron = startHolder("cron --ttl 4s --at-least 10m");
+    CliProcess plain = startHolder("plain --ttl 4s");
 
     for (CliProcess holder : List.of(cron, plain)) {
       ProcessHandle.of(holder.pid()).orElseThrow().destroyForcibly();

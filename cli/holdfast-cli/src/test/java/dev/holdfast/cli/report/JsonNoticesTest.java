@@ -22,7 +22,7 @@ class JsonNoticesTest {
     "REVOKED,an operator has taken it away",
     "REVOKED_BY_FORCE,an operator has taken it away by force"
   })
-  void lost_keepsTheReleasedReasonValues(LossReason reason, String value) {
+  void lostEvent_reasonValuesAreStable(LossReason reason, String value) {
     ByteArrayOutputStream out = new ByteArrayOutputStream();
 
     new JsonNotices(new PrintStream(out, true, UTF_8), Verbosity.QUIET)

@@ -42,14 +42,14 @@ class CommandCheckTest {
   }
 
   @Test
-  void notFound() {
+  void missingCommand_isNotFound() {
     assertThat(codeOf("tool")).isEqualTo(ExitCode.NOT_FOUND);
     assertThat(codeOf("./tool")).isEqualTo(ExitCode.NOT_FOUND);
     assertThat(codeOf("")).isEqualTo(ExitCode.NOT_FOUND);
   }
 
   @Test
-  void notExecutable() throws IOException {
+  void plainFileOrDirectory_isNotExecutable() throws IOException {
     Path program = file(first.resolve("tool"), "text", false);
     assertThat(codeOf("tool")).isEqualTo(ExitCode.NOT_EXECUTABLE);
     assertThat(codeOf(program.toString())).isEqualTo(ExitCode.NOT_EXECUTABLE);
@@ -84,7 +84,7 @@ class CommandCheckTest {
   }
 
   @Test
-  void interpreterMissing() throws IOException {
+  void missingInterpreter_isNotExecutable() throws IOException {
     Path program = file(first.resolve("tool"), "#!/no/such/interpreter -x\n", true);
     assertThat(new CommandCheck(Map.of()).problem(program.toString()))
         .hasValueSatisfying(

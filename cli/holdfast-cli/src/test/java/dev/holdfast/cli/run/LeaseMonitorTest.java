@@ -1,9 +1,9 @@
 package dev.holdfast.cli.run;
 
-import static dev.holdfast.cli.run.LeaseMonitor.Verdict.ENDING;
-import static dev.holdfast.cli.run.LeaseMonitor.Verdict.KILL;
-import static dev.holdfast.cli.run.LeaseMonitor.Verdict.SAFE;
-import static dev.holdfast.cli.run.LeaseMonitor.Verdict.TERMINATE;
+import static dev.holdfast.cli.run.LeaseMonitor.Action.ENDING;
+import static dev.holdfast.cli.run.LeaseMonitor.Action.KILL;
+import static dev.holdfast.cli.run.LeaseMonitor.Action.SAFE;
+import static dev.holdfast.cli.run.LeaseMonitor.Action.TERMINATE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.LossReason;
@@ -34,7 +34,7 @@ class LeaseMonitorTest {
     LeaseMonitor monitor = newMonitor(Duration.ofMinutes(10));
     lease.remaining = Duration.ofSeconds(20).plusNanos(1); // Just before a renewal at TTL/3.
     assertThat(monitor.check(nowNanos)).isEqualTo(SAFE);
-    assertThat(monitor.isLosing()).isFalse();
+    assertThat(monitor.isTerminating()).isFalse();
   }
 
   @Test
@@ -45,7 +45,7 @@ class LeaseMonitorTest {
 
     advance(Duration.ofSeconds(25));
     assertThat(monitor.check(nowNanos)).isEqualTo(TERMINATE);
-    assertThat(monitor.isLosing()).isTrue();
+    assertThat(monitor.isTerminating()).isTrue();
     assertThat(monitor.check(nowNanos)).isEqualTo(ENDING);
 
     advance(Duration.ofNanos(monitor.nanosUntilNextCheck(nowNanos)));

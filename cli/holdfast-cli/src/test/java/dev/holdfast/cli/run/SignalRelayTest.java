@@ -13,13 +13,13 @@ import org.junit.jupiter.api.Test;
 
 class SignalRelayTest {
 
-  private final AtomicLong inside = new AtomicLong();
+  private final AtomicLong groupSignals = new AtomicLong();
   private final SignalRelay relay =
-      new SignalRelay(() -> OptionalLong.of(inside.getAndSet(0)), () -> OptionalLong.of(0));
+      new SignalRelay(() -> OptionalLong.of(groupSignals.getAndSet(0)), () -> OptionalLong.of(0));
   private final List<SignalScope> delivered = new ArrayList<>();
 
   private void sendHup(long nanos, boolean toGroup) {
-    inside.set(toGroup ? 1 : 0);
+    groupSignals.set(toGroup ? 1 : 0);
     relay.add(Signal.HUP, nanos);
     advance(nanos);
   }

@@ -30,7 +30,7 @@ public final class DemoEnvironment implements AutoCloseable {
   private final EventLog log;
   private final ChildProcesses children;
   private final Deque<AutoCloseable> closeables = new ArrayDeque<>();
-  private final String password = secret();
+  private final String password = randomHex();
   private final String lockName;
   private final Database database;
   private @Nullable RedisNode redis;
@@ -42,8 +42,8 @@ public final class DemoEnvironment implements AutoCloseable {
     this.options = options;
     this.log = log;
     this.children = children;
-    this.lockName = "holdfast-demo:" + secret().substring(0, 8);
-    this.database = Database.start("demo" + secret(), password);
+    this.lockName = "holdfast-demo:" + randomHex().substring(0, 8);
+    this.database = Database.start("demo" + randomHex(), password);
     closeables.push(database);
   }
 
@@ -63,7 +63,7 @@ public final class DemoEnvironment implements AutoCloseable {
     }
   }
 
-  private static String secret() {
+  private static String randomHex() {
     byte[] bytes = new byte[SECRET_BYTES];
     new SecureRandom().nextBytes(bytes);
     return HexFormat.of().formatHex(bytes);
@@ -88,24 +88,24 @@ public final class DemoEnvironment implements AutoCloseable {
   /** The temporary primary, which is started on the first call. */
   public RedisNode primary() throws IOException, InterruptedException {
     if (redis == null) {
-      redis = node(0);
+      redis = startNode(0);
     }
     return redis;
   }
 
   /** Starts a replica of the primary on the given port. */
-  public RedisNode replica(int primaryPort) throws IOException, InterruptedException {
-    return node(primaryPort);
+  public RedisNode startReplica(int primaryPort) throws IOException, InterruptedException {
+    return startNode(primaryPort);
   }
 
-  private RedisNode node(int primaryPort) throws IOException, InterruptedException {
+  private RedisNode startNode(int primaryPort) throws IOException, InterruptedException {
     nodeCount++;
     Path folder = children.folder().resolve("redis-" + nodeCount);
     return RedisNode.start(children, folder, password, primaryPort);
   }
 
   /** Starts a proxy in front of a server. */
-  public SwitchableProxy proxy(RedisNode node) throws IOException {
+  public SwitchableProxy startProxy(RedisNode node) throws IOException {
     SwitchableProxy proxy = SwitchableProxy.to(node.port());
     closeables.push(proxy);
     return proxy;
@@ -120,17 +120,18 @@ public final class DemoEnvironment implements AutoCloseable {
   }
 
   /** Starts a worker. */
-  public WorkerProcess worker(String name) throws IOException, InterruptedException {
-    return worker(name, store());
+  public WorkerProcess startWorker(String name) throws IOException, InterruptedException {
+    return startWorker(name, store());
   }
 
   /** Starts a worker that connects to the given store address. */
-  public WorkerProcess worker(String name, String store) throws IOException {
+  public WorkerProcess startWorker(String name, String store) throws IOException {
     return start(WorkerMain.class, List.of(), name, store);
   }
 
   /** Starts a process with the given number of threads that wait for the lock. */
-  public WorkerProcess waiters(String name, int threads) throws IOException, InterruptedException {
+  public WorkerProcess startWaiters(String name, int threads)
+      throws IOException, InterruptedException {
     return start(WaiterMain.class, List.of(Integer.toString(threads)), name, store());
   }
 
@@ -142,7 +143,7 @@ public final class DemoEnvironment implements AutoCloseable {
             name,
             variant().isNaive(),
             options.guarded(),
-            store + (variant().isNaive() ? "" : variant().options()),
+            store + (variant().isNaive() ? "" : variant().urlOptions()),
             database.uri(),
             lockName,
             options.ttl().toMillis());
@@ -158,7 +159,7 @@ public final class DemoEnvironment implements AutoCloseable {
   }
 
   /** Records an event with a free-form description. */
-  public void note(String lane, String text) {
+  public void recordNote(String lane, String text) {
     log.add(Event.now(lane, EventType.NOTE, text));
   }
 
@@ -183,7 +184,7 @@ public final class DemoEnvironment implements AutoCloseable {
   }
 
   /** Gives the pollers time to observe the last change. */
-  public void settle() throws InterruptedException {
+  public void awaitPollers() throws InterruptedException {
     sleep(Duration.ofMillis(100));
   }
 

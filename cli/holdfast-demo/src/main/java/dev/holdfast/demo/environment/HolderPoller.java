@@ -35,7 +35,7 @@ final class HolderPoller implements AutoCloseable {
   static HolderPoller naive(String lane, EventLog log, String uri, String lock) {
     var redis = RedisConnections.open(uri);
     Supplier<String> query = () -> Objects.requireNonNullElse(redis.sync().get(lock), "");
-    return started(new HolderPoller(lane, log, query, redis::close));
+    return start(new HolderPoller(lane, log, query, redis::close));
   }
 
   static HolderPoller holdfast(String lane, EventLog log, String uri, String lock) {
@@ -45,10 +45,10 @@ final class HolderPoller implements AutoCloseable {
           List<LockView.Holder> holders = locks.lock(lock).inspect().holders();
           return holders.isEmpty() ? "" : holders.get(0).party().client();
         };
-    return started(new HolderPoller(lane, log, query, locks::close));
+    return start(new HolderPoller(lane, log, query, locks::close));
   }
 
-  private static HolderPoller started(HolderPoller poller) {
+  private static HolderPoller start(HolderPoller poller) {
     poller.thread.start();
     return poller;
   }

@@ -10,7 +10,7 @@ final class Ports {
   private Ports() {}
 
   /** Returns a port that is free at this moment. */
-  static int free() throws IOException {
+  static int findFree() throws IOException {
     try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
       return socket.getLocalPort();
     }

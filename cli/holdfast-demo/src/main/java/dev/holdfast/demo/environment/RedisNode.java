@@ -41,7 +41,7 @@ public final class RedisNode {
   static RedisNode start(ChildProcesses children, Path folder, String password, int primaryPort)
       throws IOException, InterruptedException {
     Files.createDirectories(folder);
-    int port = Ports.free();
+    int port = Ports.findFree();
     Process process = launch(children, folder, password, port, primaryPort);
     RedisNode node = new RedisNode(children, folder, password, port, process);
     node.await("answer", node::isUp);

@@ -21,16 +21,16 @@ public final class SwitchableProxy implements Closeable {
 
   private final ServerSocket listener;
   private final Set<Socket> sockets = ConcurrentHashMap.newKeySet();
-  private volatile int target;
+  private volatile int targetPort;
 
-  private SwitchableProxy(ServerSocket listener, int target) {
+  private SwitchableProxy(ServerSocket listener, int targetPort) {
     this.listener = listener;
-    this.target = target;
+    this.targetPort = targetPort;
   }
 
-  static SwitchableProxy to(int target) throws IOException {
+  static SwitchableProxy to(int targetPort) throws IOException {
     SwitchableProxy proxy =
-        new SwitchableProxy(new ServerSocket(0, 50, InetAddress.getLoopbackAddress()), target);
+        new SwitchableProxy(new ServerSocket(0, 50, InetAddress.getLoopbackAddress()), targetPort);
     proxy.startDaemon("demo-proxy", proxy::acceptLoop);
     return proxy;
   }
@@ -42,14 +42,14 @@ public final class SwitchableProxy implements Closeable {
 
   /** Closes all connections, and refuses new ones. */
   public void disconnect() {
-    target = NO_TARGET;
+    targetPort = NO_TARGET;
     sockets.forEach(SwitchableProxy::closeQuietly);
   }
 
   /** Closes all connections, and forwards new ones to another server. */
   public void switchTo(RedisNode node) {
     disconnect();
-    target = node.port();
+    targetPort = node.port();
   }
 
   private void startDaemon(String name, Runnable task) {
@@ -70,16 +70,16 @@ public final class SwitchableProxy implements Closeable {
 
   private void forward(Socket client) throws IOException {
     sockets.add(client);
-    int port = target;
+    int port = targetPort;
     try {
       if (port == NO_TARGET) {
-        throw new IOException("cut");
+        throw new IOException("the proxy is disconnected");
       }
       Socket server = new Socket(InetAddress.getLoopbackAddress(), port);
       sockets.add(server);
       startDaemon("demo-proxy-in", () -> copy(client, server));
       startDaemon("demo-proxy-out", () -> copy(server, client));
-      if (port != target) {
+      if (port != targetPort) {
         throw new IOException("the target changed while connecting");
       }
     } catch (IOException e) {

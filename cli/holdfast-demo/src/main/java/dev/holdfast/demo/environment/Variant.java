@@ -14,12 +14,12 @@ public enum Variant {
 
   private final String title;
   private final String description;
-  private final String options;
+  private final String urlOptions;
 
-  Variant(String title, String description, String options) {
+  Variant(String title, String description, String urlOptions) {
     this.title = title;
     this.description = description;
-    this.options = options;
+    this.urlOptions = urlOptions;
   }
 
   /** The name in headings. */
@@ -38,7 +38,7 @@ public enum Variant {
   }
 
   /** The options appended to the store's address. */
-  String options() {
-    return options;
+  String urlOptions() {
+    return urlOptions;
   }
 }

@@ -35,13 +35,13 @@ public final class WorkerProcess {
 
   static WorkerProcess of(String name, Process process, EventLog log, Path errors) {
     WorkerProcess worker = new WorkerProcess(name, process, log, errors);
-    Thread reader = new Thread(worker::read, "demo-worker-" + name);
+    Thread reader = new Thread(worker::readEvents, "demo-worker-" + name);
     reader.setDaemon(true);
     reader.start();
     return worker;
   }
 
-  private void read() {
+  private void readEvents() {
     try (BufferedReader lines = process.inputReader(StandardCharsets.UTF_8)) {
       for (String line = lines.readLine(); line != null; line = lines.readLine()) {
         log.add(Event.parse(name, line));

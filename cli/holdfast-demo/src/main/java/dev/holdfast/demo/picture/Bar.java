@@ -14,7 +14,7 @@ record Bar(Kind kind, double from, double to, String label) {
     /** A worker waits for the lock. */
     WAITING,
     /** A worker believes that it holds the lock. */
-    BELIEVES_HELD,
+    ASSUMED_HELD,
     /** A worker's process is paused. */
     PAUSED,
     /** The store records the labelled worker as the holder. */

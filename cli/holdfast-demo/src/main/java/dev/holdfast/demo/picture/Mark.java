@@ -4,10 +4,10 @@ package dev.holdfast.demo.picture;
  * An instantaneous event on the timeline.
  *
  * @param kind the event
- * @param at the time, in seconds
+ * @param time the time, in seconds
  * @param label the text beside the mark
  */
-record Mark(Kind kind, double at, String label) {
+record Mark(Kind kind, double time, String label) {
 
   enum Kind {
     WRITE('W'),

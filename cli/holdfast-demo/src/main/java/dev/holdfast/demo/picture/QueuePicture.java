@@ -13,9 +13,9 @@ import java.util.Locale;
 public record QueuePicture(String title, List<Series> allSeries) {
 
   private static final double WIDTH = 900;
-  private static final double LEFT = 130;
-  private static final double PLOT = 640;
-  private static final double ROW = 34;
+  private static final double PLOT_LEFT = 130;
+  private static final double PLOT_WIDTH = 640;
+  private static final double ROW_HEIGHT = 34;
   private static final int COLUMNS = 40;
 
   /** The start of the logarithmic latency axis. */
@@ -86,21 +86,21 @@ public record QueuePicture(String title, List<Series> allSeries) {
   /** Renders the picture as an SVG document. */
   public String svg() {
     Svg svg = new Svg();
-    double height = 130 + 2 * ROW * allSeries.size() + 40;
+    double height = 130 + 2 * ROW_HEIGHT * allSeries.size() + 40;
     svg.rect(0, 0, WIDTH, height, "ground");
     svg.text(10, 25, "title", title);
     svg.text(10, 56, "half", "Server commands per second while all wait");
     double y = 72;
     for (Series series : allSeries) {
-      double length = Math.max(2, series.commandsPerSecond() / maxCommandRate() * PLOT);
-      svg.text(LEFT - 8, y + 14, "end", series.title());
-      svg.rect(LEFT, y, length, 20, series.naive() ? "naive" : "ours");
+      double length = Math.max(2, series.commandsPerSecond() / maxCommandRate() * PLOT_WIDTH);
+      svg.text(PLOT_LEFT - 8, y + 14, "end", series.title());
+      svg.rect(PLOT_LEFT, y, length, 20, series.naive() ? "naive" : "ours");
       svg.text(
-          LEFT + length + 8,
+          PLOT_LEFT + length + 8,
           y + 14,
           series.naive() ? "bad" : "good",
-          number("%.1f", series.commandsPerSecond()));
-      y += ROW;
+          format("%.1f", series.commandsPerSecond()));
+      y += ROW_HEIGHT;
     }
     drawHandoffs(svg, y + 24);
     return svg.document(WIDTH, height, title, Style.CSS);
@@ -108,36 +108,36 @@ public record QueuePicture(String title, List<Series> allSeries) {
 
   private void drawHandoffs(Svg svg, double top) {
     svg.text(10, top, "half", "Handoff latency, from release to acquisition");
-    double rows = top + 16;
-    double end = rows + ROW * allSeries.size();
+    double rowsTop = top + 16;
+    double rowsBottom = rowsTop + ROW_HEIGHT * allSeries.size();
     for (int decade = 0; decade <= DECADES; decade++) {
-      double x = LEFT + PLOT * decade / DECADES;
-      svg.line(x, rows - 4, x, end, "grid");
-      svg.text(x, end + 14, "small middle", label(AXIS_MIN_MILLIS * Math.pow(10, decade)));
+      double x = PLOT_LEFT + PLOT_WIDTH * decade / DECADES;
+      svg.line(x, rowsTop - 4, x, rowsBottom, "grid");
+      svg.text(x, rowsBottom + 14, "small middle", label(AXIS_MIN_MILLIS * Math.pow(10, decade)));
     }
-    double y = rows;
+    double y = rowsTop;
     for (Series series : allSeries) {
-      svg.text(LEFT - 8, y + 18, "end", series.title());
+      svg.text(PLOT_LEFT - 8, y + 18, "end", series.title());
       for (double latencyMillis : series.handoffMillis()) {
         svg.circle(x(latencyMillis), y + 14, 5, series.naive() ? "naive" : "ours");
       }
-      svg.text(WIDTH - 10, y + 18, "small end", number("median %.1f ms", series.median()));
-      y += ROW;
+      svg.text(WIDTH - 10, y + 18, "small end", format("median %.1f ms", series.median()));
+      y += ROW_HEIGHT;
     }
   }
 
   private static double x(double latencyMillis) {
     double decades = Math.log10(Math.max(latencyMillis, AXIS_MIN_MILLIS) / AXIS_MIN_MILLIS);
-    return LEFT + PLOT * Math.min(decades, DECADES) / DECADES;
+    return PLOT_LEFT + PLOT_WIDTH * Math.min(decades, DECADES) / DECADES;
   }
 
   private static String label(double millis) {
     return millis >= 1_000
-        ? number("%.0f s", millis / 1_000)
-        : number(millis < 1 ? "%.1f ms" : "%.0f ms", millis);
+        ? format("%.0f s", millis / 1_000)
+        : format(millis < 1 ? "%.1f ms" : "%.0f ms", millis);
   }
 
-  private static String number(String format, double value) {
+  private static String format(String format, double value) {
     return String.format(Locale.ROOT, format, value);
   }
 }

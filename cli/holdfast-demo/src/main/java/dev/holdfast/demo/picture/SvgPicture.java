@@ -8,8 +8,8 @@ import java.util.Set;
 public final class SvgPicture {
 
   private static final double WIDTH = 900;
-  private static final double LEFT = 90;
-  private static final double RIGHT = 40;
+  private static final double LEFT_MARGIN = 90;
+  private static final double RIGHT_MARGIN = 40;
   private static final double HEADER_HEIGHT = 40;
   private static final double LANE_HEIGHT = 40;
   private static final double BAR_HEIGHT = 18;
@@ -26,7 +26,7 @@ public final class SvgPicture {
   private SvgPicture(List<Timeline> timelines) {
     this.timelines = timelines;
     double longest = timelines.stream().mapToDouble(Timeline::seconds).max().orElse(1);
-    this.scale = (WIDTH - LEFT - RIGHT) / longest;
+    this.scale = (WIDTH - LEFT_MARGIN - RIGHT_MARGIN) / longest;
   }
 
   /** Returns an SVG document with all timelines. */
@@ -43,10 +43,10 @@ public final class SvgPicture {
     svg.text(10, 25, "title", title);
     double top = HEADER_HEIGHT;
     for (Timeline timeline : timelines) {
-      panel(timeline, top);
+      drawPanel(timeline, top);
       top += height(timeline);
     }
-    legend(top + 8);
+    drawLegend(top + 8);
     return svg.document(WIDTH, height, title, Style.CSS);
   }
 
@@ -55,10 +55,10 @@ public final class SvgPicture {
   }
 
   private double x(double seconds) {
-    return LEFT + seconds * scale;
+    return LEFT_MARGIN + seconds * scale;
   }
 
-  private void panel(Timeline timeline, double top) {
+  private void drawPanel(Timeline timeline, double top) {
     svg.text(10, top + 14, "half", timeline.title());
     svg.text(10, top + 32, timeline.passed() ? "good" : "bad", timeline.verdict());
     double lanesTop = top + PANEL_TOP_MARGIN;
@@ -67,7 +67,7 @@ public final class SvgPicture {
       svg.line(x(second), lanesTop - 4, x(second), lanesEnd, "grid");
       svg.text(x(second), lanesEnd + 13, "small middle", second + " s");
     }
-    svg.text(LEFT, lanesEnd + 28, "small", timeline.tokenLegend());
+    svg.text(LEFT_MARGIN, lanesEnd + 28, "small", timeline.tokenLegend());
     for (Bar overlap : timeline.overlaps()) {
       svg.rect(
           x(overlap.from()),
@@ -78,33 +78,33 @@ public final class SvgPicture {
     }
     double y = lanesTop;
     for (Swimlane lane : timeline.lanes()) {
-      lane(lane, y);
+      drawLane(lane, y);
       y += LANE_HEIGHT;
     }
   }
 
-  private void lane(Swimlane lane, double top) {
+  private void drawLane(Swimlane lane, double top) {
     double middle = top + LANE_HEIGHT - BAR_HEIGHT / 2 - 4;
-    svg.text(LEFT - 8, middle + 4, "end", lane.name());
+    svg.text(LEFT_MARGIN - 8, middle + 4, "end", lane.name());
     for (Bar bar : lane.bars()) {
-      bar(bar, middle);
+      drawBar(bar, middle);
     }
     double nextFreeX = 0;
     for (int i = 0; i < lane.marks().size(); i++) {
       Mark mark = lane.marks().get(i);
-      mark(mark, middle);
+      drawMark(mark, middle);
       String label = mark.label();
       double width = label.length() * CHAR_WIDTH;
-      double labelX = x(mark.at()) - width / 2;
+      double labelX = x(mark.time()) - width / 2;
       // Adjacent loss marks share one label on their left, because a new lease may start on their
       // right.
       if (i + 1 < lane.marks().size() && shareLabel(mark, lane.marks().get(i + 1))) {
         i++;
         Mark last = lane.marks().get(i);
-        mark(last, middle);
+        drawMark(last, middle);
         label += ", " + last.label();
         width = label.length() * CHAR_WIDTH;
-        labelX = x(last.at()) + DOT_RADIUS - width;
+        labelX = x(last.time()) + DOT_RADIUS - width;
       }
       labelX = Math.max(labelX, nextFreeX);
       svg.text(labelX, middle - BAR_HEIGHT / 2 - 4, "small", label);
@@ -116,10 +116,10 @@ public final class SvgPicture {
     Set<Mark.Kind> lossKinds = EnumSet.of(Mark.Kind.LOST, Mark.Kind.WRITE_REJECTED);
     return lossKinds.contains(mark.kind())
         && lossKinds.contains(next.kind())
-        && x(next.at()) - x(mark.at()) < mark.label().length() * CHAR_WIDTH;
+        && x(next.time()) - x(mark.time()) < mark.label().length() * CHAR_WIDTH;
   }
 
-  private void bar(Bar bar, double middle) {
+  private void drawBar(Bar bar, double middle) {
     double width = (bar.to() - bar.from()) * scale;
     double left = x(bar.from());
     if (bar.kind() == Bar.Kind.WAITING) {
@@ -134,8 +134,8 @@ public final class SvgPicture {
     }
   }
 
-  private void mark(Mark mark, double middle) {
-    double x = x(mark.at());
+  private void drawMark(Mark mark, double middle) {
+    double x = x(mark.time());
     if (mark.kind() == Mark.Kind.KILLED) {
       svg.line(x - 6, middle - 6, x + 6, middle + 6, "killed");
       svg.line(x - 6, middle + 6, x + 6, middle - 6, "killed");
@@ -149,7 +149,7 @@ public final class SvgPicture {
     return switch (bar.kind()) {
       case HOLDER -> "holder" + bar.label().charAt(0) % Style.HOLDER_COLOURS;
       case PAUSED -> "stopped";
-      case BELIEVES_HELD, WAITING -> "believes";
+      case ASSUMED_HELD, WAITING -> "believes";
     };
   }
 
@@ -166,27 +166,27 @@ public final class SvgPicture {
     };
   }
 
-  private void legend(double top) {
+  private void drawLegend(double top) {
     double x = 10;
-    x = legendBar(x, top, "believes", "believes that it has the lock");
+    x = drawLegendBar(x, top, "believes", "believes that it has the lock");
     for (int i = 1; i < Style.HOLDER_COLOURS; i++) {
       svg.rect(x + 8 * (i - 1), top - 9, 7, 11, "holder" + ('A' + i) % Style.HOLDER_COLOURS);
     }
-    x = legendBar(x + 16, top, "holder" + 'A' % Style.HOLDER_COLOURS, "holder, per lock store");
-    x = legendBar(x, top, "stopped", "process stopped");
-    legendBar(x, top, "both", "two holders at once");
-    x = legendMark(10, top + 20, "writes", "write");
-    x = legendMark(x, top + 20, "damages", "write that causes a lost update");
-    legendMark(x, top + 20, "refused", "write rejected, or lease lost");
+    x = drawLegendBar(x + 16, top, "holder" + 'A' % Style.HOLDER_COLOURS, "holder, per lock store");
+    x = drawLegendBar(x, top, "stopped", "process stopped");
+    drawLegendBar(x, top, "both", "two holders at once");
+    x = drawLegendMark(10, top + 20, "writes", "write");
+    x = drawLegendMark(x, top + 20, "damages", "write that causes a lost update");
+    drawLegendMark(x, top + 20, "refused", "write rejected, or lease lost");
   }
 
-  private double legendBar(double x, double y, String style, String text) {
+  private double drawLegendBar(double x, double y, String style, String text) {
     svg.rect(x, y - 9, 22, 11, style);
     svg.text(x + 28, y, "small", text);
     return x + 28 + text.length() * CHAR_WIDTH + 16;
   }
 
-  private double legendMark(double x, double y, String style, String text) {
+  private double drawLegendMark(double x, double y, String style, String text) {
     svg.circle(x + 11, y - 4, DOT_RADIUS, style);
     svg.text(x + 28, y, "small", text);
     return x + 28 + text.length() * CHAR_WIDTH + 16;

@@ -8,7 +8,7 @@ import java.util.Locale;
 public final class TextPicture {
 
   private static final int COLUMNS = 66;
-  private static final String LEFT = "  %-9s %s";
+  private static final String ROW_FORMAT = "  %-9s %s";
 
   private TextPicture() {}
 
@@ -16,13 +16,13 @@ public final class TextPicture {
   public static List<String> draw(Timeline timeline) {
     List<String> lines = new ArrayList<>();
     lines.add(timeline.title() + ": " + timeline.verdict());
-    lines.add(LEFT.formatted("seconds", axis(timeline)));
+    lines.add(ROW_FORMAT.formatted("seconds", axis(timeline)));
     for (Swimlane lane : timeline.lanes()) {
-      lines.add(LEFT.formatted(lane.name(), row(timeline, lane)).stripTrailing());
+      lines.add(ROW_FORMAT.formatted(lane.name(), row(timeline, lane)).stripTrailing());
     }
     String overlapRow = overlaps(timeline);
     if (!overlapRow.isBlank()) {
-      lines.add(LEFT.formatted("overlap", overlapRow).stripTrailing());
+      lines.add(ROW_FORMAT.formatted("overlap", overlapRow).stripTrailing());
     }
     if (!timeline.tokens().isEmpty()) {
       lines.add("  " + timeline.tokenLegend());
@@ -64,7 +64,7 @@ public final class TextPicture {
     int nextFreeColumn = 0;
     for (Mark mark : lane.marks()) {
       // Simultaneous marks are placed side by side.
-      int column = Math.min(COLUMNS - 1, Math.max(nextFreeColumn, column(timeline, mark.at())));
+      int column = Math.min(COLUMNS - 1, Math.max(nextFreeColumn, column(timeline, mark.time())));
       cells[column] = mark.kind().letter();
       nextFreeColumn = column + 1;
     }
@@ -75,7 +75,7 @@ public final class TextPicture {
     if (lane.isIn(Bar.Kind.PAUSED, time)) {
       return 'z';
     }
-    if (lane.isIn(Bar.Kind.BELIEVES_HELD, time)) {
+    if (lane.isIn(Bar.Kind.ASSUMED_HELD, time)) {
       return '=';
     }
     for (Bar bar : lane.bars()) {

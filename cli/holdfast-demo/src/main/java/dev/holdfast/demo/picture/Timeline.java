@@ -49,7 +49,7 @@ public record Timeline(
     List<Bar> overlaps = new ArrayList<>();
     for (double from : times) {
       Double to = times.higher(from);
-      if (to != null && believedHolders((from + to) / 2) > 1) {
+      if (to != null && countAssumedHolders((from + to) / 2) > 1) {
         Bar last = overlaps.isEmpty() ? null : overlaps.get(overlaps.size() - 1);
         boolean extendsLast = last != null && last.to() == from;
         if (extendsLast) {
@@ -57,13 +57,13 @@ public record Timeline(
         }
         overlaps.add(
             new Bar(
-                Bar.Kind.BELIEVES_HELD, extendsLast && last != null ? last.from() : from, to, ""));
+                Bar.Kind.ASSUMED_HELD, extendsLast && last != null ? last.from() : from, to, ""));
       }
     }
     return overlaps;
   }
 
-  private long believedHolders(double time) {
-    return lanes.stream().filter(lane -> lane.isIn(Bar.Kind.BELIEVES_HELD, time)).count();
+  private long countAssumedHolders(double time) {
+    return lanes.stream().filter(lane -> lane.isIn(Bar.Kind.ASSUMED_HELD, time)).count();
   }
 }

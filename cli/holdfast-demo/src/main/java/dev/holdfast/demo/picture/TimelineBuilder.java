@@ -68,7 +68,7 @@ public final class TimelineBuilder {
         case REQUESTED -> waiting = openBar(Bar.Kind.WAITING, now, "");
         case ACQUIRED -> {
           waiting = closeBar(bars, waiting, now);
-          holding = openBar(Bar.Kind.BELIEVES_HELD, now, token(event.number(0)));
+          holding = openBar(Bar.Kind.ASSUMED_HELD, now, token(event.number(0)));
         }
         case RELEASING -> holding = closeBar(bars, holding, now);
         case PAUSED -> paused = openBar(Bar.Kind.PAUSED, now, "stopped");

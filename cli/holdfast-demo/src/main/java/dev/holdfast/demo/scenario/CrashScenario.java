@@ -44,9 +44,9 @@ final class CrashScenario implements FailureScenario {
 
   @Override
   public void run(DemoEnvironment env, Runnable onStart) throws IOException, InterruptedException {
-    WorkerProcess a = env.worker("A");
-    WorkerProcess b = env.worker("B");
-    WorkerProcess restarted = env.worker(RESTARTED_A);
+    WorkerProcess a = env.startWorker("A");
+    WorkerProcess b = env.startWorker("B");
+    WorkerProcess restarted = env.startWorker(RESTARTED_A);
     a.await(READY);
     b.await(READY);
     restarted.await(READY);

@@ -61,20 +61,20 @@ final class FailoverScenario implements FailureScenario {
   @Override
   public void run(DemoEnvironment env, Runnable onStart) throws IOException, InterruptedException {
     RedisNode primary = env.primary();
-    SwitchableProxy replication = env.proxy(primary);
-    RedisNode replica = env.replica(replication.port());
+    SwitchableProxy replication = env.startProxy(primary);
+    RedisNode replica = env.startReplica(replication.port());
     replica.awaitSync();
     primary.awaitReplicas(1);
-    SwitchableProxy proxyOfA = env.proxy(primary);
-    SwitchableProxy proxyOfB = env.proxy(primary);
-    WorkerProcess a = env.worker("A", primary.uriAt(proxyOfA.port()));
-    WorkerProcess b = env.worker("B", primary.uriAt(proxyOfB.port()));
+    SwitchableProxy proxyOfA = env.startProxy(primary);
+    SwitchableProxy proxyOfB = env.startProxy(primary);
+    WorkerProcess a = env.startWorker("A", primary.uriAt(proxyOfA.port()));
+    WorkerProcess b = env.startWorker("B", primary.uriAt(proxyOfB.port()));
     a.await(READY);
     b.await(READY);
     env.pollHolder(PRIMARY, primary.uri());
     onStart.run();
 
-    env.note(REPLICA, "is disconnected from the primary: locks are no longer replicated");
+    env.recordNote(REPLICA, "is disconnected from the primary: locks are no longer replicated");
     replication.disconnect();
     primary.awaitReplicas(0);
     a.send("round 2000 wait");
@@ -90,7 +90,7 @@ final class FailoverScenario implements FailureScenario {
     env.pollHolder(REPLICA, replica.uri());
     if (env.variant() == Variant.REPLICAS) {
       primary.restartAsReplicaOf(replica);
-      env.note(PRIMARY, "is back, as a replica");
+      env.recordNote(PRIMARY, "is back, as a replica");
     }
     proxyOfB.switchTo(replica);
     if (granted) {

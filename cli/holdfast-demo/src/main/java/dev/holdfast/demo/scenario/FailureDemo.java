@@ -76,7 +76,7 @@ final class FailureDemo implements Demo {
             start.set(Event.nowMicros());
             printer.start(start.get());
           });
-      env.settle();
+      env.awaitPollers();
       return timeline(variant, log, start.get(), env.history());
     }
   }

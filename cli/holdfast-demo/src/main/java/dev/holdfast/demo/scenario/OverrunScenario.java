@@ -35,9 +35,9 @@ final class OverrunScenario implements FailureScenario {
 
   @Override
   public void run(DemoEnvironment env, Runnable onStart) throws IOException, InterruptedException {
-    WorkerProcess a = env.worker("A");
-    WorkerProcess b = env.worker("B");
-    WorkerProcess c = env.worker("C");
+    WorkerProcess a = env.startWorker("A");
+    WorkerProcess b = env.startWorker("B");
+    WorkerProcess c = env.startWorker("C");
     a.await(READY);
     b.await(READY);
     c.await(READY);

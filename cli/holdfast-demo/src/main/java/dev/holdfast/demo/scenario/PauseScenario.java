@@ -38,8 +38,8 @@ final class PauseScenario implements FailureScenario {
 
   @Override
   public void run(DemoEnvironment env, Runnable onStart) throws IOException, InterruptedException {
-    WorkerProcess a = env.worker("A");
-    WorkerProcess b = env.worker("B");
+    WorkerProcess a = env.startWorker("A");
+    WorkerProcess b = env.startWorker("B");
     a.await(READY);
     b.await(READY);
     env.pollHolder("store", env.store());

@@ -40,15 +40,15 @@ final class QueueDemo implements Demo {
   private static final int THREADS = 5;
   private static final int WAITERS = PROCESSES * THREADS;
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
-  private static final Duration COUNT_PERIOD = Duration.ofSeconds(3);
+  private static final Duration MEASUREMENT_PERIOD = Duration.ofSeconds(3);
 
   /** Sessions are renewed every third of the TTL, so once while commands are counted. */
-  private static final Duration TTL = COUNT_PERIOD.multipliedBy(3);
+  private static final Duration TTL = MEASUREMENT_PERIOD.multipliedBy(3);
 
   /** Long enough that the demo's own naive lock does not expire. */
   private static final Duration INITIAL_LOCK_TTL = Duration.ofMinutes(1);
 
-  private static final Pattern CALLS = Pattern.compile("cmdstat_(\\S+):calls=(\\d+)");
+  private static final Pattern COMMAND_CALLS = Pattern.compile("cmdstat_(\\S+):calls=(\\d+)");
 
   @Override
   public String name() {
@@ -106,7 +106,7 @@ final class QueueDemo implements Demo {
                 : InitialHolder.holdfast(env)) {
       List<WorkerProcess> processes = new ArrayList<>();
       for (int i = 1; i <= PROCESSES; i++) {
-        processes.add(env.waiters("P" + i, THREADS));
+        processes.add(env.startWaiters("P" + i, THREADS));
       }
       for (WorkerProcess process : processes) {
         process.await(READY);
@@ -118,11 +118,11 @@ final class QueueDemo implements Demo {
           out,
           "%d waiting; counting the server's commands for %ds",
           WAITERS,
-          COUNT_PERIOD.toSeconds());
+          MEASUREMENT_PERIOD.toSeconds());
 
       long startNanos = System.nanoTime();
       long before = commandCount(redis.sync());
-      env.sleep(COUNT_PERIOD);
+      env.sleep(MEASUREMENT_PERIOD);
       long commands = commandCount(redis.sync()) - before;
       double seconds = (System.nanoTime() - startNanos) / 1e9;
       printProgress(out, "%d commands, %.0f per second", commands, commands / seconds);
@@ -170,7 +170,7 @@ final class QueueDemo implements Demo {
 
   /** The number of commands executed so far, excluding these queries. */
   private static long commandCount(RedisCommands<String, String> redis) {
-    return CALLS
+    return COMMAND_CALLS
         .matcher(redis.info("commandstats"))
         .results()
         .filter(calls -> !calls.group(1).equals("info"))

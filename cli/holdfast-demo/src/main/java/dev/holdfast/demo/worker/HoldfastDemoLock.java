@@ -14,12 +14,12 @@ import org.jspecify.annotations.Nullable;
 /** A lock that uses Holdfast. */
 final class HoldfastDemoLock implements DemoLock {
 
-  private static final Duration WAIT = Duration.ofSeconds(30);
+  private static final Duration ACQUIRE_TIMEOUT = Duration.ofSeconds(30);
   private static final long RETRY_MILLIS = 200;
 
   private final WorkerOptions options;
   private final Reporter reporter;
-  private final LockClient locks;
+  private final LockClient client;
   private @Nullable Lease lease;
   private boolean refusalReported;
 
@@ -33,22 +33,22 @@ final class HoldfastDemoLock implements DemoLock {
             .connect());
   }
 
-  private HoldfastDemoLock(WorkerOptions options, Reporter reporter, LockClient locks) {
+  private HoldfastDemoLock(WorkerOptions options, Reporter reporter, LockClient client) {
     this.options = options;
     this.reporter = reporter;
-    this.locks = locks;
+    this.client = client;
   }
 
   /** Creates a lock for another thread that shares this client. */
-  HoldfastDemoLock sibling() {
-    return new HoldfastDemoLock(options, reporter, locks);
+  HoldfastDemoLock forAnotherThread() {
+    return new HoldfastDemoLock(options, reporter, client);
   }
 
   @Override
   public void acquire() throws InterruptedException {
     while (true) {
       try {
-        Lease granted = locks.lock(options.lock()).acquire(WAIT);
+        Lease granted = client.lock(options.lock()).acquire(ACQUIRE_TIMEOUT);
         granted.onLost(() -> reporter.report(EventType.LOST));
         lease = granted;
         return;
@@ -106,6 +106,6 @@ final class HoldfastDemoLock implements DemoLock {
 
   @Override
   public void close() {
-    locks.close();
+    client.close();
   }
 }

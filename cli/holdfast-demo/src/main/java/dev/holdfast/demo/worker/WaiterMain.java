@@ -27,7 +27,7 @@ public final class WaiterMain {
     Reporter reporter = new Reporter(options.name(), System.out);
     try (LockFactory locks = new LockFactory(options, reporter)) {
       for (int i = 0; i < Integer.parseInt(arguments[0]); i++) {
-        DemoLock lock = locks.next();
+        DemoLock lock = locks.create();
         threads.add(new Thread(() -> acquireOnce(lock, reporter), "waiter-" + i));
       }
       warmUp(options);
@@ -50,7 +50,7 @@ public final class WaiterMain {
     try (LockFactory locks = new LockFactory(warmUpOptions, silent)) {
       List<Thread> threads = new ArrayList<>();
       for (int i = 0; i < 2; i++) {
-        DemoLock lock = locks.next();
+        DemoLock lock = locks.create();
         threads.add(new Thread(() -> warmUp(lock), "warm-up-" + i));
       }
       threads.forEach(Thread::start);
@@ -91,29 +91,29 @@ public final class WaiterMain {
 
     private final WorkerOptions options;
     private final Reporter reporter;
-    private final List<DemoLock> all = new ArrayList<>();
+    private final List<DemoLock> created = new ArrayList<>();
 
     LockFactory(WorkerOptions options, Reporter reporter) {
       this.options = options;
       this.reporter = reporter;
     }
 
-    DemoLock next() {
+    DemoLock create() {
       DemoLock lock;
       if (options.naive()) {
         lock = new NaiveDemoLock(options, reporter);
-      } else if (all.isEmpty()) {
+      } else if (created.isEmpty()) {
         lock = new HoldfastDemoLock(options, reporter);
       } else {
-        lock = ((HoldfastDemoLock) all.get(0)).sibling();
+        lock = ((HoldfastDemoLock) created.get(0)).forAnotherThread();
       }
-      all.add(lock);
+      created.add(lock);
       return lock;
     }
 
     @Override
     public void close() {
-      all.forEach(DemoLock::close);
+      created.forEach(DemoLock::close);
     }
   }
 }

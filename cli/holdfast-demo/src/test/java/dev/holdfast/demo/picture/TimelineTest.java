@@ -42,7 +42,7 @@ class TimelineTest {
   }
 
   @Test
-  void textPicture_showsBelievedAndActualHolders() {
+  void textPicture_showsAssumedAndActualHolders() {
     List<String> lines = TextPicture.draw(pausedHolder());
 
     assertThat(lines.get(0)).isEqualTo("Variant: 2 updates written");

@@ -22,26 +22,26 @@ final class DemoProcess implements AutoCloseable {
   private static final Duration EXIT_TIMEOUT = Duration.ofSeconds(100);
 
   private final LineProcess process;
-  private final Path temporary;
+  private final Path tempFolder;
 
-  private DemoProcess(LineProcess process, Path temporary) {
+  private DemoProcess(LineProcess process, Path tempFolder) {
     this.process = process;
-    this.temporary = temporary;
+    this.tempFolder = tempFolder;
   }
 
   static DemoProcess start(Path folder, String... arguments) throws IOException {
-    Path temporary = Files.createDirectories(folder.resolve("tmp"));
+    Path tempFolder = Files.createDirectories(folder.resolve("tmp"));
     List<String> command = new ArrayList<>(List.of("setsid", "env", "--default-signal=INT,QUIT"));
     command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
     command.addAll(ChildJvm.SHORT_LIVED);
     command.add("-Xmx128m");
-    command.add("-Djava.io.tmpdir=" + temporary);
+    command.add("-Djava.io.tmpdir=" + tempFolder);
     command.addAll(List.of("-cp", System.getProperty("java.class.path")));
     command.addAll(List.of("dev.holdfast.cli.Holdfast", "demo"));
     command.addAll(List.of(arguments));
     ProcessBuilder builder = new ProcessBuilder(command).directory(folder.toFile());
     builder.environment().put("LC_ALL", "C.UTF-8");
-    return new DemoProcess(LineProcess.start("demo", builder), temporary);
+    return new DemoProcess(LineProcess.start("demo", builder), tempFolder);
   }
 
   LineProcess process() {
@@ -76,8 +76,8 @@ final class DemoProcess implements AutoCloseable {
   }
 
   /** The temporary files that it has not deleted. */
-  List<String> leftovers() throws IOException {
-    try (Stream<Path> files = Files.list(temporary)) {
+  List<String> leftoverFiles() throws IOException {
+    try (Stream<Path> files = Files.list(tempFolder)) {
       return files
           .map(file -> file.getFileName().toString())
           .filter(name -> !name.startsWith("hsperfdata"))

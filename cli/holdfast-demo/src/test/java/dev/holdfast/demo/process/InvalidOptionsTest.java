@@ -32,7 +32,7 @@ class InvalidOptionsTest {
 
       assertThat(demo.errors()).contains(message);
       assertThat(demo.output()).isEmpty();
-      assertThat(demo.leftovers()).isEmpty();
+      assertThat(demo.leftoverFiles()).isEmpty();
     }
   }
 }

@@ -34,7 +34,7 @@ class PauseAndQueueTest {
 
       assertThat(guarded.output()).contains("LOST", "is refused by the database", "1 stale write");
       assertThat(guarded.errors()).isEmpty();
-      Pictures.check(folder.resolve("pictures/pause.svg"), "pause");
+      Pictures.assertValid(folder.resolve("pictures/pause.svg"), "pause");
       assertThat(unguarded.output())
           .contains("FAILED with Holdfast")
           .doesNotContain("secret", "none lost");
@@ -48,7 +48,7 @@ class PauseAndQueueTest {
 
       assertThat(demo.output().lines().filter(line -> line.contains("20 acquired"))).hasSize(2);
       assertThat(demo.errors()).isEmpty();
-      Pictures.check(folder.resolve("pictures/queue.svg"), "queue");
+      Pictures.assertValid(folder.resolve("pictures/queue.svg"), "queue");
     }
   }
 
@@ -64,7 +64,7 @@ class PauseAndQueueTest {
       assertThat(demo.awaitExit()).isEqualTo(130);
       await().atMost(TIMEOUT).until(() -> children.stream().noneMatch(ProcessHandle::isAlive));
       assertThat(demo.errors()).isEmpty();
-      assertThat(demo.leftovers()).allMatch(name -> name.startsWith("holdfast-pictures-"));
+      assertThat(demo.leftoverFiles()).allMatch(name -> name.startsWith("holdfast-pictures-"));
     }
   }
 }

@@ -15,7 +15,7 @@ final class Pictures {
   private Pictures() {}
 
   /** Checks that a picture is well-formed, small, and titled with the demo's name. */
-  static void check(Path file, String name) throws Exception {
+  static void assertValid(Path file, String name) throws Exception {
     Element root =
         DocumentBuilderFactory.newInstance()
             .newDocumentBuilder()

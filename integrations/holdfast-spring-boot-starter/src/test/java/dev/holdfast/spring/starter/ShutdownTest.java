@@ -24,8 +24,8 @@ import org.springframework.web.bind.annotation.RestController;
 /** A graceful shutdown lets a request in flight complete, and releases its lock immediately. */
 class ShutdownTest {
 
-  private static final CountDownLatch ENTERED = new CountDownLatch(1);
-  private static final CountDownLatch LEAVE = new CountDownLatch(1);
+  private static final CountDownLatch METHOD_ENTERED = new CountDownLatch(1);
+  private static final CountDownLatch METHOD_MAY_RETURN = new CountDownLatch(1);
 
   @Configuration(proxyBeanMethods = false)
   @EnableAutoConfiguration
@@ -40,8 +40,8 @@ class ShutdownTest {
   static class Slow {
     @Locked("slow")
     public String work() throws InterruptedException {
-      ENTERED.countDown();
-      LEAVE.await();
+      METHOD_ENTERED.countDown();
+      METHOD_MAY_RETURN.await();
       return "finished";
     }
   }
@@ -67,13 +67,13 @@ class ShutdownTest {
         LockClient otherClient = LockClient.connect(redis.uri())) {
       Instance instance = Instance.startWithWebServer(Application.class, redis);
       Future<HttpResponse<String>> response = threads.submit(() -> instance.get("/slow"));
-      ENTERED.await();
+      METHOD_ENTERED.await();
       CountDownLatch closing = new CountDownLatch(1);
       instance.context().addApplicationListener((ContextClosedEvent event) -> closing.countDown());
       Future<?> closed = threads.submit(instance::close);
       closing.await();
       assertThat(otherClient.lock("slow").tryAcquire(Duration.ZERO)).isEmpty();
-      LEAVE.countDown();
+      METHOD_MAY_RETURN.countDown();
       assertThat(response.get().body()).isEqualTo("finished");
       closed.get();
       // Released immediately, not when the session expires.

@@ -19,19 +19,19 @@ final class Hold {
   private final Lease lease;
   private final long acquiredNanos = System.nanoTime();
   // Written by the owner.
-  private volatile boolean timed;
+  private volatile boolean hasTtl;
   private Duration ttl = Expiry.NEVER;
   private long ttlStartNanos = acquiredNanos;
-  private long count = 1;
+  private long holdCount = 1;
   private boolean lossObserved;
   // The TTL that a re-entry without one has suspended, and the count at which it restarts.
   private Duration suspendedTtl = Expiry.NEVER;
-  private long suspendedAtCount;
+  private long resumeTtlAtCount;
 
   /** A retired hold that the thread has not unlocked; it is current again after this one. */
   private @Nullable Hold previous;
 
-  private boolean retired;
+  private boolean superseded;
   private @Nullable LockLostException loss;
 
   Hold(Lease lease, Duration ttl, @Nullable Hold previous) {
@@ -46,7 +46,7 @@ final class Hold {
    * yet.
    */
   boolean hasEnded() {
-    return lease.lossReason().isPresent() || (timed && !lease.isHeld());
+    return lease.lossReason().isPresent() || (hasTtl && !lease.isHeld());
   }
 
   long ageNanos() {
@@ -66,16 +66,16 @@ final class Hold {
    *
    * @return false if the lock is no longer held
    */
-  boolean reenter(Duration atLeast) {
+  boolean reenter(Duration minimumTtl) {
     Duration previousTtl = ttl;
-    if (!lease.isHeld() || (atLeast.compareTo(remaining()) > 0 && !expireAfter(atLeast))) {
+    if (!lease.isHeld() || (minimumTtl.compareTo(remaining()) > 0 && !expireAfter(minimumTtl))) {
       return false;
     }
     if (ttl.equals(Expiry.NEVER) && !previousTtl.equals(Expiry.NEVER)) {
       suspendedTtl = previousTtl;
-      suspendedAtCount = count;
+      resumeTtlAtCount = holdCount;
     }
-    count++;
+    holdCount++;
     return true;
   }
 
@@ -88,14 +88,14 @@ final class Hold {
   }
 
   private boolean expireAfter(Duration newTtl) {
-    if (!timed && newTtl.equals(Expiry.NEVER)) {
+    if (!hasTtl && newTtl.equals(Expiry.NEVER)) {
       return lease.isHeld();
     }
     long nowNanos = System.nanoTime();
     if (!lease.closeAfter(newTtl)) {
       return false;
     }
-    timed = true;
+    hasTtl = true;
     ttl = newTtl;
     ttlStartNanos = nowNanos;
     return true;
@@ -111,7 +111,7 @@ final class Hold {
   }
 
   /** Whether the owner was notified of the loss, or the TTL that it chose has run out. */
-  boolean ownerKnowsItEnded() {
+  boolean isEndKnownToOwner() {
     return lossObserved || remaining().isNegative();
   }
 
@@ -119,17 +119,17 @@ final class Hold {
    * Replaces this hold with a new one; each outstanding unlock of this one will throw. Merges older
    * holds, so that a thread that never unlocks its timed locks does not accumulate them.
    */
-  void retire() {
-    retired = true;
+  void markSuperseded() {
+    superseded = true;
     if (previous != null) {
-      count += previous.count;
+      holdCount += previous.holdCount;
       previous = null;
     }
     closeLease();
   }
 
   boolean isLastUnlock() {
-    return count == 1;
+    return holdCount == 1;
   }
 
   /**
@@ -138,16 +138,16 @@ final class Hold {
    * @throws ConcurrentModificationException if it had expired or was lost
    */
   void unlock() {
-    count--;
-    if (count > 0 && !retired) {
-      if (count == suspendedAtCount && ttl.equals(Expiry.NEVER)) {
+    holdCount--;
+    if (holdCount > 0 && !superseded) {
+      if (holdCount == resumeTtlAtCount && ttl.equals(Expiry.NEVER)) {
         // A lease that has ended is reported by the last unlock.
         boolean unused = expireAfter(suspendedTtl);
       }
       return;
     }
     // Postpone the expiry first, because close() would not report that the TTL had already elapsed.
-    boolean expired = timed && !lease.closeAfter(RELEASE_GRACE);
+    boolean expired = hasTtl && !lease.closeAfter(RELEASE_GRACE);
     closeLease();
     if (loss != null) {
       throw new ConcurrentModificationException(loss.getMessage(), loss);

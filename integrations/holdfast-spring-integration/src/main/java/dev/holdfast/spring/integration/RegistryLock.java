@@ -76,8 +76,8 @@ class RegistryLock implements Lock {
     if (hold.reenter(expiry.effective(ttl))) {
       return true;
     }
-    if (hold.ownerKnowsItEnded()) {
-      hold.retire();
+    if (hold.isEndKnownToOwner()) {
+      hold.markSuperseded();
       return false;
     }
     hold.observeLoss();

@@ -117,7 +117,10 @@ public class HoldfastAutoConfiguration {
         ObjectProvider<LockClientCustomizer> customizers,
         Environment environment) {
       Store store = choice.get();
-      String url = store.with(properties.redis().layout()).urlWith(properties.redis().eviction());
+      String url =
+          store
+              .withLayout(properties.redis().layout())
+              .urlWithEviction(properties.redis().eviction());
       LockClientBuilder builder = LockClient.builder(url);
       try {
         builder

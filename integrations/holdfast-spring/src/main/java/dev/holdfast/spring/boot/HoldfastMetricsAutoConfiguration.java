@@ -60,7 +60,7 @@ public class HoldfastMetricsAutoConfiguration {
       return () ->
           new LockMetrics(
                   registry,
-                  StoreChoice.kind(String.valueOf(client.store())),
+                  StoreChoice.storeLabel(String.valueOf(client.store())),
                   groups(properties.metrics()))
               .watch(client);
     }
@@ -98,7 +98,7 @@ public class HoldfastMetricsAutoConfiguration {
       implements LockAcquirer {
 
     private LockObservations observationsFor(LockClient client) {
-      return new LockObservations(registry, StoreChoice.kind(client.store()), convention);
+      return new LockObservations(registry, StoreChoice.storeLabel(client.store()), convention);
     }
 
     @Override

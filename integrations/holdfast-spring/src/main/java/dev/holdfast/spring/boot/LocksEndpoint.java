@@ -58,8 +58,8 @@ public class LocksEndpoint {
     ClientStatus status = client.status();
     Map<String, Object> body = new LinkedHashMap<>();
     body.put("client", Map.of("name", client.name(), "store", client.store()));
-    body.put("sessions", status.sessions().stream().map(LocksEndpoint::session).toList());
-    putTruncated(body, "held", status.held(), LocksEndpoint::held);
+    body.put("sessions", status.sessions().stream().map(LocksEndpoint::sessionJson).toList());
+    putTruncated(body, "held", status.held(), LocksEndpoint::heldJson);
     putTruncated(
         body,
         "waiting",
@@ -76,7 +76,7 @@ public class LocksEndpoint {
     }
   }
 
-  private static Map<String, Object> session(ClientStatus.Session session) {
+  private static Map<String, Object> sessionJson(ClientStatus.Session session) {
     Map<String, Object> json = new LinkedHashMap<>();
     json.put("id", session.id());
     json.put("state", session.suspect() ? "SUSPECT" : "VALID");
@@ -86,7 +86,7 @@ public class LocksEndpoint {
     return json;
   }
 
-  private static Map<String, Object> held(ClientStatus.Held held) {
+  private static Map<String, Object> heldJson(ClientStatus.Held held) {
     Map<String, Object> json = new LinkedHashMap<>();
     json.put("name", held.name());
     json.put("kind", held.kind().toString());
@@ -107,11 +107,11 @@ public class LocksEndpoint {
     }
     Map<String, Object> body = new LinkedHashMap<>();
     body.put("name", name);
-    body.put("kinds", views.stream().map(LocksEndpoint::view).toList());
+    body.put("kinds", views.stream().map(LocksEndpoint::viewJson).toList());
     return body;
   }
 
-  private static Map<String, Object> view(LockView view) {
+  private static Map<String, Object> viewJson(LockView view) {
     Map<String, Object> json = new LinkedHashMap<>();
     json.put("kind", view.kind().toString());
     putTruncated(
@@ -119,7 +119,7 @@ public class LocksEndpoint {
         "holders",
         view.holders(),
         it -> {
-          Map<String, Object> holder = party(it.party());
+          Map<String, Object> holder = partyJson(it.party());
           // Other clients that share the store's format may not record the time.
           if (!it.since().equals(Instant.EPOCH)) {
             holder.put("since", it.since().toString());
@@ -128,11 +128,11 @@ public class LocksEndpoint {
           holder.put("token", Long.toString(it.fencingToken()));
           return holder;
         });
-    putTruncated(json, "queue", view.queue(), it -> party(it.party()));
+    putTruncated(json, "queue", view.queue(), it -> partyJson(it.party()));
     return json;
   }
 
-  private static Map<String, Object> party(LockView.Party party) {
+  private static Map<String, Object> partyJson(LockView.Party party) {
     Map<String, Object> json = new LinkedHashMap<>();
     json.put("client", party.client());
     json.put("host", party.host());

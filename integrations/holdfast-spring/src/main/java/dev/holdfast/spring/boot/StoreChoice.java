@@ -39,7 +39,7 @@ final class StoreChoice {
      * Sets the layout option. Stores without it reject the address, except the in-memory store,
      * which tests substitute.
      */
-    Store with(HoldfastProperties.@Nullable Layout layout) {
+    Store withLayout(HoldfastProperties.@Nullable Layout layout) {
       StoreAddress address = parse(url);
       if (layout == null || address.scheme().equals("memory")) {
         return this;
@@ -49,7 +49,7 @@ final class StoreChoice {
     }
 
     /** Returns the address; for Redis, the property overrides its {@code eviction} option. */
-    String urlWith(HoldfastProperties.@Nullable Eviction eviction) {
+    String urlWithEviction(HoldfastProperties.@Nullable Eviction eviction) {
       StoreAddress address = parse(url);
       if (eviction == null || !address.scheme().matches("(redis|redlock).*")) {
         return url;
@@ -92,7 +92,8 @@ final class StoreChoice {
     if (url != null && !url.isBlank()) {
       String bundle = properties.ssl().bundle();
       return new Store(
-          withLogin(url.strip()), bundle == null ? null : bundles.getObject().getBundle(bundle));
+          withCredentials(url.strip()),
+          bundle == null ? null : bundles.getObject().getBundle(bundle));
     }
     RedisDetails applicationRedis = redis.getIfAvailable();
     if (applicationRedis != null) {
@@ -104,7 +105,7 @@ final class StoreChoice {
   }
 
   /** Adds the separate credentials, which spare users from URL-encoding a password. */
-  private String withLogin(String url) {
+  private String withCredentials(String url) {
     String password = properties.password();
     if (password == null) {
       return url;
@@ -131,7 +132,7 @@ final class StoreChoice {
   }
 
   /** Returns the store's label in meters and traces. */
-  static String kind(String address) {
+  static String storeLabel(String address) {
     String scheme =
         address.substring(0, Math.max(0, address.indexOf(':'))).toLowerCase(Locale.ROOT);
     return scheme.startsWith("redis") ? "redis" : scheme;

@@ -69,7 +69,7 @@ final class BoundConnection extends ConnectionHolder {
   private static final class Handle implements ConnectionHandle {
 
     private final DataSource source;
-    private @Nullable Connection open;
+    private @Nullable Connection connectionInUse;
 
     Handle(DataSource source) {
       this.source = source;
@@ -78,8 +78,8 @@ final class BoundConnection extends ConnectionHolder {
     @Override
     public Connection getConnection() {
       try {
-        open = source.getConnection();
-        return open;
+        connectionInUse = source.getConnection();
+        return connectionInUse;
       } catch (SQLException failure) {
         throw new CannotGetJdbcConnectionException("Failed to obtain JDBC Connection", failure);
       }
@@ -91,8 +91,8 @@ final class BoundConnection extends ConnectionHolder {
     }
 
     void close() {
-      Connection connection = open;
-      open = null;
+      Connection connection = connectionInUse;
+      connectionInUse = null;
       if (connection != null) {
         try {
           DataSourceUtils.doCloseConnection(connection, source);

@@ -20,17 +20,17 @@ final class CallScope implements AutoCloseable {
       new DefaultTransactionDefinition(TransactionDefinition.PROPAGATION_NOT_SUPPORTED);
 
   private final Fence fence;
-  private final Deque<Runnable> undo = new ArrayDeque<>();
+  private final Deque<Runnable> cleanupSteps = new ArrayDeque<>();
 
   /** The connections of the completed transactions whose callback made this call. */
-  private final List<FencedConnection> completed = new ArrayList<>();
+  private final List<FencedConnection> completedConnections = new ArrayList<>();
 
-  private boolean returned;
+  private boolean returnedNormally;
 
   CallScope(Fence fence) {
     this.fence = fence;
     Fence outer = Fence.current();
-    undo.push(() -> Fence.setCurrent(outer));
+    cleanupSteps.push(() -> Fence.setCurrent(outer));
     Fence.setCurrent(fence);
   }
 
@@ -40,28 +40,28 @@ final class CallScope implements AutoCloseable {
         FencedConnection connection = manager.completedConnection();
         if (connection != null) {
           connection.fence().commitPending();
-          completed.add(connection);
+          completedConnections.add(connection);
         }
       }
-      coverSourcesWithoutProxy(propagation);
+      fenceUnproxiedSources(propagation);
     } catch (SQLException error) {
       throw Fencing.translate("Prepare the fenced call", error);
     }
   }
 
-  private void coverSourcesWithoutProxy(int propagation) throws SQLException {
+  private void fenceUnproxiedSources(int propagation) throws SQLException {
     for (FencedManager manager : fence.setup.managers()) {
       if (manager.bypassable && propagation == TransactionDefinition.PROPAGATION_NOT_SUPPORTED) {
         // If the transaction advice suspended the transaction, there would be no chance to bind a
         // connection afterwards.
         TransactionStatus empty = manager.manager.getTransaction(NO_TRANSACTION);
-        undo.push(() -> manager.manager.commit(empty));
+        cleanupSteps.push(() -> manager.manager.commit(empty));
       }
     }
     for (DataSource source : fence.setup.bypassable()) {
       BoundConnection bound = BoundConnection.bind(source);
       if (bound != null) {
-        undo.push(bound::close);
+        cleanupSteps.push(bound::close);
       }
     }
     boolean transactional =
@@ -73,39 +73,39 @@ final class CallScope implements AutoCloseable {
     }
   }
 
-  void returned() {
-    if (fence.open.stream().anyMatch(open -> open.fence == fence)) {
-      throw fence.refuse(FencedMethod.LEFT_OPEN, null);
+  void onNormalReturn() {
+    if (fence.openTransactions.stream().anyMatch(open -> open.fence == fence)) {
+      throw fence.rejectAsUnfenceable(FencedMethod.OPEN_TRANSACTION_MESSAGE, null);
     }
     fence.checkNormalReturn();
-    returned = true;
+    returnedNormally = true;
   }
 
   @Override
   public void close() {
     for (ConnectionFence connection : List.copyOf(fence.connections)) {
-      boolean inCallback = completed.stream().anyMatch(it -> it.fence() == connection);
-      undo.push(() -> connection.callEnded(fence, inCallback, returned));
+      boolean inCallback = completedConnections.stream().anyMatch(it -> it.fence() == connection);
+      cleanupSteps.push(() -> connection.callEnded(fence, inCallback, returnedNormally));
     }
     fence
-        .open
+        .openTransactions
         .descendingIterator()
         .forEachRemaining(
             open -> {
               if (open.fence == fence) {
-                undo.push(open::rollback);
+                cleanupSteps.push(open::rollback);
               }
             });
-    unwind();
+    runCleanupSteps();
   }
 
   /** Runs every step even if one fails, because the thread returns to a pool. */
-  private void unwind() {
-    if (!undo.isEmpty()) {
+  private void runCleanupSteps() {
+    if (!cleanupSteps.isEmpty()) {
       try {
-        undo.pop().run();
+        cleanupSteps.pop().run();
       } finally {
-        unwind();
+        runCleanupSteps();
       }
     }
   }

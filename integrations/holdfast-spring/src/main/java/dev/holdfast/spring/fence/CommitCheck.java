@@ -33,16 +33,16 @@ interface CommitCheck {
    * @param readOnly whether the application has set the connection's read-only flag
    * @param routedBy the lazy data source that chose it for a read-only transaction, if any; it may
    *     then lead to a replica, which must not be written to even if it would allow it
-   * @param writing whether the pending statement may write
+   * @param isWrite whether the pending statement may write
    */
   record FirstUse(
       Connection connection,
       DataSource source,
       boolean readOnly,
       @Nullable DataSource routedBy,
-      boolean writing) {
+      boolean isWrite) {
 
-    boolean routed() {
+    boolean isRouted() {
       return routedBy != null;
     }
   }
@@ -51,17 +51,17 @@ interface CommitCheck {
   void beforeRouting(Fence fence, DataSource source) throws SQLException;
 
   /** Fences off earlier holders. The connection has no transaction, before or afterwards. */
-  Access admit(Fence fence, FirstUse use) throws SQLException;
+  Access recordTokens(Fence fence, FirstUse use) throws SQLException;
 
   /** Fences off earlier holders within a transaction that has switched to another schema. */
-  void admitInTransaction(Fence fence, Connection connection) throws SQLException;
+  void recordTokensInTransaction(Fence fence, Connection connection) throws SQLException;
 
   /**
    * Verifies the tokens, and blocks later holders until the transaction ends.
    *
-   * @param keepRow whether a call's guard row must not be modified, because this transaction may be
-   *     read-only, or the change would make another transaction of the call fail
+   * @param skipRowUpdate whether a call's guard row must not be modified, because this transaction
+   *     may be read-only, or the change would make another transaction of the call fail
    */
-  void beforeCommit(Fence fence, Connection connection, Predicate<Fence> keepRow)
+  void beforeCommit(Fence fence, Connection connection, Predicate<Fence> skipRowUpdate)
       throws SQLException;
 }

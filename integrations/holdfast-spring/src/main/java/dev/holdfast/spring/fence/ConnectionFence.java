@@ -28,23 +28,23 @@ final class ConnectionFence {
   @Nullable DataSource routedBy;
 
   /** The call whose tokens are recorded in this database; {@code access} is what it may do here. */
-  private @Nullable Fence admitted;
+  private @Nullable Fence recordedCall;
 
   private Access access = Access.UNGUARDED;
 
   /** The combined kind of the open transaction's statements. */
-  private SqlKind effect = SqlKind.NONE;
+  private SqlKind transactionKind = SqlKind.NONE;
 
   /** Whether the open transaction began within a Spring transaction, which will end it. */
-  private boolean managed;
+  private boolean springManaged;
 
   /** The call that must hold its locks when the open transaction commits. */
-  private @Nullable Fence owner;
+  private @Nullable Fence owningCall;
 
   /** The call whose {@link Fence#connections} contain this one. */
   private @Nullable Fence trackingCall;
 
-  private SqlDialect.@Nullable Reset idleLimit;
+  private SqlDialect.@Nullable Reset idleLimitReset;
 
   ConnectionFence(Connection connection, DataSource source) {
     this.connection = connection;
@@ -57,12 +57,12 @@ final class ConnectionFence {
     readOnly = flag && (readOnly || Fence.current() == null || !connection.isReadOnly());
     if (!flag && routedBy != null) {
       routedBy = null;
-      admitted = null;
+      recordedCall = null;
     }
   }
 
   boolean isWritable() {
-    return admitted != null && access == Access.WRITABLE;
+    return recordedCall != null && access == Access.WRITABLE;
   }
 
   boolean isReplica() {
@@ -77,23 +77,23 @@ final class ConnectionFence {
   }
 
   /** Registers a statement that is about to run in the open transaction, if there is one. */
-  void join(SqlKind kind) throws SQLException {
-    prepare(kind);
+  void registerStatement(SqlKind kind) throws SQLException {
+    ensureFenced(kind);
     if (connection.getAutoCommit()) {
       return;
     }
     Fence fence = Fence.current();
-    if (effect == SqlKind.NONE) {
-      managed = FencedMethod.isTransactionOpen();
+    if (transactionKind == SqlKind.NONE) {
+      springManaged = FencedMethod.isTransactionOpen();
     }
     if (fence != null && !isCallersTransaction(fence)) {
-      owner = fence;
+      owningCall = fence;
       // SET TRANSACTION must come first, and settings lock nothing.
-      if (idleLimit == null && !kind.isSetting() && access != Access.UNGUARDED) {
-        idleLimit = Fence.unfenced(() -> fence.setup.limitIdleTime(connection));
+      if (idleLimitReset == null && !kind.isSetting() && access != Access.UNGUARDED) {
+        idleLimitReset = Fence.callUnfenced(() -> fence.setup.limitIdleTime(connection));
       }
     }
-    effect = effect.and(kind);
+    transactionKind = transactionKind.combine(kind);
   }
 
   /**
@@ -101,11 +101,11 @@ final class ConnectionFence {
    * through an entity's lazy loading.
    */
   private boolean isCallersTransaction(Fence fence) {
-    return managed && effect != SqlKind.NONE && owner != fence;
+    return springManaged && transactionKind != SqlKind.NONE && owningCall != fence;
   }
 
   /** Checks the leases, and records the tokens if this call has not done so here. */
-  void prepare(SqlKind kind) throws SQLException {
+  void ensureFenced(SqlKind kind) throws SQLException {
     Fence fence = Fence.current();
     if (fence != null) {
       fence.requireLeases();
@@ -113,49 +113,51 @@ final class ConnectionFence {
       trackingCall = fence.chain.get(0);
     }
     if (kind == SqlKind.SCHEMA_SWITCH || kind == SqlKind.LOCAL_SCHEMA_SWITCH) {
-      if (owner != null && effect.mayWrite()) {
+      if (owningCall != null && transactionKind.mayWrite()) {
         // At commit time, this schema's guard table will no longer be accessible.
-        checkEarly(owner, false);
+        verifyOrRejectCall(owningCall, false);
       }
-      admitted = null;
+      recordedCall = null;
     } else if (fence != null
-        && (admitted != fence || (access == Access.UNGUARDED && kind.writes()))) {
-      admit(fence, kind.writes());
+        && (recordedCall != fence || (access == Access.UNGUARDED && kind.writes()))) {
+      recordTokens(fence, kind.writes());
       // The wait may have outlasted a lease.
       fence.requireLeases();
     }
   }
 
-  private void admit(Fence fence, boolean writing) throws SQLException {
+  private void recordTokens(Fence fence, boolean isWrite) throws SQLException {
     CommitCheck check = fence.setup.check();
     if (connection.getAutoCommit()) {
       // An unproxied JPA provider ends its transactions without notifying this class.
       transactionEnded();
     }
-    if (isCallersTransaction(fence) && !writing) {
+    if (isCallersTransaction(fence) && !isWrite) {
       for (FencedManager manager : fence.setup.managers()) {
-        manager.admitOwnTransaction(fence, this);
+        manager.recordTokensInOwnTransaction(fence, this);
       }
       return;
     }
-    if (isCallersTransaction(fence) || (owner != fence && effect.mayWrite())) {
-      throw fence.refuse(
+    if (isCallersTransaction(fence) || (owningCall != fence && transactionKind.mayWrite())) {
+      throw fence.rejectAsUnfenceable(
           "it uses a connection whose transaction began before the lock was acquired. Commit that"
               + " transaction before the call",
           null);
     }
-    if (owner != fence || effect == SqlKind.NONE || effect == SqlKind.SCHEMA_SWITCH) {
+    if (owningCall != fence
+        || transactionKind == SqlKind.NONE
+        || transactionKind == SqlKind.SCHEMA_SWITCH) {
       // Ends a transaction that has only read, and with it any snapshot from before the lock.
       transactionEnded();
-      FirstUse use = new FirstUse(connection, source, readOnly, routedBy, writing);
-      access = Fence.unfenced(() -> check.admit(fence, use));
-    } else if ((readOnly || routedBy != null) && !writing) {
+      FirstUse use = new FirstUse(connection, source, readOnly, routedBy, isWrite);
+      access = Fence.callUnfenced(() -> check.recordTokens(fence, use));
+    } else if ((readOnly || routedBy != null) && !isWrite) {
       access = Access.READ_ONLY;
     } else {
-      Fence.runUnfenced(() -> check.admitInTransaction(fence, connection));
+      Fence.runUnfenced(() -> check.recordTokensInTransaction(fence, connection));
       access = Access.WRITABLE;
     }
-    admitted = fence;
+    recordedCall = fence;
   }
 
   void commit() throws SQLException {
@@ -168,23 +170,23 @@ final class ConnectionFence {
   }
 
   void beforeCommit() throws SQLException {
-    if (owner != null) {
-      verify(owner, true);
-      owner = null;
-      effect = SqlKind.NONE;
+    if (owningCall != null) {
+      verify(owningCall, true);
+      owningCall = null;
+      transactionKind = SqlKind.NONE;
     }
   }
 
   /** The next statement may commit without a JDBC call that could be intercepted. */
   void beforeCommitInSql() {
-    if (owner != null) {
-      checkEarly(owner, true);
+    if (owningCall != null) {
+      verifyOrRejectCall(owningCall, true);
     }
   }
 
   /** That statement may also have written after its commit, or not have committed at all. */
   void afterCommitInSql() {
-    effect = SqlKind.FUNCTION_CALL;
+    transactionKind = SqlKind.FUNCTION_CALL;
     resetIdleLimit();
   }
 
@@ -192,7 +194,7 @@ final class ConnectionFence {
    * Verifies before the commit. A failure rejects the whole call, because the application could
    * otherwise catch it and continue, unaware of the rollback.
    */
-  private void checkEarly(Fence fence, boolean committing) {
+  private void verifyOrRejectCall(Fence fence, boolean committing) {
     try {
       verify(fence, committing);
     } catch (SQLException error) {
@@ -204,7 +206,7 @@ final class ConnectionFence {
   private void verify(Fence fence, boolean committing) throws SQLException {
     try {
       fence.requireLeases();
-      boolean wrote = Fence.unfenced(() -> check(fence));
+      boolean wrote = Fence.callUnfenced(() -> checkTokensIfWritten(fence));
       // With the rows locked, this rejects a stale holder whose successor has not yet recorded its
       // token.
       fence.requireLeasesAtCommit();
@@ -218,18 +220,19 @@ final class ConnectionFence {
   }
 
   /** Returns whether a commit could change data. */
-  private boolean check(Fence fence) throws SQLException {
-    SqlDialect dialect = effect.mayWrite() && !isReplica() ? SqlDialect.of(connection) : null;
+  private boolean checkTokensIfWritten(Fence fence) throws SQLException {
+    SqlDialect dialect =
+        transactionKind.mayWrite() && !isReplica() ? SqlDialect.of(connection) : null;
     if (dialect == null) {
       return false;
     }
     boolean writeIntended = access == Access.WRITABLE && !readOnly;
-    if (!(effect.writes() && writeIntended) && !dialect.mayHaveWritten(connection)) {
+    if (!(transactionKind.writes() && writeIntended) && !dialect.mayHaveWritten(connection)) {
       return false;
     }
     // Only PostgreSQL can confirm a write. Elsewhere, a function in a query is most likely a
     // built-in one.
-    boolean wrote = effect.writes() || dialect == SqlDialect.POSTGRESQL;
+    boolean wrote = transactionKind.writes() || dialect == SqlDialect.POSTGRESQL;
     if (!wrote && access == Access.UNGUARDED) {
       return !readOnly;
     }
@@ -237,7 +240,8 @@ final class ConnectionFence {
       fence
           .setup
           .check()
-          .beforeCommit(fence, connection, it -> !writeIntended || anotherHasSnapshot(it));
+          .beforeCommit(
+              fence, connection, it -> !writeIntended || anotherConnectionHasSnapshot(it));
     } catch (SQLException error) {
       if (dialect.provesThatNothingWasWritten(error)) {
         return false;
@@ -247,14 +251,14 @@ final class ConnectionFence {
     return wrote || writeIntended;
   }
 
-  private boolean anotherHasSnapshot(Fence fence) {
+  private boolean anotherConnectionHasSnapshot(Fence fence) {
     return fence.connections.stream().anyMatch(other -> other != this && other.hasSnapshot(fence));
   }
 
   private boolean hasSnapshot(Fence fence) {
     try {
-      return owner != null
-          && owner.chain.contains(fence)
+      return owningCall != null
+          && owningCall.chain.contains(fence)
           && connection.getTransactionIsolation() > Connection.TRANSACTION_READ_COMMITTED;
     } catch (SQLException failure) {
       // That transaction can no longer commit.
@@ -280,10 +284,10 @@ final class ConnectionFence {
 
   /** Switching auto-commit on commits. That is how the writes of after-commit callbacks commit. */
   void enableAutoCommit() throws SQLException {
-    Fence fence = owner;
+    Fence fence = owningCall;
     try {
-      if (fence != null && effect.mayWrite()) {
-        commitUnobserved(fence);
+      if (fence != null && transactionKind.mayWrite()) {
+        commitOrRejectCall(fence);
       }
     } finally {
       transactionEnded();
@@ -292,7 +296,7 @@ final class ConnectionFence {
   }
 
   /** Spring ignores a failure here, so the call must report it. */
-  private void commitUnobserved(Fence fence) {
+  private void commitOrRejectCall(Fence fence) {
     try {
       commit();
     } catch (SQLException error) {
@@ -302,20 +306,20 @@ final class ConnectionFence {
 
   /** Commits what earlier completion callbacks have written, as Spring is about to. */
   void commitPending() throws SQLException {
-    if (effect != SqlKind.NONE && !connection.getAutoCommit()) {
+    if (transactionKind != SqlKind.NONE && !connection.getAutoCommit()) {
       commit();
     }
   }
 
   private void transactionEnded() {
-    effect = SqlKind.NONE;
-    owner = null;
+    transactionKind = SqlKind.NONE;
+    owningCall = null;
     resetIdleLimit();
   }
 
   private void resetIdleLimit() {
-    SqlDialect.Reset reset = idleLimit;
-    idleLimit = null;
+    SqlDialect.Reset reset = idleLimitReset;
+    idleLimitReset = null;
     if (reset != null) {
       try {
         Fence.runUnfenced(reset::close);
@@ -331,44 +335,44 @@ final class ConnectionFence {
    * @param inCallback whether the call was made by a completion callback, whose writes Spring would
    *     commit
    */
-  void callEnded(Fence fence, boolean inCallback, boolean returned) {
-    if (admitted == fence) {
-      admitted = null;
+  void callEnded(Fence fence, boolean inCallback, boolean returnedNormally) {
+    if (recordedCall == fence) {
+      recordedCall = null;
     }
     if (trackingCall == fence) {
       trackingCall = null;
     }
-    if (owner != fence) {
+    if (owningCall != fence) {
       return;
     }
-    if (!effect.mayWrite()) {
+    if (!transactionKind.mayWrite()) {
       transactionEnded();
-    } else if (!returned) {
+    } else if (!returnedNormally) {
       rollBackQuietly();
-    } else if (inCallback || !effect.writes()) {
+    } else if (inCallback || !transactionKind.writes()) {
       // The second case is a query outside a transaction, on a pool without auto-commit.
-      commitUnobserved(fence);
+      commitOrRejectCall(fence);
     } else {
       rollBackQuietly();
-      throw fence.refuse(FencedMethod.LEFT_OPEN, null);
+      throw fence.rejectAsUnfenceable(FencedMethod.OPEN_TRANSACTION_MESSAGE, null);
     }
   }
 
   /** Called before the connection returns to its pool. */
-  void closing() {
-    if (owner != null && effect.mayWrite()) {
-      if (effect.writes()) {
+  void beforeClose() {
+    if (owningCall != null && transactionKind.mayWrite()) {
+      if (transactionKind.writes()) {
         LOGGER.log(
             Level.WARNING,
             "A connection was closed with uncommitted writes under lock ''{0}''; they were rolled"
                 + " back. Use a transaction if the pool has auto-commit off",
-            owner.lease.name());
+            owningCall.lease.name());
       }
       // Some pools would leave the transaction to the connection's next user.
       rollBackQuietly();
     }
     transactionEnded();
-    admitted = null;
+    recordedCall = null;
     routedBy = null;
     if (trackingCall != null) {
       trackingCall.connections.remove(this);

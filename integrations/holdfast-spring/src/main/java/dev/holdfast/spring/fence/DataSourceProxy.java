@@ -54,7 +54,7 @@ final class DataSourceProxy implements MethodInterceptor {
    * Whether every user of a data source gets fenced connections: it is a proxied bean, or wraps
    * one, as the decorators of tracing libraries do.
    */
-  static boolean isCovered(DataSource source) {
+  static boolean isAlwaysFenced(DataSource source) {
     try {
       return of(source).isWrapperFor(FencedDataSource.class);
     } catch (SQLException | RuntimeException unknown) {
@@ -127,15 +127,16 @@ final class DataSourceProxy implements MethodInterceptor {
       default -> {}
     }
     // Methods such as Hikari's evictConnection recognize only their own connections.
-    FencedConnection passed = arguments.length == 1 ? FencedConnection.of(arguments[0]) : null;
-    if (passed != null) {
-      arguments[0] = passed.target;
+    FencedConnection fencedArgument =
+        arguments.length == 1 ? FencedConnection.of(arguments[0]) : null;
+    if (fencedArgument != null) {
+      arguments[0] = fencedArgument.target;
     }
     Object result = invocation.proceed();
-    if (passed != null
+    if (fencedArgument != null
         && invocation.getMethod().getName().equals("shouldClose")
         && Boolean.FALSE.equals(result)) {
-      passed.released();
+      fencedArgument.markReleased();
     }
     return result instanceof Connection connection
             && invocation.getMethod().getReturnType() == Connection.class

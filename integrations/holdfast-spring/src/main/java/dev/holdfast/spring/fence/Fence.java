@@ -26,13 +26,13 @@ final class Fence {
 
   /** JDBC work. */
   @FunctionalInterface
-  interface Sql<T> {
+  interface SqlCallable<T> {
     T run() throws SQLException;
   }
 
   /** JDBC work without a result. */
   @FunctionalInterface
-  interface Action {
+  interface SqlAction {
     void run() throws SQLException;
   }
 
@@ -52,10 +52,10 @@ final class Fence {
   final Set<ConnectionFence> connections;
 
   /** The unfinished Spring transactions, innermost first. Shared by the chain. */
-  final Deque<FencedManager.OpenTransaction> open;
+  final Deque<FencedManager.OpenTransaction> openTransactions;
 
   /** The guard row as this call last saw it in a writable database. */
-  GuardTable.@Nullable Row recorded;
+  GuardTable.@Nullable Row recordedRow;
 
   private final String methodName;
   private final String store;
@@ -78,7 +78,7 @@ final class Fence {
     this.maxWait = maxWait;
     this.setup = setup;
     this.connections = outer == null ? ConcurrentHashMap.newKeySet() : outer.connections;
-    this.open = outer == null ? new ArrayDeque<>() : outer.open;
+    this.openTransactions = outer == null ? new ArrayDeque<>() : outer.openTransactions;
     this.chain = new ArrayList<>(outer == null ? List.of() : outer.chain);
     chain.add(this);
   }
@@ -93,7 +93,7 @@ final class Fence {
   }
 
   /** Runs Holdfast's own SQL, which the connection proxies must not treat as the application's. */
-  static <T> T unfenced(Sql<T> work) throws SQLException {
+  static <T> T callUnfenced(SqlCallable<T> work) throws SQLException {
     Fence fence = current();
     setCurrent(null);
     try {
@@ -103,8 +103,8 @@ final class Fence {
     }
   }
 
-  static void runUnfenced(Action work) throws SQLException {
-    unfenced(
+  static void runUnfenced(SqlAction work) throws SQLException {
+    callUnfenced(
         () -> {
           work.run();
           return true;
@@ -156,7 +156,7 @@ final class Fence {
   }
 
   /** Rejects the call because it cannot be fenced. */
-  RuntimeException refuse(String reason, @Nullable Throwable cause) {
+  RuntimeException rejectAsUnfenceable(String reason, @Nullable Throwable cause) {
     LockedDeclarationException refusal = FencedMethod.refusal(methodName, reason);
     if (cause != null) {
       refusal.initCause(cause);
@@ -165,7 +165,7 @@ final class Fence {
   }
 
   /** Rejects the call because {@link #maxWait} has passed. */
-  RuntimeException timeOut(String reason) {
+  RuntimeException rejectAsTimedOut(String reason) {
     String message =
         "%s could not use lock '%s' within %s: %s"
             .formatted(methodName, lease.name(), DurationText.of(maxWait), reason);

@@ -32,7 +32,7 @@ final class FencedConnection implements InvocationHandler {
   private ConnectionFence fence;
 
   private boolean resolved;
-  private boolean passive;
+  private boolean delegateOnly;
 
   /** Whether a transaction has ended on this connection and its manager has not yet reset it. */
   private boolean completed;
@@ -88,9 +88,9 @@ final class FencedConnection implements InvocationHandler {
   }
 
   /** The application has finished with the connection. */
-  void released() {
-    if (!passive) {
-      fence.closing();
+  void markReleased() {
+    if (!delegateOnly) {
+      fence.beforeClose();
     }
     Runnable action = onRelease;
     onRelease = null;
@@ -115,7 +115,7 @@ final class FencedConnection implements InvocationHandler {
       }
       if (target.isWrapperFor(Fenced.class)) {
         fence = require(target.unwrap(Fenced.class)).resolve();
-        passive = true;
+        delegateOnly = true;
       }
       if (routed) {
         fence.routedBy = source;
@@ -139,7 +139,7 @@ final class FencedConnection implements InvocationHandler {
       case "setAutoCommit" -> completed = false;
       case "close" -> {
         try {
-          released();
+          markReleased();
         } finally {
           target.close();
         }
@@ -149,7 +149,7 @@ final class FencedConnection implements InvocationHandler {
           resolve();
       default -> {}
     }
-    return passive
+    return delegateOnly
         ? invokeTarget(target, method, args)
         : intercept((Connection) proxy, method, args, first);
   }
@@ -178,20 +178,20 @@ final class FencedConnection implements InvocationHandler {
         }
       }
       case "setReadOnly" -> fence.setReadOnly(Boolean.TRUE.equals(first));
-      case "setSavepoint" -> fence.join(SqlKind.READ);
+      case "setSavepoint" -> fence.registerStatement(SqlKind.READ);
       case "unwrap" -> {
         // The driver's own interfaces, such as PostgreSQL's COPY, can write without being
         // intercepted.
-        fence.join(SqlKind.FUNCTION_CALL);
+        fence.registerStatement(SqlKind.FUNCTION_CALL);
         Fence call = Fence.current();
         if (call != null && target.getAutoCommit()) {
           call.markMayHaveCommitted();
         }
       }
-      case "setCatalog" -> fence.prepare(SqlKind.SCHEMA_SWITCH);
+      case "setCatalog" -> fence.ensureFenced(SqlKind.SCHEMA_SWITCH);
       case "setSchema" -> {
         if (resolved || !DataSourceProxy.isLazy(source)) {
-          fence.join(SqlKind.SCHEMA_SWITCH);
+          fence.registerStatement(SqlKind.SCHEMA_SWITCH);
         }
       }
       default -> {}

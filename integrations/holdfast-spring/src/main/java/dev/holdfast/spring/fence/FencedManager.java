@@ -31,14 +31,14 @@ final class FencedManager implements TransactionExecutionListener {
   final boolean bypassable;
 
   /** Whether the JPA provider bypasses the proxy with its statements and commits. */
-  private final boolean unobserved;
+  private final boolean providerBypassesProxy;
 
   FencedManager(PlatformTransactionManager manager, DataSource original) {
     this.manager = manager;
     this.source = DataSourceProxy.of(original);
     this.jpa = !(manager instanceof DataSourceTransactionManager);
-    this.bypassable = !DataSourceProxy.isCovered(source);
-    this.unobserved = jpa && bypassable && !(original instanceof FencedDataSource);
+    this.bypassable = !DataSourceProxy.isAlwaysFenced(source);
+    this.providerBypassesProxy = jpa && bypassable && !(original instanceof FencedDataSource);
   }
 
   void proxyConnections() {
@@ -55,18 +55,18 @@ final class FencedManager implements TransactionExecutionListener {
    * @param expectsQueries whether the method may query this database outside a transaction
    */
   void beforeCall(boolean expectsQueries) throws SQLException {
-    if (!unobserved || Jpa.isInTransaction(manager) || routesLazily()) {
+    if (!providerBypassesProxy || Jpa.isInTransaction(manager) || routesLazily()) {
       return;
     }
     Connection bound = Jpa.boundConnection(manager);
     if (bound != null) {
       FencedConnection proxy = FencedConnection.require(bound);
-      try (SqlDialect.Reset unused = proxy::released) {
-        proxy.resolve().prepare(SqlKind.READ);
+      try (SqlDialect.Reset unused = proxy::markReleased) {
+        proxy.resolve().ensureFenced(SqlKind.READ);
       }
     } else if (expectsQueries) {
       try (Connection ownConnection = source.getConnection()) {
-        FencedConnection.require(ownConnection).resolve().prepare(SqlKind.READ);
+        FencedConnection.require(ownConnection).resolve().ensureFenced(SqlKind.READ);
       }
     }
   }
@@ -76,14 +76,14 @@ final class FencedManager implements TransactionExecutionListener {
   }
 
   /** Records the tokens in the call's own transaction, ahead of a read on another connection. */
-  void admitOwnTransaction(Fence fence, ConnectionFence other) throws SQLException {
-    OpenTransaction open = fence.open.peek();
+  void recordTokensInOwnTransaction(Fence fence, ConnectionFence other) throws SQLException {
+    OpenTransaction open = fence.openTransactions.peek();
     FencedConnection connection =
         open != null && open.fence == fence && open.belongsTo(this) && !routesLazily()
             ? connection(fence)
             : null;
     if (connection != null && connection.resolve() != other) {
-      connection.resolve().prepare(SqlKind.READ);
+      connection.resolve().ensureFenced(SqlKind.READ);
     }
   }
 
@@ -106,18 +106,18 @@ final class FencedManager implements TransactionExecutionListener {
     if (fence == null || !transaction.isNewTransaction()) {
       return;
     }
-    OpenTransaction suspended = fence.open.peek();
+    OpenTransaction suspended = fence.openTransactions.peek();
     if (suspended != null) {
-      suspended.uncovered = false;
+      suspended.suspendedWithoutTransaction = false;
     }
     fence.requireLeases();
-    if (unobserved && routesLazily()) {
-      throw fence.refuse(
+    if (providerBypassesProxy && routesLazily()) {
+      throw fence.rejectAsUnfenceable(
           "its JPA provider chooses the database at a statement that Holdfast cannot see. Declare"
               + " the data source or the LocalContainerEntityManagerFactoryBean as a bean",
           null);
     }
-    fence.open.push(
+    fence.openTransactions.push(
         new OpenTransaction(
             fence, (DefaultTransactionStatus) transaction, BoundConnection.suspend(source)));
   }
@@ -129,8 +129,8 @@ final class FencedManager implements TransactionExecutionListener {
       return;
     }
     if (failure != null) {
-      open.fence.open.remove(open);
-      open.resumeBound();
+      open.fence.openTransactions.remove(open);
+      open.resumeBoundConnection();
     } else if (bypassable) {
       try {
         fenceTransaction(open);
@@ -147,16 +147,18 @@ final class FencedManager implements TransactionExecutionListener {
       return;
     }
     // Spring has no callback after it has unbound the transaction's connection.
-    connection.onRelease(open::resumeBound);
+    connection.onRelease(open::resumeBoundConnection);
     if (TransactionSynchronizationManager.isSynchronizationActive()) {
       TransactionSynchronizationManager.registerSynchronization(open);
     }
-    if (unobserved) {
+    if (providerBypassesProxy) {
       try {
         if (open.status.isReadOnly()) {
           connection.markReadOnly();
         }
-        connection.resolve().join(open.status.isReadOnly() ? SqlKind.FUNCTION_CALL : SqlKind.WRITE);
+        connection
+            .resolve()
+            .registerStatement(open.status.isReadOnly() ? SqlKind.FUNCTION_CALL : SqlKind.WRITE);
       } catch (SQLException error) {
         throw Fencing.translate("Record the fencing token", error);
       }
@@ -168,8 +170,8 @@ final class FencedManager implements TransactionExecutionListener {
         TransactionSynchronizationManager.getResource(source) instanceof ConnectionHolder holder
             ? FencedConnection.of(holder.getConnection())
             : null;
-    if (connection == null && unobserved) {
-      throw fence.refuse("its JpaDialect does not expose the JDBC connection", null);
+    if (connection == null && providerBypassesProxy) {
+      throw fence.rejectAsUnfenceable("its JpaDialect does not expose the JDBC connection", null);
     }
     return connection;
   }
@@ -204,7 +206,7 @@ final class FencedManager implements TransactionExecutionListener {
       return;
     }
     open.fence.requireLeasesAtCommit();
-    FencedConnection connection = unobserved ? connection(open.fence) : null;
+    FencedConnection connection = providerBypassesProxy ? connection(open.fence) : null;
     if (connection != null) {
       if (!open.status.isReadOnly() && Jpa.flushesAutomatically(manager)) {
         // JPA would flush inside the commit, after the check, and a flush can block for a long
@@ -236,7 +238,7 @@ final class FencedManager implements TransactionExecutionListener {
   private static @Nullable OpenTransaction untrack(TransactionExecution transaction) {
     OpenTransaction open = find(transaction);
     if (open != null) {
-      open.fence.open.remove(open);
+      open.fence.openTransactions.remove(open);
     }
     return open;
   }
@@ -245,7 +247,10 @@ final class FencedManager implements TransactionExecutionListener {
     Fence fence = Fence.current();
     return fence == null
         ? null
-        : fence.open.stream().filter(it -> it.status == transaction).findAny().orElse(null);
+        : fence.openTransactions.stream()
+            .filter(it -> it.status == transaction)
+            .findAny()
+            .orElse(null);
   }
 
   /** A transaction that a fenced call has begun. Confined to its thread. */
@@ -253,16 +258,16 @@ final class FencedManager implements TransactionExecutionListener {
 
     final Fence fence;
     private final DefaultTransactionStatus status;
-    private final @Nullable BoundConnection bound;
+    private final @Nullable BoundConnection boundConnection;
 
     /** Whether it is suspended, and no other transaction has begun since. */
-    private boolean uncovered;
+    private boolean suspendedWithoutTransaction;
 
     private OpenTransaction(
         Fence fence, DefaultTransactionStatus status, @Nullable BoundConnection bound) {
       this.fence = fence;
       this.status = status;
-      this.bound = bound;
+      this.boundConnection = bound;
     }
 
     private boolean belongsTo(FencedManager other) {
@@ -275,15 +280,15 @@ final class FencedManager implements TransactionExecutionListener {
       }
     }
 
-    private void resumeBound() {
-      if (bound != null) {
-        bound.resume();
+    private void resumeBoundConnection() {
+      if (boundConnection != null) {
+        boundConnection.resume();
       }
     }
 
     @Override
     public void suspend() {
-      uncovered = true;
+      suspendedWithoutTransaction = true;
     }
 
     /**
@@ -291,13 +296,13 @@ final class FencedManager implements TransactionExecutionListener {
      */
     @Override
     public void resume() {
-      if (uncovered) {
+      if (suspendedWithoutTransaction) {
         fence.markMayHaveCommitted();
         RuntimeException unused =
-            fence.refuse(
+            fence.rejectAsUnfenceable(
                 "it suspended its transaction (NOT_SUPPORTED) on a data source that has no proxy,"
                     + " so what ran meanwhile was not checked. "
-                    + Fencing.PROXY_ADVICE,
+                    + Fencing.PROXY_HINT,
                 null);
       }
     }

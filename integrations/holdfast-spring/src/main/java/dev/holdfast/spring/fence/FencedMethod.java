@@ -21,7 +21,7 @@ public final class FencedMethod {
     @Nullable Object run() throws Throwable;
   }
 
-  static final String LEFT_OPEN =
+  static final String OPEN_TRANSACTION_MESSAGE =
       "it returned with a transaction still open, which was rolled back";
 
   private static final Duration MIN_WAIT = Duration.ofSeconds(1);
@@ -62,8 +62,8 @@ public final class FencedMethod {
   }
 
   /** Refuses to join the caller's transaction, unless it is a test's. */
-  public void checkCaller() {
-    if (joinsCaller() && !fencing.setup(methodName).tests().isActive()) {
+  public void checkCallersTransaction() {
+    if (joinsCallersTransaction() && !fencing.setup(methodName).tests().isActive()) {
       throw refusal(
           methodName,
           "its caller's transaction is already open, so it may have read stale data and would"
@@ -84,7 +84,7 @@ public final class FencedMethod {
     }
   }
 
-  private boolean joinsCaller() {
+  private boolean joinsCallersTransaction() {
     return isTransactionOpen()
         && propagation != TransactionDefinition.PROPAGATION_REQUIRES_NEW
         && propagation != TransactionDefinition.PROPAGATION_NOT_SUPPORTED;
@@ -103,8 +103,8 @@ public final class FencedMethod {
     if (isFenced(lease, exclusive)) {
       return body.run();
     }
-    checkCaller();
-    if (joinsCaller()) {
+    checkCallersTransaction();
+    if (joinsCallersTransaction()) {
       // The test decides the outcome of its transaction, after the lock's release.
       return body.run();
     }
@@ -117,7 +117,7 @@ public final class FencedMethod {
     try (CallScope scope = new CallScope(fence)) {
       scope.open(propagation);
       Object result = body.run();
-      scope.returned();
+      scope.onNormalReturn();
       return result;
     } catch (Throwable failure) {
       throw fence.translateFailure(failure);

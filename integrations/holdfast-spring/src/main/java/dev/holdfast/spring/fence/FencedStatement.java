@@ -36,19 +36,19 @@ final class FencedStatement implements InvocationHandler {
   private final boolean updatable;
 
   /** The kind of the prepared SQL, and of everything that was added to the batch. */
-  private SqlKind prepared;
+  private SqlKind preparedKind;
 
   private FencedStatement(
       Connection proxy,
       ConnectionFence fence,
       Statement statement,
-      SqlKind prepared,
+      SqlKind preparedKind,
       boolean updatable) {
     this.proxy = proxy;
     this.fence = fence;
     this.connection = fence.connection;
     this.statement = statement;
-    this.prepared = prepared;
+    this.preparedKind = preparedKind;
     this.updatable = updatable;
   }
 
@@ -57,17 +57,17 @@ final class FencedStatement implements InvocationHandler {
       Connection proxy, ConnectionFence fence, Method method, @Nullable Object @Nullable [] args)
       throws SQLException {
     SqlKind kind = SqlKind.NONE;
-    int concurrency = 1;
+    int concurrencyIndex = 1;
     if (args != null && args[0] instanceof String sql) {
       kind = fence.kindOf(sql);
-      concurrency = 2;
+      concurrencyIndex = 2;
       // Check now, not only at execution: binding a large object already writes.
-      fence.prepare(kind);
+      fence.ensureFenced(kind);
     }
     boolean updatable =
         args != null
-            && args.length > concurrency
-            && Objects.equals(args[concurrency], ResultSet.CONCUR_UPDATABLE);
+            && args.length > concurrencyIndex
+            && Objects.equals(args[concurrencyIndex], ResultSet.CONCUR_UPDATABLE);
     Statement statement =
         (Statement) Objects.requireNonNull(invokeTarget(fence.connection, method, args));
     return proxy(
@@ -91,12 +91,14 @@ final class FencedStatement implements InvocationHandler {
       return proxy;
     }
     if (name.equals("addBatch") && first instanceof String sql) {
-      prepared = prepared.and(fence.kindOf(sql));
+      preparedKind = preparedKind.combine(fence.kindOf(sql));
     }
     Object result =
         name.startsWith("execute")
             ? execute(
-                first instanceof String sql ? prepared.and(fence.kindOf(sql)) : prepared,
+                first instanceof String sql
+                    ? preparedKind.combine(fence.kindOf(sql))
+                    : preparedKind,
                 () -> invokeTarget(statement, method, args))
             : invokeTarget(statement, method, args);
     return updatable && result instanceof ResultSet rows ? fenceRowWrites(rows) : result;
@@ -130,7 +132,7 @@ final class FencedStatement implements InvocationHandler {
 
   private @Nullable Object executeInTransaction(SqlKind kind, Execution execution)
       throws SQLException {
-    fence.join(kind);
+    fence.registerStatement(kind);
     if (Fence.current() == null || !mayCommit(kind)) {
       return execution.run();
     }
@@ -157,12 +159,12 @@ final class FencedStatement implements InvocationHandler {
   private @Nullable Object executeInOwnTransaction(Fence call, SqlKind kind, Execution execution)
       throws SQLException {
     if (kind == SqlKind.BEGIN) {
-      throw call.refuse(
+      throw call.rejectAsUnfenceable(
           "it begins a transaction in SQL. Use @Transactional, a TransactionTemplate or"
               + " Connection.setAutoCommit(false)",
           null);
     }
-    fence.prepare(kind);
+    fence.ensureFenced(kind);
     if (!kind.mayWrite() || fence.isReplica()) {
       return execution.run();
     }
@@ -174,7 +176,7 @@ final class FencedStatement implements InvocationHandler {
     }
     try (var unusedCursor = disableCursor();
         var unusedFlag = dialect.keepAutoCommitAccessMode(connection);
-        var unusedMode = GuardTable.autoCommit(connection, false)) {
+        var unusedMode = GuardTable.withAutoCommit(connection, false)) {
       try {
         Object result = executeInTransaction(kind, execution);
         fence.commit();
@@ -185,7 +187,8 @@ final class FencedStatement implements InvocationHandler {
       }
     } catch (SQLException error) {
       if (SqlDialect.isCommitInProcedure(error)) {
-        throw call.refuse("it calls a procedure that commits, which cannot be checked", error);
+        throw call.rejectAsUnfenceable(
+            "it calls a procedure that commits, which cannot be checked", error);
       }
       if (kind == SqlKind.FUNCTION_CALL || !SqlDialect.needsAutoCommit(error)) {
         throw error;

@@ -39,7 +39,7 @@ import org.springframework.transaction.support.TransactionSynchronizationUtils;
  */
 public final class Fencing {
 
-  static final String PROXY_ADVICE =
+  static final String PROXY_HINT =
       "Declare the data source as a bean of a class that is not final, and give the @Bean methods"
           + " of fenced services their class as the return type";
 
@@ -105,7 +105,7 @@ public final class Fencing {
       Connection connection = primary.source.getConnection();
       try (SqlDialect.Reset unusedClose =
               () -> DataSourceUtils.doCloseConnection(connection, primary.source);
-          var unusedMode = GuardTable.autoCommit(connection, true)) {
+          var unusedMode = GuardTable.withAutoCommit(connection, true)) {
         table().create(connection);
       }
     } catch (SQLException | RuntimeException failure) {
@@ -133,7 +133,7 @@ public final class Fencing {
     TransactionManager primary = beans.getBeanProvider(TransactionManager.class).getIfUnique();
     List<FencedManager> managers = new ArrayList<>();
     for (ConfigurableTransactionManager manager : configurableManagers()) {
-      if (listen(manager) instanceof FencedManager fenced) {
+      if (ensureListener(manager) instanceof FencedManager fenced) {
         managers.add(fenced);
       }
     }
@@ -163,7 +163,7 @@ public final class Fencing {
     List<DataSource> candidates = new ArrayList<>();
     managers.stream().filter(it -> it.bypassable).forEach(it -> candidates.add(it.source));
     singletons(DataSource.class).stream()
-        .filter(it -> DataSourceProxy.needsProxy(it) && !DataSourceProxy.isCovered(it))
+        .filter(it -> DataSourceProxy.needsProxy(it) && !DataSourceProxy.isAlwaysFenced(it))
         .forEach(candidates::add);
     for (DataSource source : candidates) {
       sources.computeIfAbsent(
@@ -176,7 +176,7 @@ public final class Fencing {
           "A data source of {0} has no fencing proxy. Transactions and JdbcTemplate are fenced,"
               + " but connections taken from it directly are not. {1}",
           ((FencedDataSource) source).unfenced().getClass(),
-          PROXY_ADVICE);
+          PROXY_HINT);
     }
     return List.copyOf(sources.values());
   }
@@ -197,7 +197,7 @@ public final class Fencing {
   }
 
   /** Adds our listener, unless another thread or a related application context has. */
-  private static synchronized TransactionExecutionListener listen(
+  private static synchronized TransactionExecutionListener ensureListener(
       ConfigurableTransactionManager manager) {
     for (TransactionExecutionListener listener : manager.getTransactionExecutionListeners()) {
       if (listener instanceof FencedManager || listener instanceof UnsupportedManager) {
@@ -231,7 +231,7 @@ public final class Fencing {
     public void beforeBegin(TransactionExecution transaction) {
       Fence fence = Fence.current();
       if (fence != null) {
-        throw fence.refuse(
+        throw fence.rejectAsUnfenceable(
             type
                 + " is not a JDBC or JPA transaction manager with a data source and transaction synchronization",
             null);

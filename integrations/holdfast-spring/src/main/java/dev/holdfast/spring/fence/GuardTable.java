@@ -20,7 +20,7 @@ final class GuardTable implements CommitCheck {
   /** A lock's row; {@code checks} is 0 if it is missing. */
   record Row(long token, long checks, boolean serverIsReadOnly) {}
 
-  private static final int ATTEMPTS = 3;
+  private static final int MAX_ATTEMPTS = 3;
 
   private final JdbcGuard guard;
   private final InitializeSchema mode;
@@ -44,49 +44,49 @@ final class GuardTable implements CommitCheck {
 
   @Override
   public void beforeRouting(Fence fence, DataSource source) throws SQLException {
-    Replicas.recordOn(this, fence, source);
+    Replicas.recordIfNeeded(this, fence, source);
   }
 
   @Override
-  public Access admit(Fence fence, FirstUse use) throws SQLException {
-    return admit(fence, use, true);
+  public Access recordTokens(Fence fence, FirstUse use) throws SQLException {
+    return recordTokens(fence, use, true);
   }
 
   /** Records the tokens if the connection leads to a writable database with the table. */
   void recordIfWritable(Fence fence, Connection connection, DataSource source) throws SQLException {
-    admit(fence, new FirstUse(connection, source, false, null, false), false);
+    recordTokens(fence, new FirstUse(connection, source, false, null, false), false);
   }
 
-  private Access admit(Fence innermost, FirstUse use, boolean willRead) throws SQLException {
+  private Access recordTokens(Fence innermost, FirstUse use, boolean willRead) throws SQLException {
     Connection connection = use.connection();
     SqlDialect dialect = SqlDialect.of(connection);
     if (dialect == null) {
-      if (use.writing()) {
+      if (use.isWrite()) {
         throw unsupported(innermost, connection);
       }
       return Access.UNGUARDED;
     }
     // With auto-commit, reading the row takes no lock and leaves no snapshot, at any isolation.
-    try (var unused = autoCommit(connection, true)) {
+    try (var unused = withAutoCommit(connection, true)) {
       Access access = Access.WRITABLE;
       for (Fence fence : innermost.chain) {
         Row row = readOrCreate(fence, dialect, use);
         if (row == null) {
           return Access.UNGUARDED;
         }
-        boolean readOnly = use.routed() || row.serverIsReadOnly();
+        boolean readOnly = use.isRouted() || row.serverIsReadOnly();
         if (!readOnly && fence.exclusive && row.token() == fence.lease.fencingToken()) {
-          fence.recorded = row;
-        } else if (readOnly || !record(fence, dialect, use, row)) {
+          fence.recordedRow = row;
+        } else if (readOnly || !tryRecordToken(fence, dialect, use, row)) {
           access = row.serverIsReadOnly() ? Access.REPLICA : Access.READ_ONLY;
           if (willRead) {
-            Replicas.await(this, fence, use, row, () -> read(fence, dialect, connection));
+            Replicas.awaitCatchUp(this, fence, use, row, () -> read(fence, dialect, connection));
           }
         }
       }
       return access;
     } catch (SQLException error) {
-      throw explain(innermost, dialect, connection, error);
+      throw translateSetupError(innermost, dialect, connection, error);
     }
   }
 
@@ -100,14 +100,14 @@ final class GuardTable implements CommitCheck {
       if (!dialect.isMissingTable(error)) {
         throw error;
       }
-      if (use.routed() && fence.recorded != null) {
+      if (use.isRouted() && fence.recordedRow != null) {
         // The primary has the table, so this replica lags.
         return new Row(0, 0, false);
       }
       if (tryToCreate(dialect, use, error)) {
         return read(fence, dialect, connection);
       }
-      if (use.writing()) {
+      if (use.isWrite()) {
         throw error;
       }
       return null;
@@ -116,10 +116,10 @@ final class GuardTable implements CommitCheck {
 
   private boolean tryToCreate(SqlDialect dialect, FirstUse use, SQLException missing) {
     try {
-      if (use.routed() || isReadOnlyPool(use) || dialect.isReadOnlyServer(use.connection())) {
+      if (use.isRouted() || isReadOnlyPool(use) || dialect.isReadOnlyServer(use.connection())) {
         return false;
       }
-      try (var unused = writable(use)) {
+      try (var unused = makeWritable(use)) {
         return create(use.connection());
       }
     } catch (SQLException refused) {
@@ -137,11 +137,11 @@ final class GuardTable implements CommitCheck {
     String sql =
         "SELECT g.token, g.checks, %s FROM (SELECT 1 AS one) d LEFT JOIN %s g ON g.resource = ?";
     return query(
-        fence, dialect, connection, sql.formatted(dialect.serverIsReadOnly, guard.table()));
+        fence, dialect, connection, sql.formatted(dialect.readOnlyExpression, guard.table()));
   }
 
   /** Waits for a commit in progress, and locks the row without changing it. */
-  private Row lock(Fence fence, SqlDialect dialect, Connection connection) throws SQLException {
+  private Row lockRow(Fence fence, SqlDialect dialect, Connection connection) throws SQLException {
     String sql = "SELECT token, checks, 0 FROM " + guard.table() + " WHERE resource = ?";
     return query(fence, dialect, connection, sql + dialect.forUpdate());
   }
@@ -167,26 +167,27 @@ final class GuardTable implements CommitCheck {
   }
 
   /** Commits the token in a transaction of its own. False if this connection may not write. */
-  private boolean record(Fence fence, SqlDialect dialect, FirstUse use, Row seen)
+  private boolean tryRecordToken(Fence fence, SqlDialect dialect, FirstUse use, Row currentRow)
       throws SQLException {
     Connection connection = use.connection();
     if (isReadOnlyPool(use)) {
       return false;
     }
-    try (var unusedFlag = writable(use);
-        var unusedMode = autoCommit(connection, false)) {
+    try (var unusedFlag = makeWritable(use);
+        var unusedMode = withAutoCommit(connection, false)) {
       for (int attempt = 1; ; attempt++) {
         try (var unusedIdle = fence.setup.limitIdleTime(connection);
             SqlDialect.Reset unusedRollback = connection::rollback) {
-          Row row = check(fence, dialect, connection, fence.exclusive || seen.checks() == 0, true);
+          Row row =
+              check(fence, dialect, connection, fence.exclusive || currentRow.checks() == 0, true);
           connection.commit();
-          fence.recorded = row;
+          fence.recordedRow = row;
           return true;
         } catch (SQLException error) {
-          if (SqlDialect.isAccessError(error) && !use.writing()) {
+          if (SqlDialect.isAccessError(error) && !use.isWrite()) {
             return false;
           }
-          if (attempt == ATTEMPTS || !SqlDialect.isConflict(error)) {
+          if (attempt == MAX_ATTEMPTS || !SqlDialect.isConflict(error)) {
             throw error;
           }
         }
@@ -210,7 +211,7 @@ final class GuardTable implements CommitCheck {
     long token = fence.lease.fencingToken();
     try (var unused = dialect.limitLockWait(connection, fence.maxWait, ownTransaction)) {
       if (!update) {
-        Row row = lock(fence, dialect, connection);
+        Row row = lockRow(fence, dialect, connection);
         if (row.checks() > 0 && (!fence.exclusive || row.token() == token)) {
           return row;
         }
@@ -220,12 +221,12 @@ final class GuardTable implements CommitCheck {
         return new Row(token, 0, false);
       }
       guard.checkReader(connection, name, token);
-      return lock(fence, dialect, connection);
+      return lockRow(fence, dialect, connection);
     } catch (StaleTokenException stale) {
       throw fence.reject(stale);
     } catch (SQLException error) {
       if (dialect.isLockTimeout(error)) {
-        throw fence.timeOut(
+        throw fence.rejectAsTimedOut(
             "another transaction has locked its row in "
                 + guard.table()
                 + ". If that is a paused holder's, holdfast.fencing.idle-timeout ends it");
@@ -235,7 +236,8 @@ final class GuardTable implements CommitCheck {
   }
 
   @Override
-  public void admitInTransaction(Fence innermost, Connection connection) throws SQLException {
+  public void recordTokensInTransaction(Fence innermost, Connection connection)
+      throws SQLException {
     checkAll(innermost, connection, fence -> true);
   }
 
@@ -245,9 +247,9 @@ final class GuardTable implements CommitCheck {
    * replica has caught up.
    */
   @Override
-  public void beforeCommit(Fence innermost, Connection connection, Predicate<Fence> keepRow)
+  public void beforeCommit(Fence innermost, Connection connection, Predicate<Fence> skipRowUpdate)
       throws SQLException {
-    checkAll(innermost, connection, fence -> fence.exclusive && !keepRow.test(fence));
+    checkAll(innermost, connection, fence -> fence.exclusive && !skipRowUpdate.test(fence));
   }
 
   private void checkAll(Fence innermost, Connection connection, Predicate<Fence> update)
@@ -269,7 +271,7 @@ final class GuardTable implements CommitCheck {
             read(fence, dialect, connection);
           }
         }
-        throw explain(fence, dialect, connection, error);
+        throw translateSetupError(fence, dialect, connection, error);
       }
     }
   }
@@ -277,15 +279,16 @@ final class GuardTable implements CommitCheck {
   private static RuntimeException unsupported(Fence fence, Connection connection)
       throws SQLException {
     String product = connection.getMetaData().getDatabaseProductName();
-    return fence.refuse(
+    return fence.rejectAsUnfenceable(
         "it writes to " + product + ", not to PostgreSQL, MariaDB, MySQL, H2 or SQLite", null);
   }
 
-  private SQLException explain(
+  private SQLException translateSetupError(
       Fence fence, SqlDialect dialect, Connection connection, SQLException error)
       throws SQLException {
     if (dialect.isHiddenByTableLocks(error)) {
-      throw fence.refuse("LOCK TABLES hides the guard table. Lock rows with FOR UPDATE", error);
+      throw fence.rejectAsUnfenceable(
+          "LOCK TABLES hides the guard table. Lock rows with FOR UPDATE", error);
     }
     boolean missing = dialect.isMissingTable(error);
     if (!missing && !SqlDialect.isAccessError(error)) {
@@ -301,11 +304,11 @@ final class GuardTable implements CommitCheck {
                     + " holdfast.jdbc.initialize-schema=always";
     // Not the URL, which may contain a password.
     String database = "database '" + connection.getCatalog() + "'";
-    throw fence.refuse(
+    throw fence.rejectAsUnfenceable(
         "the guard table " + guard.table() + " " + advice.formatted(database), error);
   }
 
-  static SqlDialect.Reset autoCommit(Connection connection, boolean on) throws SQLException {
+  static SqlDialect.Reset withAutoCommit(Connection connection, boolean on) throws SQLException {
     if (connection.getAutoCommit() == on) {
       return SqlDialect.NO_RESET;
     }
@@ -313,7 +316,7 @@ final class GuardTable implements CommitCheck {
     return () -> connection.setAutoCommit(!on);
   }
 
-  private static SqlDialect.Reset writable(FirstUse use) throws SQLException {
+  private static SqlDialect.Reset makeWritable(FirstUse use) throws SQLException {
     if (!use.readOnly()) {
       return SqlDialect.NO_RESET;
     }

@@ -53,7 +53,7 @@ final class Jpa {
             invocation -> {
               @Nullable Object[] arguments = invocation.getArguments();
               if (arguments.length > 0 && arguments[0] instanceof FencedHandle handle) {
-                FencedConnection.require(handle.getConnection()).released();
+                FencedConnection.require(handle.getConnection()).markReleased();
                 arguments[0] = handle.original();
               }
               Object result = invocation.proceed();

@@ -21,18 +21,19 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 final class Replicas {
 
   // The pause between polls doubles from 1 ms.
-  private static final long RETRY_RECORD_AT_MILLIS = 16;
+  private static final long RECORD_AGAIN_AT_PAUSE_MILLIS = 16;
   private static final long MAX_POLL_MILLIS = 50;
 
   private Replicas() {}
 
   /** Records the tokens through a writable connection, unless the call may have done so. */
-  static void recordOn(GuardTable table, Fence fence, DataSource source) throws SQLException {
+  static void recordIfNeeded(GuardTable table, Fence fence, DataSource source) throws SQLException {
     // A second connection to the primary could deadlock the pool. An exclusive holder can detect on
     // the replica whether it recorded its token in the right database; a reader cannot.
-    boolean holdsPrimary =
-        fence.recorded != null && fence.connections.stream().anyMatch(ConnectionFence::isWritable);
-    if (!holdsPrimary || (!fence.exclusive && hasSeveralPrimaries(fence))) {
+    boolean connectedToPrimary =
+        fence.recordedRow != null
+            && fence.connections.stream().anyMatch(ConnectionFence::isWritable);
+    if (!connectedToPrimary || (!fence.exclusive && hasSeveralPrimaries(fence))) {
       record(table, fence, source);
     }
   }
@@ -65,18 +66,19 @@ final class Replicas {
   }
 
   /** Returns once the replica shows what the call has recorded on the primary. */
-  static void await(GuardTable table, Fence fence, FirstUse use, Row first, Fence.Sql<Row> read)
+  static void awaitCatchUp(
+      GuardTable table, Fence fence, FirstUse use, Row first, Fence.SqlCallable<Row> read)
       throws SQLException {
     if (hasCaughtUp(fence, first)) {
       return;
     }
-    if (!use.routed() || fence.recorded == null) {
+    if (!use.isRouted() || fence.recordedRow == null) {
       for (DataSource primary : primariesOfManagers(fence, use)) {
-        recordOn(table, fence, primary);
+        recordIfNeeded(table, fence, primary);
       }
     }
-    if (fence.recorded == null) {
-      throw fence.refuse(
+    if (fence.recordedRow == null) {
+      throw fence.rejectAsUnfenceable(
           "it reads from a database where it cannot write the guard table, and no transaction"
               + " manager leads to one where it can. Grant INSERT and UPDATE on the table, or make"
               + " the primary the default target of the router",
@@ -85,7 +87,7 @@ final class Replicas {
     long start = System.nanoTime();
     for (long pause = 1; !hasCaughtUp(fence, poll(use, read)); ) {
       if (System.nanoTime() - start >= fence.maxWait.toNanos()) {
-        throw fence.timeOut(
+        throw fence.rejectAsTimedOut(
             "the read replica has not caught up with the primary, so it could return data that is"
                 + " older than the lock");
       }
@@ -93,9 +95,9 @@ final class Replicas {
         Thread.sleep(pause);
       } catch (InterruptedException interrupted) {
         Thread.currentThread().interrupt();
-        throw fence.timeOut("it was interrupted while it waited for the read replica");
+        throw fence.rejectAsTimedOut("it was interrupted while it waited for the read replica");
       }
-      if (pause == RETRY_RECORD_AT_MILLIS && fence.exclusive && hasSeveralPrimaries(fence)) {
+      if (pause == RECORD_AGAIN_AT_PAUSE_MILLIS && fence.exclusive && hasSeveralPrimaries(fence)) {
         // The primary that the call is connected to may be another database's.
         DataSource lazy = use.routedBy();
         for (DataSource primary : lazy == null ? primariesOfManagers(fence, use) : List.of(lazy)) {
@@ -107,7 +109,7 @@ final class Replicas {
     }
   }
 
-  private static Row poll(FirstUse use, Fence.Sql<Row> read) throws SQLException {
+  private static Row poll(FirstUse use, Fence.SqlCallable<Row> read) throws SQLException {
     try {
       return read.run();
     } catch (SQLException error) {
@@ -123,7 +125,7 @@ final class Replicas {
    * checks}.
    */
   private static boolean hasCaughtUp(Fence fence, Row replica) {
-    Row primary = fence.recorded;
+    Row primary = fence.recordedRow;
     return fence.exclusive
         ? replica.token() == fence.lease.fencingToken()
         : primary != null

@@ -139,10 +139,10 @@ enum SqlDialect {
   static final Reset NO_RESET = () -> {};
 
   /** An expression that is true if the server accepts no writes from applications. */
-  final String serverIsReadOnly;
+  final String readOnlyExpression;
 
-  SqlDialect(String serverIsReadOnly) {
-    this.serverIsReadOnly = serverIsReadOnly;
+  SqlDialect(String readOnlyExpression) {
+    this.readOnlyExpression = readOnlyExpression;
   }
 
   /** Returns null for an unsupported database. The drivers need no round trip for this. */
@@ -180,7 +180,8 @@ enum SqlDialect {
   }
 
   boolean isReadOnlyServer(Connection connection) throws SQLException {
-    return query(connection, "SELECT 1 FROM (SELECT 1 AS one) d WHERE " + serverIsReadOnly) != null;
+    return query(connection, "SELECT 1 FROM (SELECT 1 AS one) d WHERE " + readOnlyExpression)
+        != null;
   }
 
   abstract boolean isLockTimeout(SQLException error);

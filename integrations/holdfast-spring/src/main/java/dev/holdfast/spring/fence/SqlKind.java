@@ -45,11 +45,11 @@ enum SqlKind {
   private static final Pattern LATER_COMMIT =
       Pattern.compile("(?i);\\s*+(?:commit|end|begin|start|create|alter|drop|truncate|call)\\b");
   private static final Pattern BLOCK = Pattern.compile("(?i)\\bnot\\s++atomic\\b");
-  private static final Set<String> WRITES =
+  private static final Set<String> WRITE_WORDS =
       Set.of("insert", "update", "delete", "merge", "into", ";");
 
   /** Keywords that precede a parenthesis, and common functions without side effects. */
-  private static final Set<String> PURE =
+  private static final Set<String> PURE_WORDS =
       Set.of(
           ("abs all and any as avg between by case cast coalesce concat count date date_format date_trunc distinct else"
                   + " exists extract filter from greatest having ifnull in join lateral least"
@@ -124,14 +124,15 @@ enum SqlKind {
         continue;
       }
       String word = tokens.group(1) == null ? ";" : tokens.group(1).toLowerCase(Locale.ROOT);
-      if (WRITES.contains(word)) {
+      if (WRITE_WORDS.contains(word)) {
         // FOR UPDATE writes nothing, but its locks end with the transaction.
-        boolean locks = (previous.equals("for") || previous.equals("key")) && !isSet(sql, start);
-        if (!quoted && !locks) {
+        boolean lockingClause =
+            (previous.equals("for") || previous.equals("key")) && !isSet(sql, start);
+        if (!quoted && !lockingClause) {
           return WRITE;
         }
         kind = FUNCTION_CALL;
-      } else if (tokens.group(2) != null && !PURE.contains(word)) {
+      } else if (tokens.group(2) != null && !PURE_WORDS.contains(word)) {
         kind = FUNCTION_CALL;
       }
       previous = word;
@@ -156,7 +157,7 @@ enum SqlKind {
   }
 
   /** The kind of a batch or a transaction that contains both. */
-  SqlKind and(SqlKind other) {
+  SqlKind combine(SqlKind other) {
     return compareTo(other) >= 0 ? this : other;
   }
 }

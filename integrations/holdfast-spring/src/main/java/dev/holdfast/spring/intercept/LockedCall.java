@@ -97,7 +97,7 @@ record LockedCall(
    * Invokes the method under a newly acquired lease, which is the thread's current one until the
    * method returns.
    */
-  @Nullable Object proceedHolding(Lease lease) throws Throwable {
+  @Nullable Object proceedWithNewLease(Lease lease) throws Throwable {
     HeldLocks.push(client, name, method.exclusive(), lease);
     try {
       // A publisher's method runs on any thread, whose persistence context is not the caller's.

@@ -95,7 +95,7 @@ public final class LockedInterceptor implements MethodInterceptor {
     Object result;
     try {
       begin(call, lease);
-      result = call.proceedHolding(lease);
+      result = call.proceedWithNewLease(lease);
     } catch (Throwable failure) {
       if (interruptOnLoss != null) {
         interruptOnLoss.end();
@@ -115,7 +115,7 @@ public final class LockedInterceptor implements MethodInterceptor {
     refuseIfStopping(call);
     FencedMethod fenced = call.method().fenced();
     if (fenced != null) {
-      fenced.checkCaller();
+      fenced.checkCallersTransaction();
     } else if (settings.get().warn()) {
       transactions.check(call);
     }
@@ -186,7 +186,7 @@ public final class LockedInterceptor implements MethodInterceptor {
 
   /** Whether the release needs blocking calls, so that {@link #releaseAsync} cannot be used. */
   boolean releaseBlocks(LockedCall call, Lease lease) {
-    return Releases.mustDropMinimum(calls, call, lease);
+    return Releases.mustCancelMinimumHold(calls, call, lease);
   }
 
   /** Like {@link #release}, without blocking. */

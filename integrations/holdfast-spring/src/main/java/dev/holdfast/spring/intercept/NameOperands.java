@@ -28,19 +28,21 @@ final class NameOperands {
 
   private final ExpressionState state;
   private final boolean callBeans;
-  private final BiConsumer<String, @Nullable Object> check;
+  private final BiConsumer<String, @Nullable Object> operandConsumer;
 
   /**
    * Creates a visitor for one evaluation.
    *
    * @param callBeans whether to repeat calls to beans, which may be expensive
-   * @param check receives each operand's source text and value
+   * @param operandConsumer receives each operand's source text and value
    */
   NameOperands(
-      ExpressionState state, boolean callBeans, BiConsumer<String, @Nullable Object> check) {
+      ExpressionState state,
+      boolean callBeans,
+      BiConsumer<String, @Nullable Object> operandConsumer) {
     this.state = state;
     this.callBeans = callBeans;
-    this.check = check;
+    this.operandConsumer = operandConsumer;
   }
 
   void visit(SpelNode node, boolean operand) {
@@ -65,9 +67,10 @@ final class NameOperands {
     } else {
       if (operand && !(node instanceof OpPlus)) {
         if (!callBeans && usesBean(node)) {
-          check.accept(node.toStringAST(), node.toStringAST()); // Counts as having a value.
+          operandConsumer.accept(
+              node.toStringAST(), node.toStringAST()); // Counts as having a value.
         }
-        evaluate(node, value -> check.accept(node.toStringAST(), value));
+        evaluate(node, value -> operandConsumer.accept(node.toStringAST(), value));
       }
       // The arguments of a bean method are not checked: the bean may accept null.
       for (int i = 0;

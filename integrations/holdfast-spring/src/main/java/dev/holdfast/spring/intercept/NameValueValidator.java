@@ -37,18 +37,18 @@ final class NameValueValidator {
   private static final String UNSTABLE_TEXT_MESSAGE =
       ", whose text differs between equal values, so calls would not share a lock; ";
 
-  private final Consumer<String> invalid;
-  private final Consumer<String> ambiguous;
+  private final Consumer<String> onInvalid;
+  private final Consumer<String> onAmbiguous;
 
   /**
    * Both callbacks receive a problem as a sentence fragment that follows the value's description.
    *
-   * @param invalid for values that cannot name a lock
-   * @param ambiguous for values that work only if all callers pass them in the same form
+   * @param onInvalid for values that cannot name a lock
+   * @param onAmbiguous for values that work only if all callers pass them in the same form
    */
-  NameValueValidator(Consumer<String> invalid, Consumer<String> ambiguous) {
-    this.invalid = invalid;
-    this.ambiguous = ambiguous;
+  NameValueValidator(Consumer<String> onInvalid, Consumer<String> onAmbiguous) {
+    this.onInvalid = onInvalid;
+    this.onAmbiguous = onAmbiguous;
   }
 
   /** Checks the result of an expression. */
@@ -58,12 +58,12 @@ final class NameValueValidator {
 
   private void check(@Nullable Object value, String messagePrefix) {
     if (value == null || isEmpty(value)) {
-      invalid.accept(messagePrefix + (value == null ? "null" : "empty") + SHARED_LOCK_MESSAGE);
+      onInvalid.accept(messagePrefix + (value == null ? "null" : "empty") + SHARED_LOCK_MESSAGE);
       return;
     }
     Class<?> toStringOwner = ClassUtils.getMethod(value.getClass(), "toString").getDeclaringClass();
     if (toStringOwner == Object.class) {
-      invalid.accept(
+      onInvalid.accept(
           messagePrefix
               + "a "
               + value.getClass().getTypeName()
@@ -72,7 +72,7 @@ final class NameValueValidator {
     } else if (toStringOwner.getName().startsWith("java.util.")) {
       checkContainer(value, messagePrefix);
     } else if (!(value instanceof CharSequence) && NULL_FIELD.matcher(value.toString()).find()) {
-      ambiguous.accept(
+      onAmbiguous.accept(
           messagePrefix + "an object with a null field; use the fields that identify it");
     }
   }
@@ -88,7 +88,7 @@ final class NameValueValidator {
   /** A name with a missing part can still identify a lock if another part has a value. */
   private void checkPart(@Nullable Object part, Collection<?> all, String messagePrefix) {
     if (isEmpty(part) && !all.stream().allMatch(NameValueValidator::isEmpty)) {
-      ambiguous.accept(
+      onAmbiguous.accept(
           messagePrefix
               + "null or empty, so unrelated calls may share one lock; give it a default");
     } else {
@@ -111,7 +111,7 @@ final class NameValueValidator {
       if (value instanceof Optional<?> optional) {
         check(optional.orElse(null), "has an element that is ");
       }
-      ambiguous.accept(
+      onAmbiguous.accept(
           messagePrefix
               + "an Optional, which can name a different lock than its value; add .orElseThrow()");
     }
@@ -124,7 +124,7 @@ final class NameValueValidator {
         || value instanceof EnumMap)) {
       // Set.of and Map.of shuffle their elements in each JVM.
       boolean shuffled = value.getClass().getName().startsWith("java.util.ImmutableCollections");
-      (shuffled ? invalid : ambiguous)
+      (shuffled ? onInvalid : onAmbiguous)
           .accept(messagePrefix + "an unsorted set or map" + UNSTABLE_TEXT_MESSAGE + "sort it");
     }
   }
@@ -144,7 +144,7 @@ final class NameValueValidator {
       String type = identity.group(1);
       if (type == null
           || (CLASS_NAME.matcher(type).matches() && ClassUtils.isPresent(type, loader))) {
-        invalid.accept("contains " + identity.group() + UNSTABLE_TEXT_MESSAGE + "use an ID");
+        onInvalid.accept("contains " + identity.group() + UNSTABLE_TEXT_MESSAGE + "use an ID");
       }
     }
   }

@@ -57,7 +57,7 @@ final class ReactiveCalls {
     private final CompletableFuture<Lease> lease;
     // Set by run() or end(), whichever comes first. If end() wins, the method is never invoked.
     private final AtomicBoolean claimed = new AtomicBoolean();
-    private final CompletableFuture<@Nullable Void> returned = new CompletableFuture<>();
+    private final CompletableFuture<@Nullable Void> methodReturned = new CompletableFuture<>();
 
     LeaseRequest(CompletableFuture<Lease> lease) {
       this.lease = lease;
@@ -82,7 +82,7 @@ final class ReactiveCalls {
       try {
         return method.get();
       } finally {
-        returned.complete(null);
+        methodReturned.complete(null);
       }
     }
 
@@ -92,9 +92,10 @@ final class ReactiveCalls {
         return Mono.empty();
       }
       if (claimed.compareAndSet(false, true)) {
-        returned.complete(null);
+        methodReturned.complete(null);
       }
-      return Mono.fromFuture(returned, true).then(Mono.defer(() -> release.apply(lease.join())));
+      return Mono.fromFuture(methodReturned, true)
+          .then(Mono.defer(() -> release.apply(lease.join())));
     }
   }
 
@@ -166,7 +167,7 @@ final class ReactiveCalls {
             call.nested());
     try {
       interceptor.begin(call, lease);
-      Object publisher = subscriptionCall.proceedHolding(lease);
+      Object publisher = subscriptionCall.proceedWithNewLease(lease);
       return publisher == null ? Mono.empty() : (Publisher<Object>) publisher;
     } catch (Throwable failure) {
       return Mono.error(failure);

@@ -31,19 +31,20 @@ final class Releases {
 
   static void release(
       GuardedCalls calls, LockedCall call, Lease lease, @Nullable Throwable failure) {
-    if (mustDropMinimum(calls, call, lease)) {
-      dropMinimum(call, lease);
+    if (mustCancelMinimumHold(calls, call, lease)) {
+      cancelMinimumHold(call, lease);
     } else if (!scheduleDelayedRelease(calls, call, lease)) {
       try {
         lease.close();
-      } catch (RuntimeException problem) {
-        report(call, problem, failure);
+      } catch (RuntimeException releaseFailure) {
+        report(call, releaseFailure, failure);
       }
     }
   }
 
   /**
-   * Like {@link #release}, without blocking. Must not be used if {@link #mustDropMinimum} is true.
+   * Like {@link #release}, without blocking. Must not be used if {@link #mustCancelMinimumHold} is
+   * true.
    */
   static CompletableFuture<Void> releaseAsync(
       GuardedCalls calls, LockedCall call, Lease lease, @Nullable Throwable failure) {
@@ -53,9 +54,9 @@ final class Releases {
     return lease
         .closeAsync()
         .exceptionally(
-            problem -> {
-              if (!(unwrap(problem) instanceof RuntimeException cause)) {
-                throw new CompletionException(unwrap(problem));
+            releaseFailure -> {
+              if (!(unwrap(releaseFailure) instanceof RuntimeException cause)) {
+                throw new CompletionException(unwrap(releaseFailure));
               }
               report(call, cause, failure);
               return null;
@@ -69,7 +70,7 @@ final class Releases {
   }
 
   /** Whether the store has a minimum hold time for a method that never started. */
-  static boolean mustDropMinimum(GuardedCalls calls, LockedCall call, Lease lease) {
+  static boolean mustCancelMinimumHold(GuardedCalls calls, LockedCall call, Lease lease) {
     return call.lockWithMinimumHold().isPresent() && calls.heldFor(lease).isEmpty();
   }
 
@@ -85,23 +86,23 @@ final class Releases {
 
   /** Logs or throws the problem of a release, or adds it to the method's own failure. */
   private static void report(
-      LockedCall call, RuntimeException problem, @Nullable Throwable failure) {
-    boolean lost = problem instanceof LockLostException;
+      LockedCall call, RuntimeException releaseFailure, @Nullable Throwable failure) {
+    boolean lost = releaseFailure instanceof LockLostException;
     // What a fenced call has committed is valid, and an exception would invite a second write.
     boolean logsLoss = call.method().onLost() == OnLost.LOG || call.method().fenced() != null;
     // If the release's outcome is unknown, the work was still protected to its end, so it has not
     // failed.
-    if (problem instanceof ReleaseUnknownException || (lost && logsLoss)) {
-      LOGGER.log(Level.WARNING, problem.getMessage());
+    if (releaseFailure instanceof ReleaseUnknownException || (lost && logsLoss)) {
+      LOGGER.log(Level.WARNING, releaseFailure.getMessage());
     } else if (lost && failure != null) {
-      failure.addSuppressed(problem);
+      failure.addSuppressed(releaseFailure);
     } else {
-      throw problem;
+      throw releaseFailure;
     }
   }
 
   /** Shutdown or cancellation kept the method from starting, so another instance may run it. */
-  private static void dropMinimum(LockedCall call, Lease lease) {
+  private static void cancelMinimumHold(LockedCall call, Lease lease) {
     closeQuietly(lease);
     try {
       call.client().revoke(lease.name(), lease.fencingToken(), RevokeMode.FORCE, Duration.ZERO);
@@ -150,11 +151,12 @@ final class Releases {
         + "' was not acquired within "
         + DurationText.of(wait)
         + ": "
-        + head.map(known -> holders(known) + waiters(known)).orElse("its holder is unknown")
+        + head.map(queueHead -> describeHolders(queueHead) + describeWaiters(queueHead))
+            .orElse("its holder is unknown")
         + ". Wait longer, skip the call, or inspect the holder";
   }
 
-  private static String holders(QueueHead head) {
+  private static String describeHolders(QueueHead head) {
     if (head.view().holders().isEmpty()) {
       return "its holder is unknown";
     }
@@ -163,7 +165,7 @@ final class Releases {
         : "it has " + (head.holdersCounted() ? "" : "at least ") + head.holders() + " holders";
   }
 
-  private static String waiters(QueueHead head) {
+  private static String describeWaiters(QueueHead head) {
     return head.waiters() == 0
         ? ""
         : (head.holdersCounted() ? ", " : ", at most ") + head.waiters() + " waiting";

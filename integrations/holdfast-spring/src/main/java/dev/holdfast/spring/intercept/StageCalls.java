@@ -38,7 +38,7 @@ final class StageCalls {
     Object result;
     try {
       interceptor.begin(call, lease);
-      result = call.proceedHolding(lease);
+      result = call.proceedWithNewLease(lease);
     } catch (Throwable failure) {
       interceptor.release(call, lease, failure);
       throw failure;

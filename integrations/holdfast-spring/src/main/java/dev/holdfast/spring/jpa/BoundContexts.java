@@ -79,11 +79,11 @@ final class BoundContexts {
         SessionRefresh.dropClosedConnection(provider);
         SessionRefresh.refresh(provider, arguments);
         RolledBackArguments.replace(provider, arguments);
-        afterCall.add(RolledBackArguments.watch(provider, arguments));
+        afterCall.add(RolledBackArguments.trackDetachment(provider, arguments));
       }
     } catch (NoSuchMethodError | NoClassDefFoundError incompatible) {
       warn(methodName, provider, "this version of Hibernate is not supported: " + incompatible);
-    } catch (Conflict conflict) {
+    } catch (MergeConflictException conflict) {
       throw new ObjectOptimisticLockingFailureException(
           conflict.entityName(),
           conflict.id(),

@@ -64,11 +64,12 @@ final class CollectionMerge {
     ManagedEntity owner = collection.owner();
     Object value = instance.getValue();
     // An enhanced entity does not hold a lazy collection before the first access.
-    return (instance.wasInitialized() || owner.heldWhenLoaded(value)) && !owner.holds(value);
+    return (instance.wasInitialized() || owner.referencedWhenLoaded(value))
+        && !owner.references(value);
   }
 
   /** Plans the merge without modifying anything. */
-  void plan(StoredState state, Arguments arguments) throws Conflict {
+  void plan(StoredState state, Arguments arguments) throws MergeConflictException {
     if (!instance.wasInitialized()) {
       return;
     }

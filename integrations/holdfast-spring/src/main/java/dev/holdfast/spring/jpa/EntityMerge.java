@@ -25,7 +25,7 @@ final class EntityMerge {
   private final Object[] stored;
 
   /** Null if the row is deleted. */
-  private final @Nullable EntityEntry row;
+  private final @Nullable EntityEntry storedEntry;
 
   private final BitSet stale = new BitSet();
   private final List<CollectionMerge> collections = new ArrayList<>();
@@ -33,7 +33,7 @@ final class EntityMerge {
 
   /** Plans the merge without modifying anything. */
   EntityMerge(ManagedEntity entity, StoredState state, Values values, Arguments arguments)
-      throws Conflict {
+      throws MergeConflictException {
     this.entity = entity;
     this.values = values;
     persister = entity.persister;
@@ -41,16 +41,16 @@ final class EntityMerge {
     current = persister.getValues(entity.instance);
     // A read-only entity has no loaded state, and no changes that would be written.
     loaded = entity.entry.getLoadedState() == null ? current : entity.entry.getLoadedState();
-    row = state.entry(entity);
-    stored = row == null ? loaded : state.attributes(entity, row, loaded);
+    storedEntry = state.entry(entity);
+    stored = storedEntry == null ? loaded : state.attributes(entity, storedEntry, loaded);
     for (ManagedCollection collection : entity.collections) {
       collections.add(new CollectionMerge(collection, values));
     }
-    if (row == null) {
+    if (storedEntry == null) {
       checkDeletion(arguments);
       return;
     }
-    checkVersion(row);
+    checkVersion(storedEntry);
     if (!entity.isRemoved()) {
       findStaleAttributes();
       for (CollectionMerge collection : collections) {
@@ -60,7 +60,7 @@ final class EntityMerge {
     }
   }
 
-  private void checkDeletion(Arguments arguments) throws Conflict {
+  private void checkDeletion(Arguments arguments) throws MergeConflictException {
     if (entity.isRemoved()
         || hasChangedAttributes()
         || checksVersionAtCommit()
@@ -73,10 +73,10 @@ final class EntityMerge {
     }
   }
 
-  private void checkVersion(EntityEntry row) throws Conflict {
+  private void checkVersion(EntityEntry storedEntry) throws MergeConflictException {
     Object version = entity.entry.getVersion();
-    if (versionDiffers(row)
-        && !Rounding.explainsDifference(version, row.getVersion())
+    if (versionDiffers(storedEntry)
+        && !Rounding.explainsDifference(version, storedEntry.getVersion())
         && (entity.isRemoved()
             || hasChangedAttributes()
             || checksVersionAtCommit()
@@ -86,13 +86,14 @@ final class EntityMerge {
               + " at version "
               + version
               + ", but the database has version "
-              + row.getVersion());
+              + storedEntry.getVersion());
     }
   }
 
-  private boolean versionDiffers(EntityEntry row) {
+  private boolean versionDiffers(EntityEntry storedEntry) {
     return persister.isVersioned()
-        && !values.same(persister.getVersionType(), entity.entry.getVersion(), row.getVersion());
+        && !values.same(
+            persister.getVersionType(), entity.entry.getVersion(), storedEntry.getVersion());
   }
 
   private boolean checksVersionAtCommit() {
@@ -125,7 +126,7 @@ final class EntityMerge {
     return persister.getPropertyUpdateability()[i];
   }
 
-  private void findStaleAttributes() throws Conflict {
+  private void findStaleAttributes() throws MergeConflictException {
     for (int i = 0; i < types.length; i++) {
       if (!isMerged(i) || Values.isUnfetched(loaded[i])) {
         continue;
@@ -157,7 +158,7 @@ final class EntityMerge {
       @Nullable Object loaded,
       @Nullable Object current,
       @Nullable Object stored)
-      throws Conflict {
+      throws MergeConflictException {
     if (values.same(type, loaded, current)
         || values.same(type, loaded, stored)
         || Rounding.explainsDifference(loaded, stored)) {
@@ -192,13 +193,13 @@ final class EntityMerge {
   }
 
   void detachIfDeleted() {
-    if (row == null) {
+    if (storedEntry == null) {
       entity.detach();
     }
   }
 
   void applyToAttributes() {
-    if (row == null || stale.isEmpty()) {
+    if (storedEntry == null || stale.isEmpty()) {
       return;
     }
     for (int i = stale.nextSetBit(0); i >= 0; i = stale.nextSetBit(i + 1)) {
@@ -209,11 +210,11 @@ final class EntityMerge {
       entity.set(i, value, values.toCallerValue(types[i], stored[i], loaded[i], entity.instance));
     }
     EntityEntry entry = entity.entry;
-    if (versionDiffers(row) && !dirty) {
+    if (versionDiffers(storedEntry) && !dirty) {
       // The only way to set the version. It also records a write lock, which the session does not
       // hold.
       LockMode mode = entry.getLockMode();
-      entry.postUpdate(entity.instance, entry.getLoadedState(), row.getVersion());
+      entry.postUpdate(entity.instance, entry.getLoadedState(), storedEntry.getVersion());
       entry.setLockMode(mode);
     }
     entity.evictFromSharedCache();
@@ -248,7 +249,7 @@ final class EntityMerge {
   }
 
   void applyToCollections() {
-    if (row != null) {
+    if (storedEntry != null) {
       collections.forEach(CollectionMerge::apply);
     }
   }

@@ -36,11 +36,11 @@ final class ManagedEntity {
     return entry.getStatus() == Status.DELETED;
   }
 
-  Conflict conflict(String problem) {
-    return new Conflict(persister.getEntityName(), entry.getId(), problem);
+  MergeConflictException conflict(String problem) {
+    return new MergeConflictException(persister.getEntityName(), entry.getId(), problem);
   }
 
-  Conflict changedByBoth(String attribute) {
+  MergeConflictException changedByBoth(String attribute) {
     return conflict(
         "has an unflushed change to '"
             + attribute
@@ -57,21 +57,21 @@ final class ManagedEntity {
   }
 
   /** Whether an attribute, possibly inside an embeddable, refers to this collection instance. */
-  boolean holds(Object collection) {
-    return holds(persister.getPropertyTypes(), persister.getValues(instance), collection);
+  boolean references(Object collection) {
+    return references(persister.getPropertyTypes(), persister.getValues(instance), collection);
   }
 
-  boolean heldWhenLoaded(Object collection) {
+  boolean referencedWhenLoaded(Object collection) {
     Object[] loadedState = entry.getLoadedState();
-    return loadedState != null && holds(persister.getPropertyTypes(), loadedState, collection);
+    return loadedState != null && references(persister.getPropertyTypes(), loadedState, collection);
   }
 
-  private static boolean holds(Type[] types, Object[] values, Object collection) {
+  private static boolean references(Type[] types, Object[] values, Object collection) {
     for (int i = 0; i < types.length; i++) {
       if (values[i] == collection
           || (types[i] instanceof ComponentType embeddable
               && Values.isPresent(values[i])
-              && holds(
+              && references(
                   embeddable.getSubtypes(), embeddable.getPropertyValues(values[i]), collection))) {
         return true;
       }

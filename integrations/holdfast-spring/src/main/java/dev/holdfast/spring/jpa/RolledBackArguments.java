@@ -30,18 +30,18 @@ final class RolledBackArguments {
   /**
    * The records are stored in this session property, so that they are discarded with the session.
    */
-  private static final String KEY = RolledBackArguments.class.getName();
+  private static final String SESSION_PROPERTY = RolledBackArguments.class.getName();
 
   private RolledBackArguments() {}
 
   /** Replaces, in the array, the entities that the rollback of an earlier call has detached. */
-  static void replace(Object provider, @Nullable Object[] arguments) throws Conflict {
+  static void replace(Object provider, @Nullable Object[] arguments) throws MergeConflictException {
     SessionImplementor session = (SessionImplementor) provider;
     for (int i = 0; i < arguments.length; i++) {
-      Object entity = instance(arguments[i]);
+      Object entity = unproxyIfLoaded(arguments[i]);
       Detached detached =
           entity != null && DetachedArguments.isEntity(entity) && entry(session, entity) == null
-              ? records(session).get(entity)
+              ? detachedArguments(session).get(entity)
               : null;
       if (entity != null && detached != null) {
         arguments[i] = reload(session, entity, detached);
@@ -50,17 +50,18 @@ final class RolledBackArguments {
   }
 
   private static Object reload(SessionImplementor session, Object entity, Detached detached)
-      throws Conflict {
+      throws MergeConflictException {
     EntityPersister persister = detached.persister();
     if (detached.changedByCaller() || differs(persister, entity, detached.values())) {
-      throw new Conflict(
+      throw new MergeConflictException(
           persister.getEntityName(),
           detached.id(),
           "was detached by a rollback, and has changes of both the caller and the failed call");
     }
     Object current = session.find(persister.getMappedClass(), detached.id());
     if (current == null) {
-      throw new Conflict(persister.getEntityName(), detached.id(), "has been deleted");
+      throw new MergeConflictException(
+          persister.getEntityName(), detached.id(), "has been deleted");
     }
     return Hibernate.unproxy(current);
   }
@@ -69,11 +70,11 @@ final class RolledBackArguments {
    * Returns an action to run after the method, which records the arguments that it has left
    * detached.
    */
-  static Runnable watch(Object provider, @Nullable Object[] arguments) {
+  static Runnable trackDetachment(Object provider, @Nullable Object[] arguments) {
     SessionImplementor session = (SessionImplementor) provider;
     List<Runnable> checks = new ArrayList<>();
     for (Object argument : arguments) {
-      Object entity = instance(argument);
+      Object entity = unproxyIfLoaded(argument);
       EntityEntry entry = entity == null ? null : entry(session, entity);
       if (entity == null || entry == null || !entry.isExistsInDatabase()) {
         continue;
@@ -86,16 +87,17 @@ final class RolledBackArguments {
       checks.add(
           () -> {
             if (session.isOpen() && entry(session, entity) == null) {
-              IdentityHashMap<Object, Detached> records = records(session);
-              records.put(entity, new Detached(persister, id, copy(persister, entity), changed));
-              session.setProperty(KEY, records);
+              IdentityHashMap<Object, Detached> detachedArguments = detachedArguments(session);
+              detachedArguments.put(
+                  entity, new Detached(persister, id, copy(persister, entity), changed));
+              session.setProperty(SESSION_PROPERTY, detachedArguments);
             }
           });
     }
     return () -> checks.forEach(Runnable::run);
   }
 
-  private static @Nullable Object instance(@Nullable Object argument) {
+  private static @Nullable Object unproxyIfLoaded(@Nullable Object argument) {
     return argument != null && Hibernate.isInitialized(argument)
         ? Hibernate.unproxy(argument)
         : null;
@@ -106,9 +108,11 @@ final class RolledBackArguments {
   }
 
   @SuppressWarnings("unchecked") // Only this class sets the property.
-  private static IdentityHashMap<Object, Detached> records(SessionImplementor session) {
-    Object records = session.getProperties().get(KEY);
-    return records == null ? new IdentityHashMap<>() : (IdentityHashMap<Object, Detached>) records;
+  private static IdentityHashMap<Object, Detached> detachedArguments(SessionImplementor session) {
+    Object detachedArguments = session.getProperties().get(SESSION_PROPERTY);
+    return detachedArguments == null
+        ? new IdentityHashMap<>()
+        : (IdentityHashMap<Object, Detached>) detachedArguments;
   }
 
   private static @Nullable Object[] copy(EntityPersister persister, Object entity) {

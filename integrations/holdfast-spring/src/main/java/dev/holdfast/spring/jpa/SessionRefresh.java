@@ -55,7 +55,7 @@ final class SessionRefresh {
     }
   }
 
-  static void refresh(Object provider, @Nullable Object[] arguments) throws Conflict {
+  static void refresh(Object provider, @Nullable Object[] arguments) throws MergeConflictException {
     SessionImplementor session = (SessionImplementor) provider;
     PersistenceContext context = session.getPersistenceContextInternal();
     if (context.getNumberOfManagedEntities() == 0 || isBusy(context) || isRollbackOnly(session)) {
@@ -117,7 +117,7 @@ final class SessionRefresh {
       List<ManagedEntity> entities,
       StoredState stored,
       Arguments arguments)
-      throws Conflict {
+      throws MergeConflictException {
     stored.read(entities);
     Values values = new Values(session, stored);
     // Every conflict is found before anything is changed.

@@ -41,20 +41,20 @@ final class StoredState implements AutoCloseable {
   private static final @Nullable Method FILTER_PARAMETER =
       ReflectionUtils.findMethod(Filter.class, "getParameterValue", String.class);
 
-  private final SessionImplementor caller;
+  private final SessionImplementor callerSession;
   private final SessionImplementor session;
   private final PersistenceContext context;
 
-  StoredState(SessionImplementor caller, Connection connection) {
-    this.caller = caller;
+  StoredState(SessionImplementor callerSession, Connection connection) {
+    this.callerSession = callerSession;
     // Sharing the caller's transaction instead would keep the session open until that ends.
-    SessionBuilder builder = caller.sessionWithOptions();
+    SessionBuilder builder = callerSession.sessionWithOptions();
     session =
         (SessionImplementor)
             builder
                 .connection(connection)
-                .interceptor(caller.getInterceptor())
-                .jdbcTimeZone(caller.getJdbcTimeZone())
+                .interceptor(callerSession.getInterceptor())
+                .jdbcTimeZone(callerSession.getJdbcTimeZone())
                 .autoJoinTransactions(false)
                 .flushMode(FlushMode.MANUAL)
                 .openSession();
@@ -142,10 +142,10 @@ final class StoredState implements AutoCloseable {
       types.computeIfAbsent(entity.persister, type -> new ArrayList<>()).add(entity);
     }
     types.forEach(
-        (type, ofType) -> {
+        (type, entitiesOfType) -> {
           // Some may have been loaded through an earlier type's fetch joins.
-          ofType.removeIf(entity -> rowExists(entity.entry.getEntityKey()));
-          select(type, EagerJoins.of(type), ofType);
+          entitiesOfType.removeIf(entity -> rowExists(entity.entry.getEntityKey()));
+          select(type, EagerJoins.of(type), entitiesOfType);
         });
   }
 
@@ -192,15 +192,16 @@ final class StoredState implements AutoCloseable {
   /** Filters decide what the caller's collections contain. Returns whether there are any. */
   private boolean copyFilters() {
     disableFilters();
-    LoadQueryInfluencers influencers = caller.getLoadQueryInfluencers();
+    LoadQueryInfluencers influencers = callerSession.getLoadQueryInfluencers();
     for (String name : influencers.getEnabledFilterNames()) {
       Filter filter = session.enableFilter(name);
-      for (String parameter : caller.getFactory().getFilterDefinition(name).getParameterNames()) {
+      for (String parameter :
+          callerSession.getFactory().getFilterDefinition(name).getParameterNames()) {
         Object value =
             FILTER_PARAMETER == null
                 ? influencers.getFilterParameterValue(name + "." + parameter)
                 : ReflectionUtils.invokeMethod(
-                    FILTER_PARAMETER, caller.getEnabledFilter(name), parameter);
+                    FILTER_PARAMETER, callerSession.getEnabledFilter(name), parameter);
         if (value instanceof Collection<?> list) {
           filter.setParameterList(parameter, list);
         } else if (value != null) {

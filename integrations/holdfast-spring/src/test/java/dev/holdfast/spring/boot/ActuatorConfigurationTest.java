@@ -66,10 +66,10 @@ class ActuatorConfigurationTest {
         .run(context -> assertThat(context).hasNotFailed().hasSingleBean(LockClient.class));
     ApplicationContextRunner metered =
         RUNNER.withBean(MeterRegistry.class, SimpleMeterRegistry::new);
-    metered.run(context -> assertThat(tagAfterUse(context)).isEqualTo("none"));
+    metered.run(context -> assertThat(acquireAndGetLockTag(context)).isEqualTo("none"));
     metered
         .withPropertyValues("holdfast.metrics.lock-names=all")
-        .run(context -> assertThat(tagAfterUse(context)).isEqualTo("order:1"));
+        .run(context -> assertThat(acquireAndGetLockTag(context)).isEqualTo("order:1"));
     metered
         .withPropertyValues("holdfast.metrics.lock-names=group")
         // Not as a property string, which would be split at the pattern's colon.
@@ -81,16 +81,16 @@ class ActuatorConfigurationTest {
                     .addFirst(
                         new MapPropertySource(
                             "groups", Map.of("holdfast.metrics.groups[order:*]", "orders"))))
-        .run(context -> assertThat(tagAfterUse(context)).isEqualTo("orders"));
+        .run(context -> assertThat(acquireAndGetLockTag(context)).isEqualTo("orders"));
   }
 
   @Test
-  void customClient_getsMeters_unlessTheyAreCustomToo() {
+  void customClient_getsMeters_unlessApplicationDefinesMetricsOrSeveralClients() {
     ApplicationContextRunner metered =
         RUNNER
             .withBean(MeterRegistry.class, SimpleMeterRegistry::new)
             .withBean("own", LockClient.class, () -> LockClient.connect("memory:"));
-    metered.run(context -> assertThat(tagAfterUse(context)).isEqualTo("none"));
+    metered.run(context -> assertThat(acquireAndGetLockTag(context)).isEqualTo("none"));
     metered
         .withBean(LockMetrics.class, () -> new LockMetrics(new SimpleMeterRegistry(), "own"))
         .run(context -> assertThat(context).hasNotFailed().doesNotHaveBean(METRICS_BEAN));
@@ -116,7 +116,8 @@ class ActuatorConfigurationTest {
         .run(context -> assertThat(context).hasNotFailed().hasBean(METRICS_BEAN));
   }
 
-  private static String tagAfterUse(AssertableApplicationContext context) throws Exception {
+  private static String acquireAndGetLockTag(AssertableApplicationContext context)
+      throws Exception {
     MeterRegistry registry = context.getBean(MeterRegistry.class);
     TestContexts.client(context).lock("order:1").acquire(TIMEOUT).close();
     await()

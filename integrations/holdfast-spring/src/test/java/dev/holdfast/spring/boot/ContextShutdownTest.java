@@ -69,7 +69,7 @@ class ContextShutdownTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void programmaticHolder_isWaitedFor(boolean ownBean) {
+  void shutdown_waitsForProgrammaticHolder(boolean ownBean) {
     ApplicationContextRunner runner = runner("1h");
     (ownBean ? runner.withBean(LockClient.class, () -> LockClient.connect(store)) : runner)
         .run(
@@ -83,7 +83,7 @@ class ContextShutdownTest {
   }
 
   @Test
-  void reactiveCall_canMakeNestedCalls_andAMinimumTimeIsNotWaitedFor() {
+  void shutdown_allowsNestedReactiveCalls_andDoesNotWaitForMinimumHold() {
     runner("1h")
         .run(
             context -> {

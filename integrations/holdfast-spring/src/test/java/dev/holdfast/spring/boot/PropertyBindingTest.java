@@ -87,7 +87,7 @@ class PropertyBindingTest {
                           context
                               .getBean(StoreChoice.class)
                               .get()
-                              .urlWith(HoldfastProperties.Eviction.REFUSE))
+                              .urlWithEviction(HoldfastProperties.Eviction.REFUSE))
                       .isEqualTo(expected));
     }
   }

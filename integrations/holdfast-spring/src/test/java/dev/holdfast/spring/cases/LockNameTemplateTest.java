@@ -126,7 +126,7 @@ class LockNameTemplateTest {
   record Key(@Nullable Object part) {}
 
   @Test
-  void meaninglessValue_isRefused_alsoNestedOrConcatenated() {
+  void emptyOrUnstableValue_isRejected_evenIfNestedOrConcatenated() {
     try (var context = TestApplication.start(STORE, Named.class)) {
       Named named = context.getBean(Named.class);
       Runnable lambda = () -> {};
@@ -160,7 +160,7 @@ class LockNameTemplateTest {
   }
 
   @Test
-  void meaningfulValue_keepsItsName() {
+  void stableValue_isUsedInLockName() {
     try (var context = TestApplication.start(STORE, Named.class)) {
       Named named = context.getBean(Named.class);
       for (Object part :
@@ -182,7 +182,7 @@ class LockNameTemplateTest {
   }
 
   @Test
-  void ambiguousValue_keepsItsName_andIsLoggedOnce() {
+  void ambiguousValue_isUsedUnchanged_andLoggedOnce() {
     for (Object part :
         List.of(
             Optional.of(7), new Key(null), Arrays.asList(1, null), new HashSet<>(Set.of(1, 2)))) {
@@ -196,7 +196,7 @@ class LockNameTemplateTest {
   }
 
   @Test
-  void missingOperand_besideAValue_keepsItsName_andIsLogged() {
+  void emptyOperandNextToNonEmptyOperand_isUsedUnchanged_andLogged() {
     try (var context = TestApplication.start(STORE, Named.class);
         Warnings warnings = new Warnings("intercept.LockName")) {
       Named named = context.getBean(Named.class);

@@ -66,7 +66,7 @@ class ReleaseOnMethodExitTest {
     "interruptible, true",
     "kept, false"
   })
-  void lock_isReleasedAfterTheCall_unlessItHasAMinimumHold(String name, boolean free)
+  void lock_isReleasedAfterTheCall_unlessItHasAMinimumHold(String name, boolean expectReleased)
       throws Exception {
     for (boolean fails : new boolean[] {false, true}) {
       String store = "memory://ReleaseOnMethodExitTest-" + name + fails;
@@ -86,7 +86,7 @@ class ReleaseOnMethodExitTest {
           method.invoke(service, false);
         }
         Optional<Lease> next = other.lock("k").tryAcquire(Duration.ZERO);
-        assertThat(next.isPresent()).isEqualTo(free);
+        assertThat(next.isPresent()).isEqualTo(expectReleased);
         next.ifPresent(Lease::close);
       }
     }

@@ -49,11 +49,12 @@ public final class LockLister {
         cluster.keys().isOfKind(ResourceKind.SEMAPHORE, cursor)
             ? ResourceKind.SEMAPHORE
             : ResourceKind.LOCK;
-    KeyRange all = cluster.keys().requests(kind);
-    KeyRange rest = new KeyRange(cursor.isEmpty() ? all.first() : cursor, all.end());
+    KeyRange kindRange = cluster.keys().requests(kind);
+    KeyRange remainingRange =
+        new KeyRange(cursor.isEmpty() ? kindRange.first() : cursor, kindRange.end());
     return cluster
         .rpcClient()
-        .callWithRetry(Rpcs.read(Op.inOrder(rest, KEYS_PER_PAGE)), deadlineNanos)
+        .callWithRetry(Rpcs.read(Op.getRange(remainingRange, KEYS_PER_PAGE)), deadlineNanos)
         .thenCompose(response -> page(kind, response.results().get(0)));
   }
 

@@ -12,7 +12,7 @@ import dev.holdfast.spi.ListPage;
 import dev.holdfast.spi.Permits;
 import dev.holdfast.spi.ResourceId;
 import dev.holdfast.store.ordered.LockViews;
-import dev.holdfast.store.ordered.QueueFront;
+import dev.holdfast.store.ordered.QueuePrefix;
 import dev.holdfast.store.ordered.QueueSnapshot;
 import dev.holdfast.store.support.Futures;
 import java.time.Duration;
@@ -52,8 +52,8 @@ public final class QueueInspector {
   }
 
   /** Reads the first holders and waiters, and counts the others. */
-  public CompletableFuture<QueueHead> head(ResourceId resource) {
-    return QueueFront.read(entries -> oldest(resource, entries), QueueFront.HEAD_ENTRIES_MAX)
+  public CompletableFuture<QueueHead> inspectHead(ResourceId resource) {
+    return QueuePrefix.read(entries -> readOldest(resource, entries), QueuePrefix.HEAD_ENTRIES_MAX)
         .thenCompose(
             front ->
                 views(Map.of(resource, front.listed()))
@@ -62,28 +62,28 @@ public final class QueueInspector {
 
   /** Reads a semaphore's permits from its holders. */
   public CompletableFuture<Optional<Permits>> permits(ResourceId semaphore) {
-    return QueueFront.read(entries -> oldest(semaphore, entries), Integer.MAX_VALUE)
+    return QueuePrefix.read(entries -> readOldest(semaphore, entries), Integer.MAX_VALUE)
         .thenApply(front -> LockViews.permits(front.queue()));
   }
 
   /** etcd sorts the whole range for this, but sends only the oldest entries. */
-  private CompletableFuture<QueueFront> oldest(ResourceId resource, int entries) {
+  private CompletableFuture<QueuePrefix> readOldest(ResourceId resource, int entries) {
     QueueLayout layout = new QueueLayout(cluster.keys(), resource);
     KeyRange range = layout.range();
     // The permits key is the first of the range, but may be younger than the entries.
     List<Op> reads =
         layout.isSemaphore()
             ? List.of(
-                Op.oldest(new KeyRange(range.first() + '\0', range.end()), entries),
+                Op.getOldest(new KeyRange(range.first() + '\0', range.end()), entries),
                 Op.get(layout.permitsKey()))
-            : List.of(Op.oldest(range, entries));
+            : List.of(Op.getOldest(range, entries));
     return cluster
         .rpcClient()
         .callWithRetry(Rpcs.read(reads), deadlineNanos)
         .thenApply(
             response -> {
               OpResult found = response.results().get(0);
-              return new QueueFront(
+              return new QueuePrefix(
                   layout.snapshot(
                       response.results().stream().flatMap(step -> step.keys().stream()).toList()),
                   Math.toIntExact(found.count() - found.keys().size()));
@@ -102,17 +102,19 @@ public final class QueueInspector {
             .filter(lease -> lease != 0)
             .distinct()
             .toList();
-    Map<Long, Long> seconds = new ConcurrentHashMap<>();
+    Map<Long, Long> ttlSecondsByLease = new ConcurrentHashMap<>();
     LongFunction<Optional<Duration>> ttl =
         lease ->
-            Optional.ofNullable(seconds.get(lease)).filter(s -> s >= 0).map(Duration::ofSeconds);
+            Optional.ofNullable(ttlSecondsByLease.get(lease))
+                .filter(s -> s >= 0)
+                .map(Duration::ofSeconds);
     return Futures.forEach(
             leases,
             lease ->
                 cluster
                     .rpcClient()
                     .callWithRetry(Rpcs.timeToLive(lease), deadlineNanos)
-                    .thenAccept(left -> seconds.put(lease, left)))
+                    .thenAccept(remainingSeconds -> ttlSecondsByLease.put(lease, remainingSeconds)))
         .thenApply(
             done -> {
               long now = cluster.context().time().wallMillis();

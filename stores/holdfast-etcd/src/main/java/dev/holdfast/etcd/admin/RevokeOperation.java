@@ -46,14 +46,16 @@ public final class RevokeOperation {
                 return endMinimumHold(hold.get())
                     .thenCompose(changed -> run(sequence, token, force))
                     .thenApply(
-                        rest ->
-                            rest instanceof RevokeAnswer.NotHeld ? RevokeAnswer.HOLD_ENDED : rest);
+                        result ->
+                            result instanceof RevokeAnswer.NotHeld
+                                ? RevokeAnswer.HOLD_ENDED
+                                : result);
               }
               Optional<QueueEntry> holder = queue.revocable(sequence);
               if (holder.isEmpty()) {
                 return CompletableFuture.completedFuture(new RevokeAnswer.NotHeld());
               }
-              return cluster.keys().isShared() && holder.get().text().request().isEmpty()
+              return cluster.keys().isConcurrencyLayout() && holder.get().text().request().isEmpty()
                   ? revokeForeignHolder(holder.get(), force)
                   : writeNotice(holder.get(), text.format());
             });

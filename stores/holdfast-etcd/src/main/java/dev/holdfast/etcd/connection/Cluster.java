@@ -32,7 +32,7 @@ public final class Cluster {
   private final Members members;
   private final RpcClient rpcClient;
   private final Watches watches;
-  private final CallLimiter background = new CallLimiter();
+  private final CallLimiter backgroundCalls = new CallLimiter();
 
   // Written once, by the network thread that completes the check.
   private volatile List<String> warnings = List.of();
@@ -42,11 +42,14 @@ public final class Cluster {
     this.options = options;
     this.context = context;
     this.errors = errors;
-    this.keys = options.sharedLayout() ? Keys.shared(options.prefix()) : new Keys(options.prefix());
+    this.keys =
+        options.concurrencyLayout()
+            ? Keys.concurrencyLayout(options.prefix())
+            : new Keys(options.prefix());
     this.members = new Members(options, context);
     Login login = new Login(options, context, errors);
     this.rpcClient = new RpcClient(options, context, members, login);
-    this.watches = new Watches(context, members, login, rpcClient.attemptNanos());
+    this.watches = new Watches(context, members, login, rpcClient.attemptTimeoutNanos());
   }
 
   /** The key layout that the address selects. */
@@ -76,7 +79,7 @@ public final class Cluster {
 
   /** Runs an operation that no caller waits for. The number in flight is limited. */
   public <T> CompletableFuture<T> runInBackground(Supplier<CompletableFuture<T>> operation) {
-    return background.submit(operation);
+    return backgroundCalls.submit(operation);
   }
 
   /** Runs a task on the timer; it cannot be cancelled. */
@@ -97,10 +100,10 @@ public final class Cluster {
   /**
    * Checks that the cluster is reachable and has a supported version.
    *
-   * @param ownKey a key that the user must be able to read
+   * @param readableKey a key that the user must be able to read
    * @return a stage that fails with a user-facing exception
    */
-  public CompletionStage<Void> check(String ownKey) {
+  public CompletionStage<Void> check(String readableKey) {
     return rpcClient
         .callInitial(Rpcs.status())
         .thenApply(MemberStatus::version)
@@ -109,11 +112,11 @@ public final class Cluster {
             failure ->
                 CallFailedException.isPermissionDenied(failure)
                     ? rpcClient
-                        .callInitial(Rpcs.read(Op.getMetadata(ownKey)))
+                        .callInitial(Rpcs.read(Op.getMetadata(readableKey)))
                         .thenApply(response -> "unknown")
                     : CompletableFuture.failedFuture(failure))
         .exceptionallyCompose(
-            failure -> CompletableFuture.failedFuture(errors.ofInitialCall(failure)))
+            failure -> CompletableFuture.failedFuture(errors.translateInitialCall(failure)))
         .thenAccept(this::checkVersion);
   }
 
@@ -155,7 +158,7 @@ public final class Cluster {
       return before.copy();
     }
     watches.close();
-    Futures.pass(members::close, closing);
+    Futures.forward(members::close, closing);
     return closing.copy();
   }
 }

@@ -45,7 +45,7 @@ final class Connector {
   private static final long RETRY_NANOS = Duration.ofMillis(100).toNanos();
 
   /** The minimum pause before an attempt that no call waits for. */
-  private static final long BACKGROUND_NANOS = Duration.ofSeconds(1).toNanos();
+  private static final long BACKGROUND_RETRY_NANOS = Duration.ofSeconds(1).toNanos();
 
   private final Routes routes;
   private final Duration timeout;
@@ -53,16 +53,16 @@ final class Connector {
   private final Serial serial = new Serial();
 
   // Read by any thread. A replaced channel stays open until its calls have finished.
-  private final Set<ManagedChannel> open = ConcurrentHashMap.newKeySet();
-  private volatile @Nullable ManagedChannel current;
+  private final Set<ManagedChannel> openChannels = ConcurrentHashMap.newKeySet();
+  private volatile @Nullable ManagedChannel currentChannel;
   private volatile boolean failed;
   private volatile boolean closed;
 
   // Confined to the serial executor.
-  private @Nullable Attempt latest;
-  private long endedNanos;
+  private @Nullable Attempt latestAttempt;
+  private long lastAttemptEndNanos;
   private int firstRoute;
-  private final Set<String> warned = new HashSet<>();
+  private final Set<String> loggedTlsProblems = new HashSet<>();
 
   Connector(Routes routes, Duration timeout, StoreContext context) {
     this.routes = routes;
@@ -71,8 +71,8 @@ final class Connector {
   }
 
   /** The channel, if it is connected. */
-  @Nullable ManagedChannel ready() {
-    ManagedChannel channel = current;
+  @Nullable ManagedChannel readyChannel() {
+    ManagedChannel channel = currentChannel;
     return channel != null && channel.getState(false) == ConnectivityState.READY ? channel : null;
   }
 
@@ -81,11 +81,11 @@ final class Connector {
     CompletableFuture<ManagedChannel> result = new CompletableFuture<>();
     serial.run(
         () -> {
-          ManagedChannel channel = ready();
+          ManagedChannel channel = readyChannel();
           if (channel != null) {
             result.complete(channel);
           } else {
-            Futures.pass(() -> attempt(failed ? RETRY_NANOS : 0).result, result);
+            Futures.forward(() -> currentOrNewAttempt(failed ? RETRY_NANOS : 0).result, result);
           }
         });
     return result;
@@ -93,9 +93,9 @@ final class Connector {
 
   /** Whether the endpoint was unreachable at the last attempt; if so, retries in the background. */
   boolean isDown() {
-    boolean down = failed && ready() == null;
+    boolean down = failed && readyChannel() == null;
     if (down) {
-      serial.run(() -> attempt(BACKGROUND_NANOS));
+      serial.run(() -> currentOrNewAttempt(BACKGROUND_RETRY_NANOS));
     }
     return down;
   }
@@ -104,21 +104,22 @@ final class Connector {
   void onCallFailed(ManagedChannel channel) {
     serial.run(
         () -> {
-          if (channel == current && !routes.isIpLiteral()) {
-            attempt(BACKGROUND_NANOS);
+          if (channel == currentChannel && !routes.isIpLiteral()) {
+            currentOrNewAttempt(BACKGROUND_RETRY_NANOS);
           }
         });
   }
 
   /** The attempt that is running or has ended within the pause, or else a new one. */
-  private Attempt attempt(long pauseNanos) {
-    if (latest != null
-        && (!latest.result.isDone() || context.time().nanos() - endedNanos < pauseNanos)) {
-      return latest;
+  private Attempt currentOrNewAttempt(long pauseNanos) {
+    if (latestAttempt != null
+        && (!latestAttempt.result.isDone()
+            || context.time().nanos() - lastAttemptEndNanos < pauseNanos)) {
+      return latestAttempt;
     }
-    open.removeIf(ManagedChannel::isTerminated);
+    openChannels.removeIf(ManagedChannel::isTerminated);
     Attempt attempt = new Attempt();
-    latest = attempt;
+    latestAttempt = attempt;
     attempt.start();
     return attempt;
   }
@@ -127,15 +128,15 @@ final class Connector {
     serial.run(
         () -> {
           closed = true;
-          open.forEach(ManagedChannel::shutdownNow);
-          if (latest != null) {
-            latest.abort();
+          openChannels.forEach(ManagedChannel::shutdownNow);
+          if (latestAttempt != null) {
+            latestAttempt.abort();
           }
         });
   }
 
   boolean isTerminated() {
-    return closed && open.stream().allMatch(ManagedChannel::isTerminated);
+    return closed && openChannels.stream().allMatch(ManagedChannel::isTerminated);
   }
 
   /**
@@ -155,7 +156,7 @@ final class Connector {
         return;
       }
       // The deadline starts afterwards, so that lookups do not pile up behind a slow resolver.
-      whenDone(routes.find(), this::race, this::fail);
+      whenDone(routes.resolve(), this::race, this::fail);
     }
 
     private void race(List<NettyChannelBuilder> found) {
@@ -209,7 +210,7 @@ final class Connector {
       runIfPending(
           () -> {
             ManagedChannel channel = route.build();
-            open.add(channel);
+            openChannels.add(channel);
             started.add(channel);
             observe(channel, connected);
           });
@@ -238,10 +239,10 @@ final class Connector {
     private void routeFailed(ManagedChannel channel, Throwable failure) {
       channel.shutdownNow();
       Optional<String> problem =
-          EtcdErrors.tlsProblem(failure, current != null && routes.usesTls());
+          EtcdErrors.tlsProblem(failure, currentChannel != null && routes.usesTls());
       if (problem.isPresent()) {
         tlsFailure = failure;
-        if (warned.add(problem.get())) {
+        if (loggedTlsProblems.add(problem.get())) {
           LOGGER.log(
               Level.WARNING,
               "The TLS handshake with etcd at {0} failed: {1}",
@@ -253,10 +254,10 @@ final class Connector {
     }
 
     private void succeed(ManagedChannel channel) {
-      ManagedChannel replaced = current;
-      current = channel;
+      ManagedChannel replaced = currentChannel;
+      currentChannel = channel;
       failed = false;
-      warned.clear();
+      loggedTlsProblems.clear();
       if (replaced != null) {
         replaced.shutdown();
       }
@@ -279,7 +280,7 @@ final class Connector {
     }
 
     private void end() {
-      endedNanos = context.time().nanos();
+      lastAttemptEndNanos = context.time().nanos();
       deadline.cancel();
       started.forEach(ManagedChannel::shutdownNow);
     }

@@ -32,7 +32,7 @@ final class EtcdDoctor {
   private final EtcdErrors errors;
   private final Members members;
   private final Set<Membership> memberships = ConcurrentHashMap.newKeySet();
-  private final Map<Member, RpcClient> healthy = new ConcurrentHashMap<>();
+  private final Map<Member, RpcClient> healthyMembers = new ConcurrentHashMap<>();
   private volatile boolean diverged;
 
   EtcdDoctor(EtcdOptions options, StoreContext context, EtcdErrors errors, Members members) {
@@ -42,52 +42,54 @@ final class EtcdDoctor {
     this.members = members;
   }
 
-  CompletionStage<List<StoreFinding>> run(String ownKey, Duration ttl, WatchProbe watch) {
-    return Probes.all(members.all().stream().map(member -> check(member, ownKey, ttl)).toList())
+  CompletionStage<List<StoreFinding>> run(String readableKey, Duration ttl, WatchProbe watch) {
+    return Probes.all(
+            members.all().stream().map(member -> check(member, readableKey, ttl)).toList())
         .thenCompose(
-            found ->
-                found.stream().allMatch(finding -> finding.status() == Status.FAILED)
-                    ? CompletableFuture.completedFuture(found)
+            findings ->
+                findings.stream().allMatch(finding -> finding.status() == Status.FAILED)
+                    ? CompletableFuture.completedFuture(findings)
                     : watch
                         .run(this::readFromAllMembers)
                         .thenApply(
                             events ->
-                                Stream.concat(found.stream(), Stream.of(replication(), events))
+                                Stream.concat(findings.stream(), Stream.of(replication(), events))
                                     .toList()));
   }
 
-  private CompletionStage<List<StoreFinding>> check(Member member, String ownKey, Duration ttl) {
+  private CompletionStage<List<StoreFinding>> check(
+      Member member, String readableKey, Duration ttl) {
     // Uses a separate login: the shared one could be in progress at a member that is down.
-    RpcClient direct =
+    RpcClient memberClient =
         new RpcClient(options, context, members, new Login(options, context, errors));
     // Each stage happens before the next.
-    List<StoreFinding> found = new ArrayList<>();
-    return ifAllowed(direct.callMember(member, Rpcs.status()))
+    List<StoreFinding> findings = new ArrayList<>();
+    return ifAllowed(memberClient.callMember(member, Rpcs.status()))
         .thenCompose(
             status ->
                 metrics(member).thenApply(page -> MemberCheck.of(member.name(), status, page)))
-        .thenAccept(found::addAll)
-        .thenCompose(done -> ifAllowed(direct.callMember(member, Rpcs.members())))
+        .thenAccept(findings::addAll)
+        .thenCompose(done -> ifAllowed(memberClient.callMember(member, Rpcs.members())))
         .thenAccept(membership -> membership.ifPresent(memberships::add))
         .thenCompose(
             done ->
                 Probes.latency(
                     member.name(),
-                    () -> direct.callMember(member, Rpcs.read(Op.getMetadata(ownKey))),
+                    () -> memberClient.callMember(member, Rpcs.read(Op.getMetadata(readableKey))),
                     context.time(),
                     ttl,
-                    Duration.ofNanos(direct.attemptNanos())))
+                    Duration.ofNanos(memberClient.attemptTimeoutNanos())))
         .handle(
             (latency, failure) -> {
               if (failure == null) {
-                healthy.put(member, direct);
+                healthyMembers.put(member, memberClient);
               }
-              found.add(
+              findings.add(
                   failure == null
                       ? latency
                       : new StoreCheck("connection", member.name())
-                          .unusable(errors.at(member).ofInitialCall(failure)));
-              return found;
+                          .unusable(errors.forMember(member).translateInitialCall(failure)));
+              return findings;
             });
   }
 
@@ -114,10 +116,10 @@ final class EtcdDoctor {
   /** Separate servers with identical flags have the same cluster id, but not the same keys. */
   private CompletionStage<Void> readFromAllMembers(String key) {
     List<CompletableFuture<Void>> reads = new ArrayList<>();
-    healthy.forEach(
-        (member, direct) ->
+    healthyMembers.forEach(
+        (member, memberClient) ->
             reads.add(
-                direct
+                memberClient
                     .callMember(member, Rpcs.read(Op.getMetadata(key)))
                     .thenAccept(
                         response -> {
@@ -138,18 +140,18 @@ final class EtcdDoctor {
           "Each cluster can grant the same lock.",
           "Name the members of one cluster only.");
     }
-    String fragile = "With fewer than three members, the failure of one stops all locks.";
+    String consequence = "With fewer than three members, the failure of one stops all locks.";
     if (clusters == 0) {
       return check.problem(
           Status.UNKNOWN,
           "the member list is not available",
-          fragile,
+          consequence,
           "Run 'etcdctl member list'.");
     }
     int voters = memberships.iterator().next().voters();
     String detail = "voting members: " + voters;
     if (voters < 3) {
-      return check.problem(Status.WARNING, detail, fragile, "Run three or five members.");
+      return check.problem(Status.WARNING, detail, consequence, "Run three or five members.");
     }
     return members.size() < voters
         ? check.problem(

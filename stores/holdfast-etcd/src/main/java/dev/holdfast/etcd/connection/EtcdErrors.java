@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 public final class EtcdErrors {
 
   /** gRPC messages that indicate a protocol mismatch. */
-  private static final List<String> OTHER_PROTOCOL =
+  private static final List<String> PROTOCOL_MISMATCH_MESSAGES =
       List.of(
           "First received frame was not SETTINGS",
           "http2 exception",
@@ -30,7 +30,8 @@ public final class EtcdErrors {
           "not an SSL/TLS record",
           "Network closed for unknown reason");
 
-  private static final List<String> DROPPED = List.of("Broken pipe", "Connection reset", "closed");
+  private static final List<String> DROPPED_CONNECTION_MESSAGES =
+      List.of("Broken pipe", "Connection reset", "closed");
 
   private final EtcdOptions options;
   private final String hosts;
@@ -50,7 +51,7 @@ public final class EtcdErrors {
   }
 
   /** Names one member instead of the whole address. */
-  EtcdErrors at(Member member) {
+  EtcdErrors forMember(Member member) {
     return new EtcdErrors(options, member.name(), user);
   }
 
@@ -63,7 +64,7 @@ public final class EtcdErrors {
    *
    * @param lockName the affected lock; empty if none
    */
-  public HoldfastException of(Throwable failure, String lockName) {
+  public HoldfastException translate(Throwable failure, String lockName) {
     Throwable cause = Futures.cause(failure);
     if (cause instanceof HoldfastException translated) {
       return translated;
@@ -99,12 +100,12 @@ public final class EtcdErrors {
     return refused(messageOf(failed) + advice(failed), lockName, failed);
   }
 
-  /** Like {@link #of}, for the first call, which has the connect timeout. */
-  HoldfastException ofInitialCall(Throwable failure) {
+  /** Like {@link #translate}, for the first call, which has the connect timeout. */
+  HoldfastException translateInitialCall(Throwable failure) {
     CallFailedException failed = CallFailedException.from(failure);
     return failed != null && failed.status().getCode() == Status.Code.DEADLINE_EXCEEDED
         ? unavailable("can't be reached: " + timeoutMessage(options.connectTimeout()), "", failed)
-        : of(failure, "");
+        : translate(failure, "");
   }
 
   /**
@@ -118,13 +119,15 @@ public final class EtcdErrors {
         .filter(
             failed ->
                 (hasCause(failed, SSLException.class) && !isProtocolMismatch(failed))
-                    || (usesTls && DROPPED.stream().anyMatch(messageOf(failed)::contains)))
+                    || (usesTls
+                        && DROPPED_CONNECTION_MESSAGES.stream()
+                            .anyMatch(messageOf(failed)::contains)))
         .map(EtcdErrors::messageOf);
   }
 
-  private static String timeoutMessage(Duration limit) {
+  private static String timeoutMessage(Duration timeout) {
     return "no answer in "
-        + DurationText.of(limit)
+        + DurationText.of(timeout)
         + "; check the network, and that the cluster has a quorum";
   }
 
@@ -145,7 +148,7 @@ public final class EtcdErrors {
   /** Includes a plain web server, but not a proxy whose etcd backend is down. */
   private static boolean isProtocolMismatch(CallFailedException failed) {
     String text = messageOf(failed);
-    return OTHER_PROTOCOL.stream().anyMatch(text::contains)
+    return PROTOCOL_MISMATCH_MESSAGES.stream().anyMatch(text::contains)
         || (text.startsWith("HTTP status code")
             && failed.status().getCode() != Status.Code.UNAVAILABLE);
   }
@@ -178,7 +181,7 @@ public final class EtcdErrors {
       return "; grant %s readwrite on the prefix '%s', as in docs/protocol/etcd.md"
           .formatted(
               user.isEmpty() ? "the user of the client certificate" : "user '" + user + "'",
-              options.prefix() + (options.sharedLayout() ? "" : "/"));
+              options.prefix() + (options.concurrencyLayout() ? "" : "/"));
     }
     if (text.contains("authentication failed") || text.contains("user name is empty")) {
       return "; check the user and password in the address or the credentials supplier"
@@ -206,7 +209,7 @@ public final class EtcdErrors {
   }
 
   /** A feature that the shared layout does not support. */
-  public StoreRefusedException notInLayout(String detail, String lockName) {
+  public StoreRefusedException unsupportedByLayout(String detail, String lockName) {
     return refused(
         "layout=concurrency does not support " + detail + "; use etcd:// without that option",
         lockName,

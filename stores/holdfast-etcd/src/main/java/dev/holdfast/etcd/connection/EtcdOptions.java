@@ -13,34 +13,35 @@ public final class EtcdOptions extends StoreOptions {
       List.of("ttl", "timeout", "connectTimeout", "layout", "prefix", "ca", "cert", "key");
   private static final int DEFAULT_PORT = 2379;
   private static final int PREFIX_MAX = 64;
-  private static final String SHARED = "concurrency";
+  private static final String CONCURRENCY_LAYOUT = "concurrency";
 
   private final List<Endpoint> endpoints;
-  private final boolean shared;
+  private final boolean concurrencyLayout;
   private final String prefix;
 
-  private EtcdOptions(StoreAddress address, boolean hasSupplier) {
+  private EtcdOptions(StoreAddress address, boolean hasCredentialsSupplier) {
     super(address, address.scheme().equals("etcds"), "etcd", KNOWN_OPTIONS);
     require(
         address.path().isEmpty(),
         "An etcd address has no path; to change the key prefix, use ?prefix=NAME");
     require(
-        hasSupplier || user().isEmpty() == password().isEmpty(),
+        hasCredentialsSupplier || user().isEmpty() == password().isEmpty(),
         "Specify both user and password, as in etcd://user:password@host:2379");
     this.endpoints = address.endpoints(DEFAULT_PORT);
     require(
         Set.copyOf(endpoints).size() == endpoints.size(),
         "The address lists a cluster member twice");
-    this.shared = options.text("layout").isPresent();
-    if (!options.text("layout").orElse(SHARED).equals(SHARED)) {
+    this.concurrencyLayout = options.text("layout").isPresent();
+    if (!options.text("layout").orElse(CONCURRENCY_LAYOUT).equals(CONCURRENCY_LAYOUT)) {
       throw new IllegalArgumentException(
           "layout="
               + options.text("layout").get()
               + " is unknown; use layout="
-              + SHARED
+              + CONCURRENCY_LAYOUT
               + " to share locks with etcdctl and Go clients, or omit the option");
     }
-    this.prefix = prefix(options.text("prefix").orElse(shared ? "" : "hf"), shared);
+    this.prefix =
+        prefix(options.text("prefix").orElse(concurrencyLayout ? "" : "hf"), concurrencyLayout);
   }
 
   /**
@@ -53,24 +54,24 @@ public final class EtcdOptions extends StoreOptions {
   }
 
   /** Validates an address, which needs no password if there is a credentials supplier. */
-  public static EtcdOptions of(StoreAddress address, boolean hasSupplier) {
-    return new EtcdOptions(address, hasSupplier);
+  public static EtcdOptions of(StoreAddress address, boolean hasCredentialsSupplier) {
+    return new EtcdOptions(address, hasCredentialsSupplier);
   }
 
   /**
    * In the shared layout the prefix is simply prepended to lock names, so it has fewer
    * restrictions.
    */
-  private static String prefix(String text, boolean shared) {
+  private static String prefix(String text, boolean concurrencyLayout) {
     boolean printable = text.matches("[!-~]{0," + PREFIX_MAX + "}");
-    if (!printable || (!shared && (text.isEmpty() || text.endsWith("/")))) {
+    if (!printable || (!concurrencyLayout && (text.isEmpty() || text.endsWith("/")))) {
       throw new IllegalArgumentException(
           "prefix="
               + text
               + " is not allowed: 1 to "
               + PREFIX_MAX
               + " printable ASCII characters without spaces"
-              + (shared ? "" : ", and no '/' at the end"));
+              + (concurrencyLayout ? "" : ", and no '/' at the end"));
     }
     return text;
   }
@@ -81,8 +82,8 @@ public final class EtcdOptions extends StoreOptions {
   }
 
   /** Whether the keys follow etcd's own lock recipe, which other programs also use. */
-  public boolean sharedLayout() {
-    return shared;
+  public boolean concurrencyLayout() {
+    return concurrencyLayout;
   }
 
   /** The prefix of all keys. */

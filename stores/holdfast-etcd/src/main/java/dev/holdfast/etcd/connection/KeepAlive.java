@@ -21,21 +21,21 @@ public final class KeepAlive {
   }
 
   /** The remaining seconds; 0 if the lease has expired. The limit applies to each call. */
-  public CompletableFuture<Long> renewAndGetSeconds(Duration limit) {
-    return renew(limit)
-        .thenCompose(seconds -> seconds > 0 ? completed(seconds) : verifyExpiry(limit));
+  public CompletableFuture<Long> renewAndGetSeconds(Duration timeout) {
+    return renew(timeout)
+        .thenCompose(seconds -> seconds > 0 ? completed(seconds) : verifyExpiry(timeout));
   }
 
-  private CompletableFuture<Long> verifyExpiry(Duration limit) {
+  private CompletableFuture<Long> verifyExpiry(Duration timeout) {
     return cluster
         .rpcClient()
-        .callRoundRobin(Rpcs.read(Op.getMetadata(cluster.keys().session(lease))), limit)
+        .callRoundRobin(Rpcs.read(Op.getMetadata(cluster.keys().session(lease))), timeout)
         .thenCompose(
-            response -> response.results().get(0).keys().isEmpty() ? completed(0) : renew(limit));
+            response -> response.results().get(0).keys().isEmpty() ? completed(0) : renew(timeout));
   }
 
-  private CompletableFuture<Long> renew(Duration limit) {
-    return cluster.rpcClient().callRoundRobin(Rpcs.keepAlive(lease), limit);
+  private CompletableFuture<Long> renew(Duration timeout) {
+    return cluster.rpcClient().callRoundRobin(Rpcs.keepAlive(lease), timeout);
   }
 
   private static CompletableFuture<Long> completed(long seconds) {

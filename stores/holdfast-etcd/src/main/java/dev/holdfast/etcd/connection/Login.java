@@ -51,13 +51,13 @@ final class Login {
   }
 
   /** The token, empty if anonymous. Logs in at the member if necessary; ends within the limit. */
-  CompletableFuture<String> token(Member member, long limitNanos) {
+  CompletableFuture<String> token(Member member, long timeoutNanos) {
     if (isAnonymous()) {
       return CompletableFuture.completedFuture("");
     }
-    Attempt attempt = attempt(member, limitNanos);
+    Attempt attempt = attempt(member, timeoutNanos);
     return Futures.within(
-        attempt.token(), context.scheduler(), limitNanos, () -> timedOut(attempt));
+        attempt.token(), context.scheduler(), timeoutNanos, () -> timedOut(attempt));
   }
 
   /** Discards a token that etcd has rejected, unless a newer one has replaced it. */
@@ -69,28 +69,28 @@ final class Login {
     }
   }
 
-  private Attempt attempt(Member member, long limitNanos) {
-    Attempt fresh = new Attempt(new CompletableFuture<>(), new CompletableFuture<>());
-    Attempt present = current.compareAndExchange(null, fresh);
-    if (present != null) {
-      return present;
+  private Attempt attempt(Member member, long timeoutNanos) {
+    Attempt newAttempt = new Attempt(new CompletableFuture<>(), new CompletableFuture<>());
+    Attempt existing = current.compareAndExchange(null, newAttempt);
+    if (existing != null) {
+      return existing;
     }
-    Futures.pass(this::credentials, fresh.credentials());
+    Futures.forward(this::credentials, newAttempt.credentials());
     var unused =
-        fresh
+        newAttempt
             .credentials()
             .thenCompose(
-                credentials -> member.call(request(credentials), new Metadata(), limitNanos))
+                credentials -> member.call(request(credentials), new Metadata(), timeoutNanos))
             .whenComplete(
                 (token, failure) -> {
                   if (failure == null) {
-                    fresh.token().complete(token);
+                    newAttempt.token().complete(token);
                   } else {
-                    current.compareAndSet(fresh, null);
-                    fresh.token().completeExceptionally(failure);
+                    current.compareAndSet(newAttempt, null);
+                    newAttempt.token().completeExceptionally(failure);
                   }
                 });
-    return fresh;
+    return newAttempt;
   }
 
   private CallFailedException timedOut(Attempt attempt) {

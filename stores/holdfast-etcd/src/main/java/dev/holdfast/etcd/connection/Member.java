@@ -22,13 +22,13 @@ import org.jspecify.annotations.Nullable;
 final class Member {
 
   /** How long other members are preferred after this one has failed. */
-  private static final long AVOIDED_NANOS = Duration.ofSeconds(5).toNanos();
+  private static final long AVOID_AFTER_FAILURE_NANOS = Duration.ofSeconds(5).toNanos();
 
   private final String name;
   private final Connector connector;
   private final Scheduler scheduler;
   private final TimeSource time;
-  private final ScheduledExecutorService loop;
+  private final ScheduledExecutorService eventLoop;
   // Written by the network thread.
   private volatile @Nullable Reply lastReply;
   // Written by any thread that completes a call; a stale value costs one failed attempt.
@@ -37,8 +37,9 @@ final class Member {
 
   private record Reply(long sentNanos, long receivedNanos) {}
 
-  Member(String name, Connector connector, StoreContext context, ScheduledExecutorService loop) {
-    this.loop = loop;
+  Member(
+      String name, Connector connector, StoreContext context, ScheduledExecutorService eventLoop) {
+    this.eventLoop = eventLoop;
     this.name = name;
     this.connector = connector;
     this.scheduler = context.scheduler();
@@ -56,7 +57,7 @@ final class Member {
 
   /** Whether to use this member only if no healthy one is available. */
   boolean isAvoided() {
-    return (failed && time.nanos() - failedNanos < AVOIDED_NANOS) || connector.isDown();
+    return (failed && time.nanos() - failedNanos < AVOID_AFTER_FAILURE_NANOS) || connector.isDown();
   }
 
   void markHealthy() {
@@ -72,7 +73,7 @@ final class Member {
    * Whether the last reply is that of a call sent before {@code sentNanos}, and has arrived after
    * {@code sinceNanos}. A message sent then is probably just behind a backlog.
    */
-  boolean isDraining(long sentNanos, long sinceNanos) {
+  boolean isDrainingBacklog(long sentNanos, long sinceNanos) {
     Reply last = lastReply;
     return last != null
         && last.sentNanos() - sentNanos < 0
@@ -85,27 +86,27 @@ final class Member {
    * @return the response, or a {@link CallFailedException}; completes on the network, resolver or
    *     timer thread
    */
-  <T> CompletableFuture<T> call(Rpc<T> rpc, Metadata headers, long limitNanos) {
-    ManagedChannel ready = connector.ready();
+  <T> CompletableFuture<T> call(Rpc<T> rpc, Metadata headers, long timeoutNanos) {
+    ManagedChannel ready = connector.readyChannel();
     if (ready != null) {
-      return callOn(ready, rpc, headers, limitNanos);
+      return callOn(ready, rpc, headers, timeoutNanos);
     }
-    long deadlineNanos = time.nanos() + limitNanos;
+    long deadlineNanos = time.nanos() + timeoutNanos;
     return Futures.within(
             connector.connect(),
             scheduler,
-            limitNanos,
+            timeoutNanos,
             () -> new CallFailedException(Status.DEADLINE_EXCEEDED))
         .thenCompose(channel -> callOn(channel, rpc, headers, deadlineNanos - time.nanos()));
   }
 
   private <T> CompletableFuture<T> callOn(
-      ManagedChannel channel, Rpc<T> rpc, Metadata headers, long limitNanos) {
-    if (limitNanos <= 0) {
+      ManagedChannel channel, Rpc<T> rpc, Metadata headers, long timeoutNanos) {
+    if (timeoutNanos <= 0) {
       return CompletableFuture.failedFuture(new CallFailedException(Status.DEADLINE_EXCEEDED));
     }
     CompletableFuture<T> reply = new CompletableFuture<>();
-    Timeout timeout = new Timeout(reply, limitNanos);
+    Timeout timeout = new Timeout(reply, timeoutNanos);
     timeout.start(start(channel, rpc, headers, CallOptions.DEFAULT, reply));
     return reply.whenComplete(
         (response, failure) -> {
@@ -119,9 +120,9 @@ final class Member {
   }
 
   static <T> CompletableFuture<T> send(
-      ManagedChannel channel, Rpc<T> rpc, Metadata headers, long limitNanos) {
+      ManagedChannel channel, Rpc<T> rpc, Metadata headers, long timeoutNanos) {
     CompletableFuture<T> response = new CompletableFuture<>();
-    CallOptions options = CallOptions.DEFAULT.withDeadlineAfter(limitNanos, TimeUnit.NANOSECONDS);
+    CallOptions options = CallOptions.DEFAULT.withDeadlineAfter(timeoutNanos, TimeUnit.NANOSECONDS);
     start(channel, rpc, headers, options, response);
     return response;
   }
@@ -143,22 +144,22 @@ final class Member {
   /** Replaces gRPC's deadline, which cannot be extended. Fires on the network thread. */
   private final class Timeout {
     private final CompletableFuture<?> reply;
-    private final long limitNanos;
+    private final long timeoutNanos;
     private final long sentNanos = time.nanos();
     private volatile @Nullable Future<?> timer;
 
-    Timeout(CompletableFuture<?> reply, long limitNanos) {
+    Timeout(CompletableFuture<?> reply, long timeoutNanos) {
       this.reply = reply;
-      this.limitNanos = limitNanos;
+      this.timeoutNanos = timeoutNanos;
     }
 
     void start(ClientCall<?, ?> call) {
-      schedule(call, sentNanos, limitNanos);
+      schedule(call, sentNanos, timeoutNanos);
     }
 
     private void schedule(ClientCall<?, ?> call, long sinceNanos, long delayNanos) {
       try {
-        timer = loop.schedule(() -> check(call, sinceNanos), delayNanos, TimeUnit.NANOSECONDS);
+        timer = eventLoop.schedule(() -> check(call, sinceNanos), delayNanos, TimeUnit.NANOSECONDS);
       } catch (RejectedExecutionException closed) {
         expire(call);
       }
@@ -169,8 +170,8 @@ final class Member {
       if (reply.isDone()) {
         return;
       }
-      if (last != null && isDraining(sentNanos, sinceNanos)) {
-        schedule(call, last.receivedNanos(), last.receivedNanos() + limitNanos - time.nanos());
+      if (last != null && isDrainingBacklog(sentNanos, sinceNanos)) {
+        schedule(call, last.receivedNanos(), last.receivedNanos() + timeoutNanos - time.nanos());
       } else {
         expire(call);
       }

@@ -11,9 +11,10 @@ import java.util.Optional;
 /** Rates what one member reports about itself. */
 final class MemberCheck {
 
-  private static final double QUOTA_WARNING = 0.8;
-  private static final String FULL = "At the quota, etcd refuses new locks and sessions.";
-  private static final String FREE_SPACE =
+  private static final double QUOTA_WARNING_RATIO = 0.8;
+  private static final String QUOTA_CONSEQUENCE =
+      "At the quota, etcd refuses new locks and sessions.";
+  private static final String QUOTA_REMEDY =
       "Compact and defragment, or raise --quota-backend-bytes; then disarm any NOSPACE alarm.";
 
   private MemberCheck() {}
@@ -37,16 +38,16 @@ final class MemberCheck {
       return check.problem(
           Status.UNKNOWN,
           "neither Status nor /metrics reports the quota",
-          FULL,
+          QUOTA_CONSEQUENCE,
           "Compare the size in 'etcdctl endpoint status' with --quota-backend-bytes.");
     }
     if (quota < 0) {
       return check.ok(mebibytes(size) + " used, no quota");
     }
     String detail = mebibytes(size) + " of " + mebibytes(quota) + " used";
-    return size < quota * QUOTA_WARNING
+    return size < quota * QUOTA_WARNING_RATIO
         ? check.ok(detail)
-        : check.problem(Status.WARNING, detail, FULL, FREE_SPACE);
+        : check.problem(Status.WARNING, detail, QUOTA_CONSEQUENCE, QUOTA_REMEDY);
   }
 
   private static String mebibytes(long bytes) {
@@ -70,7 +71,7 @@ final class MemberCheck {
           "Replace the corrupt member, then disarm the alarm.");
     }
     if (errors.contains("NOSPACE")) {
-      return check.problem(Status.FAILED, errors, FULL, FREE_SPACE);
+      return check.problem(Status.FAILED, errors, QUOTA_CONSEQUENCE, QUOTA_REMEDY);
     }
     return errors.isEmpty()
         ? check.ok("none")

@@ -32,24 +32,24 @@ final class Members {
 
   private static final long STOP_WAIT_MILLIS = 1_000;
 
-  private final NioEventLoopGroup loop =
+  private final NioEventLoopGroup eventLoop =
       new NioEventLoopGroup(1, new DefaultThreadFactory("holdfast-etcd", true));
   private final DefaultEventExecutorGroup resolverExecutor =
       new DefaultEventExecutorGroup(1, new DefaultThreadFactory("holdfast-etcd-names", true));
   private final List<Member> members = new ArrayList<>();
 
   /** The member that calls go to, until it fails. */
-  private final AtomicInteger preferred = new AtomicInteger();
+  private final AtomicInteger preferredIndex = new AtomicInteger();
 
   /** The member that the last renewal went to. */
-  private final AtomicInteger lastRenewed = new AtomicInteger();
+  private final AtomicInteger lastRenewalIndex = new AtomicInteger();
 
   Members(EtcdOptions options, StoreContext context) {
     for (Endpoint endpoint : options.endpoints()) {
       Routes routes =
-          new Routes(endpoint, options, context.tlsFor(options.tls()), loop, resolverExecutor);
+          new Routes(endpoint, options, context.tlsFor(options.tls()), eventLoop, resolverExecutor);
       Connector connector = new Connector(routes, options.connectTimeout(), context);
-      members.add(new Member(endpoint.toString(), connector, context, loop));
+      members.add(new Member(endpoint.toString(), connector, context, eventLoop));
     }
   }
 
@@ -68,10 +68,10 @@ final class Members {
 
   /** Returns the preferred member if it is healthy, or else the next healthy one. */
   Member choose() {
-    int first = preferred.get();
+    int first = preferredIndex.get();
     int chosen = firstHealthy(first);
     if (chosen != first) {
-      preferred.compareAndSet(first, chosen);
+      preferredIndex.compareAndSet(first, chosen);
     }
     return members.get(chosen);
   }
@@ -80,7 +80,8 @@ final class Members {
    * Rotates renewals over the members, so that one hanging member cannot make the session expire.
    */
   Member chooseForRenewal() {
-    return members.get(firstHealthy(Math.floorMod(lastRenewed.incrementAndGet(), members.size())));
+    return members.get(
+        firstHealthy(Math.floorMod(lastRenewalIndex.incrementAndGet(), members.size())));
   }
 
   private int firstHealthy(int from) {
@@ -98,7 +99,7 @@ final class Members {
     member.markFailed();
     int index = members.indexOf(member);
     // Advances even if no member is healthy, so that all are tried.
-    preferred.compareAndSet(index, (index + 1) % members.size());
+    preferredIndex.compareAndSet(index, (index + 1) % members.size());
   }
 
   /**
@@ -109,7 +110,7 @@ final class Members {
   CompletableFuture<Void> close() {
     members.forEach(member -> member.connector().close());
     CompletableFuture<Void> closed = new CompletableFuture<>();
-    loop.execute(() -> stop(closed, STOP_WAIT_MILLIS));
+    eventLoop.execute(() -> stop(closed, STOP_WAIT_MILLIS));
     return closed;
   }
 
@@ -118,15 +119,18 @@ final class Members {
    * take 100 ms.
    */
   private void stop(CompletableFuture<Void> closed, long remainingMillis) {
-    boolean used = members.stream().anyMatch(member -> !member.connector().isTerminated());
-    if (used && remainingMillis > 0) {
-      var unused = loop.schedule(() -> stop(closed, remainingMillis - 1), 1, TimeUnit.MILLISECONDS);
+    boolean connectionsOpen =
+        members.stream().anyMatch(member -> !member.connector().isTerminated());
+    if (connectionsOpen && remainingMillis > 0) {
+      var unused =
+          eventLoop.schedule(() -> stop(closed, remainingMillis - 1), 1, TimeUnit.MILLISECONDS);
       return;
     }
     var unusedShutdown =
         resolverExecutor.shutdownGracefully(0, STOP_WAIT_MILLIS, TimeUnit.MILLISECONDS);
     var unused =
-        loop.shutdownGracefully(0, STOP_WAIT_MILLIS, TimeUnit.MILLISECONDS)
+        eventLoop
+            .shutdownGracefully(0, STOP_WAIT_MILLIS, TimeUnit.MILLISECONDS)
             .addListener(ended -> closed.complete(null));
   }
 }

@@ -37,27 +37,27 @@ final class Routes {
 
   private final Endpoint endpoint;
   private final EtcdOptions options;
-  private final Optional<TlsManagers> managers;
-  private final NioEventLoopGroup loop;
-  private final Executor blocking;
+  private final Optional<TlsManagers> tlsManagers;
+  private final NioEventLoopGroup eventLoop;
+  private final Executor blockingExecutor;
 
   // After construction, confined to the single thread of the blocking executor.
   private ChannelCredentials credentials;
-  private boolean unreadable;
+  private boolean certificatesUnreadable;
   private List<InetAddress> addresses = List.of();
 
   /** Throws {@link IllegalArgumentException} if the certificate files are unusable. */
   Routes(
       Endpoint endpoint,
       EtcdOptions options,
-      Optional<TlsManagers> managers,
-      NioEventLoopGroup loop,
-      Executor blocking) {
+      Optional<TlsManagers> tlsManagers,
+      NioEventLoopGroup eventLoop,
+      Executor blockingExecutor) {
     this.endpoint = endpoint;
     this.options = options;
-    this.managers = managers;
-    this.loop = loop;
-    this.blocking = blocking;
+    this.tlsManagers = tlsManagers;
+    this.eventLoop = eventLoop;
+    this.blockingExecutor = blockingExecutor;
     this.credentials = readCredentials();
   }
 
@@ -76,15 +76,15 @@ final class Routes {
   }
 
   /** At least one route, in the resolver's order. Completes on the blocking executor. */
-  CompletableFuture<List<NettyChannelBuilder>> find() {
-    return CompletableFuture.supplyAsync(this::findNow, blocking);
+  CompletableFuture<List<NettyChannelBuilder>> resolve() {
+    return CompletableFuture.supplyAsync(this::resolveBlocking, blockingExecutor);
   }
 
-  private List<NettyChannelBuilder> findNow() {
+  private List<NettyChannelBuilder> resolveBlocking() {
     GrpcDefaults.restore();
     reloadCredentials();
     if (isIpLiteral() || isProxied()) {
-      return List.of(configure(byName(credentials)));
+      return List.of(configure(builderForHostName(credentials)));
     }
     try {
       addresses = List.of(InetAddress.getAllByName(endpoint.host()));
@@ -109,19 +109,19 @@ final class Routes {
             .anyMatch(proxy -> proxy.type() != Proxy.Type.DIRECT);
   }
 
-  private NettyChannelBuilder byName(ChannelCredentials channelCredentials) {
+  private NettyChannelBuilder builderForHostName(ChannelCredentials channelCredentials) {
     return NettyChannelBuilder.forAddress(endpoint.host(), endpoint.port(), channelCredentials);
   }
 
   private NettyChannelBuilder configure(NettyChannelBuilder builder) {
     return builder
-        .eventLoopGroup(loop)
+        .eventLoopGroup(eventLoop)
         .channelType(NioSocketChannel.class)
         .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, (int) options.connectTimeout().toMillis())
         .directExecutor()
         // A fixed window turns off the pings that measure bandwidth.
         .flowControlWindow(NettyChannelBuilder.DEFAULT_FLOW_CONTROL_WINDOW)
-        .offloadExecutor(blocking)
+        .offloadExecutor(blockingExecutor)
         .disableRetry()
         .disableServiceConfigLookUp()
         .keepAliveTime(PING_SECONDS, TimeUnit.SECONDS)
@@ -133,16 +133,16 @@ final class Routes {
   private void reloadCredentials() {
     try {
       credentials = readCredentials();
-      unreadable = false;
+      certificatesUnreadable = false;
     } catch (IllegalArgumentException e) {
-      if (!unreadable) {
+      if (!certificatesUnreadable) {
         LOGGER.log(
             Level.WARNING,
             "Connecting to etcd at {0} with the previous certificates. {1}",
             endpoint,
             e.getMessage());
       }
-      unreadable = true;
+      certificatesUnreadable = true;
     }
   }
 
@@ -158,13 +158,13 @@ final class Routes {
       if (options.file("cert").isPresent() && options.file("key").isPresent()) {
         tls.keyManager(options.file("cert").get().toFile(), options.file("key").get().toFile());
       }
-      managers
+      tlsManagers
           .flatMap(TlsManagers::issuers)
           .ifPresent(it -> tls.trustManager(it.getTrustManagers()));
-      managers.flatMap(TlsManagers::keys).ifPresent(it -> tls.keyManager(it.getKeyManagers()));
+      tlsManagers.flatMap(TlsManagers::keys).ifPresent(it -> tls.keyManager(it.getKeyManagers()));
       ChannelCredentials read = tls.build();
       // gRPC parses the files when it creates a builder.
-      var unused = byName(read);
+      var unused = builderForHostName(read);
       return read;
     } catch (IOException | IllegalArgumentException e) {
       throw new IllegalArgumentException(

@@ -46,7 +46,7 @@ public final class RpcClient {
 
   /** Whether enough time remains for another attempt. */
   public boolean hasTimeForRetry(long deadlineNanos) {
-    return remaining(deadlineNanos) > attemptNanos() / 4;
+    return remaining(deadlineNanos) > attemptTimeoutNanos() / 4;
   }
 
   private long remaining(long deadlineNanos) {
@@ -54,12 +54,12 @@ public final class RpcClient {
   }
 
   /** Reserves half of the time for another member, if there is one. */
-  private long attemptNanos(Duration total) {
+  private long attemptTimeoutNanos(Duration total) {
     return members.size() == 1 ? total.toNanos() : total.toNanos() / 2;
   }
 
-  long attemptNanos() {
-    return attemptNanos(options.timeout());
+  long attemptTimeoutNanos() {
+    return attemptTimeoutNanos(options.timeout());
   }
 
   /** The limit on the size of transactions. */
@@ -79,42 +79,43 @@ public final class RpcClient {
 
   /** Sends an idempotent call, and retries transient failures at the next member. */
   public <T> CompletableFuture<T> callWithRetry(Rpc<T> rpc, long deadlineNanos) {
-    return callWithRetry(rpc, deadlineNanos, attemptNanos(), members.size());
+    return callWithRetry(rpc, deadlineNanos, attemptTimeoutNanos(), members.size());
   }
 
   /** Sends the client's first call, which may take until the connect timeout. */
   <T> CompletableFuture<T> callInitial(Rpc<T> rpc) {
-    Duration limit = options.connectTimeout();
-    long deadlineNanos = context.time().nanos() + limit.toNanos();
-    return callWithRetry(rpc, deadlineNanos, attemptNanos(limit), members.size());
+    Duration timeout = options.connectTimeout();
+    long deadlineNanos = context.time().nanos() + timeout.toNanos();
+    return callWithRetry(rpc, deadlineNanos, attemptTimeoutNanos(timeout), members.size());
   }
 
   private <T> CompletableFuture<T> callWithRetry(
-      Rpc<T> rpc, long deadlineNanos, long attemptNanos, int attempts) {
-    return callMember(members.choose(), rpc, Math.min(remaining(deadlineNanos), attemptNanos), true)
+      Rpc<T> rpc, long deadlineNanos, long attemptTimeoutNanos, int attempts) {
+    return callMember(
+            members.choose(), rpc, Math.min(remaining(deadlineNanos), attemptTimeoutNanos), true)
         .exceptionallyCompose(
             failure ->
                 attempts > 1
                         && CallFailedException.isTransient(failure)
                         && hasTimeForRetry(deadlineNanos)
-                    ? callWithRetry(rpc, deadlineNanos, attemptNanos, attempts - 1)
+                    ? callWithRetry(rpc, deadlineNanos, attemptTimeoutNanos, attempts - 1)
                     : CompletableFuture.failedFuture(failure));
   }
 
   /** Sends a call without retries. */
   public <T> CompletableFuture<T> callOnce(Rpc<T> rpc, long deadlineNanos) {
     return callMember(
-        members.choose(), rpc, Math.min(remaining(deadlineNanos), attemptNanos()), true);
+        members.choose(), rpc, Math.min(remaining(deadlineNanos), attemptTimeoutNanos()), true);
   }
 
   /** Sends a call without retries, with a limit that may exceed the configured timeout. */
-  public <T> CompletableFuture<T> callWithTimeout(Rpc<T> rpc, Duration limit) {
-    return callMember(members.choose(), rpc, limit.toNanos(), true);
+  public <T> CompletableFuture<T> callWithTimeout(Rpc<T> rpc, Duration timeout) {
+    return callMember(members.choose(), rpc, timeout.toNanos(), true);
   }
 
   /** Sends a call without retries, choosing the member round-robin. */
-  public <T> CompletableFuture<T> callRoundRobin(Rpc<T> rpc, Duration limit) {
-    return callMember(members.chooseForRenewal(), rpc, limit.toNanos(), true);
+  public <T> CompletableFuture<T> callRoundRobin(Rpc<T> rpc, Duration timeout) {
+    return callMember(members.chooseForRenewal(), rpc, timeout.toNanos(), true);
   }
 
   /** Sends a call to the given member without retries, allowing time to connect. */
@@ -123,14 +124,14 @@ public final class RpcClient {
   }
 
   private <T> CompletableFuture<T> callMember(
-      Member member, Rpc<T> rpc, long limitNanos, boolean mayRetryLogin) {
-    if (limitNanos <= 0) {
+      Member member, Rpc<T> rpc, long timeoutNanos, boolean mayRetryLogin) {
+    if (timeoutNanos <= 0) {
       // Earlier steps have used up the time, which says nothing about this member.
       return CompletableFuture.failedFuture(new CallFailedException(Status.DEADLINE_EXCEEDED));
     }
-    long deadlineNanos = context.time().nanos() + limitNanos;
-    CompletableFuture<String> token = login.token(member, limitNanos);
-    CompletableFuture<T> done = new CompletableFuture<>();
+    long deadlineNanos = context.time().nanos() + timeoutNanos;
+    CompletableFuture<String> token = login.token(member, timeoutNanos);
+    CompletableFuture<T> result = new CompletableFuture<>();
     var unused =
         token
             .thenCompose(
@@ -141,21 +142,21 @@ public final class RpcClient {
                 (response, failure) -> {
                   if (failure == null) {
                     member.markHealthy();
-                    done.complete(response);
+                    result.complete(response);
                   } else if (mayRetryLogin
                       && !login.isAnonymous()
                       && CallFailedException.requiresLogin(failure)) {
-                    var unusedForget = token.thenAccept(login::invalidate);
-                    Futures.pass(
+                    var unusedInvalidation = token.thenAccept(login::invalidate);
+                    Futures.forward(
                         () -> callMember(member, rpc, Math.max(1, remaining(deadlineNanos)), false),
-                        done);
+                        result);
                   } else {
                     if (CallFailedException.isTransient(failure)) {
                       members.markFailed(member);
                     }
-                    done.completeExceptionally(failure);
+                    result.completeExceptionally(failure);
                   }
                 });
-    return done;
+    return result;
   }
 }

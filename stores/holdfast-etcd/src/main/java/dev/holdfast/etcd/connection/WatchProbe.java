@@ -53,7 +53,7 @@ final class WatchProbe implements Watches.Watcher {
                   ? check.ok("a watch event arrived")
                   : check.problem(
                       Status.FAILED,
-                      String.valueOf(cluster.errors().of(failure, "").getMessage()),
+                      String.valueOf(cluster.errors().translate(failure, "").getMessage()),
                       "Waiters may not be notified of releases.",
                       "Correct this error, and check that any proxy forwards gRPC streams.");
             })

@@ -35,8 +35,8 @@ public final class Watches {
   /** An idle stream is sent a progress request after this time, and has as long to respond. */
   private static final long IDLE_CHECK_NANOS = Duration.ofSeconds(2).toNanos();
 
-  private static final long PAUSE_NANOS_MIN = Duration.ofMillis(20).toNanos();
-  private static final int PAUSE_DOUBLINGS_MAX = 5;
+  private static final long BACKOFF_NANOS_MIN = Duration.ofMillis(20).toNanos();
+  private static final int BACKOFF_DOUBLINGS_MAX = 5;
 
   /** Up to ten seconds: each retry after a refusal costs the server a password check. */
   private static final int REFUSAL_DOUBLINGS_MAX = 9;
@@ -44,13 +44,13 @@ public final class Watches {
   private static final int REFUSALS_UNTIL_WARNING = 3;
 
   /** Makes a member without a leader close the stream, instead of staying silent. */
-  private static final Metadata.Key<String> LEADER =
+  private static final Metadata.Key<String> REQUIRE_LEADER =
       Metadata.Key.of("hasleader", Metadata.ASCII_STRING_MARSHALLER);
 
   private final StoreContext context;
   private final Members members;
   private final Login login;
-  private final long loginNanos;
+  private final long loginTimeoutNanos;
   private final Serial serial = new Serial();
 
   // Confined to the serial executor.
@@ -61,11 +61,11 @@ public final class Watches {
   private int refusals;
   private boolean closed;
 
-  Watches(StoreContext context, Members members, Login login, long loginNanos) {
+  Watches(StoreContext context, Members members, Login login, long loginTimeoutNanos) {
     this.context = context;
     this.members = members;
     this.login = login;
-    this.loginNanos = loginNanos;
+    this.loginTimeoutNanos = loginTimeoutNanos;
   }
 
   /** Receives the notifications of one watch. */
@@ -145,7 +145,7 @@ public final class Watches {
     Member member = members.choose();
     var unused =
         login
-            .token(member, loginNanos)
+            .token(member, loginTimeoutNanos)
             .thenCompose(
                 token ->
                     member
@@ -191,7 +191,7 @@ public final class Watches {
     if (CallFailedException.requiresLogin(new CallFailedException(status))) {
       login.invalidate(closedStream.token);
     }
-    replace(closedStream);
+    replaceStream(closedStream);
   }
 
   /**
@@ -204,7 +204,7 @@ public final class Watches {
       return;
     }
     source.refused = true;
-    long pause = PAUSE_NANOS_MIN << Math.min(refusals, REFUSAL_DOUBLINGS_MAX);
+    long backoffNanos = BACKOFF_NANOS_MIN << Math.min(refusals, REFUSAL_DOUBLINGS_MAX);
     refusals++;
     LOGGER.log(
         refusals == REFUSALS_UNTIL_WARNING ? Level.WARNING : Level.DEBUG,
@@ -213,16 +213,16 @@ public final class Watches {
         reason);
     var unused =
         schedule(
-            pause,
+            backoffNanos,
             () -> {
               if (stream == source) {
                 login.invalidate(source.token);
-                replace(source);
+                replaceStream(source);
               }
             });
   }
 
-  private void replace(Stream old) {
+  private void replaceStream(Stream old) {
     stream = null;
     old.cancel();
     for (Watch watch : List.copyOf(watches.values())) {
@@ -235,11 +235,11 @@ public final class Watches {
 
   /** Reconnects with exponential backoff. */
   private void scheduleReconnect() {
-    long pause = PAUSE_NANOS_MIN << Math.min(failures, PAUSE_DOUBLINGS_MAX);
+    long backoffNanos = BACKOFF_NANOS_MIN << Math.min(failures, BACKOFF_DOUBLINGS_MAX);
     failures++;
     var unused =
         schedule(
-            pause,
+            backoffNanos,
             () -> {
               if (!closed && stream == null && !watches.isEmpty()) {
                 connect();
@@ -262,8 +262,8 @@ public final class Watches {
         onWatchRefused(source, message.reason());
         return;
       }
-      source.unconfirmed--;
-      if (source.unconfirmed == 0) {
+      source.unconfirmedWatches--;
+      if (source.unconfirmedWatches == 0) {
         refusals = 0;
       }
     }
@@ -310,7 +310,7 @@ public final class Watches {
     private long progressRequestedNanos;
     private long checkedNanos;
     private boolean refused;
-    private int unconfirmed;
+    private int unconfirmedWatches;
 
     Stream(Member member, ManagedChannel channel, String token) {
       this.member = member;
@@ -321,7 +321,7 @@ public final class Watches {
 
     void start() {
       Metadata headers = Login.headers(token);
-      headers.put(LEADER, "true");
+      headers.put(REQUIRE_LEADER, "true");
       call.start(this, headers);
       call.request(1);
       scheduleIdleCheck();
@@ -341,7 +341,7 @@ public final class Watches {
         progressRequested = true;
         progressRequestedNanos = context.time().nanos();
         send(WatchMessage.progress());
-      } else if (!member.isDraining(progressRequestedNanos, checkedNanos)) {
+      } else if (!member.isDrainingBacklog(progressRequestedNanos, checkedNanos)) {
         onStreamClosed(
             this, Status.DEADLINE_EXCEEDED.withDescription("no response to a progress request"));
         return;
@@ -352,7 +352,7 @@ public final class Watches {
     }
 
     void create(Watch watch) {
-      unconfirmed++;
+      unconfirmedWatches++;
       send(WatchMessage.create(watch.id, watch.range));
     }
 

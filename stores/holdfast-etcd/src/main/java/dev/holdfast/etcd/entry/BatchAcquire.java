@@ -70,16 +70,16 @@ public final class BatchAcquire {
         .txnLimit()
         .runWithinLimit(
             limit -> count < limit ? acquire(count, Set.of(), MAX_ATTEMPTS) : split(limit - 1))
-        .thenApply(this::freeUnusedKeys);
+        .thenApply(this::releaseUnusedKeys);
   }
 
-  private List<RequestAnswer> freeUnusedKeys(List<RequestAnswer> answers) {
+  private List<RequestAnswer> releaseUnusedKeys(List<RequestAnswer> results) {
     for (int i = 0; i < requests.size(); i++) {
-      if (i >= answers.size() || !(answers.get(i) instanceof RequestAnswer.Granted)) {
-        store.finished(requests.get(i).id());
+      if (i >= results.size() || !(results.get(i) instanceof RequestAnswer.Granted)) {
+        store.discardLocalState(requests.get(i).id());
       }
     }
-    return answers;
+    return results;
   }
 
   /** Splits a batch that exceeds the transaction limit. */
@@ -101,8 +101,8 @@ public final class BatchAcquire {
     return new BatchAcquire(cluster, session, store, requests.subList(from, to), allOrNone).run();
   }
 
-  private static boolean isRefused(List<RequestAnswer> answers) {
-    return answers.get(answers.size() - 1) instanceof RequestAnswer.Refused;
+  private static boolean isRefused(List<RequestAnswer> results) {
+    return results.get(results.size() - 1) instanceof RequestAnswer.Refused;
   }
 
   /** Acquires the first locks, of which an earlier attempt may have acquired some. */
@@ -120,15 +120,15 @@ public final class BatchAcquire {
 
   private Rpc<TxnResult> txn(int count, Set<Request> held, long epoch) {
     String sessionKey = cluster.keys().session(store.session());
-    List<Compare> conditions = new ArrayList<>(List.of(Compare.writtenAt(sessionKey, epoch)));
+    List<Compare> conditions = new ArrayList<>(List.of(Compare.modifiedAt(sessionKey, epoch)));
     List<Op> writes = new ArrayList<>();
     List<Op> reads = new ArrayList<>(List.of(Op.getMetadata(sessionKey)));
     for (int i = 0; i < requests.size(); i++) {
       KeyRange range = layout(i).range();
-      reads.add(Op.oldest(range, 2));
+      reads.add(Op.getOldest(range, 2));
       if (held.contains(requests.get(i))) {
         conditions.add(Compare.present(key(i)));
-        writes.add(Op.oldest(range, 2));
+        writes.add(Op.getOldest(range, 2));
       } else if (i < count) {
         conditions.add(Compare.noneIn(range));
         writes.add(Op.put(key(i), texts.get(i).format(), store.session()));
@@ -138,7 +138,7 @@ public final class BatchAcquire {
   }
 
   private CompletableFuture<List<RequestAnswer>> onGranted(int count, TxnResult response) {
-    List<CompletableFuture<RequestAnswer>> answers = new ArrayList<>();
+    List<CompletableFuture<RequestAnswer>> results = new ArrayList<>();
     long revision = response.revision();
     long lease = store.session();
     for (int i = 0; i < count; i++) {
@@ -146,18 +146,18 @@ public final class BatchAcquire {
       OpResult found = response.results().get(i);
       QueueEntry created =
           new QueueEntry(request.id(), key(i), lease, revision, revision, texts.get(i));
-      boolean othersWait =
+      boolean contended =
           found.count() > 2 || found.keys().stream().anyMatch(stored -> stored.lease() != lease);
-      answers.add(
-          session.grant(request, found.key().map(layout(i)::entry).orElse(created), othersWait));
+      results.add(
+          session.grant(request, found.key().map(layout(i)::entry).orElse(created), contended));
     }
     if (count < requests.size()) {
-      answers.add(completedFuture(new RequestAnswer.Refused()));
+      results.add(completedFuture(new RequestAnswer.Refused()));
     }
-    return Futures.forEach(answers, each -> each)
+    return Futures.forEach(results, each -> each)
         .thenApply(
             done ->
-                answers.stream().map(each -> each.getNow(new RequestAnswer.Refused())).toList());
+                results.stream().map(each -> each.getNow(new RequestAnswer.Refused())).toList());
   }
 
   private CompletableFuture<List<RequestAnswer>> onConflict(
@@ -177,13 +177,14 @@ public final class BatchAcquire {
       return rollBack(freeCount, held);
     }
     // An earlier attempt may hold locks after one that it has lost since.
-    List<Request> surplus = requests.stream().skip(freeCount).filter(held::contains).toList();
-    surplus.forEach(held::remove);
+    List<Request> heldAfterBusyLock =
+        requests.stream().skip(freeCount).filter(held::contains).toList();
+    heldAfterBusyLock.forEach(held::remove);
     int count = freeCount;
     return attemptsLeft > 1 && cluster.rpcClient().hasTimeForRetry(deadlineNanos)
-        ? rollBack(freeCount, surplus)
+        ? rollBack(freeCount, heldAfterBusyLock)
             .thenCompose(released -> acquire(count, held, attemptsLeft - 1))
-        : failedFuture(store.contended(requests.get(0).resource()));
+        : failedFuture(store.tooManyConflicts(requests.get(0).resource()));
   }
 
   private CompletableFuture<List<RequestAnswer>> rollBack(int freeCount, Collection<Request> held) {

@@ -42,7 +42,7 @@ public final class EtcdEntryStore implements EntryStore {
   private final QueueWatches watches;
   private final SharedReads<ResourceId, QueueSnapshot> reads = new SharedReads<>();
   // Holders whose notification is not sent yet.
-  private final Set<RequestId> notifying = ConcurrentHashMap.newKeySet();
+  private final Set<RequestId> pendingNotifications = ConcurrentHashMap.newKeySet();
 
   /** Creates the store for a session whose key was last written at the revision {@code epoch}. */
   public EtcdEntryStore(Cluster cluster, long lease, long epoch) {
@@ -82,7 +82,7 @@ public final class EtcdEntryStore implements EntryStore {
   @Override
   public CompletableFuture<Position> enqueue(
       ResourceId resource, EntryText text, long condition, long deadlineNanos) {
-    if (condition != IF_EMPTY || !cluster.keys().isShared()) {
+    if (condition != IF_EMPTY || !cluster.keys().isConcurrencyLayout()) {
       return put(layout(resource), text, condition, deadlineNanos);
     }
     // The range may contain keys that are not entries, so etcd cannot test it for emptiness.
@@ -100,8 +100,8 @@ public final class EtcdEntryStore implements EntryStore {
     RequestId id = new RequestId(text.request());
     String key = slots.assign(layout.resource(), id);
     // A waiter in a long queue gets its position from the watch's {@code QueueMirror}.
-    boolean isLong = condition == ALWAYS && watches.isLong(layout.resource());
-    Op queueRead = isLong ? Op.get(layout.permitsKey()) : layout.limitedRead().get(0);
+    boolean isLongQueue = condition == ALWAYS && watches.isLongQueue(layout.resource());
+    Op queueRead = isLongQueue ? Op.get(layout.permitsKey()) : layout.limitedRead().get(0);
     long[] sentEpoch = new long[1];
     LongFunction<Rpc<TxnResult>> txn =
         current -> {
@@ -118,25 +118,27 @@ public final class EtcdEntryStore implements EntryStore {
               long revision = response.revision();
               if (response.succeeded()) {
                 QueueEntry own = new QueueEntry(id, key, lease, revision, revision, text);
-                QueueSnapshot queue = queue(layout, response, 1, isLong);
+                QueueSnapshot queue = queue(layout, response, 1, isLongQueue);
                 return completedFuture(
                     new Position(Optional.of(own), queue, condition != ALWAYS || queue.holds(id)));
               }
-              Position found = position(layout, response, isLong);
-              boolean raised = response.results().get(0).modRevision() != sentEpoch[0];
-              if (found.own().isPresent() || (condition == IF_EMPTY && !raised)) {
+              Position found = position(layout, response, isLongQueue);
+              boolean epochRaised = response.results().get(0).modRevision() != sentEpoch[0];
+              if (found.own().isPresent() || (condition == IF_EMPTY && !epochRaised)) {
                 return completedFuture(found);
               }
               if (!rpcClient.hasTimeForRetry(deadlineNanos)) {
-                throw contended(layout.resource());
+                throw tooManyConflicts(layout.resource());
               }
-              return raised ? put(layout, text, condition, deadlineNanos) : completedFuture(found);
+              return epochRaised
+                  ? put(layout, text, condition, deadlineNanos)
+                  : completedFuture(found);
             });
   }
 
   private List<Compare> conditions(QueueLayout layout, String key, long condition, long current) {
     List<Compare> all = new ArrayList<>();
-    all.add(Compare.writtenAt(sessionKey, current));
+    all.add(Compare.modifiedAt(sessionKey, current));
     all.add(Compare.absent(key));
     if (condition == IF_EMPTY) {
       all.add(Compare.noneIn(layout.range()));
@@ -163,7 +165,7 @@ public final class EtcdEntryStore implements EntryStore {
     return (permitsOnly
             ? layout.permitsOnly(results.get(index).keys())
             : layout.snapshot(results, index))
-        .at(response.revision());
+        .withRevision(response.revision());
   }
 
   @Override
@@ -171,16 +173,16 @@ public final class EtcdEntryStore implements EntryStore {
       ResourceId resource, QueueEntry entry, long deadlineNanos) {
     QueueLayout layout = layout(resource);
     // After a reconnect every waiter is refreshed, so a long queue is read only by its watch.
-    boolean isLong = watches.isLong(resource);
+    boolean isLongQueue = watches.isLongQueue(resource);
     Op session = Op.getMetadata(sessionKey);
     Op own = Op.get(entry.key());
     List<Op> results =
-        isLong
+        isLongQueue
             ? List.of(session, own, Op.get(layout.permitsKey()))
             : layout.limitedRead(session, own);
     return rpcClient
         .callWithRetry(Rpcs.read(results), deadlineNanos)
-        .thenApply(response -> position(layout, response, isLong));
+        .thenApply(response -> position(layout, response, isLongQueue));
   }
 
   @Override
@@ -194,7 +196,8 @@ public final class EtcdEntryStore implements EntryStore {
 
   private CompletableFuture<QueueSnapshot> readQueue(QueueLayout layout) {
     return readWithSession(layout, deadline())
-        .thenApply(response -> layout.snapshot(response.results(), 1).at(response.revision()));
+        .thenApply(
+            response -> layout.snapshot(response.results(), 1).withRevision(response.revision()));
   }
 
   /** A request of this session can only have the key that it was assigned. */
@@ -238,7 +241,7 @@ public final class EtcdEntryStore implements EntryStore {
   @Override
   public CompletableFuture<List<QueueEntry>> missing(List<QueueEntry> entries, long deadlineNanos) {
     return rpcClient
-        .readEach(QueueLayout.lookUp(entries), deadlineNanos)
+        .readEach(QueueLayout.existenceChecks(entries), deadlineNanos)
         .thenApply(found -> QueueLayout.missing(entries, found));
   }
 
@@ -255,19 +258,19 @@ public final class EtcdEntryStore implements EntryStore {
   private CompletableFuture<Boolean> ifUnchanged(QueueEntry entry, Op op, long deadlineNanos) {
     return rpcClient
         .callWithRetry(
-            Rpcs.onlyIf(Compare.writtenAt(entry.key(), entry.version()), op), deadlineNanos)
+            Rpcs.onlyIf(Compare.modifiedAt(entry.key(), entry.version()), op), deadlineNanos)
         .thenApply(TxnResult::succeeded);
   }
 
   @Override
   public CompletableFuture<ReleaseAnswer> delete(
       ResourceId resource, QueueEntry entry, long deadlineNanos) {
-    Op anyOther = layout(resource).anyEntry();
+    Op readAnyEntry = layout(resource).anyEntry();
     Rpc<TxnResult> txn =
         Rpcs.txn(
             List.of(Compare.createdAt(entry.key(), entry.sequence())),
-            List.of(Op.delete(entry.key()), anyOther),
-            List.of(Op.getMetadata(sessionKey), anyOther));
+            List.of(Op.delete(entry.key()), readAnyEntry),
+            List.of(Op.getMetadata(sessionKey), readAnyEntry));
     return epoch
         .current(deadlineNanos)
         .thenCompose(fenced -> rpcClient.callOnce(txn, deadlineNanos))
@@ -294,7 +297,7 @@ public final class EtcdEntryStore implements EntryStore {
   /** Other programs in the shared layout do not announce that they wait. */
   @Override
   public boolean notifiesHolders() {
-    return !cluster.keys().isShared();
+    return !cluster.keys().isConcurrencyLayout();
   }
 
   @Override
@@ -303,23 +306,23 @@ public final class EtcdEntryStore implements EntryStore {
         Op.put(
             cluster.keys().waiterNotice(holder.session()), holder.id().value(), holder.session());
     Rpc<TxnResult> txn = Rpcs.onlyIf(Compare.createdAt(holder.key(), holder.sequence()), put);
-    if (notifying.add(holder.id())) {
+    if (pendingNotifications.add(holder.id())) {
       var unused =
           cluster.runInBackground(
               () -> {
-                notifying.remove(holder.id());
+                pendingNotifications.remove(holder.id());
                 return rpcClient.callOnce(txn, deadline());
               });
     }
   }
 
   @Override
-  public void finished(RequestId id) {
-    slots.free(id);
+  public void discardLocalState(RequestId id) {
+    slots.release(id);
   }
 
   @Override
-  public RuntimeException contended(ResourceId resource) {
+  public RuntimeException tooManyConflicts(ResourceId resource) {
     return cluster.errors().contended(resource.name());
   }
 }

@@ -25,7 +25,7 @@ public final class KeySlots {
   private final Keys keys;
   private final long lease;
   private final Map<RequestId, Slot> assigned = new ConcurrentHashMap<>();
-  private final Map<ResourceId, BitSet> numbers = new ConcurrentHashMap<>();
+  private final Map<ResourceId, BitSet> usedNumbers = new ConcurrentHashMap<>();
 
   KeySlots(Keys keys, long lease) {
     this.keys = keys;
@@ -33,7 +33,7 @@ public final class KeySlots {
   }
 
   /**
-   * Returns the request's key, assigning one if necessary. It keeps the key until {@link #free}.
+   * Returns the request's key, assigning one if necessary. It keeps the key until {@link #release}.
    */
   public String assign(ResourceId resource, RequestId id) {
     return key(assigned.computeIfAbsent(id, first -> new Slot(resource, reserveLowest(resource))));
@@ -41,9 +41,9 @@ public final class KeySlots {
 
   private int reserveLowest(ResourceId resource) {
     int[] number = new int[1];
-    numbers.compute(
+    usedNumbers.compute(
         resource,
-        (same, before) -> {
+        (key, before) -> {
           BitSet used = before == null ? new BitSet() : before;
           number[0] = used.nextClearBit(0);
           used.set(number[0]);
@@ -62,7 +62,7 @@ public final class KeySlots {
   }
 
   /** Transfers a key to another id, so that a repeated release of the first cannot free it. */
-  public void rename(RequestId from, RequestId to) {
+  public void transfer(RequestId from, RequestId to) {
     Slot slot = assigned.remove(from);
     if (slot != null) {
       assigned.put(to, slot);
@@ -70,12 +70,12 @@ public final class KeySlots {
   }
 
   /** Frees the key of a request that has no entry and will not get one. */
-  public void free(RequestId id) {
+  public void release(RequestId id) {
     Slot slot = assigned.remove(id);
     if (slot != null) {
-      numbers.computeIfPresent(
+      usedNumbers.computeIfPresent(
           slot.resource(),
-          (same, used) -> {
+          (key, used) -> {
             used.clear(slot.number());
             return used.isEmpty() ? null : used;
           });

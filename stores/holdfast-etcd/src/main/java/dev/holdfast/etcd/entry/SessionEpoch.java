@@ -32,9 +32,10 @@ import org.jspecify.annotations.Nullable;
 public final class SessionEpoch {
 
   /** The epoch of a session that has ended. */
-  private static final long GONE = -1;
+  private static final long SESSION_ENDED = -1;
 
-  private record State(long epoch, boolean inDoubt, @Nullable CompletableFuture<Long> raising) {}
+  private record State(
+      long epoch, boolean inDoubt, @Nullable CompletableFuture<Long> pendingRaise) {}
 
   private final Cluster cluster;
   private final long lease;
@@ -87,15 +88,17 @@ public final class SessionEpoch {
     return resolve(deadlineNanos)
         .thenCompose(
             epoch ->
-                epoch == GONE ? failedFuture(new SessionGoneException()) : completedFuture(epoch));
+                epoch == SESSION_ENDED
+                    ? failedFuture(new SessionGoneException())
+                    : completedFuture(epoch));
   }
 
   private CompletableFuture<Long> resolve(long deadlineNanos) {
     while (true) {
       State snapshot = Objects.requireNonNull(state.get());
-      CompletableFuture<Long> raising = snapshot.raising();
-      if (raising != null) {
-        return raising.copy();
+      CompletableFuture<Long> pendingRaise = snapshot.pendingRaise();
+      if (pendingRaise != null) {
+        return pendingRaise.copy();
       }
       if (!snapshot.inDoubt()) {
         return CompletableFuture.completedFuture(snapshot.epoch());
@@ -115,7 +118,7 @@ public final class SessionEpoch {
             .rpcClient()
             .callWithRetry(
                 Rpcs.txn(
-                    List.of(Compare.writtenAt(key, epoch)),
+                    List.of(Compare.modifiedAt(key, epoch)),
                     List.of(Op.put(key, sessionRecord(cluster.context()), lease)),
                     List.of(Op.getMetadata(key))),
                 deadlineNanos)
@@ -127,9 +130,9 @@ public final class SessionEpoch {
                         response.succeeded()
                             ? response.revision()
                             : response.results().get(0).modRevision();
-                    completeRaise(found == 0 ? GONE : found, raised);
+                    completeRaise(found == 0 ? SESSION_ENDED : found, raised);
                   } else if (CallFailedException.isLeaseNotFound(failure)) {
-                    completeRaise(GONE, raised);
+                    completeRaise(SESSION_ENDED, raised);
                   } else {
                     state.set(new State(epoch, true, null));
                     raised.completeExceptionally(Futures.cause(failure));

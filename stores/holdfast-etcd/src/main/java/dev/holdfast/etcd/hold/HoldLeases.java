@@ -68,7 +68,7 @@ public final class HoldLeases {
   }
 
   private CompletableFuture<Boolean> change(QueueEntry entry, Op op) {
-    return call(Rpcs.onlyIf(Compare.writtenAt(entry.key(), entry.version()), op))
+    return call(Rpcs.onlyIf(Compare.modifiedAt(entry.key(), entry.version()), op))
         .thenApply(TxnResult::succeeded);
   }
 

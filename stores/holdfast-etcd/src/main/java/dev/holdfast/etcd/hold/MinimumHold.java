@@ -14,7 +14,7 @@ import dev.holdfast.spi.HoldAnswer;
 import dev.holdfast.spi.RequestId;
 import dev.holdfast.spi.ResourceId;
 import dev.holdfast.store.codec.EntryText;
-import dev.holdfast.store.codec.EntryText.Minimum;
+import dev.holdfast.store.codec.EntryText.StoredMinimumHold;
 import dev.holdfast.store.ordered.OrderedSession;
 import dev.holdfast.store.ordered.QueueEntry;
 import dev.holdfast.store.ordered.SessionGoneException;
@@ -52,15 +52,15 @@ public final class MinimumHold {
   private final ResourceId resource;
   private final RequestId id;
   private final String key;
-  private final long created;
+  private final long createRevision;
   private final AtomicReference<CompletableFuture<?>> lastOperation =
       new AtomicReference<>(completedFuture(true));
   // Written by the running operation; also read by renewals and by close.
   private volatile long endNanos;
   private volatile boolean releaseDelayed;
-  private volatile boolean needsSession;
+  private volatile boolean needsSessionLease;
   // The earliest end of a hold's lease that the entry may be attached to. Also read by renewals.
-  private volatile OptionalLong expiryNanos = OptionalLong.empty();
+  private volatile OptionalLong holdLeaseExpiryNanos = OptionalLong.empty();
 
   /** Tracks a granted entry, which has no minimum yet. */
   public MinimumHold(
@@ -75,7 +75,7 @@ public final class MinimumHold {
     this.resource = resource;
     this.id = entry.id();
     this.key = entry.key();
-    this.created = entry.sequence();
+    this.createRevision = entry.sequence();
     this.endNanos = cluster.context().time().nanos();
   }
 
@@ -86,10 +86,11 @@ public final class MinimumHold {
             leases -> {
               endNanos = cluster.context().time().nanos() + minimum.toNanos();
               long endsMillis = cluster.context().time().wallMillis() + minimum.toMillis();
-              Optional<Minimum> hold =
+              Optional<StoredMinimumHold> hold =
                   minimum.isZero()
                       ? Optional.empty()
-                      : Optional.of(new Minimum(created, store.session(), endsMillis));
+                      : Optional.of(
+                          new StoredMinimumHold(createRevision, store.session(), endsMillis));
               UnaryOperator<EntryText> text = before -> before.withMinimum(hold);
               if (minimum.compareTo(session.ttl()) > 0) {
                 return moveToHoldLease(leases, minimum, text);
@@ -108,9 +109,9 @@ public final class MinimumHold {
   private CompletableFuture<Boolean> moveToHoldLease(
       HoldLeases leases, Duration minimum, UnaryOperator<EntryText> text) {
     // Set first, so that a concurrent renewal does not assume validity beyond the new lease.
-    OptionalLong before = expiryNanos;
+    OptionalLong before = holdLeaseExpiryNanos;
     if (!expiresBefore(endNanos)) {
-      expiryNanos = OptionalLong.of(endNanos);
+      holdLeaseExpiryNanos = OptionalLong.of(endNanos);
     }
     AtomicBoolean mayHaveMoved = new AtomicBoolean();
     return leases
@@ -123,7 +124,7 @@ public final class MinimumHold {
         .whenComplete(
             (held, failure) -> {
               if (!mayHaveMoved.get()) {
-                expiryNanos = before;
+                holdLeaseExpiryNanos = before;
               }
             });
   }
@@ -151,19 +152,19 @@ public final class MinimumHold {
                         if (found.get().session() != lease) {
                           leases.revokeVacatedLease(found.get());
                         }
-                        expiryNanos = expiry;
+                        holdLeaseExpiryNanos = expiry;
                         return completedFuture(true);
                       });
             });
   }
 
   private boolean expiresBefore(long nanos) {
-    OptionalLong expiry = expiryNanos;
+    OptionalLong expiry = holdLeaseExpiryNanos;
     return expiry.isPresent() && expiry.getAsLong() - nanos < 0;
   }
 
   /** Completes when the entry lasts as long as the renewed session, or is reported missing. */
-  public CompletableFuture<?> onSessionRenewed(long validUntilNanos, Duration limit) {
+  public CompletableFuture<?> onSessionRenewed(long validUntilNanos, Duration timeout) {
     if (releaseDelayed) {
       // The timer's attempt may have failed, and the session's lease would keep the entry forever.
       if (endNanos - cluster.context().time().nanos() <= 0) {
@@ -175,12 +176,12 @@ public final class MinimumHold {
       return completedFuture(true);
     }
     return runSequentially(
-            limit,
+            timeout,
             leases ->
                 expiresBefore(validUntilNanos)
                     ? moveToSessionLease(leases, UnaryOperator.identity())
                     : completedFuture(true))
-        .exceptionallyCompose(failure -> ifNoSpace(failure, this::reportLossAtQuota))
+        .exceptionallyCompose(failure -> ifQuotaExceeded(failure, this::reportLossAtQuota))
         .thenAccept(
             held -> {
               if (!held) {
@@ -198,15 +199,16 @@ public final class MinimumHold {
     return false;
   }
 
-  private static CompletableFuture<Boolean> ifNoSpace(Throwable failure, BooleanSupplier fallback) {
+  private static CompletableFuture<Boolean> ifQuotaExceeded(
+      Throwable failure, BooleanSupplier fallback) {
     return CallFailedException.isQuotaExceeded(failure)
         ? completedFuture(fallback.getAsBoolean())
         : CompletableFuture.failedFuture(failure);
   }
 
   /** Whether the last {@link #detach} had to leave the minimum on the session's lease. */
-  public boolean needsSession() {
-    return needsSession;
+  public boolean needsSessionLease() {
+    return needsSessionLease;
   }
 
   /**
@@ -218,7 +220,7 @@ public final class MinimumHold {
   }
 
   private CompletableFuture<Boolean> detach(HoldLeases leases) {
-    needsSession = false;
+    needsSessionLease = false;
     Duration remaining = Duration.ofNanos(endNanos - cluster.context().time().nanos());
     if (remaining.isNegative() || remaining.isZero()) {
       return completedFuture(false);
@@ -226,7 +228,7 @@ public final class MinimumHold {
     return read(leases)
         .thenCompose(
             found -> {
-              Optional<Minimum> hold = found.flatMap(entry -> entry.text().minimum());
+              Optional<StoredMinimumHold> hold = found.flatMap(entry -> entry.text().minimum());
               if (found.isEmpty() || hold.isEmpty()) {
                 return completedFuture(false);
               }
@@ -234,7 +236,8 @@ public final class MinimumHold {
               if (entry.owner() == 0) {
                 return onDetached(leases, remaining);
               }
-              EntryText text = entry.text().holdOnly(created, hold.get().endsMillis());
+              EntryText text =
+                  entry.text().minimumHoldOnly(createRevision, hold.get().endsMillis());
               CompletableFuture<Boolean> move =
                   entry.session() == store.session()
                       ? leases.withLease(remaining, lease -> leases.move(entry, text, lease))
@@ -242,13 +245,14 @@ public final class MinimumHold {
               return move.thenCompose(
                       moved -> moved ? onDetached(leases, remaining) : detach(leases))
                   .exceptionallyCompose(
-                      failure -> ifNoSpace(failure, () -> delayRelease(leases, entry, remaining)));
+                      failure ->
+                          ifQuotaExceeded(failure, () -> delayRelease(leases, entry, remaining)));
             });
   }
 
   /** The request stays tracked, so that a repeated release cannot delete its entry early. */
   private boolean delayRelease(HoldLeases leases, QueueEntry entry, Duration remaining) {
-    needsSession = entry.session() == store.session();
+    needsSessionLease = entry.session() == store.session();
     if (!releaseDelayed) {
       releaseDelayed = true;
       leases.scheduleCleanup(remaining, cleanupLeases -> finishRelease());
@@ -265,13 +269,13 @@ public final class MinimumHold {
   /** The key stays reserved until the entry is certainly gone. */
   private CompletableFuture<Boolean> onDetached(HoldLeases leases, Duration remaining) {
     session.forget(id);
-    store.slots().rename(id, holdId());
+    store.slots().transfer(id, holdId());
     leases.scheduleCleanup(
         remaining,
         cleanupLeases ->
             cleanupLeases
-                .call(Rpcs.onlyIf(Compare.createdAt(key, created), Op.delete(key)))
-                .thenRun(() -> store.slots().free(holdId())));
+                .call(Rpcs.onlyIf(Compare.createdAt(key, createRevision), Op.delete(key)))
+                .thenRun(() -> store.slots().release(holdId())));
     return completedFuture(true);
   }
 
@@ -288,13 +292,14 @@ public final class MinimumHold {
                     .results()
                     .get(0)
                     .key()
-                    .filter(stored -> stored.createRevision() == created)
+                    .filter(stored -> stored.createRevision() == createRevision)
                     .map(new QueueLayout(cluster.keys(), resource)::entry));
   }
 
   private CompletableFuture<Boolean> runSequentially(
-      Duration limit, Function<HoldLeases, CompletableFuture<Boolean>> operation) {
-    HoldLeases leases = new HoldLeases(cluster, cluster.context().time().nanos() + limit.toNanos());
+      Duration timeout, Function<HoldLeases, CompletableFuture<Boolean>> operation) {
+    HoldLeases leases =
+        new HoldLeases(cluster, cluster.context().time().nanos() + timeout.toNanos());
     CompletableFuture<Boolean> done = new CompletableFuture<>();
     return lastOperation
         .getAndSet(done)

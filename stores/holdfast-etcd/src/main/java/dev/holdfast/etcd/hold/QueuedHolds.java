@@ -41,8 +41,8 @@ public final class QueuedHolds {
   /** Replaces the minimum of a granted request. */
   public CompletableFuture<HoldAnswer> set(ResourceId resource, RequestId id, Duration minimum) {
     HoldLeases leases = new HoldLeases(cluster, cluster.rpcClient().deadline());
-    List<Long> own = holdLeases.computeIfAbsent(id, first -> new ArrayList<>());
-    List<Long> replaced = List.copyOf(own);
+    List<Long> requestLeases = holdLeases.computeIfAbsent(id, first -> new ArrayList<>());
+    List<Long> replaced = List.copyOf(requestLeases);
     CompletableFuture<HoldAnswer> stored =
         minimum.isZero()
             ? CompletableFuture.completedFuture(HoldAnswer.STORED)
@@ -55,14 +55,17 @@ public final class QueuedHolds {
                             : leases.withLease(
                                 minimum,
                                 lease -> {
-                                  own.add(lease);
+                                  requestLeases.add(lease);
                                   return enqueue(leases, resource, holder.get(), lease, minimum);
                                 }));
     for (Long lease : replaced) {
       stored =
           stored.thenCompose(
               response ->
-                  leases.revoke(lease).thenAccept(own::remove).thenApply(revoked -> response));
+                  leases
+                      .revoke(lease)
+                      .thenAccept(requestLeases::remove)
+                      .thenApply(revoked -> response));
     }
     return stored;
   }
@@ -74,7 +77,7 @@ public final class QueuedHolds {
     EntryText text =
         holder
             .text()
-            .holdOnly(
+            .minimumHoldOnly(
                 holder.sequence(), cluster.context().time().wallMillis() + minimum.toMillis());
     Op put = Op.put(cluster.keys().request(resource, lease, 0), text.format(), lease);
     return leases

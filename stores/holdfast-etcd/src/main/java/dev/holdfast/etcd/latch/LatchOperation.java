@@ -81,8 +81,8 @@ public final class LatchOperation {
             response -> {
               SessionEpoch.requireAlive(response.results().get(0));
               LatchSnapshot snapshot = LatchSnapshot.of(response.results(), 2);
-              if (snapshot.isDone()) {
-                return finish(snapshot).thenCompose(done -> retry(request, attemptsLeft));
+              if (snapshot.needsCompletion()) {
+                return completeRound(snapshot).thenCompose(done -> retry(request, attemptsLeft));
               }
               if (request instanceof SetCount set) {
                 return setCount(set, snapshot, attemptsLeft);
@@ -109,7 +109,7 @@ public final class LatchOperation {
   private CompletableFuture<LatchAnswer> setCount(
       SetCount set, LatchSnapshot snapshot, int attemptsLeft) {
     LatchState state = snapshot.state();
-    if (snapshot.round() > 0 && snapshot.text().setter().equals(set.id())) {
+    if (snapshot.round() > 0 && snapshot.text().startedBy().equals(set.id())) {
       return applied(state);
     }
     if (state.round() != set.round() || state.count() > 0) {
@@ -120,9 +120,9 @@ public final class LatchOperation {
             epoch ->
                 Rpcs.txn(
                     List.of(
-                        Compare.writtenAt(sessionKey, epoch),
+                        Compare.modifiedAt(sessionKey, epoch),
                         Compare.absent(keys.record()),
-                        Compare.writtenAt(keys.ended(), snapshot.endedAt())),
+                        Compare.modifiedAt(keys.ended(), snapshot.endedRevision())),
                     List.of(
                         Op.put(keys.record(), text.format()),
                         Op.delete(keys.ended()),
@@ -134,7 +134,7 @@ public final class LatchOperation {
               if (!response.succeeded()) {
                 return retry(set, attemptsLeft);
               }
-              return finishIfDone(new LatchSnapshot(response.revision(), 0, text, 0));
+              return completeRoundIfZero(new LatchSnapshot(response.revision(), 0, text, 0));
             });
   }
 
@@ -159,7 +159,7 @@ public final class LatchOperation {
               if (snapshot.round() != countDown.round()) {
                 return otherRound(snapshot.state());
               }
-              return finishIfDone(snapshot);
+              return completeRoundIfZero(snapshot);
             });
   }
 
@@ -175,7 +175,7 @@ public final class LatchOperation {
                 List.of(
                     Compare.present(sessionKey),
                     Compare.createdAt(keys.record(), snapshot.openRound()),
-                    Compare.writtenAt(keys.ended(), snapshot.endedAt())),
+                    Compare.modifiedAt(keys.ended(), snapshot.endedRevision())),
                 List.of(Op.delete(keys.all())),
                 List.of()),
             deadlineNanos)
@@ -194,7 +194,7 @@ public final class LatchOperation {
     // Watch first, so that the end of the round cannot be missed.
     latches.addWaiter(
         latch,
-        new LatchWatch.Await(store.session(), events, request.id(), snapshot.openRound(), seen));
+        new LatchWatch.Waiter(store.session(), events, request.id(), snapshot.openRound(), seen));
     if (registered) {
       return applied(snapshot.state());
     }
@@ -202,7 +202,7 @@ public final class LatchOperation {
             epoch ->
                 Rpcs.txn(
                     List.of(
-                        Compare.writtenAt(sessionKey, epoch),
+                        Compare.modifiedAt(sessionKey, epoch),
                         Compare.createdAt(keys.record(), snapshot.openRound())),
                     LatchSnapshot.reads(
                         keys, Op.put(keys.await(request.id()), "", store.session())),
@@ -213,7 +213,7 @@ public final class LatchOperation {
                 latches.removeWaiter(latch, request.id());
                 return retry(request, attemptsLeft);
               }
-              return finishIfDone(LatchSnapshot.of(response.results(), 1));
+              return completeRoundIfZero(LatchSnapshot.of(response.results(), 1));
             });
   }
 
@@ -249,13 +249,13 @@ public final class LatchOperation {
     return store.epoch().write(txn, 1, deadlineNanos);
   }
 
-  private CompletableFuture<LatchAnswer> finishIfDone(LatchSnapshot seen) {
-    return seen.isDone()
-        ? finish(seen).thenCompose(done -> applied(seen.state()))
+  private CompletableFuture<LatchAnswer> completeRoundIfZero(LatchSnapshot seen) {
+    return seen.needsCompletion()
+        ? completeRound(seen).thenCompose(done -> applied(seen.state()))
         : applied(seen.state());
   }
 
-  private CompletableFuture<Boolean> finish(LatchSnapshot snapshot) {
+  private CompletableFuture<Boolean> completeRound(LatchSnapshot snapshot) {
     return latches.completeRound(latch, snapshot, deadlineNanos);
   }
 

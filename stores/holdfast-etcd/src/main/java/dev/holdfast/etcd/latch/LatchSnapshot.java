@@ -13,34 +13,34 @@ import java.util.List;
  * The state of a latch at one revision.
  *
  * @param openRound the number of the open round; 0 if there is none
- * @param endedAt the revision at which the last completed round was recorded; 0 if unknown
+ * @param endedRevision the revision at which the last completed round was recorded; 0 if unknown
  * @param text the record of the open round, or else of the completed one
  * @param countDowns how often the open round was counted down
  */
-record LatchSnapshot(long openRound, long endedAt, LatchText text, long countDowns) {
+record LatchSnapshot(long openRound, long endedRevision, LatchText text, long countDowns) {
 
   private static final LatchText EMPTY = new LatchText(0, 0, 0, new RequestId(""));
 
   /** Appends the reads of a latch. */
   static List<Op> reads(LatchKeys keys, Op... before) {
-    List<Op> steps = new ArrayList<>(List.of(before));
-    steps.add(Op.get(keys.record()));
-    steps.add(Op.get(keys.ended()));
-    steps.add(Op.count(keys.countDowns()));
-    return steps;
+    List<Op> ops = new ArrayList<>(List.of(before));
+    ops.add(Op.get(keys.record()));
+    ops.add(Op.get(keys.ended()));
+    ops.add(Op.count(keys.countDowns()));
+    return ops;
   }
 
   /** Decodes the results of those reads, which start at the given index. */
-  static LatchSnapshot of(List<OpResult> steps, int index) {
-    OpResult record = steps.get(index);
-    OpResult ended = steps.get(index + 1);
+  static LatchSnapshot of(List<OpResult> ops, int index) {
+    OpResult record = ops.get(index);
+    OpResult ended = ops.get(index + 1);
     LatchText text =
         record.key().or(ended::key).map(stored -> LatchText.parse(stored.value())).orElse(EMPTY);
     return new LatchSnapshot(
         record.key().map(stored -> stored.createRevision()).orElse(0L),
         ended.modRevision(),
         text,
-        steps.get(index + 2).count());
+        ops.get(index + 2).count());
   }
 
   /** The last round; 0 if none is known. */
@@ -49,17 +49,17 @@ record LatchSnapshot(long openRound, long endedAt, LatchText text, long countDow
   }
 
   /** Whether the count has reached zero, but the round's completion is not yet written. */
-  boolean isDone() {
+  boolean needsCompletion() {
     return openRound > 0 && countDowns >= text.count();
   }
 
   /** The record to write when the open round completes. */
   LatchText endRecord() {
-    return new LatchText(openRound, firstUnbrokenRound(), text.count(), text.setter());
+    return new LatchText(openRound, firstConsecutiveRound(), text.count(), text.startedBy());
   }
 
-  private long firstUnbrokenRound() {
-    return text.from() == 0 ? round() : text.from();
+  private long firstConsecutiveRound() {
+    return text.earliestKnownRound() == 0 ? round() : text.earliestKnownRound();
   }
 
   LatchState state() {
@@ -67,6 +67,6 @@ record LatchSnapshot(long openRound, long endedAt, LatchText text, long countDow
       return LatchState.NONE;
     }
     long count = openRound == 0 ? 0 : Math.max(0, text.count() - countDowns);
-    return new LatchState(round(), firstUnbrokenRound(), count);
+    return new LatchState(round(), firstConsecutiveRound(), count);
   }
 }

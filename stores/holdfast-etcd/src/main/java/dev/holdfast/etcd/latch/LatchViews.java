@@ -55,7 +55,7 @@ public final class LatchViews {
     return cluster
         .rpcClient()
         .callWithRetry(
-            Rpcs.read(Op.inOrder(new KeyRange(cursor, all.end()), KEYS_PER_PAGE)), deadlineNanos)
+            Rpcs.read(Op.getRange(new KeyRange(cursor, all.end()), KEYS_PER_PAGE)), deadlineNanos)
         .thenCompose(response -> page(pattern, response.results().get(0)));
   }
 

@@ -37,16 +37,16 @@ final class LatchWatch implements Watches.Watcher {
   private final ResourceId latch;
   private final LatchKeys keys;
   private final Serial serial = new Serial();
-  private final Map<RequestId, Await> awaits = new LinkedHashMap<>();
+  private final Map<RequestId, Waiter> waiters = new LinkedHashMap<>();
   private @Nullable Watch watch;
 
   /** Identifies the reads that belong to the current watch. */
   private int generation;
 
-  private boolean ended;
+  private boolean closed;
 
   /** A waiter that saw the round open at {@code seenRevision}. */
-  record Await(
+  record Waiter(
       long session, SessionEventDispatcher events, RequestId id, long round, long seenRevision) {}
 
   LatchWatch(Cluster cluster, Latches latches, ResourceId latch) {
@@ -56,34 +56,34 @@ final class LatchWatch implements Watches.Watcher {
     this.keys = cluster.keys().latch(latch);
   }
 
-  void addWaiter(Await await) {
+  void addWaiter(Waiter waiter) {
     serial.run(
         () -> {
-          if (ended) {
-            latches.addWaiter(latch, await);
+          if (closed) {
+            latches.addWaiter(latch, waiter);
             return;
           }
-          if (!await.events().hasEnded()) {
-            awaits.put(await.id(), await);
+          if (!waiter.events().hasEnded()) {
+            waiters.put(waiter.id(), waiter);
           }
-          if (watch == null && !awaits.isEmpty()) {
+          if (watch == null && !waiters.isEmpty()) {
             watch = cluster.watches().watch(keys.watched(), this);
           }
-          endIfIdle();
+          closeIfIdle();
         });
   }
 
-  void removeWaiters(Predicate<Await> filter) {
+  void removeWaiters(Predicate<Waiter> filter) {
     serial.run(
         () -> {
-          awaits.values().removeIf(filter);
-          endIfIdle();
+          waiters.values().removeIf(filter);
+          closeIfIdle();
         });
   }
 
-  private void endIfIdle() {
-    if (!ended && awaits.isEmpty()) {
-      ended = true;
+  private void closeIfIdle() {
+    if (!closed && waiters.isEmpty()) {
+      closed = true;
       latches.remove(latch, this);
       if (watch != null) {
         watch.cancel();
@@ -106,7 +106,7 @@ final class LatchWatch implements Watches.Watcher {
   }
 
   private void read(int forGeneration) {
-    if (forGeneration != generation || ended) {
+    if (forGeneration != generation || closed) {
       return;
     }
     var unused =
@@ -131,7 +131,7 @@ final class LatchWatch implements Watches.Watcher {
   /** Reports rounds that reached zero. A deleted round is found by the next poll. */
   private void onRead(TxnResult response) {
     LatchSnapshot snapshot = LatchSnapshot.of(response.results(), 0);
-    if (snapshot.isDone()) {
+    if (snapshot.needsCompletion()) {
       cluster
           .runInBackground(
               () -> latches.completeRound(latch, snapshot, cluster.rpcClient().deadline()))
@@ -140,7 +140,7 @@ final class LatchWatch implements Watches.Watcher {
     }
     LatchState state = snapshot.state();
     notifyWaiters(
-        await -> state.standingOf(await.round()) == Standing.ENDED, LatchEnd.COUNTED_DOWN);
+        waiter -> state.standingOf(waiter.round()) == Standing.ENDED, LatchEnd.COUNTED_DOWN);
   }
 
   @Override
@@ -151,7 +151,7 @@ final class LatchWatch implements Watches.Watcher {
           events.stream().filter(event -> !event.deleted()).forEach(this::onWritten);
           events.stream().filter(Event::deleted).forEach(event -> onRecordDeleted(event.key()));
           events.stream().filter(Event::deleted).forEach(event -> onAwaitDeleted(event.key()));
-          endIfIdle();
+          closeIfIdle();
         });
   }
 
@@ -159,21 +159,21 @@ final class LatchWatch implements Watches.Watcher {
     KeyValue key = event.key();
     if (key.key().equals(keys.ended())) {
       long round = LatchText.parse(key.value()).round();
-      notifyWaiters(await -> await.round() == round, LatchEnd.COUNTED_DOWN);
+      notifyWaiters(waiter -> waiter.round() == round, LatchEnd.COUNTED_DOWN);
     } else if (isAwait(key)) {
-      forgetOlder(key, await -> await.session() != key.lease());
+      removeWaiterIfOutdated(key, waiter -> waiter.session() != key.lease());
     }
   }
 
   private void onRecordDeleted(KeyValue key) {
     if (key.key().equals(keys.record())) {
-      notifyWaiters(await -> await.round() < key.modRevision(), LatchEnd.DELETED);
+      notifyWaiters(waiter -> waiter.round() < key.modRevision(), LatchEnd.DELETED);
     }
   }
 
   private void onAwaitDeleted(KeyValue key) {
     if (isAwait(key)) {
-      forgetOlder(key, await -> true);
+      removeWaiterIfOutdated(key, waiter -> true);
     }
   }
 
@@ -182,19 +182,19 @@ final class LatchWatch implements Watches.Watcher {
   }
 
   /** Drops a waiter that was cancelled or moved to another session. */
-  private void forgetOlder(KeyValue key, Predicate<Await> filter) {
-    Await await = awaits.get(Keys.requestOf(keys.awaits(), key.key()));
-    if (await != null && await.seenRevision() < key.modRevision() && filter.test(await)) {
-      awaits.remove(await.id());
+  private void removeWaiterIfOutdated(KeyValue key, Predicate<Waiter> filter) {
+    Waiter waiter = waiters.get(Keys.requestOf(keys.awaits(), key.key()));
+    if (waiter != null && waiter.seenRevision() < key.modRevision() && filter.test(waiter)) {
+      waiters.remove(waiter.id());
     }
   }
 
-  private void notifyWaiters(Predicate<Await> filter, LatchEnd end) {
-    List<Await> matching = awaits.values().stream().filter(filter).toList();
-    for (Await await : matching) {
-      awaits.remove(await.id());
-      await.events().onLatchEnded(await.id(), await.round(), end);
+  private void notifyWaiters(Predicate<Waiter> filter, LatchEnd end) {
+    List<Waiter> matching = waiters.values().stream().filter(filter).toList();
+    for (Waiter waiter : matching) {
+      waiters.remove(waiter.id());
+      waiter.events().onLatchEnded(waiter.id(), waiter.round(), end);
     }
-    endIfIdle();
+    closeIfIdle();
   }
 }

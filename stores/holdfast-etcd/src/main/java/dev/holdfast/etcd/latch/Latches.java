@@ -1,7 +1,7 @@
 package dev.holdfast.etcd.latch;
 
 import dev.holdfast.etcd.connection.Cluster;
-import dev.holdfast.etcd.latch.LatchWatch.Await;
+import dev.holdfast.etcd.latch.LatchWatch.Waiter;
 import dev.holdfast.spi.RequestId;
 import dev.holdfast.spi.ResourceId;
 import java.util.Map;
@@ -27,7 +27,7 @@ public final class Latches {
   }
 
   /** Adds a waiter; idempotent. */
-  void addWaiter(ResourceId latch, Await await) {
+  void addWaiter(ResourceId latch, Waiter await) {
     watches.computeIfAbsent(latch, named -> new LatchWatch(cluster, this, named)).addWaiter(await);
   }
 

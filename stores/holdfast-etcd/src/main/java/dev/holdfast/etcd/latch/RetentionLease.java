@@ -13,7 +13,7 @@ final class RetentionLease {
   /** The minimum retention. */
   private static final Duration RETENTION = Duration.ofDays(1);
 
-  private record Granted(long lease, long untilNanos) {}
+  private record Granted(long lease, long usableUntilNanos) {}
 
   private final Cluster cluster;
   private final AtomicReference<@Nullable Granted> granted = new AtomicReference<>();
@@ -24,9 +24,9 @@ final class RetentionLease {
 
   /** A lease with at least a day left. */
   CompletableFuture<Long> lease(long deadlineNanos) {
-    Granted present = granted.get();
-    if (present != null && cluster.context().time().nanos() - present.untilNanos() < 0) {
-      return CompletableFuture.completedFuture(present.lease());
+    Granted cached = granted.get();
+    if (cached != null && cluster.context().time().nanos() - cached.usableUntilNanos() < 0) {
+      return CompletableFuture.completedFuture(cached.lease());
     }
     long lease = Rpcs.newLeaseId();
     Granted fresh = new Granted(lease, cluster.context().time().nanos() + RETENTION.toNanos());
@@ -42,10 +42,10 @@ final class RetentionLease {
   }
 
   /** Discards a lease that was revoked. */
-  void forget(long lease) {
-    Granted present = granted.get();
-    if (present != null && present.lease() == lease) {
-      granted.compareAndSet(present, null);
+  void invalidate(long lease) {
+    Granted cached = granted.get();
+    if (cached != null && cached.lease() == lease) {
+      granted.compareAndSet(cached, null);
     }
   }
 }

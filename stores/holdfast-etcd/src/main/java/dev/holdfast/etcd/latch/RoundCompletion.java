@@ -57,7 +57,7 @@ final class RoundCompletion {
                 return failedFuture(failure);
               }
               // The retention lease was revoked, not the session's.
-              retention.forget(lease);
+              retention.invalidate(lease);
               String message =
                   "lost the lease for the result of latch '" + latch.name() + "'; retry";
               return mayRetry

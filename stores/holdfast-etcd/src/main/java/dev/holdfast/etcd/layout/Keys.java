@@ -38,7 +38,7 @@ public final class Keys {
 
   private static final HexFormat HEX = HexFormat.of().withUpperCase();
 
-  private final boolean shared;
+  private final boolean concurrencyLayout;
   private final String sessions;
   private final String locks;
   private final String semaphores;
@@ -49,8 +49,8 @@ public final class Keys {
     this(false, prefix, prefix + "/session/", prefix + "/lock/");
   }
 
-  private Keys(boolean shared, String prefix, String sessions, String locks) {
-    this.shared = shared;
+  private Keys(boolean concurrencyLayout, String prefix, String sessions, String locks) {
+    this.concurrencyLayout = concurrencyLayout;
     this.sessions = sessions;
     this.locks = locks;
     this.semaphores = prefix + "/semaphore/";
@@ -58,13 +58,13 @@ public final class Keys {
   }
 
   /** Creates the shared layout under a prefix, which may be empty. */
-  public static Keys shared(String prefix) {
+  public static Keys concurrencyLayout(String prefix) {
     return new Keys(true, prefix, prefix + "hf:session:", prefix);
   }
 
   /** Whether other programs use the same keys. Their entries carry no Holdfast metadata. */
-  public boolean isShared() {
-    return shared;
+  public boolean isConcurrencyLayout() {
+    return concurrencyLayout;
   }
 
   /** The id of a session: its lease id, formatted as etcdctl does. */
@@ -140,12 +140,12 @@ public final class Keys {
    */
   public String request(ResourceId resource, long lease, int number) {
     return keyPrefix(resource)
-        + (shared ? Long.toHexString(lease) : sessionId(lease) + "." + number);
+        + (concurrencyLayout ? Long.toHexString(lease) : sessionId(lease) + "." + number);
   }
 
   /** Whether a key in a resource's range is a request, rather than unrelated data. */
   public boolean isRequest(KeyRange requests, KeyValue stored) {
-    return !shared
+    return !concurrencyLayout
         || (stored.lease() != 0
             && stored.key().equals(requests.first() + Long.toHexString(stored.lease())));
   }
@@ -161,13 +161,13 @@ public final class Keys {
   }
 
   private String keyPrefix(ResourceId resource) {
-    return shared
+    return concurrencyLayout
         ? locks + resource.name() + "/"
-        : requests(resource.kind()).first() + escaped(resource.name()) + "/";
+        : requests(resource.kind()).first() + escape(resource.name()) + "/";
   }
 
   /** Escapes a name for use in keys. */
-  static String escaped(String name) {
+  static String escape(String name) {
     StringBuilder text = new StringBuilder(name.length() + 8);
     for (byte b : name.getBytes(StandardCharsets.UTF_8)) {
       if (b <= ' ' || b > '~' || b == '/' || b == '%') {

@@ -55,12 +55,12 @@ public record QueueLayout(Keys keys, ResourceId resource, KeyRange range) {
 
   /** Appends the read of a short queue. It is unsorted, since sorting makes etcd read all keys. */
   public List<Op> limitedRead(Op... before) {
-    return append(Op.inOrder(range, READ_LIMIT), before);
+    return append(Op.getRange(range, READ_LIMIT), before);
   }
 
   /** Appends the read of the whole queue. */
   public List<Op> fullRead(Op... before) {
-    return append(Op.inOrder(range, 0), before);
+    return append(Op.getRange(range, 0), before);
   }
 
   private static List<Op> append(Op entries, Op... before) {
@@ -72,7 +72,7 @@ public record QueueLayout(Keys keys, ResourceId resource, KeyRange range) {
 
   /** Finds any one entry, skipping the permits key. If there is an entry, there is a holder. */
   public Op anyEntry() {
-    return Op.any(new KeyRange(range.first() + '!', range.end()));
+    return Op.getAny(new KeyRange(range.first() + '!', range.end()));
   }
 
   /** Decodes the result of {@link #limitedRead} or {@link #fullRead}, which starts at an index. */
@@ -119,11 +119,11 @@ public record QueueLayout(Keys keys, ResourceId resource, KeyRange range) {
   }
 
   /** The reads that check whether entries exist. */
-  public static List<Op> lookUp(List<QueueEntry> entries) {
+  public static List<Op> existenceChecks(List<QueueEntry> entries) {
     return entries.stream().map(entry -> Op.getMetadata(entry.key())).toList();
   }
 
-  /** The entries that {@link #lookUp} did not find. */
+  /** The entries that {@link #existenceChecks} did not find. */
   public static List<QueueEntry> missing(List<QueueEntry> entries, List<OpResult> found) {
     return IntStream.range(0, entries.size())
         .filter(i -> !found.get(i).isCreatedAt(entries.get(i).sequence()))

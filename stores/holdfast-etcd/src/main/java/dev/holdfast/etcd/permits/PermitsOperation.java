@@ -50,9 +50,9 @@ public final class PermitsOperation {
   }
 
   private CompletableFuture<PermitsAnswer> apply(PermitsWrite write, int attemptsLeft) {
-    Optional<PermitsAnswer> known = write.update.answerWithoutWrite();
-    if (known.isPresent()) {
-      return completedFuture(known.get());
+    Optional<PermitsAnswer> resultWithoutWrite = write.update.answerWithoutWrite();
+    if (resultWithoutWrite.isPresent()) {
+      return completedFuture(resultWithoutWrite.get());
     }
     var changed = new PermitsAnswer(PermitsAnswer.Outcome.CHANGED, write.update.permits());
     return write
@@ -65,7 +65,7 @@ public final class PermitsOperation {
                   case CONFLICT ->
                       mayRetry(attemptsLeft)
                           ? attempt(attemptsLeft - 1)
-                          : failedFuture(store.contended(change.semaphore()));
+                          : failedFuture(store.tooManyConflicts(change.semaphore()));
                 });
   }
 

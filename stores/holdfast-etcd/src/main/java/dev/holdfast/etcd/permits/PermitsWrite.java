@@ -26,7 +26,7 @@ import java.util.function.Function;
  * stay. Range comparisons do not see deletions, so a reduction compares each holder. If they do not
  * fit into one transaction, it writes the number and reads the queue atomically, and then records
  * the holders at that revision. In between, a promoted waiter may appear to wait, which is safe
- * because no request overtakes it and {@link PermitsText#unsettled} protects its entry.
+ * because no request overtakes it and {@link PermitsText#uncertainUpTo} protects its entry.
  */
 final class PermitsWrite {
 
@@ -39,7 +39,7 @@ final class PermitsWrite {
   }
 
   /** Waiters that one transaction removes, if the server allows as many. */
-  private static final int BATCH = 100;
+  private static final int REMOVALS_PER_TXN_MAX = 100;
 
   private final Cluster cluster;
   private final PermitsChange change;
@@ -48,7 +48,7 @@ final class PermitsWrite {
   private final long revision;
   private final QueueSnapshot queue;
   final PermitsUpdate update;
-  private final List<Compare> unchanged;
+  private final List<Compare> unchangedConditions;
   private final boolean deletes;
 
   /** Starts from the response of {@link EtcdEntryStore#readWithSession}. */
@@ -62,9 +62,10 @@ final class PermitsWrite {
     this.queue = layout.snapshot(seen.results(), 1);
     this.update = new PermitsUpdate(change, queue);
     this.deletes = change.action() == Action.DELETE;
-    this.unchanged =
+    this.unchangedConditions =
         List.of(
-            Compare.writtenAt(cluster.keys().session(session), seen.results().get(0).modRevision()),
+            Compare.modifiedAt(
+                cluster.keys().session(session), seen.results().get(0).modRevision()),
             Compare.unchangedSince(layout.range(), revision),
             queue.permits().isPresent()
                 ? Compare.present(layout.permitsKey())
@@ -72,7 +73,7 @@ final class PermitsWrite {
   }
 
   CompletableFuture<Result> run() {
-    List<Compare> conditions = new ArrayList<>(unchanged);
+    List<Compare> conditions = new ArrayList<>(unchangedConditions);
     if (update.permits() < queue.capacity() && !queue.waiters().isEmpty()) {
       queue.holders().forEach(holder -> conditions.add(exists(holder)));
     }
@@ -80,27 +81,28 @@ final class PermitsWrite {
         .rpcClient()
         .txnLimit()
         .runWithinLimit(
-            limit -> conditions.size() <= limit ? inOneStep(conditions, limit) : inTwoSteps());
+            limit ->
+                conditions.size() <= limit ? writeInOneStep(conditions, limit) : writeInTwoSteps());
   }
 
-  private CompletableFuture<Result> inOneStep(List<Compare> conditions, int limit) {
+  private CompletableFuture<Result> writeInOneStep(List<Compare> conditions, int limit) {
     List<QueueEntry> refused = update.refused();
-    int batch = batch(refused, limit);
-    boolean removesKey = deletes && batch == queue.waiters().size();
+    int batchSize = batchSize(refused, limit);
+    boolean removesKey = deletes && batchSize == queue.waiters().size();
     List<Op> ops = new ArrayList<>();
-    ops.add(removesKey ? Op.delete(layout.permitsKey()) : put(update.after()));
-    refused.subList(0, batch).forEach(waiter -> ops.add(Op.delete(waiter.key())));
+    ops.add(removesKey ? Op.delete(layout.permitsKey()) : put(update.newValue()));
+    refused.subList(0, batchSize).forEach(waiter -> ops.add(Op.delete(waiter.key())));
     return commit(
         conditions,
         ops,
         deletes && !removesKey,
-        response -> remove(refused.subList(batch, refused.size()), response.revision()));
+        response -> removeWaiters(refused.subList(batchSize, refused.size()), response.revision()));
   }
 
-  private CompletableFuture<Result> inTwoSteps() {
+  private CompletableFuture<Result> writeInTwoSteps() {
     List<Op> ops = new ArrayList<>(layout.fullRead());
-    ops.add(put(update.after().unsettledUpTo(revision)));
-    return commit(unchanged, ops, deletes, this::settle);
+    ops.add(put(update.newValue().withUncertainUpTo(revision)));
+    return commit(unchangedConditions, ops, deletes, this::recordHolders);
   }
 
   private CompletableFuture<Result> commit(
@@ -121,16 +123,17 @@ final class PermitsWrite {
   }
 
   /** If another change comes first, refused waiters remove themselves at their next check. */
-  private CompletableFuture<Void> settle(TxnResult first) {
+  private CompletableFuture<Void> recordHolders(TxnResult first) {
     PermitsUpdate exact = new PermitsUpdate(change, layout.snapshot(first.results(), 0));
-    return applyIfUnchanged(first.revision(), List.of(put(exact.after())))
+    return applyIfUnchanged(first.revision(), List.of(put(exact.newValue())))
         .thenCompose(
             response ->
-                remove(response.succeeded() ? exact.refused() : List.of(), response.revision()));
+                removeWaiters(
+                    response.succeeded() ? exact.refused() : List.of(), response.revision()));
   }
 
   /** Each is compared separately: it may have left, and a newer request may have its key. */
-  private CompletableFuture<Void> remove(List<QueueEntry> waiters, long written) {
+  private CompletableFuture<Void> removeWaiters(List<QueueEntry> waiters, long permitsRevision) {
     if (waiters.isEmpty()) {
       return CompletableFuture.completedFuture(null);
     }
@@ -139,20 +142,23 @@ final class PermitsWrite {
         .txnLimit()
         .runWithinLimit(
             limit -> {
-              int batch = batch(waiters, limit);
+              int batchSize = batchSize(waiters, limit);
               List<Op> deletions =
                   waiters.stream()
-                      .limit(batch)
+                      .limit(batchSize)
                       .map(waiter -> Op.onlyIf(exists(waiter), Op.delete(waiter.key())))
                       .toList();
-              return applyIfUnchanged(written, deletions)
-                  .thenCompose(response -> remove(waiters.subList(batch, waiters.size()), written));
+              return applyIfUnchanged(permitsRevision, deletions)
+                  .thenCompose(
+                      response ->
+                          removeWaiters(
+                              waiters.subList(batchSize, waiters.size()), permitsRevision));
             });
   }
 
   /** Applies operations unless the permits were changed again. */
-  private CompletableFuture<TxnResult> applyIfUnchanged(long written, List<Op> ops) {
-    List<Compare> conditions = List.of(Compare.writtenAt(layout.permitsKey(), written));
+  private CompletableFuture<TxnResult> applyIfUnchanged(long permitsRevision, List<Op> ops) {
+    List<Compare> conditions = List.of(Compare.modifiedAt(layout.permitsKey(), permitsRevision));
     return cluster.rpcClient().callWithRetry(Rpcs.txn(conditions, ops, List.of()), deadlineNanos);
   }
 
@@ -161,8 +167,8 @@ final class PermitsWrite {
   }
 
   /** Leaves room for the permits key, or for one level of nesting. */
-  private static int batch(List<QueueEntry> waiters, int limit) {
-    return Math.min(waiters.size(), Math.min(BATCH, limit - 1));
+  private static int batchSize(List<QueueEntry> waiters, int limit) {
+    return Math.min(waiters.size(), Math.min(REMOVALS_PER_TXN_MAX, limit - 1));
   }
 
   private static Compare exists(QueueEntry entry) {

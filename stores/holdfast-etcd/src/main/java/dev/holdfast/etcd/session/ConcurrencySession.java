@@ -135,7 +135,8 @@ final class ConcurrencySession implements EntrySession, ExclusiveOnlySession {
     // The engine sets the lease time when it receives the grant.
     Request next = state.queue.values().iterator().next().withoutLeaseTime();
     runSequentially(
-            resource, same -> same.isFirst(next.id()) ? acquire(same, next) : refusedAnswer())
+            resource,
+            lockQueue -> lockQueue.isFirst(next.id()) ? acquire(lockQueue, next) : refusedAnswer())
         .whenComplete((answer, failure) -> report(next, answer, failure));
   }
 
@@ -196,7 +197,7 @@ final class ConcurrencySession implements EntrySession, ExclusiveOnlySession {
 
   @Override
   public StoreRefusedException unsupported(String feature, String lockName) {
-    return cluster.errors().notInLayout(feature, lockName);
+    return cluster.errors().unsupportedByLayout(feature, lockName);
   }
 
   @Override

@@ -59,7 +59,7 @@ import org.jspecify.annotations.Nullable;
 /** A session in etcd: a lease and the keys attached to it. Thread-safe. */
 final class EtcdSession extends OrderedSession implements EntrySession {
   private static final Logger LOGGER = System.getLogger(EtcdSession.class.getName());
-  private static final int RENEWALS_PER_TTL = 6;
+  private static final int RENEWAL_TIMEOUTS_PER_TTL = 6;
 
   private final Cluster cluster;
   private final RpcClient rpcClient;
@@ -121,11 +121,12 @@ final class EtcdSession extends OrderedSession implements EntrySession {
   }
 
   private CompletionStage<RenewAnswer> keepAlive(List<Known> held) {
-    Duration limit = Collections.min(List.of(ttl.dividedBy(RENEWALS_PER_TTL), rpcClient.timeout()));
+    Duration timeout =
+        Collections.min(List.of(ttl.dividedBy(RENEWAL_TIMEOUTS_PER_TTL), rpcClient.timeout()));
     long validUntilNanos = cluster.context().time().nanos() + ttl.toNanos();
-    CompletableFuture<Void> checked = checkHeld(held, granted -> findMissing(granted, limit));
+    CompletableFuture<Void> checked = checkHeld(held, granted -> findMissing(granted, timeout));
     return new KeepAlive(cluster, lease())
-        .renewAndGetSeconds(limit)
+        .renewAndGetSeconds(timeout)
         .thenCombine(checked, (seconds, done) -> seconds)
         .thenCompose(
             seconds -> {
@@ -134,20 +135,21 @@ final class EtcdSession extends OrderedSession implements EntrySession {
               }
               revocations().redeliver();
               return Futures.forEach(
-                  holds.values(), hold -> hold.onSessionRenewed(validUntilNanos, limit));
+                  holds.values(), hold -> hold.onSessionRenewed(validUntilNanos, timeout));
             })
-        .thenApply(covered -> RenewAnswer.RENEWED);
+        .thenApply(extended -> RenewAnswer.RENEWED);
   }
 
   /** A failure does not fail the renewal; the next one checks again. */
-  private CompletableFuture<List<QueueEntry>> findMissing(List<QueueEntry> held, Duration limit) {
+  private CompletableFuture<List<QueueEntry>> findMissing(List<QueueEntry> held, Duration timeout) {
     return rpcClient
         .txnLimit()
-        .read(QueueLayout.lookUp(held), rpc -> rpcClient.callRoundRobin(rpc, limit))
+        .read(QueueLayout.existenceChecks(held), rpc -> rpcClient.callRoundRobin(rpc, timeout))
         .thenApply(found -> QueueLayout.missing(held, found))
         .exceptionally(
             failure -> {
-              if (cluster.errors().of(failure, "") instanceof StoreRefusedException refused) {
+              if (cluster.errors().translate(failure, "")
+                  instanceof StoreRefusedException refused) {
                 LOGGER.log(
                     Logger.Level.WARNING,
                     "Cannot check whether held locks were deleted: {0}",
@@ -166,7 +168,7 @@ final class EtcdSession extends OrderedSession implements EntrySession {
         List.of(new RequestAnswer.Gone()),
         () ->
             releases
-                .done(locks::contains)
+                .whenCompleted(locks::contains)
                 .thenCompose(
                     done -> new BatchAcquire(cluster, this, entries, requests, allOrNone).run()));
   }
@@ -215,13 +217,13 @@ final class EtcdSession extends OrderedSession implements EntrySession {
   }
 
   private CompletableFuture<ReleaseAnswer> deleteUnfenced(ResourceId resource, QueueEntry entry) {
-    Op anyOther = new QueueLayout(cluster.keys(), resource).anyEntry();
+    Op readAnyEntry = new QueueLayout(cluster.keys(), resource).anyEntry();
     return rpcClient
         .callOnce(
             Rpcs.txn(
                 List.of(Compare.createdAt(entry.key(), entry.sequence())),
-                List.of(Op.delete(entry.key()), anyOther),
-                List.of(Op.getMetadata(cluster.keys().session(lease())), anyOther)),
+                List.of(Op.delete(entry.key()), readAnyEntry),
+                List.of(Op.getMetadata(cluster.keys().session(lease())), readAnyEntry)),
             rpcClient.deadline())
         .thenApply(
             response -> {
@@ -229,7 +231,7 @@ final class EtcdSession extends OrderedSession implements EntrySession {
                 SessionEpoch.requireAlive(response.results().get(0));
               }
               forget(entry.id());
-              entries.finished(entry.id());
+              entries.discardLocalState(entry.id());
               return new ReleaseAnswer(
                   response.succeeded() ? Outcome.RELEASED : Outcome.NOT_HOLDING,
                   !response.results().get(1).keys().isEmpty());
@@ -258,7 +260,7 @@ final class EtcdSession extends OrderedSession implements EntrySession {
         entry ->
             holds
                 .computeIfAbsent(
-                    id, same -> new MinimumHold(cluster, this, entries, resource, entry))
+                    id, key -> new MinimumHold(cluster, this, entries, resource, entry))
                 .set(minimum));
   }
 
@@ -306,7 +308,7 @@ final class EtcdSession extends OrderedSession implements EntrySession {
 
   /** A lease that still carries a minimum hold is left to expire. */
   private CompletableFuture<Void> revokeUnlessNeeded() {
-    return holds.values().stream().anyMatch(MinimumHold::needsSession)
+    return holds.values().stream().anyMatch(MinimumHold::needsSessionLease)
         ? completedFuture(null)
         : cluster.call(Rpcs.revoke(lease())).thenAccept(revoked -> {});
   }
@@ -331,6 +333,6 @@ final class EtcdSession extends OrderedSession implements EntrySession {
   protected RuntimeException translate(Throwable failure, String lockName) {
     return CallFailedException.isLeaseNotFound(failure)
         ? new SessionGoneException()
-        : cluster.errors().of(failure, lockName);
+        : cluster.errors().translate(failure, lockName);
   }
 }

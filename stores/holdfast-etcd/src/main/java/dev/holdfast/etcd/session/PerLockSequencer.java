@@ -58,7 +58,7 @@ final class PerLockSequencer {
                 var unused =
                     running.whenComplete(
                         (value, failure) -> serial.run(() -> onCallCompleted(lock, state)));
-                Futures.pass(() -> running, result);
+                Futures.forward(() -> running, result);
               });
           runNext(lock, state);
         });

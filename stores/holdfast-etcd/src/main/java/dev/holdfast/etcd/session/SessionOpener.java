@@ -78,7 +78,9 @@ public final class SessionOpener {
               var entries = new EtcdEntryStore(cluster, lease, epoch);
               var session = new EtcdSession(cluster, entries, latches, releases, ttl, listener);
               session.startWatching();
-              return cluster.keys().isShared() ? new ConcurrencySession(cluster, session) : session;
+              return cluster.keys().isConcurrencyLayout()
+                  ? new ConcurrencySession(cluster, session)
+                  : session;
             });
   }
 }

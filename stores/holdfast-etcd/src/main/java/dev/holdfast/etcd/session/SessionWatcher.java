@@ -31,7 +31,7 @@ final class SessionWatcher implements Watches.Watcher {
   @Override
   public void onStarted(long revision) {
     cluster
-        .call(Rpcs.read(Op.getMetadata(sessionKey), Op.inOrder(revocations, 0)))
+        .call(Rpcs.read(Op.getMetadata(sessionKey), Op.getRange(revocations, 0)))
         .thenAccept(
             response -> {
               if (response.results().get(0).keys().isEmpty()) {
@@ -49,7 +49,7 @@ final class SessionWatcher implements Watches.Watcher {
       if (event.deleted() && event.key().key().equals(sessionKey)) {
         session.expire();
       } else if (!event.deleted() && event.key().key().equals(waiterNoticeKey)) {
-        session.othersWait(new RequestId(event.key().value()));
+        session.reportContention(new RequestId(event.key().value()));
       } else if (event.key().key().startsWith(revocations.first())) {
         if (event.deleted()) {
           session.revocations().onDeleted(requestOf(event.key()), event.key().modRevision());
@@ -70,6 +70,6 @@ final class SessionWatcher implements Watches.Watcher {
 
   @Override
   public void onInterrupted() {
-    session.othersMayWait();
+    session.reportPossibleContention();
   }
 }

@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class PredecessorWatch {
   /** After a longer wait, a local read would soon need a second one to confirm the grant. */
-  private static final long LOCAL_READ_NANOS = Duration.ofMillis(80).toNanos();
+  private static final long SERIALIZABLE_READ_MAX_WAIT_NANOS = Duration.ofMillis(80).toNanos();
 
   /** A waiter, and the queue's revision when it was last read. */
   private record Waiter(QueueEntry entry, Observer observer, long revision, long sinceNanos) {}
@@ -38,7 +38,7 @@ final class PredecessorWatch {
   private final Consumer<QueueEntry> fallback;
   private @Nullable Waiter waiter;
   private @Nullable KeyWatch watch;
-  private boolean reading;
+  private boolean readInFlight;
 
   /** The fallback takes over a waiter that this class can no longer serve. */
   PredecessorWatch(
@@ -55,10 +55,11 @@ final class PredecessorWatch {
       return;
     }
     observer.onQueue(seen, false);
-    follow(new Waiter(entry, observer, seen.revision(), cluster.context().time().nanos()), seen);
+    watchPredecessor(
+        new Waiter(entry, observer, seen.revision(), cluster.context().time().nanos()), seen);
   }
 
-  private void follow(Waiter next, QueueSnapshot queue) {
+  private void watchPredecessor(Waiter next, QueueSnapshot queue) {
     int position = queue.position(next.entry().id());
     List<QueueEntry> ahead =
         position > 1 ? queue.waiters().subList(0, position - 1) : queue.holders();
@@ -76,44 +77,52 @@ final class PredecessorWatch {
     readIfChanged(true);
   }
 
-  private void readIfChanged(boolean mayBeLocal) {
+  private void readIfChanged(boolean allowSerializable) {
     Waiter current = waiter;
-    if (reading || current == null || watch == null || watch.changedAt <= current.revision()) {
+    if (readInFlight
+        || current == null
+        || watch == null
+        || watch.changedRevision <= current.revision()) {
       return;
     }
-    reading = true;
-    long changedAt = watch.changedAt;
+    readInFlight = true;
+    long changedRevision = watch.changedRevision;
     // A local read does not wait for the consensus of other clients' writes.
-    boolean local =
-        mayBeLocal && cluster.context().time().nanos() - current.sinceNanos() < LOCAL_READ_NANOS;
+    boolean serializable =
+        allowSerializable
+            && cluster.context().time().nanos() - current.sinceNanos()
+                < SERIALIZABLE_READ_MAX_WAIT_NANOS;
     Op read =
-        local
-            ? Op.local(layout.range(), QueueLayout.READ_LIMIT)
-            : Op.inOrder(layout.range(), QueueLayout.READ_LIMIT);
+        serializable
+            ? Op.serializableRead(layout.range(), QueueLayout.READ_LIMIT)
+            : Op.getRange(layout.range(), QueueLayout.READ_LIMIT);
     var unused =
         cluster
             .runInBackground(() -> cluster.call(Rpcs.read(read)))
             .whenComplete(
                 (response, failure) ->
-                    serial.run(() -> onRead(current, response, changedAt, local)));
+                    serial.run(() -> onRead(current, response, changedRevision, serializable)));
   }
 
-  private void onRead(Waiter reader, @Nullable TxnResult response, long changedAt, boolean local) {
-    reading = false;
-    if (!reader.equals(waiter) || (local && response != null && response.revision() < changedAt)) {
+  private void onRead(
+      Waiter readFor, @Nullable TxnResult response, long changedRevision, boolean serializable) {
+    readInFlight = false;
+    if (!readFor.equals(waiter)
+        || (serializable && response != null && response.revision() < changedRevision)) {
       readIfChanged(false);
       return;
     }
     waiter = null;
-    if (response == null || response.revision() < changedAt) {
-      fallback.accept(reader.entry());
+    if (response == null || response.revision() < changedRevision) {
+      fallback.accept(readFor.entry());
       return;
     }
     QueueSnapshot queue = layout.snapshot(response.results(), 0);
-    reader.observer().onQueue(queue, !local);
-    if (!queue.holds(reader.entry().id())) {
-      follow(
-          new Waiter(reader.entry(), reader.observer(), response.revision(), reader.sinceNanos()),
+    readFor.observer().onQueue(queue, !serializable);
+    if (!queue.holds(readFor.entry().id())) {
+      watchPredecessor(
+          new Waiter(
+              readFor.entry(), readFor.observer(), response.revision(), readFor.sinceNanos()),
           queue);
     }
   }
@@ -140,7 +149,7 @@ final class PredecessorWatch {
     private final Watches.Watch handle;
 
     // The last revision at which the key may have changed.
-    private long changedAt;
+    private long changedRevision;
 
     KeyWatch(String key) {
       this.key = key;
@@ -164,7 +173,7 @@ final class PredecessorWatch {
     private void onChanged(long revision) {
       serial.run(
           () -> {
-            changedAt = Math.max(changedAt, revision);
+            changedRevision = Math.max(changedRevision, revision);
             readIfChanged(true);
           });
     }

@@ -22,7 +22,7 @@ final class QueueMirror {
   private final Map<String, QueueEntry> entries = new HashMap<>();
 
   /** The entries by create revision. */
-  private final TreeMap<Long, QueueEntry> inOrder = new TreeMap<>();
+  private final TreeMap<Long, QueueEntry> entriesByCreateRevision = new TreeMap<>();
 
   private Optional<PermitsText> permits = Optional.empty();
   private long revision;
@@ -37,7 +37,7 @@ final class QueueMirror {
   /** Replaces the content with the result of a read. */
   void load(long readRevision, List<KeyValue> stored) {
     entries.clear();
-    inOrder.clear();
+    entriesByCreateRevision.clear();
     permits = Optional.empty();
     stored.forEach(this::write);
     revision = readRevision;
@@ -68,7 +68,7 @@ final class QueueMirror {
     delete(stored.key());
     QueueEntry entry = layout.entry(stored);
     entries.put(entry.key(), entry);
-    inOrder.put(entry.sequence(), entry);
+    entriesByCreateRevision.put(entry.sequence(), entry);
   }
 
   private Optional<QueueEntry> delete(String key) {
@@ -78,14 +78,14 @@ final class QueueMirror {
     }
     QueueEntry deleted = entries.remove(key);
     if (deleted != null) {
-      inOrder.remove(deleted.sequence());
+      entriesByCreateRevision.remove(deleted.sequence());
     }
     return Optional.ofNullable(deleted);
   }
 
   /** Whether an entry that was created at a revision has been deleted since. */
-  boolean wasDeleted(String key, long created) {
-    return revision >= created && !contains(key, created);
+  boolean wasDeleted(String key, long createRevision) {
+    return revision >= createRevision && !contains(key, createRevision);
   }
 
   int size() {
@@ -98,13 +98,13 @@ final class QueueMirror {
   }
 
   /** Whether the key still belongs to the entry created at this revision. */
-  boolean contains(String key, long created) {
+  boolean contains(String key, long createRevision) {
     QueueEntry entry = entries.get(key);
-    return entry != null && entry.sequence() == created;
+    return entry != null && entry.sequence() == createRevision;
   }
 
   /** The holders and the first waiters. */
   QueueSnapshot front() {
-    return QueueSnapshot.front(layout.resource(), permits, inOrder.values());
+    return QueueSnapshot.prefix(layout.resource(), permits, entriesByCreateRevision.values());
   }
 }

@@ -34,7 +34,7 @@ final class QueueWatch implements Watches.Watcher {
   private final Serial serial;
   private final Map<RequestId, QueueEntry> waiters = new HashMap<>();
   private final QueueMirror mirror;
-  private final List<Event> buffered = new ArrayList<>();
+  private final List<Event> bufferedEvents = new ArrayList<>();
   private final WatchStallDetector stallDetector;
   private final PredecessorWatch predecessor;
   private Observer observer;
@@ -42,18 +42,18 @@ final class QueueWatch implements Watches.Watcher {
   private boolean loaded;
 
   // Whether there was a new waiter since the last sweep, and one that needed the mirror.
-  private boolean used;
-  private boolean mirrorUsed;
+  private boolean usedSinceSweep;
+  private boolean mirrorUsedSinceSweep;
 
   // Identifies the read that may load the mirror.
   private int generation;
   // The last generation for which the watch has started.
   private int requestedGeneration;
-  private boolean reading;
+  private boolean readInFlight;
   private int failures;
 
   // Used by any thread; a stale value only changes the size of a read.
-  private volatile boolean isLong;
+  private volatile boolean isLongQueue;
 
   QueueWatch(Cluster cluster, QueueLayout layout, Serial serial, Observer observer) {
     this.cluster = cluster;
@@ -68,9 +68,9 @@ final class QueueWatch implements Watches.Watcher {
 
   void add(QueueEntry waiter, QueueSnapshot seen, Observer current) {
     observer = current;
-    used = true;
+    usedSinceSweep = true;
     // In the shared layout the first waiter may be another program, which enforces no lease time.
-    if (isIdle() && !layout.isSemaphore() && !layout.keys().isShared()) {
+    if (isIdle() && !layout.isSemaphore() && !layout.keys().isConcurrencyLayout()) {
       predecessor.add(waiter, seen, current);
     } else {
       addToMirror(waiter);
@@ -78,7 +78,7 @@ final class QueueWatch implements Watches.Watcher {
   }
 
   private void addToMirror(QueueEntry waiter) {
-    mirrorUsed = true;
+    mirrorUsedSinceSweep = true;
     waiters.put(waiter.id(), waiter);
     if (watch == null) {
       watch = cluster.watches().watch(layout.range(), this);
@@ -98,24 +98,24 @@ final class QueueWatch implements Watches.Watcher {
     return waiters.isEmpty();
   }
 
-  boolean isLong() {
-    return isLong;
+  boolean isLongQueue() {
+    return isLongQueue;
   }
 
   /** Ends the watches that were not used since the last sweep; true if none remains. */
-  boolean sweep() {
-    if (watch != null && !mirrorUsed && isIdle()) {
+  boolean cancelUnusedWatches() {
+    if (watch != null && !mirrorUsedSinceSweep && isIdle()) {
       invalidate();
       watch.cancel();
       watch = null;
-      isLong = false;
+      isLongQueue = false;
     }
-    boolean finished = watch == null && !used && predecessor.isIdle();
+    boolean finished = watch == null && !usedSinceSweep && predecessor.isIdle();
     if (finished) {
       predecessor.close();
     }
-    used = false;
-    mirrorUsed = false;
+    usedSinceSweep = false;
+    mirrorUsedSinceSweep = false;
     return finished;
   }
 
@@ -126,7 +126,7 @@ final class QueueWatch implements Watches.Watcher {
 
   @Override
   public void onInterrupted() {
-    isLong = false;
+    isLongQueue = false;
     serial.run(this::invalidate);
   }
 
@@ -134,7 +134,7 @@ final class QueueWatch implements Watches.Watcher {
   public void onEvents(long revision, List<Event> events) {
     serial.run(
         () -> {
-          buffered.addAll(events);
+          bufferedEvents.addAll(events);
           if (loaded) {
             report(applyBuffered());
           }
@@ -143,15 +143,15 @@ final class QueueWatch implements Watches.Watcher {
 
   private List<QueueEntry> applyBuffered() {
     List<QueueEntry> deleted = new ArrayList<>();
-    buffered.forEach(event -> mirror.apply(event).ifPresent(deleted::add));
-    buffered.clear();
+    bufferedEvents.forEach(event -> mirror.apply(event).ifPresent(deleted::add));
+    bufferedEvents.clear();
     return deleted;
   }
 
   private void invalidate() {
     generation++;
     loaded = false;
-    buffered.clear();
+    bufferedEvents.clear();
   }
 
   private void reload() {
@@ -162,27 +162,29 @@ final class QueueWatch implements Watches.Watcher {
   /** Keeps one read in flight, however often the watch restarts while that read is queued. */
   private void read() {
     requestedGeneration = generation;
-    if (!reading && watch != null) {
-      reading = true;
+    if (!readInFlight && watch != null) {
+      readInFlight = true;
       int forGeneration = generation;
-      int failed = failures;
+      int failedReads = failures;
       var unused =
           cluster
-              .runInBackground(() -> readAll(failed))
+              .runInBackground(() -> readAll(failedReads))
               .whenComplete((response, failure) -> serial.run(() -> load(forGeneration, response)));
     }
   }
 
   /** On a slow link, a long queue may need more than the timeout of a call. Runs on any thread. */
-  private CompletableFuture<TxnResult> readAll(int failed) {
+  private CompletableFuture<TxnResult> readAll(int failedReads) {
     Rpc<TxnResult> read = Rpcs.read(layout.fullRead());
-    Duration limit =
-        cluster.rpcClient().timeout().multipliedBy(1L << Math.min(failed, DOUBLINGS_MAX));
-    return failed == 0 ? cluster.call(read) : cluster.rpcClient().callWithTimeout(read, limit);
+    Duration timeout =
+        cluster.rpcClient().timeout().multipliedBy(1L << Math.min(failedReads, DOUBLINGS_MAX));
+    return failedReads == 0
+        ? cluster.call(read)
+        : cluster.rpcClient().callWithTimeout(read, timeout);
   }
 
   private void readIfRequested() {
-    reading = false;
+    readInFlight = false;
     if (requestedGeneration == generation) {
       read();
     }
@@ -195,7 +197,7 @@ final class QueueWatch implements Watches.Watcher {
     } else if (forGeneration != generation) {
       readIfRequested();
     } else {
-      reading = false;
+      readInFlight = false;
       mirror.load(response.revision(), response.results().get(0).keys());
       applyBuffered();
       loaded = true;
@@ -204,7 +206,7 @@ final class QueueWatch implements Watches.Watcher {
   }
 
   private void report(List<QueueEntry> possiblyDeleted) {
-    isLong = mirror.size() > QueueLayout.READ_LIMIT;
+    isLongQueue = mirror.size() > QueueLayout.READ_LIMIT;
     if (isIdle()) {
       return;
     }

@@ -18,7 +18,7 @@ import java.util.concurrent.ConcurrentHashMap;
  * it. Thread-safe: state changes only on the serial executor.
  */
 public final class QueueWatches {
-  private static final long SWEEP_NANOS = Duration.ofSeconds(5).toNanos();
+  private static final long SWEEP_INTERVAL_NANOS = Duration.ofSeconds(5).toNanos();
 
   private final Cluster cluster;
   private final Serial serial = new Serial();
@@ -51,20 +51,20 @@ public final class QueueWatches {
   }
 
   /** Whether a queue is known to be too long to read with each poll. */
-  public boolean isLong(ResourceId resource) {
+  public boolean isLongQueue(ResourceId resource) {
     QueueWatch watch = watches.get(resource);
-    return watch != null && watch.isLong();
+    return watch != null && watch.isLongQueue();
   }
 
   private void closeWhenIdle(ResourceId resource, QueueWatch watch) {
     Runnable check =
         () -> {
-          if (watch.sweep()) {
+          if (watch.cancelUnusedWatches()) {
             watches.remove(resource);
           } else {
             closeWhenIdle(resource, watch);
           }
         };
-    cluster.schedule(() -> serial.run(check), SWEEP_NANOS);
+    cluster.schedule(() -> serial.run(check), SWEEP_INTERVAL_NANOS);
   }
 }

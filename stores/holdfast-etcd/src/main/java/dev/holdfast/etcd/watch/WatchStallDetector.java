@@ -18,9 +18,9 @@ import java.util.function.BooleanSupplier;
 final class WatchStallDetector {
 
   /** The interval, which is jittered up to twice this value. */
-  private static final long LIMIT_NANOS = Duration.ofSeconds(5).toNanos();
+  private static final long CHECK_INTERVAL_NANOS = Duration.ofSeconds(5).toNanos();
 
-  private static final int PROBE_LIMIT = 100;
+  private static final int PROBED_HOLDERS_MAX = 100;
 
   private final Cluster cluster;
   private final Serial serial;
@@ -51,7 +51,7 @@ final class WatchStallDetector {
     }
     scheduled = true;
     long revision = mirror.revision();
-    long nanos = LIMIT_NANOS + (long) (random.nextDouble() * LIMIT_NANOS);
+    long nanos = CHECK_INTERVAL_NANOS + (long) (random.nextDouble() * CHECK_INTERVAL_NANOS);
     cluster.schedule(() -> serial.run(() -> check(revision)), nanos);
   }
 
@@ -65,7 +65,7 @@ final class WatchStallDetector {
     if (mirror.revision() != revision || holders.isEmpty() || probing) {
       return;
     }
-    List<QueueEntry> probed = holders.subList(0, Math.min(holders.size(), PROBE_LIMIT));
+    List<QueueEntry> probed = holders.subList(0, Math.min(holders.size(), PROBED_HOLDERS_MAX));
     probing = true;
     var unused =
         cluster
@@ -73,14 +73,15 @@ final class WatchStallDetector {
                 () ->
                     cluster
                         .rpcClient()
-                        .readEach(QueueLayout.lookUp(probed), cluster.rpcClient().deadline()))
-            .thenAccept(response -> serial.run(() -> compare(probed, response)))
+                        .readEach(
+                            QueueLayout.existenceChecks(probed), cluster.rpcClient().deadline()))
+            .thenAccept(response -> serial.run(() -> reloadIfHolderMissing(probed, response)))
             // The next check retries.
             .exceptionally(failure -> null)
             .thenRun(() -> serial.run(() -> probing = false));
   }
 
-  private void compare(List<QueueEntry> probed, List<OpResult> response) {
+  private void reloadIfHolderMissing(List<QueueEntry> probed, List<OpResult> response) {
     if (QueueLayout.missing(probed, response).stream()
         .anyMatch(entry -> mirror.contains(entry.key(), entry.sequence()))) {
       reload.run();

@@ -54,7 +54,7 @@ public final class Compare {
   }
 
   /** The key's mod revision is the given one. */
-  public static Compare writtenAt(String key, long revision) {
+  public static Compare modifiedAt(String key, long revision) {
     return of(EQUAL, TARGET_MOD, 6, key, revision);
   }
 

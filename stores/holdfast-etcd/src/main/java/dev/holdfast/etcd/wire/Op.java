@@ -25,22 +25,24 @@ public final class Op {
   }
 
   /** Reads the oldest keys of a range, in the order in which they were created. */
-  public static Op oldest(KeyRange range, int limit) {
+  public static Op getOldest(KeyRange range, int limit) {
     return new Op(1, oldestMessage(range).number(3, limit));
   }
 
   /** Reads the first keys of a range, in key order. */
-  public static Op inOrder(KeyRange range, int limit) {
+  public static Op getRange(KeyRange range, int limit) {
     return new Op(1, range(range).number(3, limit));
   }
 
-  /** As {@link #inOrder}, from the member's own state, which may be stale (a serializable read). */
-  public static Op local(KeyRange range, int limit) {
+  /**
+   * As {@link #getRange}, from the member's own state, which may be stale (a serializable read).
+   */
+  public static Op serializableRead(KeyRange range, int limit) {
     return new Op(1, range(range).number(3, limit).flag(7, true));
   }
 
   /** Reads at most one key of a range, without its value. */
-  public static Op any(KeyRange range) {
+  public static Op getAny(KeyRange range) {
     return new Op(1, range(range).number(3, 1).flag(8, true));
   }
 

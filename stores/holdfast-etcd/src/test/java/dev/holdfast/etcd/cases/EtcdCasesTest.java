@@ -96,7 +96,7 @@ class EtcdCasesTest {
       Lease other = a.lock("other").acquire(WAIT);
       raw.delete(entries("deleted").get(0).key());
       try (Lease leaseB = b.lock("deleted").acquire(Duration.ZERO)) {
-        NextRenewal.assertLoses(a, leaseA);
+        NextRenewal.assertDetectsLoss(a, leaseA);
         assertThat(leaseA.lossReason()).contains(LossReason.STORE_SAID);
         await().atMost(WAIT).until(() -> lossCallbacks.get() == 1);
         assertThatThrownBy(leaseA::close).isInstanceOf(LockLostException.class);
@@ -183,10 +183,11 @@ class EtcdCasesTest {
     // The long TTL keeps polling negligible.
     try (LockClient a = LockClient.connect(server.uri() + "?ttl=5m");
         LockClient b = LockClient.connect(server.uri() + "?ttl=5m")) {
-      long few = countHandoffRequests(10, a, b);
-      long many = countHandoffRequests(100, a, b);
-      System.out.printf("10 waiters cost %d requests, 100 cost %d%n", few, many);
-      assertThat(many).isLessThan(4 * 100);
+      long costOfTenWaiters = countHandoffRequests(10, a, b);
+      long costOfHundredWaiters = countHandoffRequests(100, a, b);
+      System.out.printf(
+          "10 waiters cost %d requests, 100 cost %d%n", costOfTenWaiters, costOfHundredWaiters);
+      assertThat(costOfHundredWaiters).isLessThan(4 * 100);
     }
   }
 
@@ -214,10 +215,10 @@ class EtcdCasesTest {
   void lockNamedLikeAnExistingKey_leavesThatKeyIntact() throws Exception {
     raw.put("order:1", "text", 0);
     raw.put("order:1/part", "text", 0);
-    try (LockClient own = client();
-        LockClient shared = LockClient.connect(server.uri() + "?layout=concurrency")) {
-      own.lock("order:1").run(WAIT, lease -> assertThat(lease.isHeld()).isTrue());
-      shared.lock("order:1").run(WAIT, lease -> assertThat(lease.isHeld()).isTrue());
+    try (LockClient defaultClient = client();
+        LockClient concurrencyClient = LockClient.connect(server.uri() + "?layout=concurrency")) {
+      defaultClient.lock("order:1").run(WAIT, lease -> assertThat(lease.isHeld()).isTrue());
+      concurrencyClient.lock("order:1").run(WAIT, lease -> assertThat(lease.isHeld()).isTrue());
     }
     assertThat(raw.keys("order:1")).extracting(StoredKey::value).containsExactly("text", "text");
   }
@@ -227,16 +228,16 @@ class EtcdCasesTest {
   void manyLockNames_leakNoObjects(String layout) throws Exception {
     try (LockClient a = LockClient.connect(server.uri() + layout);
         LockClient b = LockClient.connect(server.uri() + layout)) {
-      use(a, b, "warm-up");
+      contendOnce(a, b, "warm-up");
       long before = countHoldfastObjects();
       for (int i = 0; i < NAMES; i++) {
-        use(a, b, "name-" + i);
+        contendOnce(a, b, "name-" + i);
       }
       await().atMost(WAIT).until(() -> countHoldfastObjects() < before + NAMES / 2);
     }
   }
 
-  private static void use(LockClient a, LockClient b, String name) throws Exception {
+  private static void contendOnce(LockClient a, LockClient b, String name) throws Exception {
     try (Lease held = a.lock(name).acquire(WAIT)) {
       assertThat(b.lock(name).tryLock()).isFalse();
       assertThat(held.isHeld()).isTrue();

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 class EtcdLeaderChangeTest {
 
   private static final Duration TTL = Duration.ofSeconds(5);
-  private static final Duration LONG = Duration.ofSeconds(60);
+  private static final Duration WAIT = Duration.ofSeconds(60);
 
   @Test
   void leaderKilled_deadHoldersLockIsFreeOneTtlAfterTheElection() throws Exception {
@@ -37,15 +37,15 @@ class EtcdLeaderChangeTest {
       cluster.leader().kill();
       // The follower reports the old leader until it detects the failure.
       await()
-          .atMost(LONG)
+          .atMost(WAIT)
           .ignoreExceptions()
           .until(() -> !List.of("0", before).contains(raw.leader()));
-      await().atMost(LONG).ignoreExceptions().until(client.lock("k")::isLocked);
+      await().atMost(WAIT).ignoreExceptions().until(client.lock("k")::isLocked);
 
       assertThat(client.lock("k").tryLock(Duration.ofSeconds(1))).isFalse();
       // The new leader grants one TTL plus its election timeout.
       assertThat(client.lock("k").remaining()).isLessThan(TTL.multipliedBy(2));
-      try (Lease lease = client.lock("k").acquire(LONG)) {
+      try (Lease lease = client.lock("k").acquire(WAIT)) {
         assertThat(lease.isHeld()).isTrue();
       }
     }

@@ -23,7 +23,7 @@ class EtcdProcessCasesTest {
   private static final Duration TTL = Duration.ofSeconds(3);
 
   /** etcd checks for expired leases twice a second; the rest is slack for a busy machine. */
-  private static final Duration MAX = TTL.plusSeconds(4);
+  private static final Duration EXPIRY_TIMEOUT = TTL.plusSeconds(4);
 
   private static EtcdServer server;
   private static LockClient client;
@@ -53,8 +53,8 @@ class EtcdProcessCasesTest {
       assertThat(client.lock("k").tryLock()).isFalse();
       assertThat(client.semaphore("k").tryAcquire()).isEmpty();
       holder.kill();
-      client.lock("k").acquire(MAX).close();
-      assertThat(client.semaphore("k").tryAcquire(1, MAX)).isPresent();
+      client.lock("k").acquire(EXPIRY_TIMEOUT).close();
+      assertThat(client.semaphore("k").tryAcquire(1, EXPIRY_TIMEOUT)).isPresent();
     }
   }
 
@@ -66,7 +66,7 @@ class EtcdProcessCasesTest {
       await().atMost(WAIT).until(() -> server.raw().keys("hf/lock/q/").size() > 20);
       waiting.kill();
       held.close();
-      client.fairLock("q").acquire(MAX).close();
+      client.fairLock("q").acquire(EXPIRY_TIMEOUT).close();
     }
   }
 

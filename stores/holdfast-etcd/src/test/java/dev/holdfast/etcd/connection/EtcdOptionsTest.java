@@ -35,10 +35,10 @@ class EtcdOptionsTest {
   }
 
   @Test
-  void sharedLayout_namesAreKeys_unlessAPrefixIsSet() {
+  void concurrencyLayout_hasEmptyPrefixByDefault() {
     assertThat(options("etcd://a?layout=concurrency").prefix()).isEmpty();
     EtcdOptions options = options("etcd://a?layout=concurrency&prefix=/locks/");
-    assertThat(options.sharedLayout()).isTrue();
+    assertThat(options.concurrencyLayout()).isTrue();
     assertThat(options.prefix()).isEqualTo("/locks/");
   }
 

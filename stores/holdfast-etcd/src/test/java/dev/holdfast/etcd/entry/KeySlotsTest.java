@@ -29,15 +29,15 @@ class KeySlotsTest {
   }
 
   @Test
-  void eachRequest_keepsItsOwnKeyUntilFreed() {
+  void eachRequest_keepsItsOwnKeyUntilReleased() {
     String first = slots.assign(LOCK, id(1));
     String second = slots.assign(LOCK, id(2));
     assertThat(second).isNotEqualTo(first);
     assertThat(slots.assign(LOCK, id(1))).isEqualTo(first);
     assertThat(slots.find(id(2))).contains(second);
 
-    slots.free(id(1));
-    slots.free(id(1));
+    slots.release(id(1));
+    slots.release(id(1));
     assertThat(slots.find(id(1))).isEmpty();
     assertThat(slots.assign(LOCK, id(3))).isEqualTo(first);
     assertThat(slots.assign(LOCK, id(4))).isNotIn(first, second);

@@ -51,7 +51,7 @@ class QueueLayoutTest {
   }
 
   @Test
-  void theOldestHolds_theOthersWaitInOrder() {
+  void oldestEntryHoldsLock_othersQueueInOrder() {
     QueueSnapshot queue =
         queue(
             List.of(
@@ -79,10 +79,10 @@ class QueueLayoutTest {
   }
 
   @Test
-  void othersWait_countsOnlyOtherSessions() {
+  void contention_countsOnlyOtherSessions() {
     QueueSnapshot queue = queue(List.of(entry("a", 1, Request.ALL), entry("b", 2, Request.ALL)));
-    assertThat(queue.othersWait(1)).isTrue();
-    assertThat(queue.othersWait(2)).isFalse();
+    assertThat(queue.isContended(1)).isTrue();
+    assertThat(queue.isContended(2)).isFalse();
   }
 
   @Test
@@ -90,16 +90,17 @@ class QueueLayoutTest {
     KeyValue a = entry(SEMAPHORE, "a", 2, 2);
     KeyValue b = entry(SEMAPHORE, "b", 3, 2);
     KeyValue c = entry(SEMAPHORE, "c", 4, 1);
-    QueueSnapshot four = semaphore(new PermitsText(4, 0, List.of()), a, b, c);
-    assertThat(ids(four.holders())).containsExactly("a", "b");
-    assertThat(four.free()).isZero();
+    QueueSnapshot beforeReduction = semaphore(new PermitsText(4, 0, List.of()), a, b, c);
+    assertThat(ids(beforeReduction.holders())).containsExactly("a", "b");
+    assertThat(beforeReduction.free()).isZero();
 
-    PermitsText fewer = four.permits().orElseThrow().withChange(3, 3, new RequestId("x"));
-    QueueSnapshot three = semaphore(fewer, a, b, c);
-    assertThat(ids(three.holders())).containsExactly("a", "b");
-    assertThat(three.free()).isEqualTo(-1);
-    assertThat(ids(semaphore(fewer, b, c).holders())).containsExactly("b", "c");
-    assertThat(three.isUnsatisfiable(4)).isTrue();
+    PermitsText reducedPermits =
+        beforeReduction.permits().orElseThrow().withChange(3, 3, new RequestId("x"));
+    QueueSnapshot afterReduction = semaphore(reducedPermits, a, b, c);
+    assertThat(ids(afterReduction.holders())).containsExactly("a", "b");
+    assertThat(afterReduction.free()).isEqualTo(-1);
+    assertThat(ids(semaphore(reducedPermits, b, c).holders())).containsExactly("b", "c");
+    assertThat(afterReduction.isUnsatisfiable(4)).isTrue();
   }
 
   @Test
@@ -107,7 +108,7 @@ class QueueLayoutTest {
     QueueSnapshot queue =
         new QueueLayout(KEYS, SEMAPHORE).snapshot(List.of(entry(SEMAPHORE, "a", 2, 2)));
     assertThat(ids(queue.holders())).containsExactly("a");
-    assertThat(queue.isSet()).isFalse();
+    assertThat(queue.isInitialized()).isFalse();
     assertThat(queue.isUnsatisfiable(1)).isTrue();
   }
 }

@@ -79,7 +79,8 @@ class SessionEpochTest {
     String key = session.entries().slots().assign(LOCK, id);
     return Rpcs.txn(
         List.of(
-            Compare.writtenAt(cluster.keys().session(session.lease()), epoch), Compare.absent(key)),
+            Compare.modifiedAt(cluster.keys().session(session.lease()), epoch),
+            Compare.absent(key)),
         List.of(Op.put(key, "late", session.lease())),
         List.of());
   }
@@ -91,8 +92,8 @@ class SessionEpochTest {
   @Test
   void requestDelayedPastItsRelease_createsNoEntry() {
     RequestId id = new RequestId("r1");
-    long sentWith = epoch();
-    session.entries().epoch().markInDoubt(sentWith);
+    long epochAtSend = epoch();
+    session.entries().epoch().markInDoubt(epochAtSend);
 
     assertThat(TestSession.await(session.release(LOCK, id)).outcome())
         .isEqualTo(Outcome.NOT_HOLDING);
@@ -100,11 +101,11 @@ class SessionEpochTest {
         TestSession.await(
             cluster
                 .rpcClient()
-                .callOnce(delayedEnqueue(id, sentWith), cluster.rpcClient().deadline()));
+                .callOnce(delayedEnqueue(id, epochAtSend), cluster.rpcClient().deadline()));
 
     assertThat(arrived.succeeded()).isFalse();
     assertThat(server.raw().keys("hf/lock/")).isEmpty();
-    assertThat(epoch()).isGreaterThan(sentWith);
+    assertThat(epoch()).isGreaterThan(epochAtSend);
   }
 
   @Test
@@ -147,7 +148,7 @@ class SessionEpochTest {
   }
 
   @Test
-  void retriedBatch_thatHasLostALock_leavesNoEntryForTheLocksAfterIt() {
+  void retriedBatch_afterLosingOneLock_releasesTheFollowingLocks() {
     for (boolean allOrNone : List.of(true, false)) {
       List<Request> batch = Stream.of("a", "b", "c").map(n -> attempt(n, n)).toList();
       assertThat(TestSession.await(session.requestTogether(batch, allOrNone)))

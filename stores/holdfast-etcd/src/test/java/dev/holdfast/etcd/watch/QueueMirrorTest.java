@@ -81,7 +81,7 @@ class QueueMirrorTest {
     write(permits(2, 6));
     assertThat(holders()).containsExactly("a");
     delete(RANGE.first(), 7);
-    assertThat(mirror.front().isSet()).isFalse();
+    assertThat(mirror.front().isInitialized()).isFalse();
     assertThat(mirror.front().isUnsatisfiable(Request.ALL)).isTrue();
   }
 

@@ -26,7 +26,8 @@ class CodecPropertiesTest {
   private static final Rpc<TxnResult> TXN = Rpcs.read(Op.get("k"));
 
   @Property(seed = "1")
-  void transactionRequest(@ForAll("keys") KeyValue key) throws InvalidProtocolBufferException {
+  void transactionRequest_matchesGeneratedCodec(@ForAll("keys") KeyValue key)
+      throws InvalidProtocolBufferException {
     var name = copyFromUtf8(key.key());
     TxnRequest.Builder expected = TxnRequest.newBuilder();
     expected
@@ -52,7 +53,7 @@ class CodecPropertiesTest {
         Rpcs.txn(
             List.of(
                 Compare.createdAt(key.key(), key.createRevision()),
-                Compare.writtenAt(key.key(), key.modRevision())),
+                Compare.modifiedAt(key.key(), key.modRevision())),
             List.of(Op.put(key.key(), key.value(), key.lease())),
             List.of(Op.get(key.key()), Op.delete(key.key())));
 
@@ -60,14 +61,15 @@ class CodecPropertiesTest {
   }
 
   @Property(seed = "2")
-  void transactionResponse(
+  void transactionResponse_matchesGeneratedCodec(
       @ForAll("keys") KeyValue key, @ForAll boolean succeeded, @ForAll long revision) {
     assertThat(TXN.parse(response(key, succeeded, revision).toByteArray()))
         .isEqualTo(new TxnResult(succeeded, revision, List.of(new OpResult(List.of(key), 1))));
   }
 
   @Property(seed = "3")
-  void watchResponse(@ForAll("keys") KeyValue key, @ForAll boolean deleted, @ForAll long id) {
+  void watchResponse_matchesGeneratedCodec(
+      @ForAll("keys") KeyValue key, @ForAll boolean deleted, @ForAll long id) {
     WatchResponse.Builder response = WatchResponse.newBuilder().setWatchId(id);
     response
         .addEventsBuilder()

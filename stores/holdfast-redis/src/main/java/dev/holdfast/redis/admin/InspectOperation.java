@@ -37,7 +37,7 @@ final class InspectOperation {
   private final List<LockView.Holder> minimumHolds = new ArrayList<>();
   private long capacity;
   // Whether some shared holders were not read.
-  private boolean partial;
+  private boolean holdersOmitted;
 
   InspectOperation(ShardAdmin shard, ShardConnection connection, ResourceId resource) {
     this.shard = shard;
@@ -63,13 +63,13 @@ final class InspectOperation {
   CompletionStage<QueueHead> readHead() {
     CompletionStage<AdminScripts.Head> call =
         AdminScripts.inspectHead(connection, keys, QueueHead.LISTED_MAX);
-    return toView(call.thenAccept(this::addHead))
+    return toView(call.thenAccept(this::addHeadReply))
         .thenCompose(view -> call.thenApply(reply -> toQueueHead(view, reply)));
   }
 
-  private void addHead(AdminScripts.Head reply) {
+  private void addHeadReply(AdminScripts.Head reply) {
     capacity = reply.capacity();
-    partial = reply.omittedHolders() > 0;
+    holdersOmitted = reply.omittedHolders() > 0;
     reply.rows().forEach(this::add);
   }
 
@@ -110,7 +110,7 @@ final class InspectOperation {
             page -> {
               add(page);
               int next = offset + ROWS_PER_PAGE;
-              return page.more() && next < ROWS_MAX
+              return page.hasMore() && next < ROWS_MAX
                   ? readPages(next)
                   : CompletableFuture.completedFuture(null);
             });
@@ -124,26 +124,29 @@ final class InspectOperation {
   private void add(Row row) {
     boolean exclusive = row.request().isEmpty();
     String request = exclusive ? ViewText.request(row.text()) : row.request();
-    if (exclusive || ViewText.isSharer(row.text())) {
+    if (exclusive || ViewText.isSharedHolder(row.text())) {
       LockView.Holder holder =
           exclusive
               ? ViewText.holder(row.text(), row.remaining(), row.description())
-              : ViewText.sharer(row.text(), row.remaining(), row.description());
-      if (ViewText.isHold(request)) {
-        minimumHolds.add(ViewText.hold(request, holder.units(), holder.party(), row.remaining()));
+              : ViewText.sharedHolder(row.text(), row.remaining(), row.description());
+      if (ViewText.isMinimumHold(request)) {
+        minimumHolds.add(
+            ViewText.minimumHold(request, holder.units(), holder.party(), row.remaining()));
       } else {
         holders.add(holder);
       }
       return;
     }
     LockView.Waiter waiter = ViewText.waiter(row.text(), request, row.description());
-    if (!ViewText.isHold(request)) {
+    if (!ViewText.isMinimumHold(request)) {
       queue.add(waiter);
       return;
     }
-    LockView.Holder hold = ViewText.hold(request, waiter.units(), waiter.party(), row.remaining());
+    LockView.Holder hold =
+        ViewText.minimumHold(request, waiter.units(), waiter.party(), row.remaining());
     // The minimum hold of an unread shared holder must not be shown as if its holder were gone.
-    if (!partial || holders.stream().anyMatch(it -> it.fencingToken() == hold.fencingToken())) {
+    if (!holdersOmitted
+        || holders.stream().anyMatch(it -> it.fencingToken() == hold.fencingToken())) {
       minimumHolds.add(hold);
     }
   }

@@ -59,9 +59,9 @@ final class ListOperation {
             });
   }
 
-  private CompletionStage<ListPage> inspectAll(ScanPage found) {
+  private CompletionStage<ListPage> inspectAll(ScanPage scanPage) {
     List<CompletableFuture<Optional<LockView>>> views =
-        found.keys().stream()
+        scanPage.keys().stream()
             .distinct()
             .map(shard.keys::resourceOf)
             .flatMap(Optional::stream)
@@ -69,7 +69,9 @@ final class ListOperation {
             .map(this::inspect)
             .toList();
     Optional<String> next =
-        found.last() ? Optional.empty() : Optional.of(connection.epoch() + " " + found.cursor());
+        scanPage.last()
+            ? Optional.empty()
+            : Optional.of(connection.epoch() + " " + scanPage.cursor());
     return CompletableFuture.allOf(views.toArray(CompletableFuture<?>[]::new))
         .thenApply(
             all ->

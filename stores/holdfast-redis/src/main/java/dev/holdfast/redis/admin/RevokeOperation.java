@@ -78,11 +78,11 @@ final class RevokeOperation {
             page -> {
               Optional<Row> holder =
                   page.rows().stream()
-                      .filter(row -> isExclusiveHolder(row) || ViewText.isSharer(row.text()))
+                      .filter(row -> isExclusiveHolder(row) || ViewText.isSharedHolder(row.text()))
                       .filter(row -> ViewText.sequence(row.text()) == sequence)
                       .findFirst();
               int next = offset + InspectOperation.ROWS_PER_PAGE;
-              return holder.isEmpty() && page.more() && next < InspectOperation.ROWS_MAX
+              return holder.isEmpty() && page.hasMore() && next < InspectOperation.ROWS_MAX
                   ? findHolder(sequence, next)
                   : CompletableFuture.completedFuture(holder);
             });
@@ -96,7 +96,8 @@ final class RevokeOperation {
       Row row, OptionalLong token, boolean force) {
     String text = row.text();
     String request = isExclusiveHolder(row) ? ViewText.request(text) : row.request();
-    String session = isExclusiveHolder(row) ? ViewText.session(text) : ViewText.sharerSession(text);
+    String session =
+        isExclusiveHolder(row) ? ViewText.session(text) : ViewText.sharedHolderSession(text);
     StoreContext context = shard.context;
     String revoker = PartyText.ofClient(context.pid(), context.host(), context.clientName());
     String revocation = RevocationText.of(request, token, force, keys.record(), revoker);

@@ -24,9 +24,9 @@ import java.util.concurrent.atomic.AtomicReference;
  * Removes the keys that dead sessions have left in a shard, in bounded steps. The scripts decide
  * what is dead, so any number of clients may sweep at once, and a failed or late step is harmless.
  *
- * <p>Runs on network threads and the timer thread, and never blocks. {@code running} admits one
- * periodic series of steps at a time, and {@code reclaiming} one for a full server. A series ends
- * with its connection at the latest.
+ * <p>Runs on network threads and the timer thread, and never blocks. {@code sweepRunning} admits
+ * one periodic series of steps at a time, and {@code currentReclaim} one for a full server. A
+ * series ends with its connection at the latest.
  */
 public final class ShardSweeper {
 
@@ -46,39 +46,39 @@ public final class ShardSweeper {
   private final ShardKeys keys;
   private final RedisErrors errors;
   private final StoreContext context;
-  private final AtomicBoolean running = new AtomicBoolean();
-  private final AtomicReference<CompletableFuture<Void>> reclaiming =
+  private final AtomicBoolean sweepRunning = new AtomicBoolean();
+  private final AtomicReference<CompletableFuture<Void>> currentReclaim =
       new AtomicReference<>(CompletableFuture.completedFuture(null));
   private final AtomicBoolean warned = new AtomicBoolean();
 
   // Written by the thread that has set running.
-  private volatile long startedNanos;
+  private volatile long lastSweepStartNanos;
 
   public ShardSweeper(ShardKeys keys, RedisErrors errors, StoreContext context) {
     this.keys = keys;
     this.errors = errors;
     this.context = context;
-    this.startedNanos = context.time().nanos();
+    this.lastSweepStartNanos = context.time().nanos();
   }
 
   /** Starts a series unless the last one was recent. */
   public void startIfDue(ShardConnection connection) {
-    if (context.time().nanos() - startedNanos >= INTERVAL.toNanos()) {
+    if (context.time().nanos() - lastSweepStartNanos >= INTERVAL.toNanos()) {
       start(connection);
     }
   }
 
   /** Sends the first step at once, so that even a short-lived client completes one. */
   public void start(ShardConnection connection) {
-    if (running.compareAndSet(false, true)) {
-      startedNanos = context.time().nanos();
+    if (sweepRunning.compareAndSet(false, true)) {
+      lastSweepStartNanos = context.time().nanos();
       runStep(connection);
     }
   }
 
   private void runStep(ShardConnection connection) {
     SweepScripts.sample(connection, keys, /* includeRecent= */ false)
-        .thenCompose(due -> sweepAll(connection, due))
+        .thenCompose(resources -> sweepAll(connection, resources))
         .whenComplete(
             (replies, failure) -> {
               if (failure == null && shouldContinue(replies)) {
@@ -91,7 +91,7 @@ public final class ShardSweeper {
                         (backlog ? BACKLOG_STEP_DELAY : STEP_DELAY).toNanos());
                 return;
               }
-              running.set(false);
+              sweepRunning.set(false);
               if (failure != null) {
                 logFailure(errors.forServer(connection.server()).translate(failure, ""));
               }
@@ -105,7 +105,8 @@ public final class ShardSweeper {
   CompletionStage<Void> reclaimMemory(ShardConnection connection) {
     CompletableFuture<Void> candidate = new CompletableFuture<>();
     CompletableFuture<Void> current =
-        Objects.requireNonNull(reclaiming.updateAndGet(last -> last.isDone() ? candidate : last));
+        Objects.requireNonNull(
+            currentReclaim.updateAndGet(last -> last.isDone() ? candidate : last));
     if (current == candidate) {
       runReclaimStep(connection, candidate);
     }
@@ -131,9 +132,9 @@ public final class ShardSweeper {
   }
 
   private CompletionStage<List<SweepReply>> sweepAll(
-      ShardConnection connection, List<ResourceId> due) {
+      ShardConnection connection, List<ResourceId> resources) {
     List<CompletableFuture<SweepReply>> calls =
-        due.stream()
+        resources.stream()
             .map(resource -> SweepScripts.sweep(connection, keys, resource).toCompletableFuture())
             .toList();
     return CompletableFuture.allOf(calls.toArray(CompletableFuture<?>[]::new))

@@ -27,14 +27,14 @@ import org.jspecify.annotations.Nullable;
 final class ClusterRouter implements KeyRouter {
 
   private final ClusterPrimaryLocator locator;
-  private final NodeConnectionPool nodes;
+  private final NodeConnectionPool nodePool;
   private final Map<Endpoint, ShardConnection> connections = new ConcurrentHashMap<>();
   private final ConnectionListener listener = new ConnectionListener();
-  private volatile @Nullable SlotMap cached;
+  private volatile @Nullable SlotMap cachedSlotMap;
 
-  ClusterRouter(ClusterPrimaryLocator locator, NodeConnectionPool nodes) {
+  ClusterRouter(ClusterPrimaryLocator locator, NodeConnectionPool nodePool) {
     this.locator = locator;
-    this.nodes = nodes;
+    this.nodePool = nodePool;
   }
 
   private static int slot(String key) {
@@ -56,7 +56,7 @@ final class ClusterRouter implements KeyRouter {
         .whenComplete(
             (connection, failure) -> {
               if (failure != null) {
-                cached = null;
+                cachedSlotMap = null;
               }
             });
   }
@@ -79,15 +79,15 @@ final class ClusterRouter implements KeyRouter {
   }
 
   private CompletionStage<SlotMap> slotMap(boolean refresh) {
-    SlotMap known = cached;
-    if (known != null && !refresh) {
-      return completedFuture(known);
+    SlotMap cachedMap = cachedSlotMap;
+    if (cachedMap != null && !refresh) {
+      return completedFuture(cachedMap);
     }
     return locator
         .fetchSlotMap()
         .thenApply(
             map -> {
-              cached = map;
+              cachedSlotMap = map;
               return map;
             });
   }
@@ -97,7 +97,7 @@ final class ClusterRouter implements KeyRouter {
     if (current != null && !current.isDown()) {
       return completedFuture(current);
     }
-    return nodes
+    return nodePool
         .openShardConnection(server, 0, listener, listener)
         .thenApply(
             created -> {
@@ -122,19 +122,19 @@ final class ClusterRouter implements KeyRouter {
     @Override
     public void onDisconnected(ShardConnection connection) {
       if (connections.remove(connection.server(), connection)) {
-        cached = null;
+        cachedSlotMap = null;
       }
     }
 
     @Override
     public void onMoved(Endpoint server) {
-      cached = null;
+      cachedSlotMap = null;
     }
 
     @Override
     public CompletionStage<NodeConnection> attachToNode(
         Endpoint server, ShardConnection connection) {
-      return nodes.attach(server, connection);
+      return nodePool.attach(server, connection);
     }
   }
 }

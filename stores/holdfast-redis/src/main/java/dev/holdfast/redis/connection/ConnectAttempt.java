@@ -69,12 +69,12 @@ final class ConnectAttempt {
   }
 
   private void failAfter(Duration timeout) {
-    Scheduler.Timer limit =
+    Scheduler.Timer timeoutTimer =
         scheduler.schedule(
             () ->
                 result.completeExceptionally(serverErrors.translate(errors.connectTimedOut(), "")),
             timeout.toNanos());
-    var unused = result.whenComplete((connection, failure) -> limit.cancel());
+    var unused = result.whenComplete((connection, failure) -> timeoutTimer.cancel());
   }
 
   private void connectTo(Endpoint server, ConnectionFactory factory) {

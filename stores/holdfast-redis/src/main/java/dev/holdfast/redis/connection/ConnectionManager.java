@@ -24,7 +24,7 @@ public final class ConnectionManager {
   private final StoreContext context;
   private final RedisErrors errors;
   private final NodeConnector connector;
-  private final NodeConnectionPool nodes;
+  private final NodeConnectionPool nodePool;
   private final PrimaryLocator locator;
   private final ServerWarnings warnings = new ServerWarnings();
   private final List<ShardReconnector> reconnectors = new CopyOnWriteArrayList<>();
@@ -35,7 +35,7 @@ public final class ConnectionManager {
     this.context = context;
     this.errors = errors;
     this.connector = new NodeConnector(options, context, errors);
-    this.nodes = new NodeConnectionPool(connector);
+    this.nodePool = new NodeConnectionPool(connector);
     this.locator =
         switch (options.topology()) {
           case SENTINEL -> sentinelLocator();
@@ -98,7 +98,7 @@ public final class ConnectionManager {
                         options.connectTimeout(),
                         connector.dialer().warmedUp(),
                         server ->
-                            nodes
+                            nodePool
                                 .openShardConnection(server, epoch, events, redirectHandler)
                                 .thenCompose(
                                     connection ->
@@ -122,7 +122,7 @@ public final class ConnectionManager {
     CompletionStage<Void> probe =
         options.topology() == RedisOptions.Topology.INDEPENDENT
             ? CompletableFuture.completedFuture(null)
-            : ScriptPermissionProbe.requireTime(connection.node(), layoutKey, errors);
+            : ScriptPermissionProbe.requireTimePermission(connection.node(), layoutKey, errors);
     return connection
         .readProbeKey(layoutKey)
         .thenApply(
@@ -144,7 +144,7 @@ public final class ConnectionManager {
   /** A router for keys outside of the shards; to be called after those were added. */
   public KeyRouter router() {
     return locator instanceof ClusterPrimaryLocator cluster
-        ? new ClusterRouter(cluster, nodes)
+        ? new ClusterRouter(cluster, nodePool)
         : KeyRouter.single(reconnectors.get(0));
   }
 
@@ -175,7 +175,7 @@ public final class ConnectionManager {
     @Override
     public CompletionStage<NodeConnection> attachToNode(
         Endpoint server, ShardConnection connection) {
-      return nodes.attach(server, connection);
+      return nodePool.attach(server, connection);
     }
   }
 
@@ -187,7 +187,7 @@ public final class ConnectionManager {
   public CompletionStage<Void> close() {
     reconnectors.forEach(ShardReconnector::close);
     return CompletableFuture.allOf(
-            locator.close().toCompletableFuture(), nodes.close().toCompletableFuture())
+            locator.close().toCompletableFuture(), nodePool.close().toCompletableFuture())
         .thenCompose(closed -> connector.close());
   }
 }

@@ -61,7 +61,7 @@ public final class NodeConnection {
 
   private final Endpoint server;
   private final StatefulRedisPubSubConnection<String, String> pubSubConnection;
-  private final RedisPubSubAsyncCommands<String, String> subscriptions;
+  private final RedisPubSubAsyncCommands<String, String> pubSubCommands;
   private final StatefulRedisConnection<String, String> commandConnection;
   private final RedisAsyncCommands<String, String> commands;
   private final Scheduler scheduler;
@@ -69,7 +69,7 @@ public final class NodeConnection {
   private final DriverChannel commandChannel;
   private final AtomicReference<@Nullable Throwable> failureCause = new AtomicReference<>();
   private final CompletableFuture<Void> closed = new CompletableFuture<>();
-  private final AtomicReference<@Nullable Consumer<String>> firstSubscription =
+  private final AtomicReference<@Nullable Consumer<String>> firstSubscriptionAction =
       new AtomicReference<>();
 
   /**
@@ -82,8 +82,8 @@ public final class NodeConnection {
   private volatile String serverIdentity = "";
   private volatile ServerInfo serverInfo = ServerInfo.parse("");
   private volatile List<String> warnings = List.of();
-  private volatile long startedNanos;
-  private volatile boolean sharded;
+  private volatile long serverStartNanos;
+  private volatile boolean shardedPubSub;
   private volatile Executor eventLoop = Runnable::run;
   private volatile @Nullable ReplicationWaiter replicationWaiter;
 
@@ -96,7 +96,7 @@ public final class NodeConnection {
       Duration timeout) {
     this.server = server;
     this.pubSubConnection = pubSubConnection;
-    this.subscriptions = pubSubConnection.async();
+    this.pubSubCommands = pubSubConnection.async();
     this.commandConnection = commandConnection;
     this.commands = commandConnection.async();
     this.scheduler = context.scheduler();
@@ -135,7 +135,7 @@ public final class NodeConnection {
     RedisConnectionStateListener disconnectListener =
         new RedisConnectionStateListener() {
           @Override
-          public void onRedisDisconnected(RedisChannelHandler<?, ?> ended) {
+          public void onRedisDisconnected(RedisChannelHandler<?, ?> handler) {
             fail(new ConnectionDownException("the connection was closed"));
           }
         };
@@ -158,8 +158,8 @@ public final class NodeConnection {
   }
 
   /** Whether the server uses sharded pub/sub. */
-  public boolean isSharded() {
-    return sharded;
+  public boolean usesShardedPubSub() {
+    return shardedPubSub;
   }
 
   /** Returns what the server reported during the handshake. */
@@ -173,8 +173,8 @@ public final class NodeConnection {
   }
 
   /** Returns the latest time at which the server can have started, to within a second. */
-  long startedNanos() {
-    return startedNanos;
+  long serverStartNanos() {
+    return serverStartNanos;
   }
 
   void markVerified(ServerInfo serverInfo, List<String> warnings, long nowNanos) {
@@ -182,9 +182,9 @@ public final class NodeConnection {
     this.warnings = warnings;
     // Without ids, any reconnect may have reached another process.
     serverIdentity =
-        serverInfo.isIdentified() ? serverInfo.identity() : UUID.randomUUID().toString();
-    startedNanos = nowNanos - TimeUnit.SECONDS.toNanos(serverInfo.uptimeSeconds());
-    sharded = serverInfo.usesShardedPubSub();
+        serverInfo.reportsIdentity() ? serverInfo.identity() : UUID.randomUUID().toString();
+    serverStartNanos = nowNanos - TimeUnit.SECONDS.toNanos(serverInfo.uptimeSeconds());
+    shardedPubSub = serverInfo.usesShardedPubSub();
   }
 
   /** Enables the confirmation of writes by replicas. */
@@ -194,7 +194,7 @@ public final class NodeConnection {
 
   /** Runs an action once, with the first channel that is subscribed to. */
   void onFirstSubscription(Consumer<String> action) {
-    firstSubscription.set(action);
+    firstSubscriptionAction.set(action);
   }
 
   /** Whether commands and messages share one channel. */
@@ -281,8 +281,8 @@ public final class NodeConnection {
   <T> void evaluate(ScriptCall<T> call, DriverChannel.ReplyHandler<T> reply) {
     commandChannel.send(
         reply,
-        () -> call.sendByDigest(commandConnection, sharded),
-        () -> call.sendByText(commandConnection, sharded));
+        () -> call.sendByDigest(commandConnection, shardedPubSub),
+        () -> call.sendByText(commandConnection, shardedPubSub));
   }
 
   /** Runs a one-off script that returns a string. */
@@ -300,13 +300,13 @@ public final class NodeConnection {
   <T> void evaluateAsking(ScriptCall<T> call, DriverChannel.ReplyHandler<T> reply) {
     commandChannel.send(
         reply,
-        () -> call.sendAskingByDigest(commandConnection, sharded),
-        () -> call.sendAskingByText(commandConnection, sharded));
+        () -> call.sendAskingByDigest(commandConnection, shardedPubSub),
+        () -> call.sendAskingByText(commandConnection, shardedPubSub));
   }
 
   /** Loads a script into the server's cache. */
-  CompletableFuture<String> loadScript(Script.Variant form) {
-    return commandChannel.send(() -> commands.scriptLoad(form.text()));
+  CompletableFuture<String> loadScript(Script.Variant variant) {
+    return commandChannel.send(() -> commands.scriptLoad(variant.text()));
   }
 
   /** Sends {@code INFO}. */
@@ -359,20 +359,23 @@ public final class NodeConnection {
 
   /** Subscribes to a channel. Messages are delivered once the future completes. */
   CompletableFuture<Void> subscribe(String channel) {
-    Consumer<String> first = firstSubscription.getAndSet(null);
+    Consumer<String> first = firstSubscriptionAction.getAndSet(null);
     if (first != null) {
       first.accept(channel);
     }
     return messageChannel.send(
-        () -> sharded ? subscriptions.ssubscribe(channel) : subscriptions.subscribe(channel));
+        () ->
+            shardedPubSub ? pubSubCommands.ssubscribe(channel) : pubSubCommands.subscribe(channel));
   }
 
   /** With sharded pub/sub, adds or removes an additional unsharded subscription. */
   CompletableFuture<Void> setUnshardedSubscription(String channel, boolean subscribed) {
-    return sharded
+    return shardedPubSub
         ? messageChannel.send(
             () ->
-                subscribed ? subscriptions.subscribe(channel) : subscriptions.unsubscribe(channel))
+                subscribed
+                    ? pubSubCommands.subscribe(channel)
+                    : pubSubCommands.unsubscribe(channel))
         : CompletableFuture.completedFuture(null);
   }
 
@@ -381,7 +384,9 @@ public final class NodeConnection {
     CompletableFuture<Void> unused =
         messageChannel.send(
             () ->
-                sharded ? subscriptions.sunsubscribe(channel) : subscriptions.unsubscribe(channel));
+                shardedPubSub
+                    ? pubSubCommands.sunsubscribe(channel)
+                    : pubSubCommands.unsubscribe(channel));
   }
 
   /**
@@ -391,7 +396,7 @@ public final class NodeConnection {
   CompletableFuture<String> checkMessageChannel() {
     return isSingleChannel()
         ? CompletableFuture.completedFuture("")
-        : messageChannel.send(subscriptions::ping);
+        : messageChannel.send(pubSubCommands::ping);
   }
 
   // ---- failure -----------------------------------------------------------------------------

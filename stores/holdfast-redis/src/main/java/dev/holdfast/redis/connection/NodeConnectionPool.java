@@ -11,7 +11,8 @@ import java.util.concurrent.ConcurrentHashMap;
 final class NodeConnectionPool {
 
   private final NodeConnector connector;
-  private final Map<Endpoint, CompletableFuture<NodeConnection>> nodes = new ConcurrentHashMap<>();
+  private final Map<Endpoint, CompletableFuture<NodeConnection>> connectionsByServer =
+      new ConcurrentHashMap<>();
 
   NodeConnectionPool(NodeConnector connector) {
     this.connector = connector;
@@ -49,7 +50,7 @@ final class NodeConnectionPool {
   private CompletableFuture<NodeConnection> getOrConnect(Endpoint server) {
     CompletableFuture<NodeConnection> candidate = new CompletableFuture<>();
     CompletableFuture<NodeConnection> current =
-        nodes.compute(
+        connectionsByServer.compute(
             server, (key, before) -> before != null && isUsable(before) ? before : candidate);
     if (current == candidate) {
       connector
@@ -57,11 +58,11 @@ final class NodeConnectionPool {
           .whenComplete(
               (node, failure) -> {
                 if (failure != null) {
-                  nodes.remove(server, candidate);
+                  connectionsByServer.remove(server, candidate);
                   candidate.completeExceptionally(failure);
                 } else {
                   CompletableFuture<Boolean> unused =
-                      node.closed().thenApply(end -> nodes.remove(server, candidate));
+                      node.closed().thenApply(end -> connectionsByServer.remove(server, candidate));
                   candidate.complete(node);
                 }
               });
@@ -77,7 +78,7 @@ final class NodeConnectionPool {
   CompletionStage<Void> close() {
     ConnectionDownException cause = new ConnectionDownException("the client is closed");
     return CompletableFuture.allOf(
-        nodes.values().stream()
+        connectionsByServer.values().stream()
             .filter(node -> node.isDone() && !node.isCompletedExceptionally())
             .map(CompletableFuture::join)
             .map(

@@ -49,8 +49,8 @@ final class NodeConnector {
   private final Dialer dialer;
 
   // Lettuce sets the protocol version per client, so there is one client for each.
-  private final RedisClient resp3;
-  private final RedisClient resp2;
+  private final RedisClient resp3Client;
+  private final RedisClient resp2Client;
 
   NodeConnector(RedisOptions options, StoreContext context, RedisErrors errors) {
     this.options = options;
@@ -59,8 +59,8 @@ final class NodeConnector {
     this.serverCheck = new ServerCheck(options, errors);
     this.resources = driver.resources();
     this.dialer = new Dialer(options, context, errors, driver, resources);
-    this.resp3 = client(ProtocolVersion.RESP3);
-    this.resp2 = client(ProtocolVersion.RESP2);
+    this.resp3Client = client(ProtocolVersion.RESP3);
+    this.resp2Client = client(ProtocolVersion.RESP2);
   }
 
   private RedisClient client(ProtocolVersion protocol) {
@@ -76,7 +76,8 @@ final class NodeConnector {
         Dialer.Role.DATA,
         options.connectTimeout(),
         uri -> connect(server, uri),
-        late -> late.fail(new ConnectionDownException("another address answered first")));
+        unusedConnection ->
+            unusedConnection.fail(new ConnectionDownException("another address answered first")));
   }
 
   /** All channels of a node connection use the same resolved address. */
@@ -87,7 +88,7 @@ final class NodeConnector {
             : connectResp3(server, uri)
                 .exceptionallyCompose(
                     failure ->
-                        refusesHello(failure)
+                        isHelloRejected(failure)
                             ? connectResp2(server, uri)
                             : CompletableFuture.failedFuture(failure));
     return connecting.thenCompose(this::verify);
@@ -96,14 +97,14 @@ final class NodeConnector {
   // Lettuce's own future type never completes stages of methods that were added after Java 8, so
   // each one is converted to a CompletableFuture at once.
   private CompletionStage<NodeConnection> connectResp3(Endpoint server, ResolvedUri uri) {
-    return resp3
+    return resp3Client
         .connectPubSubAsync(TextCodec.INSTANCE, uri)
         .toCompletableFuture()
         .thenApply(connection -> createNode(server, uri, connection, connection));
   }
 
   private CompletionStage<NodeConnection> connectResp2(Endpoint server, ResolvedUri uri) {
-    return resp2
+    return resp2Client
         .connectPubSubAsync(TextCodec.INSTANCE, uri)
         .toCompletableFuture()
         .thenCompose(messages -> addCommandConnection(server, uri, messages));
@@ -111,7 +112,7 @@ final class NodeConnector {
 
   private CompletionStage<NodeConnection> addCommandConnection(
       Endpoint server, ResolvedUri uri, StatefulRedisPubSubConnection<String, String> messages) {
-    return resp2
+    return resp2Client
         .connectAsync(TextCodec.INSTANCE, uri)
         .toCompletableFuture()
         .thenApply(commands -> createNode(server, uri, messages, commands))
@@ -136,7 +137,8 @@ final class NodeConnector {
               options, context.time(), () -> openReplicaWaitConnection(node, uri)));
     }
     if (options.topology() != RedisOptions.Topology.INDEPENDENT) {
-      node.onFirstSubscription(channel -> ScriptPermissionProbe.checkMessaging(node, channel));
+      node.onFirstSubscription(
+          channel -> ScriptPermissionProbe.checkPubSubPermissions(node, channel));
     }
     node.start();
     return node;
@@ -149,12 +151,13 @@ final class NodeConnector {
     return dialer
         .refresh(uri)
         .thenCompose(
-            refreshed -> resp2.connectAsync(TextCodec.INSTANCE, refreshed).toCompletableFuture())
+            refreshed ->
+                resp2Client.connectAsync(TextCodec.INSTANCE, refreshed).toCompletableFuture())
         .thenCompose(
             connection -> {
               ReplicaWaitConnection waitConnection =
                   new ReplicaWaitConnection(
-                      connection, context, silenceLimit, node.isSharded(), node::fail);
+                      connection, context, silenceLimit, node.usesShardedPubSub(), node::fail);
               return waitConnection
                   .verifyIdentity(node.serverInfo().identity())
                   .whenComplete(
@@ -166,7 +169,7 @@ final class NodeConnector {
             });
   }
 
-  private static boolean refusesHello(Throwable failure) {
+  private static boolean isHelloRejected(Throwable failure) {
     Optional<String> error = RedisErrors.serverError(failure);
     return error.isPresent()
         && (error.get().startsWith("NOPROTO")
@@ -182,10 +185,10 @@ final class NodeConnector {
     return node.info()
         .thenApply(
             info -> {
-              ServerInfo facts = ServerInfo.parse(info);
+              ServerInfo serverInfo = ServerInfo.parse(info);
               List<String> warnings =
-                  serverCheck.forServer(node.server()).check(facts, node.isSingleChannel());
-              node.markVerified(facts, warnings, context.time().nanos());
+                  serverCheck.forServer(node.server()).check(serverInfo, node.isSingleChannel());
+              node.markVerified(serverInfo, warnings, context.time().nanos());
               return node;
             })
         .thenCompose(this::loadScripts)
@@ -199,9 +202,9 @@ final class NodeConnector {
 
   private CompletionStage<NodeConnection> loadScripts(NodeConnection node) {
     List<CompletableFuture<String>> loads = new ArrayList<>();
-    boolean plain = options.topology() == RedisOptions.Topology.INDEPENDENT;
-    for (Script script : plain ? Script.PLAIN : Script.NATIVE) {
-      loads.add(node.loadScript(script.variant(node.isSharded())));
+    boolean plainLayout = options.topology() == RedisOptions.Topology.INDEPENDENT;
+    for (Script script : plainLayout ? Script.PLAIN : Script.NATIVE) {
+      loads.add(node.loadScript(script.variant(node.usesShardedPubSub())));
     }
     return CompletableFuture.allOf(loads.toArray(CompletableFuture<?>[]::new))
         .handle(
@@ -215,7 +218,7 @@ final class NodeConnector {
 
   /** Returns the client for auxiliary connections, such as those to sentinels. */
   RedisClient resp2Client() {
-    return resp2;
+    return resp2Client;
   }
 
   Dialer dialer() {
@@ -225,27 +228,27 @@ final class NodeConnector {
   /** Releases threads, sockets and timers. */
   CompletionStage<Void> close() {
     dialer.close();
-    return CompletableFuture.allOf(shutdown(resp3), shutdown(resp2))
+    return CompletableFuture.allOf(shutdown(resp3Client), shutdown(resp2Client))
         .exceptionally(failure -> null)
         .thenCompose(closed -> shutdownResources());
   }
 
   private CompletableFuture<Void> shutdownResources() {
     return toFuture(resources.shutdown(0, SHUTDOWN_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS))
-        .thenCompose(ended -> toFuture(driver.shutdownEventLoops(SHUTDOWN_TIMEOUT_MILLIS)));
+        .thenCompose(terminated -> toFuture(driver.shutdownEventLoops(SHUTDOWN_TIMEOUT_MILLIS)));
   }
 
   private static CompletableFuture<Void> toFuture(Future<?> shutdown) {
-    CompletableFuture<Void> ended = new CompletableFuture<>();
+    CompletableFuture<Void> terminated = new CompletableFuture<>();
     Future<?> unused =
         shutdown.addListener(
             result -> {
               if (!result.isSuccess()) {
                 LOGGER.log(Level.DEBUG, "Shutting down failed", result.cause());
               }
-              ended.complete(null);
+              terminated.complete(null);
             });
-    return ended;
+    return terminated;
   }
 
   private static CompletableFuture<Void> shutdown(RedisClient client) {

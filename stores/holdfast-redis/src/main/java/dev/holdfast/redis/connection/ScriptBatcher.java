@@ -19,26 +19,26 @@ import java.util.concurrent.atomic.AtomicBoolean;
  * Sends the script calls of a shard connection in order, and batches the acquires and releases that
  * are queued when the network thread reaches them. Nothing waits for a timer or an earlier reply.
  *
- * <p>Any thread adds to the queue; {@code scheduled} admits one drain at a time. The drain runs on
- * the connection's event loop, to which every write has to be passed anyway.
+ * <p>Any thread adds to the queue; {@code drainScheduled} admits one drain at a time. The drain
+ * runs on the connection's event loop, to which every write has to be passed anyway.
  */
 final class ScriptBatcher implements ScriptRunner {
   /** Fewer calls cost the server more as a batch than on their own. */
   private static final int BATCH_MIN = 4;
 
   /** Lets the event loop flush and read while a long backlog is sent. */
-  private static final int DRAINED_MAX = 4 * BatchLocks.OPERATIONS_MAX;
+  private static final int CALLS_PER_DRAIN_MAX = 4 * BatchLocks.MAX_OPERATIONS;
 
-  private final ScriptRunner direct;
+  private final ScriptRunner unbatchedRunner;
   private final Executor eventLoop;
   private final Queue<QueuedCall> queue = new ConcurrentLinkedQueue<>();
-  private final AtomicBoolean scheduled = new AtomicBoolean();
+  private final AtomicBoolean drainScheduled = new AtomicBoolean();
 
   // Until the first call that can be batched, there is no order to keep and the queue is bypassed.
   private volatile boolean queueInUse;
 
   private interface QueuedCall {
-    void sendAlone(ScriptRunner runner);
+    void sendUnbatched(ScriptRunner runner);
   }
 
   @SuppressWarnings("ArrayRecordComponent") // Never compared.
@@ -46,7 +46,7 @@ final class ScriptBatcher implements ScriptRunner {
       Script script, String[] keys, String[] arguments, CompletableFuture<String> reply)
       implements QueuedCall {
     @Override
-    public void sendAlone(ScriptRunner runner) {
+    public void sendUnbatched(ScriptRunner runner) {
       runner
           .run(script, keys, arguments)
           .whenComplete(DriverChannel.ReplyHandler.completing(reply)::accept);
@@ -54,8 +54,8 @@ final class ScriptBatcher implements ScriptRunner {
   }
 
   /** The runner must report failures through its stages, and never throw. */
-  ScriptBatcher(ScriptRunner direct, Executor eventLoop) {
-    this.direct = direct;
+  ScriptBatcher(ScriptRunner unbatchedRunner, Executor eventLoop) {
+    this.unbatchedRunner = unbatchedRunner;
     this.eventLoop = eventLoop;
   }
 
@@ -63,20 +63,20 @@ final class ScriptBatcher implements ScriptRunner {
   public CompletionStage<String> run(Script script, String[] keys, String... arguments) {
     if (!queueInUse) {
       if (!BatchLocks.supports(script)) {
-        return direct.run(script, keys, arguments);
+        return unbatchedRunner.run(script, keys, arguments);
       }
       queueInUse = true;
     }
     StringCall call = new StringCall(script, keys, arguments, new CompletableFuture<>());
     queue.add(call);
-    schedule();
+    scheduleDrain();
     return call.reply();
   }
 
   @Override
   public CompletionStage<List<String>> list(Script script, String[] keys, String... arguments) {
     if (!queueInUse) {
-      return direct.list(script, keys, arguments);
+      return unbatchedRunner.list(script, keys, arguments);
     }
     CompletableFuture<List<String>> reply = new CompletableFuture<>();
     queue.add(
@@ -84,17 +84,17 @@ final class ScriptBatcher implements ScriptRunner {
             runner
                 .list(script, keys, arguments)
                 .whenComplete(DriverChannel.ReplyHandler.completing(reply)::accept));
-    schedule();
+    scheduleDrain();
     return reply;
   }
 
-  private void schedule() {
-    while (!scheduled.get() && !queue.isEmpty() && scheduled.compareAndSet(false, true)) {
+  private void scheduleDrain() {
+    while (!drainScheduled.get() && !queue.isEmpty() && drainScheduled.compareAndSet(false, true)) {
       try {
         eventLoop.execute(
             () -> {
               drain();
-              schedule();
+              scheduleDrain();
             });
         return;
       } catch (RejectedExecutionException closed) {
@@ -106,11 +106,11 @@ final class ScriptBatcher implements ScriptRunner {
 
   private void drain() {
     try {
-      for (int sent = 0; sent < DRAINED_MAX && !queue.isEmpty(); ) {
+      for (int sent = 0; sent < CALLS_PER_DRAIN_MAX && !queue.isEmpty(); ) {
         sent += sendNext();
       }
     } finally {
-      scheduled.set(false);
+      drainScheduled.set(false);
     }
   }
 
@@ -120,12 +120,12 @@ final class ScriptBatcher implements ScriptRunner {
     if (queue.isEmpty()
         || !(head instanceof StringCall first)
         || !BatchLocks.supports(first.script())) {
-      head.sendAlone(direct);
+      head.sendUnbatched(unbatchedRunner);
       return 1;
     }
     List<StringCall> calls = new ArrayList<>();
     calls.add(first);
-    while (calls.size() < BatchLocks.OPERATIONS_MAX
+    while (calls.size() < BatchLocks.MAX_OPERATIONS
         && queue.peek() instanceof StringCall next
         && BatchLocks.supports(next.script())
         && BatchLocks.sameCaller(first.arguments(), next.arguments())) {
@@ -133,18 +133,18 @@ final class ScriptBatcher implements ScriptRunner {
       calls.add(next);
     }
     if (calls.size() < BATCH_MIN) {
-      calls.forEach(call -> call.sendAlone(direct));
+      calls.forEach(call -> call.sendUnbatched(unbatchedRunner));
     } else {
       BatchLocks batch = new BatchLocks();
       calls.forEach(call -> batch.add(call.keys(), call.arguments()));
       batch
-          .call(direct)
+          .call(unbatchedRunner)
           .whenComplete(
               (replies, failure) -> {
                 if (failure == null) {
-                  complete(calls, replies);
+                  completeOrResend(calls, replies);
                 } else if (failure instanceof ScriptFailedException) {
-                  complete(calls, List.of());
+                  completeOrResend(calls, List.of());
                 } else {
                   calls.forEach(call -> call.reply().completeExceptionally(failure));
                 }
@@ -157,12 +157,12 @@ final class ScriptBatcher implements ScriptRunner {
    * A call without a reply is repeated alone, so that it gets its own error or redirect. That is
    * safe: it is idempotent, and the server has finished the batch.
    */
-  private void complete(List<StringCall> calls, List<String> replies) {
+  private void completeOrResend(List<StringCall> calls, List<String> replies) {
     for (int i = 0; i < calls.size(); i++) {
       if (i < replies.size() && !replies.get(i).isEmpty()) {
         calls.get(i).reply().complete(replies.get(i));
       } else {
-        calls.get(i).sendAlone(direct);
+        calls.get(i).sendUnbatched(unbatchedRunner);
       }
     }
   }

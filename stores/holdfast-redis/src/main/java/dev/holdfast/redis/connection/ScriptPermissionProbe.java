@@ -22,7 +22,8 @@ public final class ScriptPermissionProbe {
   private ScriptPermissionProbe() {}
 
   /** Fails if TIME is forbidden: no session can be opened without it. */
-  static CompletionStage<Void> requireTime(NodeConnection node, String key, RedisErrors errors) {
+  static CompletionStage<Void> requireTimePermission(
+      NodeConnection node, String key, RedisErrors errors) {
     return ifForbidden(
         node,
         key,
@@ -45,10 +46,10 @@ public final class ScriptPermissionProbe {
    * Warns of missing pub/sub permissions, which would otherwise show only under contention. Skipped
    * for clients without a session, because read-only users lack them by design.
    */
-  static void checkMessaging(NodeConnection node, String sessionChannel) {
+  static void checkPubSubPermissions(NodeConnection node, String sessionChannel) {
     // Same slot and ACL pattern as the session's channel, but without a subscriber.
     String channel = sessionChannel + ":probe";
-    boolean sharded = node.isSharded();
+    boolean sharded = node.usesShardedPubSub();
     warnIfForbidden(
         node,
         channel,

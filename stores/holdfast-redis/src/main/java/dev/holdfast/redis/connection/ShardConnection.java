@@ -62,7 +62,7 @@ public final class ShardConnection implements ScriptRunner {
   private final RedirectHandler redirectHandler;
   private final ScriptBatcher batcher;
   private final ShardSubscriptions subscriptions;
-  private final AtomicReference<@Nullable Throwable> failure = new AtomicReference<>();
+  private final AtomicReference<@Nullable Throwable> failureCause = new AtomicReference<>();
 
   /** Node connections that {@code ASK} redirects have led to. */
   private final Set<NodeConnection> redirectNodes = ConcurrentHashMap.newKeySet();
@@ -109,13 +109,13 @@ public final class ShardConnection implements ScriptRunner {
   }
 
   /** Whether the server reports the ids that reveal a restart or failover. */
-  public boolean isIdentified() {
-    return node.serverInfo().isIdentified();
+  public boolean reportsIdentity() {
+    return node.serverInfo().reportsIdentity();
   }
 
   /** Whether the server uses sharded pub/sub. */
-  public boolean isSharded() {
-    return node.isSharded();
+  public boolean usesShardedPubSub() {
+    return node.usesShardedPubSub();
   }
 
   public ShardSubscriptions subscriptions() {
@@ -130,8 +130,8 @@ public final class ShardConnection implements ScriptRunner {
    * Returns the latest time on the monotonic clock at which the server can have started, according
    * to its reported uptime, which is rounded to seconds.
    */
-  public long startedNanos() {
-    return node.startedNanos();
+  public long serverStartNanos() {
+    return node.serverStartNanos();
   }
 
   public Endpoint server() {
@@ -145,12 +145,12 @@ public final class ShardConnection implements ScriptRunner {
 
   /** Whether the connection has failed. */
   public boolean isDown() {
-    return failure.get() != null;
+    return failureCause.get() != null;
   }
 
   /** Returns the cause of the failure, or null while the connection is up. */
   @Nullable Throwable failureCause() {
-    return failure.get();
+    return failureCause.get();
   }
 
   // ---- scripts -----------------------------------------------------------------------------
@@ -179,7 +179,7 @@ public final class ShardConnection implements ScriptRunner {
   }
 
   private <T> CompletionStage<T> evaluate(ScriptCall<T> call) {
-    Throwable causeBefore = failure.get();
+    Throwable causeBefore = failureCause.get();
     if (causeBefore != null) {
       return CompletableFuture.failedFuture(causeBefore);
     }
@@ -222,7 +222,7 @@ public final class ShardConnection implements ScriptRunner {
                 return;
               }
               redirectNodes.add(targetNode);
-              Throwable cause = failure.get();
+              Throwable cause = failureCause.get();
               if (cause != null) {
                 targetNode.detach(this, cause);
                 reply.completeExceptionally(cause);
@@ -242,7 +242,7 @@ public final class ShardConnection implements ScriptRunner {
       reply.completeExceptionally(call.toException(error));
       return;
     }
-    Throwable cause = error != null ? error : failure.get();
+    Throwable cause = error != null ? error : failureCause.get();
     if (cause != null) {
       // A reply that arrives after the disconnect may be outdated, because a newer connection may
       // have reached another server since.
@@ -276,7 +276,7 @@ public final class ShardConnection implements ScriptRunner {
 
   private CompletionStage<Void> awaitReplication(
       NodeConnection target, ReplicaWaitConnection.Marker marker) {
-    Throwable causeBefore = failure.get();
+    Throwable causeBefore = failureCause.get();
     if (causeBefore != null) {
       return CompletableFuture.failedFuture(causeBefore);
     }
@@ -285,7 +285,7 @@ public final class ShardConnection implements ScriptRunner {
         .thenAccept(
             confirmed -> {
               // The shard may have moved to another server, whose replicas were not checked.
-              Throwable causeAfter = failure.get();
+              Throwable causeAfter = failureCause.get();
               if (causeAfter != null) {
                 throw new CompletionException(causeAfter);
               }
@@ -372,7 +372,7 @@ public final class ShardConnection implements ScriptRunner {
 
   /** Fails this connection. Its node connection stays open if other shards use it. */
   public void fail(Throwable cause) {
-    if (failure.compareAndSet(null, cause)) {
+    if (failureCause.compareAndSet(null, cause)) {
       if (node.detach(this, cause)) {
         subscriptions.unsubscribeAll();
       }

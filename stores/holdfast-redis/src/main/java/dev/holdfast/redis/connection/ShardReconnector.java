@@ -73,8 +73,8 @@ public final class ShardReconnector {
   private enum Phase {
     IDLE,
     CONNECTING,
-    UP,
-    WAITING,
+    CONNECTED,
+    BACKING_OFF,
     CLOSED
   }
 
@@ -85,7 +85,7 @@ public final class ShardReconnector {
    * @param failures failed attempts since the last stable connection
    * @param attempt completes when the current attempt ends
    * @param connection the connection, while it is up
-   * @param upSinceNanos when it was established
+   * @param connectedAtNanos when it was established
    * @param failure the reason for having no connection
    */
   private record State(
@@ -94,7 +94,7 @@ public final class ShardReconnector {
       int failures,
       @Nullable CompletableFuture<Void> attempt,
       @Nullable ShardConnection connection,
-      long upSinceNanos,
+      long connectedAtNanos,
       @Nullable HoldfastException failure) {
 
     State connecting() {
@@ -102,12 +102,12 @@ public final class ShardReconnector {
           Phase.CONNECTING, epoch + 1, failures, new CompletableFuture<>(), null, 0, failure);
     }
 
-    State up(ShardConnection created, long nowNanos) {
-      return new State(Phase.UP, epoch, failures, null, created, nowNanos, null);
+    State connected(ShardConnection created, long nowNanos) {
+      return new State(Phase.CONNECTED, epoch, failures, null, created, nowNanos, null);
     }
 
-    State waiting(int failureCount, HoldfastException cause) {
-      return new State(Phase.WAITING, epoch, failureCount, null, null, 0, cause);
+    State backingOff(int failureCount, HoldfastException cause) {
+      return new State(Phase.BACKING_OFF, epoch, failureCount, null, null, 0, cause);
     }
 
     State closed() {
@@ -143,7 +143,7 @@ public final class ShardReconnector {
     while (true) {
       State current = state();
       switch (current.phase()) {
-        case UP -> {
+        case CONNECTED -> {
           return CompletableFuture.completedFuture(null);
         }
         case CLOSED -> {
@@ -152,7 +152,7 @@ public final class ShardReconnector {
         case CONNECTING -> {
           return attempt(current).copy();
         }
-        case IDLE, WAITING -> {
+        case IDLE, BACKING_OFF -> {
           State connecting = current.connecting();
           if (state.compareAndSet(current, connecting)) {
             CompletionStage<Void> result = attempt(connecting).copy();
@@ -171,8 +171,8 @@ public final class ShardReconnector {
    */
   public CompletionStage<ShardConnection> awaitConnection() {
     State current = state();
-    boolean first = current.phase() == Phase.CONNECTING && current.failure() == null;
-    if (first || current.phase() == Phase.IDLE) {
+    boolean firstAttempt = current.phase() == Phase.CONNECTING && current.failure() == null;
+    if (firstAttempt || current.phase() == Phase.IDLE) {
       return connect().thenApply(connected -> connection());
     }
     try {
@@ -229,7 +229,7 @@ public final class ShardReconnector {
   }
 
   private void onAttemptSucceeded(State connecting, ShardConnection connection) {
-    if (!state.compareAndSet(connecting, connecting.up(connection, time.nanos()))) {
+    if (!state.compareAndSet(connecting, connecting.connected(connection, time.nanos()))) {
       connection.fail(new ConnectionDownException("the connection attempt was abandoned"));
       return;
     }
@@ -242,19 +242,21 @@ public final class ShardReconnector {
 
   private void onAttemptFailed(State connecting, Throwable failure) {
     HoldfastException cause = errors.translate(failure, "");
-    State waiting = connecting.waiting(connecting.failures() + 1, cause);
-    if (state.compareAndSet(connecting, waiting)) {
+    State backingOff = connecting.backingOff(connecting.failures() + 1, cause);
+    if (state.compareAndSet(connecting, backingOff)) {
       boolean newlyRefused =
           cause instanceof StoreRefusedException
               && !(connecting.failure() instanceof StoreRefusedException);
       // A single failure is either reported to the caller or not worth a warning.
-      if (waiting.failures() == FAILURES_BEFORE_WARNING
-          || (waiting.failures() > FAILURES_BEFORE_WARNING && newlyRefused)) {
+      if (backingOff.failures() == FAILURES_BEFORE_WARNING
+          || (backingOff.failures() > FAILURES_BEFORE_WARNING && newlyRefused)) {
         LOGGER.log(Level.WARNING, "{0}. Retrying in the background.", cause.getMessage());
       }
       scheduleReconnect(
-          waiting,
-          waiting.epoch() == 1 ? FIRST_RETRY_DELAY_MILLIS : backoffMillis(waiting.failures()));
+          backingOff,
+          backingOff.epoch() == 1
+              ? FIRST_RETRY_DELAY_MILLIS
+              : backoffMillis(backingOff.failures()));
       attempt(connecting).completeExceptionally(cause);
     }
   }
@@ -265,19 +267,19 @@ public final class ShardReconnector {
     if (current.connection() != connection) {
       return;
     }
-    boolean stable = time.nanos() - current.upSinceNanos() > STABLE_AFTER.toNanos();
+    boolean stable = time.nanos() - current.connectedAtNanos() > STABLE_AFTER.toNanos();
     Throwable cause = connection.failureCause();
-    State waiting =
-        current.waiting(
+    State backingOff =
+        current.backingOff(
             stable ? 0 : current.failures() + 1,
             errors
                 .forServer(connection.server())
                 .translate(
                     cause == null ? new ConnectionDownException("unknown cause") : cause, ""));
-    if (state.compareAndSet(current, waiting)) {
+    if (state.compareAndSet(current, backingOff)) {
       LOGGER.log(Level.DEBUG, "The {0} is down", connection);
       listener.onDisconnected(connection);
-      scheduleReconnect(waiting, backoffMillis(waiting.failures()));
+      scheduleReconnect(backingOff, backoffMillis(backingOff.failures()));
     }
   }
 
@@ -289,12 +291,12 @@ public final class ShardReconnector {
     return ceiling / 2 + random.nextInt((int) (ceiling / 2) + 1);
   }
 
-  private void scheduleReconnect(State waiting, long millis) {
+  private void scheduleReconnect(State backingOff, long millis) {
     Scheduler.Timer unused =
         scheduler.schedule(
             () -> {
-              State connecting = waiting.connecting();
-              if (state.compareAndSet(waiting, connecting)) {
+              State connecting = backingOff.connecting();
+              if (state.compareAndSet(backingOff, connecting)) {
                 startAttempt(connecting);
               }
             },

@@ -136,7 +136,7 @@ public final class ShardSubscriptions {
   }
 
   /** Completes when the messages published before the last reply have arrived, or are lost. */
-  public CompletionStage<Void> awaitMessages() {
+  public CompletionStage<Void> awaitPendingMessages() {
     return node.checkMessageChannel().exceptionally(ignored -> "").thenAccept(reply -> {});
   }
 

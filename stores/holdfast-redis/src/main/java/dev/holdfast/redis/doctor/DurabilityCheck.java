@@ -33,21 +33,21 @@ final class DurabilityCheck {
       RedisOptions options,
       Duration quarantine) {
     StoreCheck check = new StoreCheck("persistence", server);
-    if (!quarantine.isZero() && info.isIdentified()) {
+    if (!quarantine.isZero() && info.reportsIdentity()) {
       return check.ok(
           "not needed: a restarted node has no vote for " + DurationText.of(quarantine));
     }
     String remedy =
         "Use appendonly yes, appendfsync always and no-appendfsync-on-rewrite no, or "
-            + (options.isRedlock() && info.isIdentified()
+            + (options.isRedlock() && info.reportsIdentity()
                 ? "remove longestTtl=0s."
                 : "check fencing tokens at the resource.");
     // Redlock promises to tolerate the restart of a node; a single Redis does not.
-    Status lossy = options.isRedlock() ? Status.UNSAFE : Status.WARNING;
+    Status dataLossStatus = options.isRedlock() ? Status.UNSAFE : Status.WARNING;
     String appendOnly = info.field("aof_enabled");
     String fsync = config.getOrDefault("appendfsync", "");
     if (appendOnly.equals("0")) {
-      return check.problem(lossy, "appendonly no", RESTART_RISK, remedy);
+      return check.problem(dataLossStatus, "appendonly no", RESTART_RISK, remedy);
     }
     if (appendOnly.isEmpty() || fsync.isEmpty()) {
       return check.problem(
@@ -59,17 +59,17 @@ final class DurabilityCheck {
           "Check the server's configuration. " + remedy);
     }
     if ("yes".equals(config.get("no-appendfsync-on-rewrite"))) {
-      return check.problem(lossy, "no-appendfsync-on-rewrite yes", RESTART_RISK, remedy);
+      return check.problem(dataLossStatus, "no-appendfsync-on-rewrite yes", RESTART_RISK, remedy);
     }
     String detail = "appendonly yes, appendfsync " + fsync;
     return fsync.equals("always")
         ? check.ok(detail)
-        : check.problem(lossy, detail, RESTART_RISK, remedy);
+        : check.problem(dataLossStatus, detail, RESTART_RISK, remedy);
   }
 
   static StoreFinding replication(String server, ServerInfo info, RedisOptions options) {
     StoreCheck check = new StoreCheck("replication", server);
-    if (info.field("connected_slaves").isEmpty() || !info.isIdentified()) {
+    if (info.field("connected_slaves").isEmpty() || !info.reportsIdentity()) {
       return check.problem(
           Status.UNKNOWN,
           "INFO lacks connected_slaves, run_id or master_replid, as behind a proxy",

@@ -42,7 +42,7 @@ final class MessageProbe implements ShardConnection.Listener, ShardConnection.Re
       return CompletableFuture.failedFuture(
           new ConnectionDownException("the connection was closed"));
     }
-    Scheduler.Timer limit =
+    Scheduler.Timer timeoutTimer =
         scheduler.schedule(
             () -> error.complete("a published message did not arrive"),
             2 * options.timeout().toNanos());
@@ -50,7 +50,8 @@ final class MessageProbe implements ShardConnection.Listener, ShardConnection.Re
         .subscriptions()
         .subscribe(channel)
         .thenCompose(
-            subscribed -> runInScript(node.isSharded() ? "SPUBLISH" : "PUBLISH", channel, ""))
+            subscribed ->
+                runInScript(node.usesShardedPubSub() ? "SPUBLISH" : "PUBLISH", channel, ""))
         .exceptionally(
             failure -> RedisErrors.serverError(failure).orElse("the connection was closed"))
         .thenAccept(
@@ -61,7 +62,7 @@ final class MessageProbe implements ShardConnection.Listener, ShardConnection.Re
             });
     return error.thenCompose(
         text -> {
-          limit.cancel();
+          timeoutTimer.cancel();
           connection.fail(new ConnectionDownException("the probe has ended"));
           return text.isEmpty()
               ? countSubscribers()
@@ -84,7 +85,7 @@ final class MessageProbe implements ShardConnection.Listener, ShardConnection.Re
     if (options.topology() == RedisOptions.Topology.INDEPENDENT) {
       return CompletableFuture.completedFuture(delivered);
     }
-    String subcommand = node.isSharded() ? "SHARDNUMSUB" : "NUMSUB";
+    String subcommand = node.usesShardedPubSub() ? "SHARDNUMSUB" : "NUMSUB";
     return runInScript("PUBSUB", subcommand, channel)
         .thenApply(
             refusal ->
@@ -99,7 +100,7 @@ final class MessageProbe implements ShardConnection.Listener, ShardConnection.Re
 
   private CompletionStage<String> runInScript(String... command) {
     // Only sharded channels need a key for their slot; an ACL may forbid that key elsewhere.
-    String[] keys = node.isSharded() ? new String[] {channel} : new String[0];
+    String[] keys = node.usesShardedPubSub() ? new String[] {channel} : new String[0];
     return node.<String>call(
             commands ->
                 commands.eval(ScriptPermissionProbe.SCRIPT, ScriptOutputType.VALUE, keys, command))
@@ -107,7 +108,7 @@ final class MessageProbe implements ShardConnection.Listener, ShardConnection.Re
   }
 
   @Override
-  public void onMessage(String from, String message) {
+  public void onMessage(String sourceChannel, String message) {
     error.complete("");
   }
 

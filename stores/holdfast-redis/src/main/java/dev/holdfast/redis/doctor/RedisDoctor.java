@@ -53,12 +53,12 @@ public final class RedisDoctor {
    */
   public record Limits(Duration ttl, Duration timeout, Duration quarantine) {}
 
-  public RedisDoctor(ConnectionManager network) {
-    this.options = network.options();
-    this.context = network.context();
-    this.errors = network.errors();
-    this.queries = network.oneShotQueries();
-    this.shards = network.reconnectors();
+  public RedisDoctor(ConnectionManager connectionManager) {
+    this.options = connectionManager.options();
+    this.context = connectionManager.context();
+    this.errors = connectionManager.errors();
+    this.queries = connectionManager.oneShotQueries();
+    this.shards = connectionManager.reconnectors();
   }
 
   static boolean hasFailover(RedisOptions options) {
@@ -79,11 +79,11 @@ public final class RedisDoctor {
    */
   public CompletionStage<List<StoreFinding>> diagnose(
       Limits limits, BiFunction<Integer, String, String> channel) {
-    String scratch = "holdfast-doctor-" + UUID.randomUUID();
+    String scratchName = "holdfast-doctor-" + UUID.randomUUID();
     Set<Endpoint> seen = ConcurrentHashMap.newKeySet();
     List<CompletionStage<List<StoreFinding>>> checks = new ArrayList<>();
     for (int i = 0; i < shards.size(); i++) {
-      String probe = channel.apply(i, scratch);
+      String probe = channel.apply(i, scratchName);
       String server = hasFailover(options) ? "" : options.serverNames().get(i);
       checks.add(
           shards
@@ -108,7 +108,7 @@ public final class RedisDoctor {
 
   /** Prepares to delete the bookkeeping keys of a shard, if the test is the first to use it. */
   public CompletionStage<Supplier<CompletionStage<Void>>> prepareCleanup(int shard) {
-    return new ScratchCleanup(shards.get(shard), errors).ofUnusedShard(keys(shard));
+    return new ScratchCleanup(shards.get(shard), errors).prepareIfShardUnused(keys(shard));
   }
 
   /** Deletes a scratch key from one server. */

@@ -38,7 +38,7 @@ final class ScratchCleanup {
   }
 
   /** The returned action does nothing if the shard is already in use now. */
-  CompletionStage<Supplier<CompletionStage<Void>>> ofUnusedShard(ShardKeys shard) {
+  CompletionStage<Supplier<CompletionStage<Void>>> prepareIfShardUnused(ShardKeys shard) {
     String[] keys = {shard.sessions(), shard.layout()};
     return call(commands -> commands.exists(keys))
         .thenApply(

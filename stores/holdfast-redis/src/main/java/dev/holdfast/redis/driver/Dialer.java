@@ -41,7 +41,7 @@ public final class Dialer {
   private final RedisErrors errors;
   private final LettuceDriver driver;
   private final HostLookup lookup;
-  private final Map<Endpoint, InetSocketAddress> lastWorking = new ConcurrentHashMap<>();
+  private final Map<Endpoint, InetSocketAddress> lastWorkingAddresses = new ConcurrentHashMap<>();
   private final CompletableFuture<Void> warmedUp = new CompletableFuture<>();
   private volatile boolean closed;
 
@@ -101,21 +101,21 @@ public final class Dialer {
                 new StaggeredRace<>(
                         lastWorkingFirst(server, addresses),
                         attempt,
-                        late -> discard.accept(late.value()),
+                        unusedConnection -> discard.accept(unusedConnection.value()),
                         failure -> errors.translate(failure, "") instanceof StoreRefusedException,
                         context.scheduler(),
                         Collections.min(List.of(STAGGER_MAX, timeout.dividedBy(addresses.size()))))
                     .start())
         .whenComplete(
             (connected, failure) ->
-                lastWorking.compute(
+                lastWorkingAddresses.compute(
                     server, (key, before) -> failure == null ? connected.address() : null))
         .thenApply(Connected::value);
   }
 
   private List<InetSocketAddress> lastWorkingFirst(
       Endpoint server, List<InetSocketAddress> addresses) {
-    InetSocketAddress preferred = lastWorking.get(server);
+    InetSocketAddress preferred = lastWorkingAddresses.get(server);
     return addresses.stream()
         .sorted(Comparator.comparing(address -> !address.equals(preferred)))
         .toList();

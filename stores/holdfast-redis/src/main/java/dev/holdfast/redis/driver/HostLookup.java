@@ -36,7 +36,7 @@ final class HostLookup {
 
   private final ClientResources resources;
   private final Scheduler scheduler;
-  private final Map<Endpoint, CompletableFuture<List<InetSocketAddress>>> latest =
+  private final Map<Endpoint, CompletableFuture<List<InetSocketAddress>>> latestLookups =
       new ConcurrentHashMap<>();
   private final ExecutorService threads =
       Executors.newCachedThreadPool(new DefaultThreadFactory("holdfast-dns", true));
@@ -61,7 +61,7 @@ final class HostLookup {
                     .allocate(Transports.eventLoopGroupClass())
                     .next());
     CompletableFuture<List<InetSocketAddress>> found =
-        latest
+        latestLookups
             .compute(
                 server,
                 (key, before) ->
@@ -70,9 +70,9 @@ final class HostLookup {
                         : CompletableFuture.supplyAsync(
                             () -> resolve(resolver, name, timeout), threads))
             .copy();
-    Scheduler.Timer limit =
+    Scheduler.Timer timeoutTimer =
         scheduler.schedule(() -> found.completeExceptionally(timedOut(timeout)), timeout.toNanos());
-    return found.whenComplete((addresses, failure) -> limit.cancel());
+    return found.whenComplete((addresses, failure) -> timeoutTimer.cancel());
   }
 
   private static List<InetSocketAddress> resolve(

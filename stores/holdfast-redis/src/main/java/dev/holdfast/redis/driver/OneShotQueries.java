@@ -38,13 +38,13 @@ public final class OneShotQueries {
       Endpoint server,
       Dialer.Role role,
       Function<RedisAsyncCommands<String, String>, CompletionStage<T>> command) {
-    return dialer.dial(server, role, timeout, uri -> query(uri, command), late -> {});
+    return dialer.dial(server, role, timeout, uri -> query(uri, command), unusedConnection -> {});
   }
 
   private <T> CompletionStage<T> query(
       RedisURI uri, Function<RedisAsyncCommands<String, String>, CompletionStage<T>> command) {
     CompletableFuture<T> reply = new CompletableFuture<>();
-    Scheduler.Timer limit =
+    Scheduler.Timer timeoutTimer =
         scheduler.schedule(
             () ->
                 reply.completeExceptionally(
@@ -64,7 +64,7 @@ public final class OneShotQueries {
                     query(connection, command, reply);
                   }
                 });
-    return reply.whenComplete((done, failure) -> limit.cancel());
+    return reply.whenComplete((done, failure) -> timeoutTimer.cancel());
   }
 
   private static <T> void query(

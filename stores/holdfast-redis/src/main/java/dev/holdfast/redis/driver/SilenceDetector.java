@@ -31,9 +31,9 @@ final class SilenceDetector {
   private final AtomicBoolean running = new AtomicBoolean();
 
   // As of the last check.
-  private long sentBefore;
-  private long repliedBefore;
-  private long checkedNanos;
+  private long sentAtLastCheck;
+  private long repliedAtLastCheck;
+  private long lastCheckNanos;
   private int silentChecks;
   private volatile boolean stopped;
 
@@ -72,7 +72,7 @@ final class SilenceDetector {
   }
 
   private void firstCheck() {
-    checkedNanos = time.nanos();
+    lastCheckNanos = time.nanos();
     check();
   }
 
@@ -83,8 +83,8 @@ final class SilenceDetector {
     long nowNanos = time.nanos();
     long replies = replied.get();
     long commands = sent.get();
-    boolean paused = nowNanos - checkedNanos > 2 * intervalNanos;
-    boolean silent = !paused && replies == repliedBefore && replies < sentBefore;
+    boolean paused = nowNanos - lastCheckNanos > 2 * intervalNanos;
+    boolean silent = !paused && replies == repliedAtLastCheck && replies < sentAtLastCheck;
     silentChecks = silent ? silentChecks + 1 : 0;
     if (silentChecks == SILENT_CHECKS_MAX) {
       stopped = true;
@@ -92,10 +92,10 @@ final class SilenceDetector {
       return;
     }
     // Stopping between two commands would make each of them wake the scheduler's thread.
-    boolean idle = replies == commands && commands == sentBefore;
-    checkedNanos = nowNanos;
-    repliedBefore = replies;
-    sentBefore = commands;
+    boolean idle = replies == commands && commands == sentAtLastCheck;
+    lastCheckNanos = nowNanos;
+    repliedAtLastCheck = replies;
+    sentAtLastCheck = commands;
     if (idle) {
       running.set(false);
       // A concurrent sender may have seen the flag set, and started no check of its own.

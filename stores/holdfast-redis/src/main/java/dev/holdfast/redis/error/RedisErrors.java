@@ -104,7 +104,7 @@ public final class RedisErrors {
     }
     if (cause instanceof IllegalStateException) {
       // A reply that this version of the library cannot parse.
-      return refused(text(cause), lockName, cause);
+      return refused(joinMessages(cause), lockName, cause);
     }
     Optional<String> error = serverError(cause);
     if (error.isPresent()) {
@@ -287,14 +287,16 @@ public final class RedisErrors {
       if (t instanceof NotSslRecordException) {
         return Optional.of("the server does not use TLS");
       }
-      if (t instanceof SSLException && !text(t).contains("losed") && !text(t).contains("timed")) {
-        return Optional.of(ConnectErrorMessages.withoutClassNames(text(t)));
+      if (t instanceof SSLException
+          && !joinMessages(t).contains("losed")
+          && !joinMessages(t).contains("timed")) {
+        return Optional.of(ConnectErrorMessages.withoutClassNames(joinMessages(t)));
       }
     }
     return Optional.empty();
   }
 
-  private static String text(Throwable failure) {
+  private static String joinMessages(Throwable failure) {
     StringBuilder text = new StringBuilder();
     for (Throwable t = failure; t != null; t = t.getCause()) {
       String message = t.getMessage() == null ? t.getClass().getSimpleName() : t.getMessage();

@@ -39,13 +39,13 @@ public final class KeyRenewals<T> {
   private final Function<T, CompletionStage<?>> extend;
   private final Executor executor;
   private final TimeSource time;
-  private final long passLimitNanos;
-  private @Nullable Pass running;
-  private @Nullable Pass next;
-  private int passes;
+  private final long maxPassNanos;
+  private @Nullable RenewalPass runningPass;
+  private @Nullable RenewalPass nextPass;
+  private int passCount;
   // Read and written by any thread.
-  private final Set<T> held = ConcurrentHashMap.newKeySet();
-  private final AtomicInteger measureAt = new AtomicInteger(2 * IN_FLIGHT_MAX);
+  private final Set<T> heldLocks = ConcurrentHashMap.newKeySet();
+  private final AtomicInteger extraPassThreshold = new AtomicInteger(2 * IN_FLIGHT_MAX);
   private volatile long capacity = Long.MAX_VALUE;
 
   /**
@@ -65,7 +65,7 @@ public final class KeyRenewals<T> {
     this.extend = extend;
     this.executor = executor;
     this.time = time;
-    this.passLimitNanos = ttl.toNanos() / PASSES_PER_TTL_MIN;
+    this.maxPassNanos = ttl.toNanos() / PASSES_PER_TTL_MIN;
   }
 
   /** Completes when a pass that began after this call has extended every lock. */
@@ -73,9 +73,9 @@ public final class KeyRenewals<T> {
     CompletableFuture<Void> renewed = new CompletableFuture<>();
     executor.execute(
         () -> {
-          Pass pass = next == null ? new Pass() : next;
-          next = pass;
-          Futures.pass(() -> pass.done, renewed);
+          RenewalPass pass = nextPass == null ? new RenewalPass() : nextPass;
+          nextPass = pass;
+          Futures.forward(() -> pass.done, renewed);
           startNext();
         });
     return renewed;
@@ -83,21 +83,21 @@ public final class KeyRenewals<T> {
 
   /** Records that a request has been granted. */
   public void onHeld(T lock) {
-    held.add(lock);
-    int limit = measureAt.get();
-    if (held.size() >= limit && measureAt.compareAndSet(limit, 2 * limit)) {
+    heldLocks.add(lock);
+    int limit = extraPassThreshold.get();
+    if (heldLocks.size() >= limit && extraPassThreshold.compareAndSet(limit, 2 * limit)) {
       var unused = renew();
     }
   }
 
   /** Records that a lock has been removed from the session. */
   public void onRemoved(T lock) {
-    held.remove(lock);
+    heldLocks.remove(lock);
   }
 
   /** Whether another lock would make a pass so slow that it endangers those that are held. */
   public boolean isOverloaded() {
-    return held.size() >= Math.max(IN_FLIGHT_MAX, capacity);
+    return heldLocks.size() >= Math.max(IN_FLIGHT_MAX, capacity);
   }
 
   /** The failure of an acquisition while {@link #isOverloaded}. */
@@ -111,15 +111,15 @@ public final class KeyRenewals<T> {
   }
 
   private void startNext() {
-    Pass pass = next;
-    if (running == null && pass != null) {
-      running = pass;
-      next = null;
+    RenewalPass pass = nextPass;
+    if (runningPass == null && pass != null) {
+      runningPass = pass;
+      nextPass = null;
       pass.start();
     }
   }
 
-  private final class Pass {
+  private final class RenewalPass {
 
     private final CompletableFuture<Void> done = new CompletableFuture<>();
     private Iterator<T> remaining = List.<T>of().iterator();
@@ -137,11 +137,11 @@ public final class KeyRenewals<T> {
       if (size > IN_FLIGHT_MAX) {
         // A node that falls behind misses the end of a pass, which must not always be the same
         // keys.
-        Collections.rotate(all, -Math.floorMod(passes++, 3) * (size / 3));
+        Collections.rotate(all, -Math.floorMod(passCount++, 3) * (size / 3));
       }
       remaining = all.iterator();
-      heldAtStart = held.size();
-      measureAt.set(2 * Math.max(IN_FLIGHT_MAX, heldAtStart));
+      heldAtStart = heldLocks.size();
+      extraPassThreshold.set(2 * Math.max(IN_FLIGHT_MAX, heldAtStart));
       startNanos = time.nanos();
       advance();
     }
@@ -152,27 +152,26 @@ public final class KeyRenewals<T> {
         T lock = remaining.next();
         inFlight++;
         CompletableFuture<Boolean> extended = new CompletableFuture<>();
-        Futures.pass(() -> extend.apply(lock).thenApply(result -> true), extended);
+        Futures.forward(() -> extend.apply(lock).thenApply(result -> true), extended);
         var unused =
             extended.whenComplete((result, failure) -> executor.execute(() -> onExtended(failure)));
       }
       // A failed pass measures an outage, not the cost of a lock.
       if (failures == 0) {
-        measure();
+        updateCapacity();
       }
       if (inFlight == 0) {
         finish();
       }
     }
 
-    private void measure() {
+    private void updateCapacity() {
       long elapsedNanos = Math.max(1, time.nanos() - startNanos);
       if (heldAtStart < IN_FLIGHT_MAX) {
         capacity = Long.MAX_VALUE;
-      } else if (inFlight == 0
-          || (completed >= IN_FLIGHT_MAX && elapsedNanos > passLimitNanos / 4)) {
+      } else if (inFlight == 0 || (completed >= IN_FLIGHT_MAX && elapsedNanos > maxPassNanos / 4)) {
         double extended = (double) heldAtStart * completed / size;
-        capacity = (long) (extended * passLimitNanos / elapsedNanos);
+        capacity = (long) (extended * maxPassNanos / elapsedNanos);
       }
     }
 
@@ -186,7 +185,7 @@ public final class KeyRenewals<T> {
     }
 
     private void finish() {
-      running = null;
+      runningPass = null;
       if (firstFailure == null) {
         done.complete(null);
       } else {

@@ -9,7 +9,7 @@ package dev.holdfast.redis.layout;
 public record LatchKeys(ShardKeys shard, String name) {
 
   /** The keys of the scripts that may change the latch or its waiters. */
-  public String[] forRounds() {
+  public String[] forUpdate() {
     return new String[] {
       shard.sessions(), shard.latch(name), shard.countDowns(name), shard.latchWaiters(name)
     };
@@ -26,7 +26,7 @@ public record LatchKeys(ShardKeys shard, String name) {
   }
 
   /** The keys of the script that cancels an await. */
-  public String[] forLeaving() {
+  public String[] forCancelAwait() {
     return new String[] {shard.sessions(), shard.latchWaiters(name)};
   }
 }

@@ -40,8 +40,8 @@ public final class RevocationText {
   }
 
   /** Parses a revocation; returns empty if it is malformed. */
-  public static Optional<Revocation> parse(ShardKeys keys, String note) {
-    String[] fields = note.split(" ", -1);
+  public static Optional<Revocation> parse(ShardKeys keys, String stored) {
+    String[] fields = stored.split(" ", -1);
     if (fields.length != FIELDS || !TOKEN.matcher(fields[1]).matches()) {
       return Optional.empty();
     }
@@ -57,21 +57,21 @@ public final class RevocationText {
   }
 
   private static String escape(String text) {
-    StringBuilder word = new StringBuilder();
+    StringBuilder field = new StringBuilder();
     for (int i = 0; i < text.length(); i++) {
       char c = text.charAt(i);
       if (c == '%' || Character.isISOControl(c) || Character.isWhitespace(c)) {
-        word.append("%%%04X".formatted((int) c));
+        field.append("%%%04X".formatted((int) c));
       } else {
-        word.append(c);
+        field.append(c);
       }
     }
-    return word.toString();
+    return field.toString();
   }
 
-  private static String unescape(String word) {
+  private static String unescape(String field) {
     return ESCAPED
-        .matcher(word)
+        .matcher(field)
         .replaceAll(
             found ->
                 Matcher.quoteReplacement(

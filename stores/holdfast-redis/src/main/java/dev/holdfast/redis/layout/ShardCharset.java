@@ -18,14 +18,14 @@ public final class ShardCharset {
   private final Charset charset;
   private final boolean ambiguous;
 
-  ShardCharset(Charset platform, @Nullable String chosen) {
+  ShardCharset(Charset platformDefault, @Nullable String configured) {
     try {
-      this.charset = chosen == null ? platform : Charset.forName(chosen.strip());
+      this.charset = configured == null ? platformDefault : Charset.forName(configured.strip());
     } catch (IllegalArgumentException unknown) {
       throw new IllegalArgumentException(
-          "-D" + PROPERTY + "=" + chosen + " is not a charset, such as UTF-8", unknown);
+          "-D" + PROPERTY + "=" + configured + " is not a charset, such as UTF-8", unknown);
     }
-    this.ambiguous = chosen == null && !platform.equals(UTF_8);
+    this.ambiguous = configured == null && !platformDefault.equals(UTF_8);
   }
 
   public static ShardCharset ofThisJvm() {
@@ -41,6 +41,6 @@ public final class ShardCharset {
                   + " such names with older Holdfast clients that run in that charset.")
               .formatted(charset, PROPERTY));
     }
-    return ShardKeys.of(name, shards, charset);
+    return ShardKeys.shardOf(name, shards, charset);
   }
 }

@@ -74,16 +74,16 @@ public final class ShardKeys {
   }
 
   /** How many shards there are in a Cluster, or on a single server. */
-  public static int count(boolean cluster) {
+  public static int shardCount(boolean cluster) {
     return cluster ? CLUSTER_SHARDS : 1;
   }
 
   /** Returns the shard of a name: its slot as a key, modulo the shard count. Must never change. */
-  public static int of(String name, int shards) {
-    return of(name, shards, StandardCharsets.UTF_8);
+  public static int shardOf(String name, int shards) {
+    return shardOf(name, shards, StandardCharsets.UTF_8);
   }
 
-  static int of(String name, int shards, Charset charset) {
+  static int shardOf(String name, int shards, Charset charset) {
     return shards == 1 ? 0 : SlotHash.getSlot(name.getBytes(charset)) % shards;
   }
 

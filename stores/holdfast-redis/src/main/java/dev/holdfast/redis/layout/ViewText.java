@@ -17,9 +17,9 @@ import java.util.Optional;
  */
 public final class ViewText {
 
-  private static final String HOLD_PREFIX = "hold:";
+  private static final String MINIMUM_HOLD_PREFIX = "hold:";
   private static final int HOLDER_FIELDS = 6;
-  private static final int SHARER_FIELDS = 6;
+  private static final int SHARED_HOLDER_FIELDS = 6;
   private static final int WAITER_FIELDS = 5;
 
   private ViewText() {}
@@ -34,7 +34,7 @@ public final class ViewText {
   }
 
   /** Whether an entry belongs to a sharer rather than a waiter. */
-  public static boolean isSharer(String text) {
+  public static boolean isSharedHolder(String text) {
     return text.startsWith("h ");
   }
 
@@ -54,13 +54,13 @@ public final class ViewText {
   }
 
   /** Returns the session id from a sharer's entry. */
-  public static String sharerSession(String text) {
-    return split(text, SHARER_FIELDS)[1];
+  public static String sharedHolderSession(String text) {
+    return split(text, SHARED_HOLDER_FIELDS)[1];
   }
 
   /** Parses a sharer: {@code h SESSION SEQUENCE UNITS BOUND ABOUT}. */
-  public static Holder sharer(String text, Duration remaining, String client) {
-    String[] fields = split(text, SHARER_FIELDS);
+  public static Holder sharedHolder(String text, Duration remaining, String client) {
+    String[] fields = split(text, SHARED_HOLDER_FIELDS);
     return holder(
         fields[2], Integer.parseInt(fields[3]), PartyText.parse(client, fields[5]), remaining);
   }
@@ -86,18 +86,18 @@ public final class ViewText {
   }
 
   /** The request and session id of a grant's minimum hold. */
-  public static String holdId(long sequence) {
-    return String.format(Locale.ROOT, "%s%016d", HOLD_PREFIX, sequence);
+  public static String minimumHoldId(long sequence) {
+    return String.format(Locale.ROOT, "%s%016d", MINIMUM_HOLD_PREFIX, sequence);
   }
 
   /** Whether a request is a minimum hold. */
-  public static boolean isHold(String request) {
-    return request.startsWith(HOLD_PREFIX);
+  public static boolean isMinimumHold(String request) {
+    return request.startsWith(MINIMUM_HOLD_PREFIX);
   }
 
   /** A minimum hold, with the token and time of the grant that it belongs to. */
-  public static Holder hold(String request, int units, Party party, Duration remaining) {
-    return holder(request.substring(HOLD_PREFIX.length()), units, party, remaining);
+  public static Holder minimumHold(String request, int units, Party party, Duration remaining) {
+    return holder(request.substring(MINIMUM_HOLD_PREFIX.length()), units, party, remaining);
   }
 
   private static String[] split(String text, int count) {

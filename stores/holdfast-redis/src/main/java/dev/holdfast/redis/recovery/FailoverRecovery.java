@@ -43,7 +43,7 @@ final class FailoverRecovery {
   private final ShardConnection connection;
   private final SessionEventDispatcher events;
   private final Duration ttl;
-  private final Set<RequestId> missing = ConcurrentHashMap.newKeySet();
+  private final Set<RequestId> lostGrants = ConcurrentHashMap.newKeySet();
 
   FailoverRecovery(
       ShardContext shard, ShardConnection connection, SessionEventDispatcher events, Duration ttl) {
@@ -63,10 +63,10 @@ final class FailoverRecovery {
   CompletionStage<Set<RequestId>> moveToNewSession(List<String> oldIds, String newId) {
     Caller caller = connection.caller(newId);
     return SessionOpener.open(shard, connection, newId, ttl)
-        .thenCompose(opened -> events.knownInOrder())
-        .thenCompose(known -> moveRequests(caller, oldIds, known, 0))
+        .thenCompose(opened -> events.trackedRequestsInOrder())
+        .thenCompose(requests -> moveRequests(caller, oldIds, requests, 0))
         .thenCompose(moved -> closeOldSessions(oldIds, newId))
-        .thenApply(closed -> Set.copyOf(missing));
+        .thenApply(closed -> Set.copyOf(lostGrants));
   }
 
   private CompletionStage<Void> closeOldSessions(List<String> oldIds, String newId) {
@@ -78,17 +78,17 @@ final class FailoverRecovery {
   }
 
   private CompletionStage<Void> moveRequests(
-      Caller caller, List<String> oldIds, List<Known> known, int from) {
-    if (from >= known.size()) {
+      Caller caller, List<String> oldIds, List<Known> requests, int from) {
+    if (from >= requests.size()) {
       return CompletableFuture.completedFuture(null);
     }
-    int to = Math.min(known.size(), from + CHUNK_SIZE);
+    int to = Math.min(requests.size(), from + CHUNK_SIZE);
     List<CompletableFuture<Void>> moves = new ArrayList<>();
-    for (Known request : known.subList(from, to)) {
+    for (Known request : requests.subList(from, to)) {
       moves.add(moveRequest(caller, oldIds, request).toCompletableFuture());
     }
     return CompletableFuture.allOf(moves.toArray(CompletableFuture<?>[]::new))
-        .thenCompose(moved -> moveRequests(caller, oldIds, known, to));
+        .thenCompose(moved -> moveRequests(caller, oldIds, requests, to));
   }
 
   private CompletionStage<Void> moveRequest(Caller caller, List<String> oldIds, Known request) {
@@ -102,7 +102,7 @@ final class FailoverRecovery {
       return releaseExcessUnits(caller, request);
     }
     if (request.held() && stored.heldUnits() == 0) {
-      missing.add(request.id());
+      lostGrants.add(request.id());
       if (stored.found()) {
         // The server lost the grant and still has the request queued. The client will drop the
         // request, so it must not be granted again.
@@ -122,7 +122,7 @@ final class FailoverRecovery {
                 return releaseExcessUnits(caller, request);
               }
               if (valueOf(result) == ShrinkAnswer.NOT_HOLDING) {
-                missing.add(request.id());
+                lostGrants.add(request.id());
               }
               return CompletableFuture.completedFuture(null);
             });

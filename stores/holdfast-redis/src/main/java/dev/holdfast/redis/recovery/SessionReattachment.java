@@ -49,7 +49,7 @@ public final class SessionReattachment {
   private void resumeOnSameServer(SessionState attaching) {
     ShardConnection connection = attaching.connection();
     // Validity counts from before the subscription. That is earlier than the renewal, and so safe.
-    long sentNanos = shard.context.time().nanos();
+    long sentNanos = shard.storeContext.time().nanos();
     session
         .subscription()
         .subscribe(connection, attaching.id())
@@ -70,7 +70,7 @@ public final class SessionReattachment {
                     Set.of());
                 session.messages().reportRevocations(reply.get().revocations());
               } else if (reply.status() == ScriptResult.Status.GONE) {
-                session.markGone(attaching);
+                session.markExpired(attaching);
               } else {
                 connection.fail(
                     new ConnectionDownException("a newer connection has taken over the session"));
@@ -80,10 +80,10 @@ public final class SessionReattachment {
 
   /** Records the new id before any request moves to it, so that a later attempt can find them. */
   private void recoverAfterFailover(SessionState attaching) {
-    long sentNanos = shard.context.time().nanos();
+    long sentNanos = shard.storeContext.time().nanos();
     String newId = shard.sessionIds.next();
-    SessionState migrating = attaching.withRecoveryId(newId);
-    if (!session.compareAndSetState(attaching, migrating)) {
+    SessionState recovering = attaching.withRecoveryId(newId);
+    if (!session.compareAndSetState(attaching, recovering)) {
       return;
     }
     String newChannel = shard.keys.channel(newId);
@@ -99,11 +99,11 @@ public final class SessionReattachment {
               if (failure != null) {
                 shard.sessionsByChannel.remove(newChannel);
                 attaching.connection().subscriptions().unsubscribe(newChannel);
-                retryLater(migrating, failure);
+                retryLater(recovering, failure);
                 return;
               }
               completeAttach(
-                  () -> switchToNewSession(migrating, newId),
+                  () -> switchToNewSession(recovering, newId),
                   () -> {
                     shard.sessionsByChannel.remove(newChannel);
                     closeIfSessionEnded(attaching.connection(), newId);
@@ -126,17 +126,18 @@ public final class SessionReattachment {
     events.execute(
         () -> {
           if (transition.getAsBoolean()) {
-            events.deliverNow(engine -> engine.onAttached(renewedNanos, serverChanged, missing));
+            events.deliverNow(
+                listener -> listener.onAttached(renewedNanos, serverChanged, missing));
           } else {
             ifSuperseded.run();
           }
         });
   }
 
-  private boolean switchToNewSession(SessionState migrating, String newId) {
-    boolean switched = session.compareAndSetState(migrating, migrating.attachedAs(newId));
+  private boolean switchToNewSession(SessionState recovering, String newId) {
+    boolean switched = session.compareAndSetState(recovering, recovering.attachedAs(newId));
     if (switched) {
-      shard.sessionsByChannel.remove(shard.keys.channel(migrating.id()));
+      shard.sessionsByChannel.remove(shard.keys.channel(recovering.id()));
     }
     return switched;
   }
@@ -174,7 +175,7 @@ public final class SessionReattachment {
             .getMessage());
     Scheduler.Timer unused =
         shard
-            .context
+            .storeContext
             .scheduler()
             .schedule(
                 () -> {

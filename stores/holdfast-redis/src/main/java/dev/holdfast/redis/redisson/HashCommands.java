@@ -35,9 +35,9 @@ public final class HashCommands {
    * The result of an attempt to acquire a hash.
    *
    * @param connection the connection that replied
-   * @param busyFor the other holder's remaining time; empty if the hash was acquired
+   * @param holderRemaining the other holder's remaining time; empty if the hash was acquired
    */
-  record Attempt(ShardConnection connection, Optional<Duration> busyFor) {}
+  record Attempt(ShardConnection connection, Optional<Duration> holderRemaining) {}
 
   /** Redisson adds a hash tag unless the name contains an opening brace. */
   static String channel(String name) {
@@ -65,7 +65,7 @@ public final class HashCommands {
                                 name,
                                 null);
                       }
-                      return awaitReplicas(
+                      return awaitReplication(
                           connection, name, new Attempt(connection, Optional.empty()));
                     }));
   }
@@ -78,8 +78,8 @@ public final class HashCommands {
             expire(connection, name, field(id.value()), sequence, expiry)
                 .thenCompose(
                     reply ->
-                        reply.found()
-                            ? awaitReplicas(connection, name, true)
+                        reply.wasHeld()
+                            ? awaitReplication(connection, name, true)
                             : completedFuture(false)));
   }
 
@@ -106,7 +106,7 @@ public final class HashCommands {
   private CompletionStage<ExpireReply> expire(
       ShardConnection connection, String name, String field, long sequence, Expiry expiry) {
     return HashScripts.expire(
-        connection, name, field, sequence, expiry, channel(name), connection.isSharded());
+        connection, name, field, sequence, expiry, channel(name), connection.usesShardedPubSub());
   }
 
   CompletionStage<Optional<HashScripts.Owner>> inspect(String name) {
@@ -135,7 +135,8 @@ public final class HashCommands {
     return "holdfast " + options.prefix() + " " + request;
   }
 
-  private <T> CompletionStage<T> awaitReplicas(ShardConnection connection, String name, T reply) {
+  private <T> CompletionStage<T> awaitReplication(
+      ShardConnection connection, String name, T reply) {
     return options.minReplicas() == 0
         ? completedFuture(reply)
         : connection.awaitReplicationOfKey(name).thenApply(confirmed -> reply);

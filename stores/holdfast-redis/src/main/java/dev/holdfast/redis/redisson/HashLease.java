@@ -42,14 +42,14 @@ final class HashLease {
   }
 
   CompletionStage<HashCommands.Attempt> acquire() {
-    long renewals = state.renewals;
+    long renewalCountAtSend = state.renewalCount;
     return state
         .onDispatcher(state.hashes.acquire(name, id, sequence, expiryMillis()))
         .thenCompose(
             attempt -> {
-              held = attempt.busyFor().isEmpty();
+              held = attempt.holderRemaining().isEmpty();
               // A session renewal that began meanwhile may have skipped this hash.
-              return renewals == state.renewals
+              return renewalCountAtSend == state.renewalCount
                   ? completedFuture(attempt)
                   : renew().thenApply(renewed -> attempt);
             });
@@ -58,20 +58,20 @@ final class HashLease {
   /** Extends the hash if it is held; returns whether it still is. */
   CompletionStage<Boolean> renew() {
     long millis = expiryMillis();
-    return !held || millis == 0 ? completedFuture(held) : expire(Expiry.of(millis));
+    return !held || millis == 0 ? completedFuture(held) : setExpiry(Expiry.of(millis));
   }
 
   /** Returns whether the hash is still held. Unlike a renewal, this never publishes a message. */
   CompletionStage<Boolean> verify() {
-    return expire(Expiry.UNCHANGED);
+    return setExpiry(Expiry.UNCHANGED);
   }
 
   /** Replaces the minimum hold; returns whether the hash is still held. */
   CompletionStage<Boolean> holdAtLeast(Duration minimum) {
-    return expire(new Expiry(expiryMillis(), millis(minimum)));
+    return setExpiry(new Expiry(expiryMillis(), millis(minimum)));
   }
 
-  private CompletionStage<Boolean> expire(Expiry expiry) {
+  private CompletionStage<Boolean> setExpiry(Expiry expiry) {
     return state
         .onDispatcher(state.hashes.renew(name, id, sequence, expiry))
         .thenApply(

@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
 final class RedissonRequest {
 
   /** The head start of a notified Redisson waiter, which has no place in the native queue. */
-  private static final Duration YIELD = Duration.ofMillis(10);
+  private static final Duration REDISSON_HEAD_START = Duration.ofMillis(10);
 
   /** For shorter leases, a subscription is not worth its cost. */
   private static final Duration WATCH_DELAY = Duration.ofMillis(100);
@@ -71,22 +71,22 @@ final class RedissonRequest {
         () ->
             attempt()
                 .thenApply(
-                    answer -> {
-                      if (answer instanceof RequestAnswer.Granted) {
+                    result -> {
+                      if (result instanceof RequestAnswer.Granted) {
                         // Should this fail, the engine's own timer still ends the lease.
                         leaseTime.ifPresent(this::settle);
-                      } else if (!(answer instanceof RequestAnswer.Queued)) {
+                      } else if (!(result instanceof RequestAnswer.Queued)) {
                         cancel();
-                        forget();
+                        unregister();
                       }
-                      return answer;
+                      return result;
                     }));
   }
 
   /** The native lock or the hash may have become available, or a held hash was deleted. */
   void wake() {
     if (!cancelled) {
-      state.inBackground(this, () -> granted ? verify() : retry());
+      state.runInBackground(this, () -> granted ? verify() : retry());
     }
   }
 
@@ -101,21 +101,21 @@ final class RedissonRequest {
           return granted || cancelled || state.events.hasEnded()
               ? completedFuture(true)
               : attempt()
-                  .whenComplete((answer, failure) -> report(answer))
-                  .thenApply(answer -> true);
+                  .whenComplete((result, failure) -> report(result))
+                  .thenApply(result -> true);
         });
   }
 
-  private void report(@Nullable RequestAnswer answer) {
-    if (cancelled || answer instanceof RequestAnswer.Queued) {
+  private void report(@Nullable RequestAnswer result) {
+    if (cancelled || result instanceof RequestAnswer.Queued) {
       return;
     }
-    if (answer instanceof RequestAnswer.Granted grantedAnswer) {
+    if (result instanceof RequestAnswer.Granted grantedResult) {
       state.events.deliverNow(
-          engine -> engine.onGrant(request.id(), request.resource(), grantedAnswer.grant()));
+          listener -> listener.onGrant(request.id(), request.resource(), grantedResult.grant()));
     } else {
       // Makes the engine resend the request, and then retry or report the failure.
-      state.events.deliverNow(engine -> engine.onRefused(request.id()));
+      state.events.deliverNow(listener -> listener.onRefused(request.id()));
     }
   }
 
@@ -128,29 +128,30 @@ final class RedissonRequest {
       return failedFuture(
           KeyRenewals.overloadError(request.resource().name(), state.hashes.address()));
     }
-    long disconnects = state.disconnects;
+    long disconnectsAtStart = state.disconnectCount;
     return hash == null || granted
-        ? requestNative(disconnects)
-        : acquire(hash).thenCompose(done -> requestNative(disconnects));
+        ? requestNative(disconnectsAtStart)
+        : acquire(hash).thenCompose(done -> requestNative(disconnectsAtStart));
   }
 
-  private CompletionStage<RequestAnswer> requestNative(long disconnects) {
+  private CompletionStage<RequestAnswer> requestNative(long disconnectsAtStart) {
     return state
         .onDispatcher(nativeSession.request(request))
         .thenCompose(
-            answer -> {
-              if (!(answer instanceof RequestAnswer.Granted first)) {
+            result -> {
+              if (!(result instanceof RequestAnswer.Granted first)) {
                 dropHash();
-                return completedFuture(answer);
+                return completedFuture(result);
               }
               if (hash != null && hash.sequence() == first.grant().sequence()) {
-                return outcome(hash, disconnects);
+                return toRequestAnswer(hash, disconnectsAtStart);
               }
               dropHash();
-              HashLease fresh =
+              HashLease newHash =
                   new HashLease(state, request, first.grant().sequence(), nativeSession.ttl());
-              hash = fresh;
-              return acquire(fresh).thenCompose(done -> outcome(fresh, disconnects));
+              hash = newHash;
+              return acquire(newHash)
+                  .thenCompose(done -> toRequestAnswer(newHash, disconnectsAtStart));
             });
   }
 
@@ -160,13 +161,14 @@ final class RedissonRequest {
         .thenAccept(
             attempt -> {
               if (!target.isHeld() && request.mayWait() && !cancelled) {
-                watch.start(attempt.connection(), attempt.busyFor().orElse(Duration.ZERO));
+                watch.start(attempt.connection(), attempt.holderRemaining().orElse(Duration.ZERO));
               }
             });
   }
 
-  private CompletionStage<RequestAnswer> outcome(HashLease current, long disconnects) {
-    if (disconnects != state.disconnects) {
+  private CompletionStage<RequestAnswer> toRequestAnswer(
+      HashLease current, long disconnectsAtStart) {
+    if (disconnectsAtStart != state.disconnectCount) {
       // A failover may have lost the native grant, which the engine does not yet know to be held.
       return failedFuture(
           state
@@ -187,7 +189,7 @@ final class RedissonRequest {
     }
     return request.mayWait()
         ? completedFuture(new RequestAnswer.Queued(1, nativeSession.ttl()))
-        : releaseNative().thenApply(released -> new RequestAnswer.Refused());
+        : releaseNative().thenApply(toReleaseAnswer -> new RequestAnswer.Refused());
   }
 
   /** The native grant is gone. If this release fails, the hash expires or is replaced. */
@@ -237,7 +239,7 @@ final class RedissonRequest {
 
   /** Best effort, like {@link #verify}: after a failure, the next renewal detects the loss. */
   private void watchForcedUnlock() {
-    state.inBackground(
+    state.runInBackground(
         watch,
         () ->
             state
@@ -261,7 +263,7 @@ final class RedissonRequest {
             held ->
                 held
                     ? completedFuture(true)
-                    : state.onDispatcher(nativeSession.renew()).thenApply(answer -> false))
+                    : state.onDispatcher(nativeSession.renew()).thenApply(result -> false))
         .thenApply(
             held -> {
               if (!held && isHolding(current)) {
@@ -272,7 +274,7 @@ final class RedissonRequest {
   }
 
   private void reportLoss() {
-    state.events.deliverNow(engine -> engine.onMissing(Set.of(request.id())));
+    state.events.deliverNow(listener -> listener.onMissing(Set.of(request.id())));
   }
 
   CompletionStage<SettleAnswer> settle(Duration leaseTime) {
@@ -282,10 +284,10 @@ final class RedissonRequest {
     hash.setLeaseTime(leaseTime);
     return state
         .onDispatcher(nativeSession.settle(request.resource(), request.id(), leaseTime))
-        .thenCombine(extend(), (answer, renewed) -> answer)
+        .thenCombine(extend(), (result, renewed) -> result)
         .whenComplete(
-            (answer, failure) -> {
-              if (answer == SettleAnswer.NOT_HOLDING) {
+            (result, failure) -> {
+              if (result == SettleAnswer.NOT_HOLDING) {
                 // Makes the engine release the hash; the answer alone would not.
                 reportLoss();
               }
@@ -305,30 +307,30 @@ final class RedissonRequest {
           CompletionStage<ExpireReply> first =
               granted ? releaseHash() : releaseHash().exceptionally(failure -> ExpireReply.NONE);
           return first
-              .handle((answer, failure) -> answer == ExpireReply.NOTIFIED)
+              .handle((result, failure) -> result == ExpireReply.NOTIFIED)
               .thenCompose(notified -> notified ? yieldToRedisson() : completedFuture(true))
               .thenCompose(ready -> releaseNative())
-              .thenCombine(first, this::released);
+              .thenCombine(first, this::toReleaseAnswer);
         });
   }
 
-  private void forget() {
+  private void unregister() {
     state.requests.remove(request.id(), this);
     renewals.onRemoved(this);
   }
 
-  private ReleaseAnswer released(ReleaseAnswer answer, ExpireReply hashReply) {
-    forget();
+  private ReleaseAnswer toReleaseAnswer(ReleaseAnswer result, ExpireReply hashReply) {
+    unregister();
     boolean lost =
-        granted && !hashReply.found() && answer.outcome() == ReleaseAnswer.Outcome.RELEASED;
+        granted && !hashReply.wasHeld() && result.outcome() == ReleaseAnswer.Outcome.RELEASED;
     return new ReleaseAnswer(
-        lost ? ReleaseAnswer.Outcome.NOT_HOLDING : answer.outcome(),
-        answer.heldByOther() || hashReply == ExpireReply.OTHER);
+        lost ? ReleaseAnswer.Outcome.NOT_HOLDING : result.outcome(),
+        result.heldByOther() || hashReply == ExpireReply.OTHER);
   }
 
   private CompletionStage<Boolean> yieldToRedisson() {
     CompletableFuture<Boolean> elapsed = new CompletableFuture<>();
-    state.schedule(() -> elapsed.complete(true), YIELD);
+    state.schedule(() -> elapsed.complete(true), REDISSON_HEAD_START);
     return elapsed;
   }
 
@@ -341,14 +343,14 @@ final class RedissonRequest {
   /** Like {@link #close}, in the background: a failover can end thousands of requests at once. */
   void abandon() {
     cancel();
-    state.inBackground(this, () -> enqueue(this::releaseHash));
+    state.runInBackground(this, () -> enqueue(this::releaseHash));
   }
 
   private void cancel() {
     cancelled = true;
     watch.stop();
-    state.cancel(this);
-    state.cancel(watch);
+    state.cancelBackgroundTask(this);
+    state.cancelBackgroundTask(watch);
   }
 
   private CompletionStage<ExpireReply> releaseHash() {

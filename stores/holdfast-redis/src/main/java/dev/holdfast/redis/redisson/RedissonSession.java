@@ -58,7 +58,7 @@ public final class RedissonSession implements ExclusiveOnlySession {
       Function<SessionListener, CompletionStage<StoreSession>> openNative) {
     RedissonSessionState state = new RedissonSessionState(hashes, context, listener);
     return openNative
-        .apply(new NativeEvents(state))
+        .apply(new NativeSessionListener(state))
         .thenApply(nativeSession -> new RedissonSession(nativeSession, state));
   }
 
@@ -76,16 +76,16 @@ public final class RedissonSession implements ExclusiveOnlySession {
   public CompletionStage<RenewAnswer> renew(List<Known> held) {
     return state.call(
         () -> {
-          state.renewals++;
+          state.renewalCount++;
           // Hashes come second: an ended session extends none, and a revocation is reported as
           // such.
           return state
               .onDispatcher(nativeSession.renew(held))
               .thenCompose(
-                  answer ->
-                      answer == RenewAnswer.GONE
-                          ? completedFuture(answer)
-                          : renewals.renew().thenApply(renewed -> answer));
+                  result ->
+                      result == RenewAnswer.GONE
+                          ? completedFuture(result)
+                          : renewals.renew().thenApply(renewed -> result));
         });
   }
 
@@ -142,11 +142,11 @@ public final class RedissonSession implements ExclusiveOnlySession {
     return nativeSession
         .holdAtLeast(resource, id, minimum)
         .thenCompose(
-            answer ->
-                answer != HoldAnswer.STORED
-                    ? completedFuture(answer)
+            result ->
+                result != HoldAnswer.STORED
+                    ? completedFuture(result)
                     : holdHashAtLeast(id, minimum)
-                        .thenApply(held -> held ? answer : HoldAnswer.NOT_HOLDING));
+                        .thenApply(held -> held ? result : HoldAnswer.NOT_HOLDING));
   }
 
   private CompletionStage<Boolean> holdHashAtLeast(RequestId id, Duration minimum) {

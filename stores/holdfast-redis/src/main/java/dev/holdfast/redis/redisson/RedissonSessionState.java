@@ -25,9 +25,9 @@ final class RedissonSessionState {
   final StoreContext context;
   final SessionEventDispatcher events;
   final Map<RequestId, RedissonRequest> requests = new HashMap<>();
-  private final CallLimiter background = new CallLimiter(BACKGROUND_IN_FLIGHT_MAX);
-  long renewals;
-  long disconnects;
+  private final CallLimiter backgroundTasks = new CallLimiter(BACKGROUND_IN_FLIGHT_MAX);
+  long renewalCount;
+  long disconnectCount;
 
   RedissonSessionState(HashCommands hashes, StoreContext context, SessionListener listener) {
     this.hashes = hashes;
@@ -46,13 +46,13 @@ final class RedissonSessionState {
   /**
    * Like {@link #call}, for work that the engine did not request. The number in flight is limited.
    */
-  <T> void inBackground(Object key, Supplier<CompletionStage<T>> call) {
-    background.submit(key, () -> call(call));
+  <T> void runInBackground(Object key, Supplier<CompletionStage<T>> call) {
+    backgroundTasks.submit(key, () -> call(call));
   }
 
   /** Drops the key's background work unless it has started. */
-  void cancel(Object key) {
-    background.cancel(key);
+  void cancelBackgroundTask(Object key) {
+    backgroundTasks.cancel(key);
   }
 
   /**

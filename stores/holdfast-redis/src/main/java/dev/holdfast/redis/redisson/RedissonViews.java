@@ -25,8 +25,8 @@ import java.util.stream.Stream;
 /** Adds Redisson's holders to the views of the native layout. Stateless. */
 public final class RedissonViews {
 
-  private static final String HASHES = "hashes ";
-  private static final String NATIVE = "native ";
+  private static final String HASHES_CURSOR_PREFIX = "hashes ";
+  private static final String NATIVE_CURSOR_PREFIX = "native ";
 
   private final HashCommands hashes;
   private final Function<ResourceId, CompletionStage<LockView>> nativeView;
@@ -44,7 +44,7 @@ public final class RedissonViews {
         .apply(lock)
         .thenCombine(
             hashes.inspect(lock.name()),
-            (view, owner) -> owner.map(it -> heldBy(it, view)).orElse(view));
+            (view, owner) -> owner.map(it -> withRedissonHolder(it, view)).orElse(view));
   }
 
   /** Adds Redisson's holder, if any, to the head of the native queue. */
@@ -52,17 +52,17 @@ public final class RedissonViews {
       ResourceId lock, CompletionStage<QueueHead> nativeHead) {
     return nativeHead.thenCombine(
         hashes.inspect(lock.name()),
-        (head, owner) -> owner.map(it -> heldBy(it, head)).orElse(head));
+        (head, owner) -> owner.map(it -> withRedissonHolder(it, head)).orElse(head));
   }
 
-  private static QueueHead heldBy(HashScripts.Owner owner, QueueHead head) {
-    QueueHead listed = QueueHead.of(heldBy(owner, head.view()));
+  private static QueueHead withRedissonHolder(HashScripts.Owner owner, QueueHead head) {
+    QueueHead listed = QueueHead.of(withRedissonHolder(owner, head.view()));
     return new QueueHead(
         listed.view(), 0, 0, listed.omittedWaiters() + head.omittedWaiters(), true);
   }
 
   /** While Redisson has the hash, the native holder is only the first waiter. */
-  private static LockView heldBy(HashScripts.Owner owner, LockView view) {
+  private static LockView withRedissonHolder(HashScripts.Owner owner, LockView view) {
     var party = new LockView.Party("Redisson " + owner.client(), "", 0, owner.thread(), "");
     Stream<LockView.Waiter> first =
         view.holders().stream()
@@ -78,10 +78,11 @@ public final class RedissonViews {
   /** Lists Redisson's locks before the native ones, since the engine keeps a name's first entry. */
   public CompletionStage<ListPage> list(
       NamePattern pattern, String cursor, Function<String, CompletionStage<ListPage>> nativePage) {
-    if (cursor.startsWith(NATIVE)) {
+    if (cursor.startsWith(NATIVE_CURSOR_PREFIX)) {
       return nativePage
-          .apply(cursor.substring(NATIVE.length()))
-          .thenApply(page -> new ListPage(page.found(), page.next().map(NATIVE::concat)));
+          .apply(cursor.substring(NATIVE_CURSOR_PREFIX.length()))
+          .thenApply(
+              page -> new ListPage(page.found(), page.next().map(NATIVE_CURSOR_PREFIX::concat)));
     }
     return hashes.onPrimaries(cursor.isEmpty(), primaries -> scan(primaries, pattern, cursor));
   }
@@ -92,7 +93,9 @@ public final class RedissonViews {
   private CompletionStage<ListPage> scan(
       List<ShardConnection> primaries, NamePattern pattern, String cursor) {
     String topology =
-        HASHES + primaries.stream().map(ShardConnection::serverIdentity).toList().hashCode() + " ";
+        HASHES_CURSOR_PREFIX
+            + primaries.stream().map(ShardConnection::serverIdentity).toList().hashCode()
+            + " ";
     String[] position =
         (cursor.startsWith(topology) ? cursor.substring(topology.length()) : "0 0").split(" ", 2);
     int server = Integer.parseInt(position[0]);
@@ -102,12 +105,14 @@ public final class RedissonViews {
         .thenCompose(
             found -> {
               String afterServer =
-                  server + 1 < primaries.size() ? topology + (server + 1) + " 0" : NATIVE;
+                  server + 1 < primaries.size()
+                      ? topology + (server + 1) + " 0"
+                      : NATIVE_CURSOR_PREFIX;
               String next = found.last() ? afterServer : topology + server + " " + found.cursor();
-              List<CompletableFuture<Optional<LockSummary>>> each =
+              List<CompletableFuture<Optional<LockSummary>>> summaries =
                   found.keys().stream().filter(pattern::matches).map(this::summary).toList();
-              return CompletableFuture.allOf(each.toArray(CompletableFuture<?>[]::new))
-                  .thenApply(done -> each.stream().flatMap(it -> it.join().stream()).toList())
+              return CompletableFuture.allOf(summaries.toArray(CompletableFuture<?>[]::new))
+                  .thenApply(done -> summaries.stream().flatMap(it -> it.join().stream()).toList())
                   .thenApply(locks -> new ListPage(locks, Optional.of(next)));
             });
   }
@@ -128,6 +133,9 @@ public final class RedissonViews {
                     ? completedFuture(Optional.empty())
                     : nativeView
                         .apply(new ResourceId(ResourceKind.LOCK, name))
-                        .thenApply(view -> Optional.of(LockSummary.of(heldBy(owner.get(), view)))));
+                        .thenApply(
+                            view ->
+                                Optional.of(
+                                    LockSummary.of(withRedissonHolder(owner.get(), view)))));
   }
 }

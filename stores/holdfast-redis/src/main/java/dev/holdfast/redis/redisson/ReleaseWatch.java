@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 final class ReleaseWatch {
 
   /** Messages can be lost or forbidden, and a deleted key sends none. */
-  private static final Duration POLL = Duration.ofSeconds(1);
+  private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
 
   private final RedissonSessionState state;
   private final String channel;
@@ -39,9 +39,13 @@ final class ReleaseWatch {
   }
 
   /** Subscribes on the connection that found the hash busy, and polls. */
-  void start(ShardConnection current, Duration busyFor) {
+  void start(ShardConnection current, Duration holderRemaining) {
     subscribe(current);
-    schedule(wake, busyFor.compareTo(POLL) < 0 ? busyFor.plusMillis(1) : POLL);
+    schedule(
+        wake,
+        holderRemaining.compareTo(POLL_INTERVAL) < 0
+            ? holderRemaining.plusMillis(1)
+            : POLL_INTERVAL);
   }
 
   /** Replaces the pending task, which {@link #stop} cancels. */

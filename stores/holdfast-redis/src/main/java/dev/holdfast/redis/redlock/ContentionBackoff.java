@@ -25,7 +25,7 @@ final class ContentionBackoff {
   private final BitSet releasedNodes = new BitSet();
   private final long createdNanos;
   private long roundStartNanos;
-  private int splits;
+  private int splitVotes;
 
   ContentionBackoff(RedlockContext redlock) {
     this.redlock = redlock;
@@ -64,10 +64,10 @@ final class ContentionBackoff {
     if (result.split() || !releasedNodes.isEmpty()) {
       long roundNanos = Math.max(SPLIT_NANOS_MIN, redlock.now() - roundStartNanos);
       long maxDelay = pollInterval(remainingNanos);
-      long delay = Math.min(roundNanos << Math.min(splits++, SPLIT_DOUBLINGS_MAX), maxDelay);
+      long delay = Math.min(roundNanos << Math.min(splitVotes++, SPLIT_DOUBLINGS_MAX), maxDelay);
       return redlock.jittered(delay);
     }
-    splits = 0;
+    splitVotes = 0;
     long untilExpiry = remainingNanos + redlock.jittered(EXPIRY_MARGIN_NANOS);
     return result.published()
         ? untilExpiry

@@ -26,7 +26,7 @@ final class CounterScan {
   private final NamePattern pattern;
   private final String prefix;
   private final RedlockNode node;
-  private final int scanned;
+  private final int scannedNodes;
   private final String epoch;
   private final String position;
 
@@ -40,13 +40,13 @@ final class CounterScan {
     this.pattern = pattern;
     this.prefix = redlock.counterKey(redlock.options().prefix());
     this.node = redlock.nodes().get(Integer.parseInt(fields[0]));
-    this.scanned = Integer.parseInt(fields[1]);
+    this.scannedNodes = Integer.parseInt(fields[1]);
     this.epoch = fields[2];
     this.position = fields[3];
   }
 
-  private static String cursor(int node, int scanned, String epoch, String position) {
-    return node + " " + scanned + " " + epoch + " " + position;
+  private static String cursor(int node, int scannedNodes, String epoch, String position) {
+    return node + " " + scannedNodes + " " + epoch + " " + position;
   }
 
   CompletionStage<ListPage> page() {
@@ -71,20 +71,20 @@ final class CounterScan {
 
   private Optional<String> next(ScanPage found, String connectionEpoch) {
     if (!found.last()) {
-      return Optional.of(cursor(node.index(), scanned, connectionEpoch, found.cursor()));
+      return Optional.of(cursor(node.index(), scannedNodes, connectionEpoch, found.cursor()));
     }
-    return scanned + 1 == redlock.quorum() ? Optional.empty() : nextNode(scanned + 1);
+    return scannedNodes + 1 == redlock.quorum() ? Optional.empty() : nextNode(scannedNodes + 1);
   }
 
-  private Optional<String> nextNode(int done) {
-    return Optional.of(cursor(node.index() + 1, done, "", START));
+  private Optional<String> nextNode(int scannedCount) {
+    return Optional.of(cursor(node.index() + 1, scannedCount, "", START));
   }
 
   private CompletionStage<ListPage> skipNode(HoldfastException cause) {
-    int possible = scanned + redlock.nodes().size() - node.index() - 1;
-    return possible < redlock.quorum()
-        ? CompletableFuture.failedFuture(redlock.noQuorum(possible, List.of(cause), ""))
-        : CompletableFuture.completedFuture(new ListPage(List.of(), nextNode(scanned)));
+    int maxScannableNodes = scannedNodes + redlock.nodes().size() - node.index() - 1;
+    return maxScannableNodes < redlock.quorum()
+        ? CompletableFuture.failedFuture(redlock.noQuorum(maxScannableNodes, List.of(cause), ""))
+        : CompletableFuture.completedFuture(new ListPage(List.of(), nextNode(scannedNodes)));
   }
 
   private CompletionStage<ListPage> inspect(List<String> counters, Optional<String> next) {

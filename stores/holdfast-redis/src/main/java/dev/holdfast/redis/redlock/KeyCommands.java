@@ -14,18 +14,18 @@ import java.util.concurrent.TimeUnit;
  *
  * <p>Immutable, because the release for a disconnected node runs later, on a network thread.
  *
- * @param edition how often the minimum hold was set; 0 for never
+ * @param holdVersion how often the minimum hold was set; 0 for never
  * @param holdEndNanos when the minimum hold ends
- * @param ceilingMillis the maximum TTL of the key
+ * @param maxTtlMillis the maximum TTL of the key
  */
 record KeyCommands(
     RedlockContext redlock,
     String key,
     String value,
     long sequence,
-    int edition,
+    int holdVersion,
     long holdEndNanos,
-    long ceilingMillis) {
+    long maxTtlMillis) {
 
   KeyCommands(RedlockContext redlock, String key, QuorumAcquire round, long ttlMillis) {
     this(redlock, key, round.value(), round.sequence(), 0, round.startNanos(), ttlMillis);
@@ -39,27 +39,27 @@ record KeyCommands(
         key,
         value,
         sequence,
-        edition + 1,
+        holdVersion + 1,
         redlock.now() + nanos,
-        Math.max(ttlMillis, roundUp(nanos)));
+        Math.max(ttlMillis, toMillisRoundedUp(nanos)));
   }
 
   /** Returns to an earlier minimum hold, also on the nodes that have stored this one. */
   KeyCommands revertedTo(KeyCommands earlier) {
-    return edition == earlier.edition
+    return holdVersion == earlier.holdVersion
         ? this
         : new KeyCommands(
             redlock,
             key,
             value,
             sequence,
-            edition + 1,
+            holdVersion + 1,
             earlier.holdEndNanos,
-            earlier.ceilingMillis);
+            earlier.maxTtlMillis);
   }
 
   CompletionStage<ExtendReply> extend(ShardConnection connection, long millis, boolean restore) {
-    return edition == 0
+    return holdVersion == 0
         ? PlainLockScripts.extend(
             connection, key, redlock.counterKey(key), value, millis, sequence, restore)
         : PlainLockScripts.extendWithHold(
@@ -67,7 +67,7 @@ record KeyCommands(
   }
 
   CompletionStage<ReleaseReply> release(ShardConnection connection) {
-    return edition == 0
+    return holdVersion == 0
         ? PlainLockScripts.release(connection, key, value)
         : PlainLockScripts.releaseWithHold(
             connection, redlock.target(key, value, sequence), hold());
@@ -75,10 +75,10 @@ record KeyCommands(
 
   private PlainLockScripts.Hold hold() {
     return new PlainLockScripts.Hold(
-        edition, roundUp(Math.max(0, holdEndNanos - redlock.now())), ceilingMillis);
+        holdVersion, toMillisRoundedUp(Math.max(0, holdEndNanos - redlock.now())), maxTtlMillis);
   }
 
-  private static long roundUp(long nanos) {
+  private static long toMillisRoundedUp(long nanos) {
     return TimeUnit.NANOSECONDS.toMillis(nanos + 999_999);
   }
 }

@@ -31,12 +31,12 @@ final class LeaseKeys {
   private final QuorumAcquire round;
   private final SerialTimer repairTimer;
   private final BitSet mayHaveKey = new BitSet();
-  private final BitSet unverified = new BitSet();
+  private final BitSet unverifiedNodes = new BitSet();
   // At most one restoration per node is in flight, so none can arrive after its verification.
-  private final BitSet restoring = new BitSet();
+  private final BitSet restoringNodes = new BitSet();
   private KeyCommands commands;
   // Has the last minimum hold that succeeded. No other may outlast the release.
-  private KeyCommands confirmed;
+  private KeyCommands confirmedCommands;
   private boolean released;
 
   /**
@@ -59,7 +59,7 @@ final class LeaseKeys {
     this.round = finishedRound;
     this.commands =
         new KeyCommands(redlock, redlock.key(lockName), finishedRound, validity.ttlMillis());
-    this.confirmed = commands;
+    this.confirmedCommands = commands;
     this.repairTimer = new SerialTimer(redlock, serial);
     redlock
         .nodes()
@@ -88,7 +88,7 @@ final class LeaseKeys {
             redlock,
             serial,
             lockName,
-            unverified::get,
+            unverifiedNodes::get,
             restore,
             result -> {
               if (result instanceof QuorumExtend.Result.Extended) {
@@ -105,7 +105,7 @@ final class LeaseKeys {
     commands = proposed;
     if (minimum.isZero()) {
       // If this rollback fails, the release completes it.
-      confirmed = proposed;
+      confirmedCommands = proposed;
     }
     if (!isLive()) {
       onResult.accept(new QuorumExtend.Result.Lost());
@@ -115,8 +115,8 @@ final class LeaseKeys {
         result -> {
           if (!released
               && result instanceof QuorumExtend.Result.Extended
-              && proposed.edition() > confirmed.edition()) {
-            confirmed = proposed;
+              && proposed.holdVersion() > confirmedCommands.holdVersion()) {
+            confirmedCommands = proposed;
           }
           onResult.accept(released ? new QuorumExtend.Result.Lost() : result);
         });
@@ -145,12 +145,12 @@ final class LeaseKeys {
 
   private void restore(RedlockNode node, ShardConnection connection) {
     int index = node.index();
-    if (!isLive() || restoring.get(index)) {
+    if (!isLive() || restoringNodes.get(index)) {
       return;
     }
     mayHaveKey.set(index);
-    unverified.set(index);
-    restoring.set(index);
+    unverifiedNodes.set(index);
+    restoringNodes.set(index);
     node.track(commands.extend(connection, validity.extensionMillis(), /* restore= */ true))
         .whenComplete((reply, failure) -> serial.run(() -> verify(index, failure == null)));
   }
@@ -162,14 +162,14 @@ final class LeaseKeys {
       var unused = deletions.delete(redlock.nodes().get(index), round, commands::release);
     }
     if (!replied || !isLive()) {
-      restoring.clear(index);
+      restoringNodes.clear(index);
       return;
     }
     extend(
         result -> {
-          restoring.clear(index);
+          restoringNodes.clear(index);
           if (result instanceof QuorumExtend.Result.Extended) {
-            unverified.clear(index);
+            unverifiedNodes.clear(index);
           }
         },
         (node, connection) -> {});
@@ -189,8 +189,8 @@ final class LeaseKeys {
   CompletableFuture<ReleaseAnswer> release() {
     released = true;
     repairTimer.cancel();
-    commands = commands.revertedTo(confirmed);
-    return new QuorumRelease(redlock, serial, lockName, unverified::get)
+    commands = commands.revertedTo(confirmedCommands);
+    return new QuorumRelease(redlock, serial, lockName, unverifiedNodes::get)
         .start(mayHaveKey, node -> deletions.delete(node, round, commands::release));
   }
 }

@@ -18,8 +18,8 @@ final class LeaseValidity {
   private final RedlockContext redlock;
   private final long ttlMillis;
   // The start of the last confirmed write of the keys, and the TTL that it set.
-  private long writtenNanos;
-  private long writtenMillis;
+  private long lastWriteNanos;
+  private long lastWriteTtlMillis;
   private boolean hasLeaseTime;
   private long leaseEndNanos;
 
@@ -46,28 +46,28 @@ final class LeaseValidity {
 
   /** Records that a quorum has stored the keys, with a TTL that counts from the given time. */
   void recordWrite(long startNanos, long millis) {
-    writtenNanos = startNanos;
-    writtenMillis = millis;
+    lastWriteNanos = startNanos;
+    lastWriteTtlMillis = millis;
   }
 
   /** Like {@link #recordWrite}, unless a later write is already recorded. */
   void recordWriteIfNewer(long startNanos, long millis) {
-    if (startNanos - writtenNanos > 0) {
+    if (startNanos - lastWriteNanos > 0) {
       recordWrite(startNanos, millis);
     }
   }
 
   boolean wasWrittenSince(long nanos) {
-    return writtenNanos - nanos >= 0;
+    return lastWriteNanos - nanos >= 0;
   }
 
   boolean isValid() {
-    return isUnexpired(writtenNanos, writtenMillis);
+    return isUnexpired(lastWriteNanos, lastWriteTtlMillis);
   }
 
   boolean isHalfExpired() {
-    return remainingNanos(writtenNanos, writtenMillis)
-        < TimeUnit.MILLISECONDS.toNanos(writtenMillis) / 2;
+    return remainingNanos(lastWriteNanos, lastWriteTtlMillis)
+        < TimeUnit.MILLISECONDS.toNanos(lastWriteTtlMillis) / 2;
   }
 
   /** Limits the lease to a duration that counts from the given time. */
@@ -83,7 +83,7 @@ final class LeaseValidity {
   /** Whether the keys last until the lease time ends. */
   boolean coversLeaseTime() {
     return hasLeaseTime
-        && leaseEndNanos - writtenNanos <= TimeUnit.MILLISECONDS.toNanos(writtenMillis);
+        && leaseEndNanos - lastWriteNanos <= TimeUnit.MILLISECONDS.toNanos(lastWriteTtlMillis);
   }
 
   boolean isLeaseTimeOver() {

@@ -18,7 +18,7 @@ final class PendingDeletions {
 
   private final RedlockContext redlock;
   private final Serial serial;
-  private final List<Runnable> waiting = new ArrayList<>();
+  private final List<Runnable> onDrainedTasks = new ArrayList<>();
   private int inFlight;
 
   PendingDeletions(RedlockContext redlock, Serial serial) {
@@ -50,29 +50,29 @@ final class PendingDeletions {
     return request
         .handle((reply, failure) -> reply instanceof PlainLockScripts.Held)
         .thenCombine(first, (refused, reply) -> refused || reply == ReleaseReply.FREED)
-        .thenCompose(gone -> gone ? first : node.release(release, value));
+        .thenCompose(keyAbsent -> keyAbsent ? first : node.release(release, value));
   }
 
   private void onReply() {
     if (--inFlight == 0) {
-      runWaiting();
+      runDrainedTasks();
     }
   }
 
   /** Runs a task once no deletion is in flight, at the latest after {@code nodeTimeout}. */
-  void whenDone(Runnable task) {
+  void whenDrained(Runnable task) {
     if (inFlight == 0) {
       task.run();
       return;
     }
-    NodeTimeouts.Timeout timeout = redlock.nodeTimeouts().start(serial, this::runWaiting);
-    waiting.add(timeout::cancel);
-    waiting.add(task);
+    NodeTimeouts.Timeout timeout = redlock.nodeTimeouts().start(serial, this::runDrainedTasks);
+    onDrainedTasks.add(timeout::cancel);
+    onDrainedTasks.add(task);
   }
 
-  private void runWaiting() {
-    List<Runnable> tasks = List.copyOf(waiting);
-    waiting.clear();
+  private void runDrainedTasks() {
+    List<Runnable> tasks = List.copyOf(onDrainedTasks);
+    onDrainedTasks.clear();
     tasks.forEach(Runnable::run);
   }
 }

@@ -50,7 +50,7 @@ final class QuorumAcquire extends QuorumCall {
 
   private final String key;
   private final String value;
-  private final long millis;
+  private final long ttlMillis;
   private final long startNanos;
   private final Consumer<Result> onResult;
   private final QuorumVotes votes;
@@ -66,12 +66,12 @@ final class QuorumAcquire extends QuorumCall {
       Serial serial,
       String lockName,
       String value,
-      long millis,
+      long ttlMillis,
       Consumer<Result> onResult) {
     super(redlock, serial, lockName);
     this.key = redlock.key(lockName);
     this.value = value;
-    this.millis = millis;
+    this.ttlMillis = ttlMillis;
     this.onResult = onResult;
     this.startNanos = redlock.now();
     this.votes = new QuorumVotes(redlock.nodes().size());
@@ -87,14 +87,14 @@ final class QuorumAcquire extends QuorumCall {
     return votes.sequence();
   }
 
-  /** The start of the round. Its keys last for at least {@link #millis} from this time. */
+  /** The start of the round. Its keys last for at least {@link #ttlMillis} from this time. */
   long startNanos() {
     return startNanos;
   }
 
   /** The TTL of the keys. */
-  long millis() {
-    return millis;
+  long ttlMillis() {
+    return ttlMillis;
   }
 
   void start() {
@@ -110,7 +110,8 @@ final class QuorumAcquire extends QuorumCall {
         votes.onSent(node.index(), node.hasVote(connection));
         CompletionStage<AcquireReply> request =
             node.track(
-                PlainLockScripts.acquire(connection, key, redlock.counterKey(key), value, millis));
+                PlainLockScripts.acquire(
+                    connection, key, redlock.counterKey(key), value, ttlMillis));
         inFlight.put(node, request);
         expectReply(node, request, (reply, failure) -> onReply(node, reply, failure));
       }
@@ -225,11 +226,11 @@ final class QuorumAcquire extends QuorumCall {
   /** Whether a quorum is missing only because nodes are replying to earlier commands first. */
   private boolean isWaitingForBacklog() {
     QuorumVotes ifTimedOut = votes.copy();
-    int queued =
+    int responsivePending =
         redlock.countResponsive(ifTimedOut.timeOutPending().stream().mapToInt(Integer::intValue));
     return ifTimedOut.reachable() < redlock.quorum()
-        && ifTimedOut.reachable() + queued >= redlock.quorum()
-        && redlock.now() - startNanos < TimeUnit.MILLISECONDS.toNanos(millis);
+        && ifTimedOut.reachable() + responsivePending >= redlock.quorum()
+        && redlock.now() - startNanos < TimeUnit.MILLISECONDS.toNanos(ttlMillis);
   }
 
   private Result failureResult() {
@@ -243,7 +244,7 @@ final class QuorumAcquire extends QuorumCall {
             .toList();
     int needed = Math.max(1, redlock.quorum() - votes.grants());
     long wait = expiries.isEmpty() ? 0 : expiries.get(Math.min(needed, expiries.size()) - 1);
-    long published = refusals.stream().filter(PlainLockScripts.Held::published).count();
+    long published = refusals.stream().filter(PlainLockScripts.Held::publishesRelease).count();
     return new Result.Contended(wait, 2 * published > refusals.size(), !otherHolderHasQuorum());
   }
 

@@ -40,7 +40,7 @@ final class QuorumExtend extends QuorumCall {
   /** As in every store, a renewal gives up after a sixth of the TTL without a reply. */
   private static final int TIMEOUTS_PER_TTL = 6;
 
-  private final IntPredicate unverified;
+  private final IntPredicate isUnverified;
   private final BiConsumer<RedlockNode, ShardConnection> restore;
   private final Consumer<Result> onResult;
   private final CompletableFuture<Void> succeeded = new CompletableFuture<>();
@@ -51,7 +51,7 @@ final class QuorumExtend extends QuorumCall {
   /**
    * Sends nothing yet.
    *
-   * @param unverified the nodes whose key does not count
+   * @param isUnverified the nodes whose key does not count
    * @param restore called after success for each node whose key is missing or does not count, also
    *     if its reply is late
    */
@@ -59,11 +59,11 @@ final class QuorumExtend extends QuorumCall {
       RedlockContext redlock,
       Serial serial,
       String lockName,
-      IntPredicate unverified,
+      IntPredicate isUnverified,
       BiConsumer<RedlockNode, ShardConnection> restore,
       Consumer<Result> onResult) {
     super(redlock, serial, lockName);
-    this.unverified = unverified;
+    this.isUnverified = isUnverified;
     this.restore = restore;
     this.onResult = onResult;
   }
@@ -116,16 +116,17 @@ final class QuorumExtend extends QuorumCall {
 
   private boolean isMissing(RedlockNode node, @Nullable ExtendReply reply) {
     return reply == ExtendReply.NONE
-        || (reply == ExtendReply.EXTENDED && unverified.test(node.index()));
+        || (reply == ExtendReply.EXTENDED && isUnverified.test(node.index()));
   }
 
   @Override
   void onTimeout() {
     // A failure would fail the renewal of every lease, so wait out a backlog or a short stall.
-    boolean queued = confirmed + redlock.countResponsive(pending.stream()) >= redlock.quorum();
-    boolean stalled =
+    boolean quorumStillResponsive =
+        confirmed + redlock.countResponsive(pending.stream()) >= redlock.quorum();
+    boolean withinStallGrace =
         confirmed + denied < redlock.quorum() && redlock.now() - stallDeadlineNanos < 0;
-    if (queued || stalled) {
+    if (quorumStillResponsive || withinStallGrace) {
       restartTimeout();
       return;
     }

@@ -92,9 +92,9 @@ final class QuorumInspect extends QuorumCall {
   void decide() {
     Optional<List<PlainLockScripts.Holder>> majority =
         holders.values().stream().filter(matching -> matching.size() >= redlock.quorum()).findAny();
-    boolean certain = majority.filter(this::isUnanimous).isPresent();
-    boolean enough = timedOut && replies >= redlock.quorum();
-    if (!pending.isEmpty() && !certain && !enough) {
+    boolean quorumAgrees = majority.filter(this::isUnanimous).isPresent();
+    boolean quorumRepliedByTimeout = timedOut && replies >= redlock.quorum();
+    if (!pending.isEmpty() && !quorumAgrees && !quorumRepliedByTimeout) {
       return;
     }
     markFinished();
@@ -116,7 +116,7 @@ final class QuorumInspect extends QuorumCall {
 
   private HeldLock describe(List<PlainLockScripts.Holder> matching) {
     String value = matching.get(0).leaseValue();
-    Duration hold = onQuorum(matching, PlainLockScripts.Holder::holdMillis);
+    Duration hold = remainingOnQuorum(matching, PlainLockScripts.Holder::holdMillis);
     // A hold stores the lease's own sequence; a node's counter may be higher.
     long sequence =
         matching.stream()
@@ -125,10 +125,10 @@ final class QuorumInspect extends QuorumCall {
             .max()
             .orElse(0);
     // A node without the key proves nothing: it may have lost the key of a live lease.
-    long endedOn = matching.stream().filter(PlainLockScripts.Holder::leaseEnded).count();
-    boolean ended = redlock.nodes().size() - endedOn < redlock.quorum();
+    long endedNodes = matching.stream().filter(PlainLockScripts.Holder::leaseEnded).count();
+    boolean ended = redlock.nodes().size() - endedNodes < redlock.quorum();
     Duration remaining =
-        onQuorum(
+        remainingOnQuorum(
             matching,
             entry -> entry.millisLeft() < 0 ? Long.MAX_VALUE / 1_000_000 : entry.millisLeft());
     LockView.Holder holder = holder(value, sequence, remaining);
@@ -140,7 +140,7 @@ final class QuorumInspect extends QuorumCall {
     return new HeldLock(holder, value, sequence, !hold.isZero(), ended);
   }
 
-  private Duration onQuorum(
+  private Duration remainingOnQuorum(
       List<PlainLockScripts.Holder> matching, ToLongFunction<PlainLockScripts.Holder> millis) {
     return Duration.ofMillis(
         matching.stream().mapToLong(millis).sorted().toArray()[matching.size() - redlock.quorum()]);
@@ -149,11 +149,11 @@ final class QuorumInspect extends QuorumCall {
   private LockView.Holder holder(String value, long sequence, Duration remaining) {
     boolean hasSequence = value.startsWith("hf:") && sequence > 0 && sequence <= Token.SEQUENCE_MAX;
     long token = hasSequence ? Token.of(sequence, 0) : 0;
-    RedlockRequest own = redlock.holder(value);
-    if (own == null) {
+    RedlockRequest localRequest = redlock.holder(value);
+    if (localRequest == null) {
       return new LockView.Holder(LockView.Party.UNKNOWN, Instant.EPOCH, remaining, token);
     }
-    Request request = own.request();
+    Request request = localRequest.request();
     LockView.Party party =
         new LockView.Party(
             redlock.context().clientName(),
@@ -162,6 +162,6 @@ final class QuorumInspect extends QuorumCall {
             request.thread(),
             request.note());
     return new LockView.Holder(
-        party, Instant.ofEpochMilli(own.acquiredWallMillis()), remaining, token);
+        party, Instant.ofEpochMilli(localRequest.acquiredWallMillis()), remaining, token);
   }
 }

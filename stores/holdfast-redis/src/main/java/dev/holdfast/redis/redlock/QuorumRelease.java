@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class QuorumRelease extends QuorumCall {
 
-  private final IntPredicate unverified;
+  private final IntPredicate isUnverified;
   private final CompletableFuture<ReleaseAnswer> done = new CompletableFuture<>();
   private int sent;
   private int deleted;
@@ -28,9 +28,9 @@ final class QuorumRelease extends QuorumCall {
   private int missing;
   private boolean timedOut;
 
-  QuorumRelease(RedlockContext redlock, Serial serial, String lockName, IntPredicate unverified) {
+  QuorumRelease(RedlockContext redlock, Serial serial, String lockName, IntPredicate isUnverified) {
     super(redlock, serial, lockName);
-    this.unverified = unverified;
+    this.isUnverified = isUnverified;
   }
 
   /** Sends the releases. The result fails if the release cannot be confirmed in time. */
@@ -50,7 +50,7 @@ final class QuorumRelease extends QuorumCall {
 
   private void onReply(
       RedlockNode node, @Nullable ReleaseReply reply, @Nullable Throwable failure) {
-    if (reply == ReleaseReply.FREED && !unverified.test(node.index())) {
+    if (reply == ReleaseReply.FREED && !isUnverified.test(node.index())) {
       deleted++;
     } else if (reply == ReleaseReply.OTHER) {
       heldByOther++;

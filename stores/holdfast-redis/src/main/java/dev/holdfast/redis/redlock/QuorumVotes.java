@@ -28,7 +28,7 @@ final class QuorumVotes {
     GRANTED,
     RAISING,
     RAISED,
-    HELD,
+    HELD_BY_OTHER,
     FAILED
   }
 
@@ -92,7 +92,7 @@ final class QuorumVotes {
 
   void onHeldByOther(int node) {
     if (states[node] == State.PENDING) {
-      states[node] = State.HELD;
+      states[node] = State.HELD_BY_OTHER;
     }
   }
 
@@ -130,8 +130,8 @@ final class QuorumVotes {
     if (count(State.GRANTED, State.RAISING, State.RAISED, State.PENDING) < quorum) {
       return Verdict.LOST;
     }
-    boolean enough = count(State.GRANTED, State.RAISING, State.RAISED) >= quorum;
-    return enough && !nodesToRaise().isEmpty() ? Verdict.RAISE : Verdict.UNDECIDED;
+    boolean quorumGranted = count(State.GRANTED, State.RAISING, State.RAISED) >= quorum;
+    return quorumGranted && !nodesToRaise().isEmpty() ? Verdict.RAISE : Verdict.UNDECIDED;
   }
 
   private int confirmed() {
@@ -201,7 +201,7 @@ final class QuorumVotes {
 
   /** The number of voting nodes that have replied, or still may in time. */
   int reachable() {
-    return count(State.PENDING, State.GRANTED, State.RAISING, State.RAISED, State.HELD);
+    return count(State.PENDING, State.GRANTED, State.RAISING, State.RAISED, State.HELD_BY_OTHER);
   }
 
   /** The number of nodes that have granted, with or without a vote. */
@@ -215,7 +215,7 @@ final class QuorumVotes {
 
   /** Whether the round's value may be set on a node, now or by a command in flight. */
   boolean mayHaveKey(int node) {
-    return states[node] != State.UNSENT && states[node] != State.HELD;
+    return states[node] != State.UNSENT && states[node] != State.HELD_BY_OTHER;
   }
 
   @Override

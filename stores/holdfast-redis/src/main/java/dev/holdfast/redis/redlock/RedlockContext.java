@@ -50,7 +50,7 @@ final class RedlockContext {
   private final CallLimiter retries = new CallLimiter(RETRIES_IN_FLIGHT_MAX);
   private final SecureRandom secureRandom = new SecureRandom();
   private final Random random = new Random();
-  private final AtomicBoolean warnedOfHold = new AtomicBoolean();
+  private final AtomicBoolean warnedAboutLongHold = new AtomicBoolean();
 
   /** The waiters to notify of each channel's messages. Modified only within {@code compute}. */
   private final Map<String, Set<RetryScheduler>> waitersByChannel = new ConcurrentHashMap<>();
@@ -239,7 +239,7 @@ final class RedlockContext {
     Duration quarantine = options.longestTtl();
     if (!quarantine.isZero()
         && minimum.compareTo(quarantine) > 0
-        && warnedOfHold.compareAndSet(false, true)) {
+        && warnedAboutLongHold.compareAndSet(false, true)) {
       LOGGER.log(
           Level.WARNING,
           "The minimum hold time {0} of ''{1}'' exceeds longestTtl={2}, so it can end early if nodes"
@@ -261,7 +261,7 @@ final class RedlockContext {
     AtomicBoolean first = new AtomicBoolean();
     waitersByChannel.compute(
         channel,
-        (same, waiters) -> {
+        (unusedChannel, waiters) -> {
           Set<RetryScheduler> all = waiters == null ? ConcurrentHashMap.newKeySet() : waiters;
           all.add(waiter);
           first.set(waiters == null);
@@ -284,14 +284,14 @@ final class RedlockContext {
 
   void unsubscribe(String key, RetryScheduler waiter) {
     String channel = CHANNEL_PREFIX + key;
-    Set<RetryScheduler> others =
+    Set<RetryScheduler> remainingWaiters =
         waitersByChannel.computeIfPresent(
             channel,
-            (same, waiters) -> {
+            (unusedChannel, waiters) -> {
               waiters.remove(waiter);
               return waiters.isEmpty() ? null : waiters;
             });
-    if (others == null) {
+    if (remainingWaiters == null) {
       nodes.forEach(node -> node.subscriptions().remove(channel));
     }
   }

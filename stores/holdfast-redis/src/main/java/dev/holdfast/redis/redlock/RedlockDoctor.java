@@ -18,27 +18,27 @@ import java.util.concurrent.CompletionStage;
 final class RedlockDoctor {
 
   private final RedlockContext redlock;
-  private final RedisDoctor servers;
+  private final RedisDoctor serverDoctor;
 
-  RedlockDoctor(RedlockContext redlock, RedisDoctor servers) {
+  RedlockDoctor(RedlockContext redlock, RedisDoctor serverDoctor) {
     this.redlock = redlock;
-    this.servers = servers;
+    this.serverDoctor = serverDoctor;
   }
 
   CompletionStage<List<StoreFinding>> diagnose(Duration ttl) {
     RedlockOptions options = redlock.options();
-    return servers
+    return serverDoctor
         .diagnose(
             new RedisDoctor.Limits(ttl, options.nodeTimeout(), options.longestTtl()),
             (node, name) -> RedlockContext.CHANNEL_PREFIX + redlock.key(name))
-        .thenApply(found -> options.isPlain() ? found : withQuorum(found));
+        .thenApply(findings -> options.isPlain() ? findings : withQuorum(findings));
   }
 
   private List<StoreFinding> withQuorum(List<StoreFinding> serverFindings) {
-    List<StoreFinding> found = new ArrayList<>(serverFindings);
-    List<String> absent =
+    List<StoreFinding> findings = new ArrayList<>(serverFindings);
+    List<String> noVoteReasons =
         redlock.nodes().stream().flatMap(node -> noVoteReason(node).stream()).toList();
-    int votes = redlock.nodes().size() - absent.size();
+    int votes = redlock.nodes().size() - noVoteReasons.size();
     String detail =
         votes
             + " of "
@@ -47,16 +47,16 @@ final class RedlockDoctor {
             + redlock.quorum()
             + " are needed";
     StoreCheck quorum = new StoreCheck("quorum", "");
-    found.add(
-        absent.isEmpty()
+    findings.add(
+        noVoteReasons.isEmpty()
             ? quorum.ok(detail)
             : quorum.problem(
                 votes < redlock.quorum() ? Status.FAILED : Status.WARNING,
-                detail + ": " + String.join("; ", absent),
+                detail + ": " + String.join("; ", noVoteReasons),
                 "Without a majority, no lock is acquired or renewed.",
                 "Restore unreachable nodes, replace duplicates, and wait for restarted ones."));
     for (String warning : TopologyCheck.warnings(redlock.options().redis().serverNames())) {
-      found.add(
+      findings.add(
           new StoreCheck("topology", "")
               .problem(
                   Status.WARNING,
@@ -64,7 +64,7 @@ final class RedlockDoctor {
                   "Fewer failures are tolerated than the number of nodes suggests.",
                   "Use three or five nodes on separate machines."));
     }
-    return found;
+    return findings;
   }
 
   private static Optional<String> noVoteReason(RedlockNode node) {
@@ -84,7 +84,8 @@ final class RedlockDoctor {
     return Futures.forEach(
             redlock.nodes(),
             node ->
-                node.awaitReleases().thenCompose(released -> servers.delete(node.index(), counter)))
+                node.awaitReleases()
+                    .thenCompose(released -> serverDoctor.delete(node.index(), counter)))
         .exceptionally(failure -> null);
   }
 }

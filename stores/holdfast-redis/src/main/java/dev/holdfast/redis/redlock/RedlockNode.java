@@ -39,7 +39,7 @@ final class RedlockNode implements ShardReconnector.Listener {
   private static final int EXTENSION_BACKLOG_MAX = 2 * BACKLOG_MAX;
 
   /** A server process, and the latest time at which it can have started. */
-  private record ServerProcess(String process, String runId, long startedNanos) {}
+  private record ServerProcess(String identity, String runId, long startedNanos) {}
 
   /** A command that releases one value; idempotent, and may be sent by any thread. */
   interface Release {
@@ -166,7 +166,7 @@ final class RedlockNode implements ShardReconnector.Listener {
     return "%s %s restarted less than longestTtl=%s ago and may have forgotten locks; it has no vote for %s more"
         .formatted(
             name,
-            connection.isIdentified() ? "was" : "may have been",
+            connection.reportsIdentity() ? "was" : "may have been",
             DurationText.of(redlock.options().longestTtl()),
             DurationText.of(Duration.ofNanos(quarantineNanos(connection))));
   }
@@ -174,7 +174,7 @@ final class RedlockNode implements ShardReconnector.Listener {
   private long quarantineNanos(ShardConnection connection) {
     ServerProcess current = server;
     if (current == null
-        || !current.process().equals(connection.serverIdentity())
+        || !current.identity().equals(connection.serverIdentity())
         || redlock.isDuplicate(this)) {
       return Long.MAX_VALUE;
     }
@@ -188,23 +188,23 @@ final class RedlockNode implements ShardReconnector.Listener {
   @Override
   public void onConnected(ShardConnection connection) {
     ServerProcess before = server;
-    long started = connection.startedNanos();
-    if (before != null && !connection.isIdentified()) {
+    long started = connection.serverStartNanos();
+    if (before != null && !connection.reportsIdentity()) {
       // The uptime may be a proxy's, and the server behind it may just have restarted.
       started = redlock.now();
     } else if (before != null) {
       // The server's clock may have been stepped, so prefer what the local monotonic clock
       // observed.
-      boolean same = before.process().equals(connection.serverIdentity());
-      long known = same ? before.startedNanos() : lastReplyNanos;
-      started = same == known - started < 0 ? known : started;
+      boolean sameProcess = before.identity().equals(connection.serverIdentity());
+      long observedBound = sameProcess ? before.startedNanos() : lastReplyNanos;
+      started = sameProcess == observedBound - started < 0 ? observedBound : started;
     }
     server = new ServerProcess(connection.serverIdentity(), connection.runId(), started);
     if (!connection.runId().isEmpty()) {
       redlock.warnIfDuplicate(this);
     }
     lastReplyNanos = redlock.now();
-    subscriptions.restore();
+    subscriptions.resubscribeAll();
     deferredReleases
         .keySet()
         .forEach(value -> releaseRetries.submit(value, () -> retryRelease(value)));

@@ -18,8 +18,8 @@ final class RedlockOptions {
   private static final String PREFIX = "prefix";
   private static final String NODE_TIMEOUT = "nodeTimeout";
   private static final String LONGEST_TTL = "longestTtl";
-  private static final List<String> OWN = List.of(PREFIX, NODE_TIMEOUT, LONGEST_TTL);
-  private static final List<String> SHARED =
+  private static final List<String> REDLOCK_OPTIONS = List.of(PREFIX, NODE_TIMEOUT, LONGEST_TTL);
+  private static final List<String> CONNECTION_OPTIONS =
       List.of(
           "ttl",
           "timeout",
@@ -44,16 +44,19 @@ final class RedlockOptions {
 
   private RedlockOptions(StoreAddress address, StoreContext context) {
     this.address = address;
-    Map<String, String> shared = new LinkedHashMap<>(address.options());
+    Map<String, String> connectionOptions = new LinkedHashMap<>(address.options());
     for (String name : address.options().keySet()) {
-      if (!OWN.contains(name) && !SHARED.contains(name)) {
+      if (!REDLOCK_OPTIONS.contains(name) && !CONNECTION_OPTIONS.contains(name)) {
         throw new IllegalArgumentException(
             "Unknown option '%s' for %s; supported: %s, %s"
                 .formatted(
-                    name, address.scheme(), String.join(", ", SHARED), String.join(", ", OWN)));
+                    name,
+                    address.scheme(),
+                    String.join(", ", CONNECTION_OPTIONS),
+                    String.join(", ", REDLOCK_OPTIONS)));
       }
     }
-    OWN.forEach(shared::remove);
+    REDLOCK_OPTIONS.forEach(connectionOptions::remove);
     this.redis =
         RedisOptions.of(
             new StoreAddress(
@@ -62,7 +65,7 @@ final class RedlockOptions {
                 address.password(),
                 address.hosts(),
                 address.path(),
-                shared),
+                connectionOptions),
             context);
     this.prefix = option(PREFIX).orElse("");
     this.nodeTimeout =

@@ -56,7 +56,7 @@ final class RedlockRequest {
   /** The result of a renewal. */
   enum RenewResult {
     /** The keys last for a TTL from the renewal or until the lease time ends, or none are held. */
-    DONE,
+    NOT_LOST,
     /** The lease is lost. */
     LOST
   }
@@ -104,20 +104,20 @@ final class RedlockRequest {
   // ---- acquiring -------------------------------------------------------------------------------
 
   CompletableFuture<RequestAnswer> acquire() {
-    CompletableFuture<RequestAnswer> answer = new CompletableFuture<>();
+    CompletableFuture<RequestAnswer> response = new CompletableFuture<>();
     serial.run(
         () -> {
           switch (phase) {
-            case HELD -> answer.complete(grantedAnswer());
-            case RELEASING, ENDED -> answer.complete(session.cancelledAnswer());
-            case ACQUIRING, EXTENDING -> pendingCalls.add(answer);
+            case HELD -> response.complete(grantedAnswer());
+            case RELEASING, ENDED -> response.complete(session.cancelledAnswer());
+            case ACQUIRING, EXTENDING -> pendingCalls.add(response);
             case IDLE, WAITING -> {
-              pendingCalls.add(answer);
-              attempt();
+              pendingCalls.add(response);
+              startRound();
             }
           }
         });
-    return answer;
+    return response;
   }
 
   private RequestAnswer grantedAnswer() {
@@ -133,15 +133,15 @@ final class RedlockRequest {
   private void retry() {
     if (!pendingCalls.isEmpty()) {
       // The engine's call is still in flight, and counts against its limit.
-      attempt();
+      startRound();
     } else if (!retryQueued) {
       retryQueued = true;
-      redlock.retries().submit(this, this::retryNow);
+      redlock.retries().submit(this, this::runQueuedRetry);
     }
   }
 
   /** Called by any thread; completes with the end of the round. */
-  private CompletionStage<Boolean> retryNow() {
+  private CompletionStage<Boolean> runQueuedRetry() {
     return CompletableFuture.completedFuture(true)
         .thenComposeAsync(
             ignored -> {
@@ -149,7 +149,7 @@ final class RedlockRequest {
                 return CompletableFuture.completedFuture(false);
               }
               retryQueued = false;
-              attempt();
+              startRound();
               return phase == Phase.ACQUIRING
                   ? round().stopped()
                   : CompletableFuture.completedFuture(false);
@@ -164,7 +164,7 @@ final class RedlockRequest {
     }
   }
 
-  private void attempt() {
+  private void startRound() {
     cancelRetry();
     if (session.isOverloaded()) {
       onUnavailable(
@@ -194,7 +194,7 @@ final class RedlockRequest {
     }
     trackKeys(finishedRound);
     if (result instanceof QuorumAcquire.Result.Won
-        && validity.isUnexpired(finishedRound.startNanos(), finishedRound.millis())) {
+        && validity.isUnexpired(finishedRound.startNanos(), finishedRound.ttlMillis())) {
       onWon(finishedRound);
       return;
     }
@@ -226,7 +226,7 @@ final class RedlockRequest {
   }
 
   private void onWon(QuorumAcquire finishedRound) {
-    validity.recordWrite(finishedRound.startNanos(), finishedRound.millis());
+    validity.recordWrite(finishedRound.startNanos(), finishedRound.ttlMillis());
     if (!waited) {
       request
           .leaseTime()
@@ -274,8 +274,8 @@ final class RedlockRequest {
     }
   }
 
-  private void completeCalls(RequestAnswer answer) {
-    drainPendingCalls().forEach(call -> call.complete(answer));
+  private void completeCalls(RequestAnswer response) {
+    drainPendingCalls().forEach(call -> call.complete(response));
   }
 
   private List<CompletableFuture<RequestAnswer>> drainPendingCalls() {
@@ -304,9 +304,9 @@ final class RedlockRequest {
     }
     if (!request.mayWait()) {
       phase = Phase.ENDED;
-      deletions.whenDone(
+      deletions.whenDrained(
           () -> {
-            session.forget(this);
+            session.unregister(this);
             completeCalls(new RequestAnswer.Refused());
           });
       return;
@@ -326,7 +326,7 @@ final class RedlockRequest {
     serial.run(
         () -> {
           if (phase != Phase.HELD) {
-            renewed.complete(RenewResult.DONE);
+            renewed.complete(RenewResult.NOT_LOST);
           } else if (validity.isLeaseTimeOver() || !validity.isValid()) {
             // The keys may have expired, and others may have held the lock since.
             renewed.complete(RenewResult.LOST);
@@ -340,7 +340,7 @@ final class RedlockRequest {
   private void onExtensionResult(
       QuorumExtend.Result result, CompletableFuture<RenewResult> renewed) {
     if (phase != Phase.HELD || result instanceof QuorumExtend.Result.Extended) {
-      renewed.complete(RenewResult.DONE);
+      renewed.complete(RenewResult.NOT_LOST);
     } else if (result instanceof QuorumExtend.Result.Failed failed
         && !(validity.isHalfExpired() && failed.quorumReplied())) {
       renewed.completeExceptionally(failed.cause());
@@ -366,7 +366,7 @@ final class RedlockRequest {
             keys().extend(result -> onExtensionResult(result, stored));
             var unused = stored.thenAccept(this::releaseIfLost);
           } else {
-            stored.complete(RenewResult.DONE);
+            stored.complete(RenewResult.NOT_LOST);
           }
         });
     return stored.thenApply(
@@ -378,7 +378,7 @@ final class RedlockRequest {
     if (result == RenewResult.LOST) {
       redlock.unregisterHolder(keys().value());
       phase = Phase.ENDED;
-      session.forget(this);
+      session.unregister(this);
       keys().releaseInBackground();
     }
   }
@@ -425,9 +425,9 @@ final class RedlockRequest {
               before == Phase.IDLE || before == Phase.WAITING || before == Phase.ENDED;
           phase = hasNoKeys ? Phase.ENDED : Phase.RELEASING;
           if (hasNoKeys) {
-            session.forget(this);
+            session.unregister(this);
             Outcome outcome = before == Phase.ENDED ? Outcome.NOT_HOLDING : Outcome.RELEASED;
-            deletions.whenDone(() -> released.complete(new ReleaseAnswer(outcome, false)));
+            deletions.whenDrained(() -> released.complete(new ReleaseAnswer(outcome, false)));
           } else {
             releaseKeys(before == Phase.HELD || before == Phase.RELEASING, released);
           }
@@ -440,17 +440,17 @@ final class RedlockRequest {
         keys()
             .release()
             .whenComplete(
-                (answer, failure) -> {
+                (response, failure) -> {
                   if (failure != null) {
                     released.completeExceptionally(failure);
                     return;
                   }
                   phase = Phase.ENDED;
-                  session.forget(this);
+                  session.unregister(this);
                   if (held) {
-                    released.complete(answer);
+                    released.complete(response);
                   } else {
-                    deletions.whenDone(
+                    deletions.whenDrained(
                         () -> released.complete(new ReleaseAnswer(Outcome.RELEASED, false)));
                   }
                 });

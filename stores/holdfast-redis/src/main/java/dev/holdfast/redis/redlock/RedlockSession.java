@@ -148,7 +148,8 @@ final class RedlockSession implements ExclusiveOnlySession {
     // Rejects a reserved name.
     redlock.key(request.resource().name());
     RedlockRequest tracked =
-        requests.computeIfAbsent(request.id(), same -> new RedlockRequest(redlock, this, request));
+        requests.computeIfAbsent(
+            request.id(), requestId -> new RedlockRequest(redlock, this, request));
     CompletableFuture<RequestAnswer> answer = tracked.acquire();
     if (events.hasEnded()) {
       // A concurrent close may have missed this request.
@@ -224,7 +225,7 @@ final class RedlockSession implements ExclusiveOnlySession {
     return events.hasEnded() ? new RequestAnswer.Gone() : new RequestAnswer.Refused();
   }
 
-  void forget(RedlockRequest tracked) {
+  void unregister(RedlockRequest tracked) {
     requests.remove(tracked.request().id(), tracked);
     renewals.onRemoved(tracked);
   }

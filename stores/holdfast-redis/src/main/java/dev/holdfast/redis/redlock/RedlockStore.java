@@ -49,7 +49,7 @@ final class RedlockStore implements LockStore {
 
   private final RedlockOptions options;
   private final RedlockContext redlock;
-  private final ConnectionManager network;
+  private final ConnectionManager connectionManager;
   private final CompletableFuture<Void> connected = new CompletableFuture<>();
   private volatile boolean closed;
 
@@ -57,9 +57,10 @@ final class RedlockStore implements LockStore {
     this.options = options;
     RedisErrors errors = new RedisErrors(options.redis());
     this.redlock = new RedlockContext(options, context, errors);
-    this.network = new ConnectionManager(options.redis(), context, errors);
+    this.connectionManager = new ConnectionManager(options.redis(), context, errors);
     for (RedlockNode node : redlock.nodes()) {
-      node.setReconnector(network.addShard(node.index(), 0, LAYOUT_KEY, LAYOUT_VERSION, node));
+      node.setReconnector(
+          connectionManager.addShard(node.index(), 0, LAYOUT_KEY, LAYOUT_VERSION, node));
     }
     if (!options.isPlain()) {
       TopologyCheck.warnings(redlock.nodes().stream().map(RedlockNode::name).toList())
@@ -100,18 +101,18 @@ final class RedlockStore implements LockStore {
 
   @Override
   public List<String> warnings() {
-    return network.warnings();
+    return connectionManager.warnings();
   }
 
   @Override
   public CompletionStage<List<StoreFinding>> diagnose(Duration ttl) {
-    return new RedlockDoctor(redlock, new RedisDoctor(network)).diagnose(ttl);
+    return new RedlockDoctor(redlock, new RedisDoctor(connectionManager)).diagnose(ttl);
   }
 
   @Override
   public CompletionStage<Supplier<CompletionStage<Void>>> prepareCleanup(ResourceId scratch) {
     return CompletableFuture.completedFuture(
-        () -> new RedlockDoctor(redlock, new RedisDoctor(network)).cleanUp(scratch));
+        () -> new RedlockDoctor(redlock, new RedisDoctor(connectionManager)).cleanUp(scratch));
   }
 
   @Override
@@ -136,7 +137,8 @@ final class RedlockStore implements LockStore {
     for (RedlockNode node : redlock.nodes()) {
       node.connect()
           .whenComplete(
-              (up, failure) -> serial.run(() -> initialConnect.onAttemptFinished(node, failure)));
+              (connectedNodes, failure) ->
+                  serial.run(() -> initialConnect.onAttemptFinished(node, failure)));
     }
     return connected.copy();
   }
@@ -144,20 +146,21 @@ final class RedlockStore implements LockStore {
   /** Counts the results of the first connection attempts. Confined to a serial executor. */
   private final class InitialConnect {
 
-    private int up;
-    private int failed;
+    private int connectedNodes;
+    private int failedNodes;
 
     void onAttemptFinished(RedlockNode node, @Nullable Throwable failure) {
       if (failure == null) {
-        up++;
+        connectedNodes++;
       } else {
-        failed++;
+        failedNodes++;
         warn(node, redlock.nodeFailure(node, failure, ""));
       }
       int nodes = redlock.nodes().size();
-      if (up + failed == nodes) {
+      if (connectedNodes + failedNodes == nodes) {
         finish();
-      } else if (up == redlock.quorum() || failed == nodes - redlock.quorum() + 1) {
+      } else if (connectedNodes == redlock.quorum()
+          || failedNodes == nodes - redlock.quorum() + 1) {
         // The outcome is known, but the remaining nodes probably follow shortly and should be
         // counted.
         var unused = redlock.schedule(this::finish, options.nodeTimeout());
@@ -193,10 +196,10 @@ final class RedlockStore implements LockStore {
         missing.add(cause);
       }
     }
-    int up = redlock.nodes().size() - missing.size();
-    return up >= redlock.quorum()
+    int connectedNodes = redlock.nodes().size() - missing.size();
+    return connectedNodes >= redlock.quorum()
         ? Optional.empty()
-        : Optional.of(redlock.noQuorum(up, missing, ""));
+        : Optional.of(redlock.noQuorum(connectedNodes, missing, ""));
   }
 
   @Override
@@ -225,7 +228,7 @@ final class RedlockStore implements LockStore {
 
   @Override
   public CompletionStage<Optional<Permits>> permits(ResourceId semaphore) {
-    return refused("semaphores", semaphore.name());
+    return unsupported("semaphores", semaphore.name());
   }
 
   @Override
@@ -241,7 +244,7 @@ final class RedlockStore implements LockStore {
         : CompletableFuture.completedFuture(new RevokeAnswer.NotHeld());
   }
 
-  private <T> CompletionStage<T> refused(String feature, String lockName) {
+  private <T> CompletionStage<T> unsupported(String feature, String lockName) {
     return CompletableFuture.failedFuture(RedlockContext.unsupported(feature, lockName, address()));
   }
 
@@ -258,6 +261,6 @@ final class RedlockStore implements LockStore {
     Scheduler.Timer timeout =
         redlock.schedule(
             () -> released.complete(null), capped ? CLOSE_WAIT_MAX : options.nodeTimeout());
-    return released.thenRun(timeout::cancel).thenCompose(done -> network.close());
+    return released.thenRun(timeout::cancel).thenCompose(done -> connectionManager.close());
   }
 }

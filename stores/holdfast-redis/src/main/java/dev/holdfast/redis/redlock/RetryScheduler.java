@@ -81,8 +81,8 @@ final class RetryScheduler {
   void onReleased(int node) {
     serial.run(
         () -> {
-          boolean enough = backoff.onReleased(node);
-          if (scheduled && enough) {
+          boolean releasedOnQuorum = backoff.onReleased(node);
+          if (scheduled && releasedOnQuorum) {
             retryNow();
           } else if (scheduled
               && scheduledNanos - redlock.now() > backoff.partialReleaseDelayNanos()) {

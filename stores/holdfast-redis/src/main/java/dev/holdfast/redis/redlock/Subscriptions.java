@@ -40,7 +40,7 @@ final class Subscriptions {
     limiter.submit(
         channel,
         () -> {
-          Futures.pass(() -> update(channel), done);
+          Futures.forward(() -> update(channel), done);
           return done.thenAccept(
               active -> {
                 if (active && redlock.now() - deadlineNanos >= 0) {
@@ -63,7 +63,7 @@ final class Subscriptions {
   }
 
   /** The node has a new connection, which has no subscriptions. */
-  void restore() {
+  void resubscribeAll() {
     redlock.channels().forEach(this::resubmit);
   }
 
@@ -95,11 +95,11 @@ final class Subscriptions {
     ShardConnection connection = node.connection();
     // Unsubscribing reports no reply, so an occasional redundant subscription provides
     // backpressure.
-    CompletionStage<?> pace =
+    CompletionStage<?> backpressure =
         ++unsubscribes % UNSUBSCRIBES_PER_REPLY == 0
             ? node.track(connection.subscriptions().subscribe(channel))
             : completedFuture(true);
     connection.subscriptions().unsubscribe(channel);
-    return pace.thenApply(done -> false);
+    return backpressure.thenApply(done -> false);
   }
 }

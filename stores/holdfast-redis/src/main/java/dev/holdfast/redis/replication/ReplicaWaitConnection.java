@@ -32,7 +32,7 @@ public final class ReplicaWaitConnection {
   private final StatefulRedisConnection<String, String> connection;
   private final RedisAsyncCommands<String, String> commands;
   private final DriverChannel channel;
-  private final boolean sharded;
+  private final boolean shardedPubSub;
   private final Consumer<Throwable> onServerChanged;
 
   // Written once, before the connection is published.
@@ -41,25 +41,25 @@ public final class ReplicaWaitConnection {
   /**
    * Wraps a newly opened connection.
    *
-   * @param silenceLimit how long a reply may take, including the time in {@code WAIT}
-   * @param sharded which form of the scripts the server has loaded
+   * @param replyTimeout how long a reply may take, including the time in {@code WAIT}
+   * @param shardedPubSub which form of the scripts the server has loaded
    * @param onServerChanged called when the writes of other connections may have been lost
    */
   public ReplicaWaitConnection(
       StatefulRedisConnection<String, String> connection,
       StoreContext context,
-      Duration silenceLimit,
-      boolean sharded,
+      Duration replyTimeout,
+      boolean shardedPubSub,
       Consumer<Throwable> onServerChanged) {
     this.connection = connection;
     this.commands = connection.async();
-    this.channel = new DriverChannel(connection, context, silenceLimit, this::fail);
-    this.sharded = sharded;
+    this.channel = new DriverChannel(connection, context, replyTimeout, this::fail);
+    this.shardedPubSub = shardedPubSub;
     this.onServerChanged = onServerChanged;
     connection.addListener(
         new RedisConnectionStateListener() {
           @Override
-          public void onRedisDisconnected(RedisChannelHandler<?, ?> ended) {
+          public void onRedisDisconnected(RedisChannelHandler<?, ?> handler) {
             fail(new ConnectionDownException("the WAIT connection was closed"));
           }
         });
@@ -152,12 +152,12 @@ public final class ReplicaWaitConnection {
           handler,
           () ->
               asking
-                  ? call.sendAskingByDigest(connection, sharded)
-                  : call.sendByDigest(connection, sharded),
+                  ? call.sendAskingByDigest(connection, shardedPubSub)
+                  : call.sendByDigest(connection, shardedPubSub),
           () ->
               asking
-                  ? call.sendAskingByText(connection, sharded)
-                  : call.sendByText(connection, sharded));
+                  ? call.sendAskingByText(connection, shardedPubSub)
+                  : call.sendByText(connection, shardedPubSub));
       return reply;
     }
 

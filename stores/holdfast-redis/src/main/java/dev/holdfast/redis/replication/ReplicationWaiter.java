@@ -49,11 +49,11 @@ public final class ReplicationWaiter {
   /** A waiter with less time left than this has timed out. */
   private static final long SLACK_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
 
-  private record Waiter(
+  private record PendingConfirmation(
       ReplicaWaitConnection.Marker marker, long sinceNanos, CompletableFuture<Void> result) {
 
-    Waiter restartedAt(long nanos) {
-      return new Waiter(marker, nanos, result);
+    PendingConfirmation restartedAt(long nanos) {
+      return new PendingConfirmation(marker, nanos, result);
     }
   }
 
@@ -69,14 +69,14 @@ public final class ReplicationWaiter {
    * @param closeCause null until closed
    */
   private record State(
-      List<Waiter> queued,
-      List<Waiter> inFlight,
+      List<PendingConfirmation> queued,
+      List<PendingConfirmation> inFlight,
       @Nullable ReplicaWaitConnection connection,
       @Nullable Throwable closeCause) {
 
-    State with(Waiter waiter) {
+    State withQueued(PendingConfirmation pending) {
       return closeCause == null
-          ? new State(concat(queued, List.of(waiter)), inFlight, connection, null)
+          ? new State(concat(queued, List.of(pending)), inFlight, connection, null)
           : this;
     }
 
@@ -84,7 +84,7 @@ public final class ReplicationWaiter {
       return inFlight.isEmpty() ? new State(List.of(), queued, connection, closeCause) : this;
     }
 
-    State finishingRound(List<Waiter> retries) {
+    State finishingRound(List<PendingConfirmation> retries) {
       return new State(
           closeCause == null ? concat(retries, queued) : List.of(),
           List.of(),
@@ -100,12 +100,13 @@ public final class ReplicationWaiter {
       return closeCause == null ? new State(List.of(), inFlight, null, cause) : this;
     }
 
-    private static List<Waiter> concat(List<Waiter> first, List<Waiter> second) {
+    private static List<PendingConfirmation> concat(
+        List<PendingConfirmation> first, List<PendingConfirmation> second) {
       return Stream.concat(first.stream(), second.stream()).toList();
     }
   }
 
-  private final int required;
+  private final int requiredReplicas;
   private final Duration timeout;
   private final TimeSource time;
   private final Supplier<CompletionStage<ReplicaWaitConnection>> connector;
@@ -126,7 +127,7 @@ public final class ReplicationWaiter {
       RedisOptions options,
       TimeSource time,
       Supplier<CompletionStage<ReplicaWaitConnection>> connector) {
-    this.required = options.minReplicas();
+    this.requiredReplicas = options.minReplicas();
     this.timeout = options.minReplicasTimeout();
     this.time = time;
     this.connector = connector;
@@ -134,13 +135,14 @@ public final class ReplicationWaiter {
 
   /** Completes when enough replicas have every write that the server has acknowledged so far. */
   public CompletableFuture<Void> awaitReplication(ReplicaWaitConnection.Marker marker) {
-    Waiter waiter = new Waiter(marker, time.nanos(), new CompletableFuture<>());
-    Throwable closeCause = state.updateAndGet(current -> current.with(waiter)).closeCause();
+    PendingConfirmation pending =
+        new PendingConfirmation(marker, time.nanos(), new CompletableFuture<>());
+    Throwable closeCause = state.updateAndGet(current -> current.withQueued(pending)).closeCause();
     if (closeCause != null) {
       return CompletableFuture.failedFuture(closeCause);
     }
     startRound();
-    return waiter.result();
+    return pending.result();
   }
 
   /** Starts a round for all queued waiters, unless one is in flight. */
@@ -157,45 +159,48 @@ public final class ReplicationWaiter {
     }
   }
 
-  private void connectAndSend(List<Waiter> waiters) {
+  private void connectAndSend(List<PendingConfirmation> confirmations) {
     connector
         .get()
         .whenComplete(
             (created, failure) -> {
               if (failure != null) {
-                finishRound(waiters, Map.of(), null, failure);
+                finishRound(confirmations, Map.of(), null, failure);
                 return;
               }
               Throwable closeCause =
                   state.updateAndGet(current -> current.withConnection(created)).closeCause();
               if (closeCause != null) {
                 created.fail(closeCause);
-                finishRound(waiters, Map.of(), null, closeCause);
+                finishRound(confirmations, Map.of(), null, closeCause);
                 return;
               }
               checkReplicasFirst = true;
               // Connecting does not count against the replicas' timeout.
               long nowNanos = time.nanos();
               sendRound(
-                  created, waiters.stream().map(waiter -> waiter.restartedAt(nowNanos)).toList());
+                  created,
+                  confirmations.stream().map(pending -> pending.restartedAt(nowNanos)).toList());
             });
   }
 
-  private void sendRound(ReplicaWaitConnection connection, List<Waiter> waiters) {
+  private void sendRound(
+      ReplicaWaitConnection connection, List<PendingConfirmation> confirmations) {
     Map<ReplicaWaitConnection.Marker, CompletableFuture<Boolean>> writes = new HashMap<>();
-    waiters.forEach(waiter -> writes.computeIfAbsent(waiter.marker(), connection::writeMarker));
+    confirmations.forEach(
+        pending -> writes.computeIfAbsent(pending.marker(), connection::writeMarker));
     CompletableFuture<ServerInfo> replication = connection.replicationInfo();
     CompletableFuture<ReplicaCount> count = new CompletableFuture<>();
     boolean pipelined = !checkReplicasFirst;
     if (pipelined) {
-      sendWait(connection, waiters, replication, count);
+      sendWait(connection, confirmations, replication, count);
     }
     var unused =
         replication.whenComplete(
             (info, failure) -> {
               if (failure != null) {
                 count.completeExceptionally(failure);
-              } else if (info.replicas() < required) {
+              } else if (info.replicas() < requiredReplicas) {
                 checkReplicasFirst = true;
                 if (pipelined) {
                   state.updateAndGet(current -> current.withConnection(null));
@@ -205,23 +210,26 @@ public final class ReplicationWaiter {
                   connection.fail(new ConnectionDownException("too few replicas are connected"));
                 }
               } else if (!pipelined) {
-                sendWait(connection, waiters, replication, count);
+                sendWait(connection, confirmations, replication, count);
               }
             });
-    var unusedEnd =
-        count.whenComplete((counted, failure) -> finishRound(waiters, writes, counted, failure));
+    var unusedFinish =
+        count.whenComplete(
+            (counted, failure) -> finishRound(confirmations, writes, counted, failure));
   }
 
   private void sendWait(
       ReplicaWaitConnection connection,
-      List<Waiter> waiters,
+      List<PendingConfirmation> confirmations,
       CompletableFuture<ServerInfo> replication,
       CompletableFuture<ReplicaCount> count) {
     long remainingNanos =
-        waiters.stream().mapToLong(waiter -> remainingNanos(waiter)).min().orElse(0) + 999_999;
+        confirmations.stream().mapToLong(pending -> remainingNanos(pending)).min().orElse(0)
+            + 999_999;
     var unused =
         connection
-            .waitForReplicas(required, Math.max(1, TimeUnit.NANOSECONDS.toMillis(remainingNanos)))
+            .waitForReplicas(
+                requiredReplicas, Math.max(1, TimeUnit.NANOSECONDS.toMillis(remainingNanos)))
             .thenCombine(
                 replication, (confirmed, info) -> new ReplicaCount(info.replicas(), confirmed))
             .whenComplete(
@@ -234,47 +242,47 @@ public final class ReplicationWaiter {
                 });
   }
 
-  private long remainingNanos(Waiter waiter) {
-    return timeout.toNanos() - (time.nanos() - waiter.sinceNanos());
+  private long remainingNanos(PendingConfirmation pending) {
+    return timeout.toNanos() - (time.nanos() - pending.sinceNanos());
   }
 
   /** Completes the waiters of a round, or carries them over to the next. */
   private void finishRound(
-      List<Waiter> waiters,
+      List<PendingConfirmation> confirmations,
       Map<ReplicaWaitConnection.Marker, CompletableFuture<Boolean>> writes,
       @Nullable ReplicaCount count,
       @Nullable Throwable failure) {
-    List<Waiter> retries = new ArrayList<>();
-    for (Waiter waiter : waiters) {
-      CompletableFuture<Boolean> write = writes.get(waiter.marker());
+    List<PendingConfirmation> retries = new ArrayList<>();
+    for (PendingConfirmation pending : confirmations) {
+      CompletableFuture<Boolean> write = writes.get(pending.marker());
       if (failure != null || count == null || write == null) {
-        waiter.result().completeExceptionally(failure == null ? unknownOutcome() : failure);
+        pending.result().completeExceptionally(failure == null ? unknownOutcome() : failure);
       } else if (write.isCompletedExceptionally()) {
         var unused =
             write.whenComplete(
-                (ignored, writeFailure) -> waiter.result().completeExceptionally(writeFailure));
-      } else if (count.connected() < required) {
-        waiter.result().completeExceptionally(tooFew(count));
-      } else if (write.isDone() && count.confirmed() >= required) {
+                (ignored, writeFailure) -> pending.result().completeExceptionally(writeFailure));
+      } else if (count.connected() < requiredReplicas) {
+        pending.result().completeExceptionally(tooFewReplicasError(count));
+      } else if (write.isDone() && count.confirmed() >= requiredReplicas) {
         // The write must be done: one that was resent after NOSCRIPT ran after WAIT.
-        waiter.result().complete(null);
-      } else if (remainingNanos(waiter) < SLACK_NANOS) {
-        waiter.result().completeExceptionally(tooFew(count));
+        pending.result().complete(null);
+      } else if (remainingNanos(pending) < SLACK_NANOS) {
+        pending.result().completeExceptionally(tooFewReplicasError(count));
       } else {
-        retries.add(waiter);
+        retries.add(pending);
       }
     }
-    if (count != null && (retries.isEmpty() || count.confirmed() >= required)) {
+    if (count != null && (retries.isEmpty() || count.confirmed() >= requiredReplicas)) {
       recordOutcome(count);
     }
     startNextRound(retries);
   }
 
-  private void startNextRound(List<Waiter> retries) {
+  private void startNextRound(List<PendingConfirmation> retries) {
     Throwable closeCause =
         state.updateAndGet(current -> current.finishingRound(retries)).closeCause();
     if (closeCause != null) {
-      retries.forEach(waiter -> waiter.result().completeExceptionally(closeCause));
+      retries.forEach(pending -> pending.result().completeExceptionally(closeCause));
     }
     startRound();
   }
@@ -283,21 +291,25 @@ public final class ReplicationWaiter {
     return new ConnectionDownException("replication could not be confirmed");
   }
 
-  private TooFewReplicasException tooFew(ReplicaCount count) {
-    if (count.connected() < required) {
+  private TooFewReplicasException tooFewReplicasError(ReplicaCount count) {
+    if (count.connected() < requiredReplicas) {
       return new TooFewReplicasException(
           "minReplicas=%d, and %d of its replicas are connected; connect more replicas or"
-                  .formatted(required, count.connected())
+                  .formatted(requiredReplicas, count.connected())
               + " lower ?minReplicas=. Nothing was granted");
     }
     return new TooFewReplicasException(
         "minReplicas=%d, and %d of its replicas had the grant within %s, of %d connected; check the"
-                .formatted(required, count.confirmed(), DurationText.of(timeout), count.connected())
+                .formatted(
+                    requiredReplicas,
+                    count.confirmed(),
+                    DurationText.of(timeout),
+                    count.connected())
             + " replication lag or raise ?minReplicasTimeout=. Nothing was granted");
   }
 
   private void recordOutcome(ReplicaCount count) {
-    boolean enough = count.confirmed() >= required;
+    boolean enough = count.confirmed() >= requiredReplicas;
     if (enough) {
       checkReplicasFirst = false;
     }
@@ -325,6 +337,6 @@ public final class ReplicationWaiter {
       last.fail(cause);
     }
     State.concat(before.inFlight(), before.queued())
-        .forEach(waiter -> waiter.result().completeExceptionally(cause));
+        .forEach(pending -> pending.result().completeExceptionally(cause));
   }
 }

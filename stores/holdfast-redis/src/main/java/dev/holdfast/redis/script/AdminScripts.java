@@ -34,11 +34,11 @@ public final class AdminScripts {
   /**
    * One page of a lock's holders and waiters.
    *
-   * @param more whether another page follows
+   * @param hasMore whether another page follows
    * @param capacity the total number of units
    * @param rows the exclusive holder (first page only), then the sharers, then the waiters in order
    */
-  public record Page(boolean more, int capacity, List<Row> rows) {}
+  public record Page(boolean hasMore, int capacity, List<Row> rows) {}
 
   /** The first holders and waiters, and the counts of those that were not examined. */
   public record Head(
@@ -116,7 +116,8 @@ public final class AdminScripts {
   public static CompletionStage<Boolean> endHold(
       ScriptRunner runner, LockKeys keys, long sequence) {
     Function<ScriptReply, Boolean> parser = reply -> reply.toBoolean(reply.text(), "ended", "none");
-    return run(runner, Script.END_HOLD, parser, keys.forInspection(), ViewText.holdId(sequence));
+    return run(
+        runner, Script.END_HOLD, parser, keys.forInspection(), ViewText.minimumHoldId(sequence));
   }
 
   /** Records an encoded revocation in the holder's session. */

@@ -8,7 +8,7 @@ import java.util.concurrent.CompletionStage;
 /** Builds a call of {@code batch-locks-1.lua} from acquires and releases. Not thread-safe. */
 public final class BatchLocks {
   /** Keeps an uncontended batch below a millisecond of server time. */
-  public static final int OPERATIONS_MAX = 64;
+  public static final int MAX_OPERATIONS = 64;
 
   /** The number of leading arguments that all operations share: session and epoch. */
   private static final int COMMON_ARGUMENTS = 2;

@@ -36,7 +36,7 @@ public final class HashScripts {
     NONE;
 
     /** Whether the request held the hash. */
-    public boolean found() {
+    public boolean wasHeld() {
       return this == DONE || this == NOTIFIED;
     }
   }

@@ -21,7 +21,7 @@ public final class LatchScripts {
   public static CompletionStage<ScriptResult<LatchAnswer>> execute(
       ScriptRunner runner, LatchKeys latch, Caller caller, LatchRequest request) {
     Function<ScriptReply, LatchAnswer> parser = LatchScripts::parseAnswer;
-    String[] keys = latch.forRounds();
+    String[] keys = latch.forUpdate();
     String id = request.id().value();
     if (request instanceof LatchRequest.Await) {
       return run(runner, caller, Script.AWAIT_LATCH, parser, keys, id);
@@ -60,7 +60,7 @@ public final class LatchScripts {
         caller,
         Script.LEAVE_LATCH,
         LatchScripts::parseLeave,
-        keys.forLeaving(),
+        keys.forCancelAwait(),
         id.value());
   }
 

@@ -41,10 +41,10 @@ public final class LockScripts {
    * The reply to a request for several locks.
    *
    * @param sequences the sequences of the granted locks, in order
-   * @param stoppedAt the index of the first lock that could not be granted; -1 if all are granted
+   * @param failedIndex the index of the first lock that could not be granted; -1 if all are granted
    * @param held whether that lock has another live holder; otherwise it must be requested alone
    */
-  public record MultiGrant(List<Long> sequences, int stoppedAt, boolean held) {}
+  public record MultiGrant(List<Long> sequences, int failedIndex, boolean held) {}
 
   /**
    * The state of a request after it was moved to another session.

@@ -30,11 +30,12 @@ public final class PlainLockScripts {
   /**
    * Another owner holds the lock.
    *
-   * @param published whether the holder publishes its release
+   * @param publishesRelease whether the holder publishes its release
    * @param millisLeft the key's remaining TTL; negative for none
    * @param value a prefix of the holder's value, long enough to distinguish holders
    */
-  public record Held(boolean published, long millisLeft, String value) implements AcquireReply {}
+  public record Held(boolean publishesRelease, long millisLeft, String value)
+      implements AcquireReply {}
 
   /** No sequence number is left. */
   public record Exhausted() implements AcquireReply {}

@@ -35,10 +35,10 @@ public record ScriptResult<T>(Status status, @Nullable T value) {
       Function<ScriptReply, T> parser,
       String[] keys,
       Object... arguments) {
-    Object[] all =
+    Object[] allArguments =
         Arrays.copyOf(new Object[] {caller.session(), caller.epoch()}, 2 + arguments.length);
-    System.arraycopy(arguments, 0, all, 2, arguments.length);
-    return ScriptReply.run(runner, script, reply -> parse(reply, parser), keys, all);
+    System.arraycopy(arguments, 0, allArguments, 2, arguments.length);
+    return ScriptReply.run(runner, script, reply -> parse(reply, parser), keys, allArguments);
   }
 
   private static <T> ScriptResult<T> parse(ScriptReply reply, Function<ScriptReply, T> parser) {

@@ -85,7 +85,7 @@ public final class SessionScripts {
   public static CompletionStage<ScriptResult<Renewed>> renew(
       ScriptRunner runner, ShardKeys shard, Caller caller, List<Known> held) {
     String[] keys = shard.forSession(held.stream().map(Known::resource).toList());
-    Object[] ids = held.stream().map(known -> known.id().value()).toArray();
+    Object[] ids = held.stream().map(request -> request.id().value()).toArray();
     return run(runner, caller, Script.EXTEND_SESSION, SessionScripts::parseRenewal, keys, ids);
   }
 

@@ -40,7 +40,7 @@ public final class SweepScripts {
       ScriptRunner runner, ShardKeys keys, ResourceId resource) {
     var parser = ScriptReply.enumParser(SweepReply.class);
     return resource.kind() == ResourceKind.LATCH
-        ? ScriptReply.run(runner, Script.SWEEP_LATCH, parser, keys.latch(resource).forRounds())
+        ? ScriptReply.run(runner, Script.SWEEP_LATCH, parser, keys.latch(resource).forUpdate())
         : ScriptReply.run(runner, Script.SWEEP_LOCK, parser, keys.lock(resource).forRequests());
   }
 }

@@ -58,7 +58,7 @@ public final class ServerCheck {
     }
     List<String> warnings = new ArrayList<>();
     checkEviction(info).ifPresent(warnings::add);
-    if (options.isRedlock() && !info.isIdentified()) {
+    if (options.isRedlock() && !info.reportsIdentity()) {
       warnings.add(
           "does not report run_id and master_replid, so a restart just before this client started"
               + " may go unnoticed; use Redlock nodes that are not behind a proxy");

@@ -122,7 +122,7 @@ public record ServerInfo(
   }
 
   /** Whether {@link #identity} can be trusted to change with the process and its data. */
-  public boolean isIdentified() {
+  public boolean reportsIdentity() {
     return !runId.isEmpty() && !replicationId.isEmpty();
   }
 

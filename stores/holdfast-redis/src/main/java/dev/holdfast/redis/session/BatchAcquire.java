@@ -35,13 +35,13 @@ final class BatchAcquire {
     private final List<Request> requests;
     private final boolean allOrNone;
     // Parallel to requests. The pending indexes are those without an answer, in order.
-    private final List<RequestAnswer> answers;
+    private final List<RequestAnswer> results;
     private final List<Integer> pendingIndexes = new ArrayList<>();
 
     Batch(List<Request> requests, boolean allOrNone) {
       this.requests = requests;
       this.allOrNone = allOrNone;
-      this.answers =
+      this.results =
           new ArrayList<>(Collections.nCopies(requests.size(), new RequestAnswer.Refused()));
       for (int i = 0; i < requests.size(); i++) {
         pendingIndexes.add(i);
@@ -50,7 +50,7 @@ final class BatchAcquire {
 
     CompletionStage<List<RequestAnswer>> acquireRemaining() {
       if (pendingIndexes.isEmpty()) {
-        return firstAnswers(requests.size());
+        return firstResults(requests.size());
       }
       List<Request> pending = pendingIndexes.stream().map(requests::get).toList();
       String name = pending.get(0).resource().name();
@@ -71,11 +71,11 @@ final class BatchAcquire {
     }
 
     private CompletionStage<List<RequestAnswer>> onReply(LockScripts.MultiGrant reply) {
-      if (reply.stoppedAt() < 0) {
+      if (reply.failedIndex() < 0) {
         recordGrants(reply.sequences());
-        return firstAnswers(requests.size());
+        return firstResults(requests.size());
       }
-      int index = pendingIndexes.get(reply.stoppedAt());
+      int index = pendingIndexes.get(reply.failedIndex());
       recordGrants(reply.sequences());
       return reply.held() ? stopAt(index) : acquireIndividually(index);
     }
@@ -83,7 +83,7 @@ final class BatchAcquire {
     private void recordGrants(List<Long> sequences) {
       for (long sequence : sequences) {
         shard.observeSequence(sequence);
-        answers.set(
+        results.set(
             pendingIndexes.remove(0), new RequestAnswer.Granted(new Grant(sequence, false)));
       }
     }
@@ -96,7 +96,7 @@ final class BatchAcquire {
                 if (!(reply instanceof RequestAnswer.Granted)) {
                   return stopAt(index);
                 }
-                answers.set(index, reply);
+                results.set(index, reply);
                 pendingIndexes.remove(Integer.valueOf(index));
                 return acquireRemaining();
               });
@@ -106,20 +106,20 @@ final class BatchAcquire {
     private CompletionStage<List<RequestAnswer>> stopAt(int index) {
       CompletionStage<Boolean> released = CompletableFuture.completedFuture(true);
       for (int i = 0; allOrNone && i < requests.size(); i++) {
-        if (answers.get(i) instanceof RequestAnswer.Granted) {
+        if (results.get(i) instanceof RequestAnswer.Granted) {
           Request granted = requests.get(i);
-          answers.set(i, new RequestAnswer.Refused());
+          results.set(i, new RequestAnswer.Refused());
           released =
               session
                   .release(granted.resource(), granted.id())
                   .thenCombine(released, (reply, before) -> before);
         }
       }
-      return released.thenCompose(all -> firstAnswers(index + 1));
+      return released.thenCompose(all -> firstResults(index + 1));
     }
 
-    private CompletionStage<List<RequestAnswer>> firstAnswers(int count) {
-      return CompletableFuture.completedFuture(List.copyOf(answers.subList(0, count)));
+    private CompletionStage<List<RequestAnswer>> firstResults(int count) {
+      return CompletableFuture.completedFuture(List.copyOf(results.subList(0, count)));
     }
   }
 }

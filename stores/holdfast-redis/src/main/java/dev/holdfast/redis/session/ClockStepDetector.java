@@ -22,7 +22,7 @@ public final class ClockStepDetector {
    */
   private record Offset(String serverIdentity, long lowMillis, long highMillis) {}
 
-  private final AtomicReference<@Nullable Offset> last = new AtomicReference<>();
+  private final AtomicReference<@Nullable Offset> lastOffset = new AtomicReference<>();
 
   /** Compares the server time in a reply with that in the previous one. */
   void observe(ShardConnection connection, long serverMillis, long sentNanos, long receivedNanos) {
@@ -32,7 +32,7 @@ public final class ClockStepDetector {
             serverIdentity,
             serverMillis - receivedNanos / 1_000_000,
             serverMillis - sentNanos / 1_000_000);
-    Offset before = last.getAndSet(current);
+    Offset before = lastOffset.getAndSet(current);
     if (before == null || !before.serverIdentity().equals(serverIdentity)) {
       return;
     }

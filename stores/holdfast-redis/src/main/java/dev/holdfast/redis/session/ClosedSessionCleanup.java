@@ -37,18 +37,18 @@ public final class ClosedSessionCleanup {
   /** Shorter than the time that a closing client waits for its sessions. */
   private static final Duration TIME_LIMIT = Duration.ofSeconds(2);
 
-  private static final int NOTIFICATIONS_KEPT = 1024;
+  private static final int WAIT_MESSAGES_KEPT = 1024;
   private static final String WAIT_PREFIX = "wait ";
 
   private final AtomicReferenceArray<@Nullable String> recentWaitMessages =
-      new AtomicReferenceArray<>(NOTIFICATIONS_KEPT);
+      new AtomicReferenceArray<>(WAIT_MESSAGES_KEPT);
   private final AtomicInteger position = new AtomicInteger();
 
   /** Receives every message of the shard, including those to a session that is closing. */
   public void observe(String message) {
     if (message.startsWith(WAIT_PREFIX)) {
       recentWaitMessages.set(
-          Math.floorMod(position.getAndIncrement(), NOTIFICATIONS_KEPT), message);
+          Math.floorMod(position.getAndIncrement(), WAIT_MESSAGES_KEPT), message);
     }
   }
 
@@ -58,15 +58,15 @@ public final class ClosedSessionCleanup {
    */
   CompletionStage<Void> cleanUp(
       ShardContext shard, ShardConnection connection, Iterable<Known> unreleased) {
-    long deadlineNanos = shard.context.time().nanos() + TIME_LIMIT.toNanos();
+    long deadlineNanos = shard.storeContext.time().nanos() + TIME_LIMIT.toNanos();
     Iterator<Known> locks = contendedFirst(unreleased);
     if (!locks.hasNext()) {
       return CompletableFuture.completedFuture(null);
     }
     Caller caller = connection.caller(shard.sessionIds.next());
-    Releases releases = new Releases(shard, connection, caller, deadlineNanos);
+    ChunkedRelease chunkedRelease = new ChunkedRelease(shard, connection, caller, deadlineNanos);
     return SessionOpener.open(shard, connection, caller.session(), Duration.ofSeconds(30))
-        .thenCompose(opened -> releases.releaseInChunks(locks))
+        .thenCompose(opened -> chunkedRelease.releaseInChunks(locks))
         .thenCompose(released -> SessionScripts.close(connection, shard.keys, caller, ""))
         .handle(
             (closed, failure) -> {
@@ -79,11 +79,11 @@ public final class ClosedSessionCleanup {
   }
 
   /** One chunk is in flight at a time, so only one thread uses the iterator. */
-  private record Releases(
+  private record ChunkedRelease(
       ShardContext shard, ShardConnection connection, Caller caller, long deadlineNanos) {
     CompletionStage<Void> releaseInChunks(Iterator<Known> locks) {
       List<Known> chunk = new ArrayList<>();
-      while (chunk.size() < NOTIFICATIONS_KEPT && locks.hasNext()) {
+      while (chunk.size() < WAIT_MESSAGES_KEPT && locks.hasNext()) {
         chunk.add(locks.next());
       }
       return Futures.forEach(chunk, this::release)
@@ -104,24 +104,24 @@ public final class ClosedSessionCleanup {
     }
 
     private boolean hasTimeLeft() {
-      return shard.context.time().nanos() - deadlineNanos < 0;
+      return shard.storeContext.time().nanos() - deadlineNanos < 0;
     }
   }
 
   private Iterator<Known> contendedFirst(Iterable<Known> unreleased) {
-    Set<String> notified = new HashSet<>();
-    for (int i = 0; i < NOTIFICATIONS_KEPT; i++) {
+    Set<String> contendedIds = new HashSet<>();
+    for (int i = 0; i < WAIT_MESSAGES_KEPT; i++) {
       String message = recentWaitMessages.get(i);
       if (message != null) {
-        notified.addAll(List.of(message.substring(WAIT_PREFIX.length()).split(" ", -1)));
+        contendedIds.addAll(List.of(message.substring(WAIT_PREFIX.length()).split(" ", -1)));
       }
     }
-    if (notified.isEmpty()) {
+    if (contendedIds.isEmpty()) {
       return unreleased.iterator();
     }
     Deque<Known> ordered = new ArrayDeque<>();
     for (Known held : unreleased) {
-      if (notified.contains(held.id().value())) {
+      if (contendedIds.contains(held.id().value())) {
         ordered.addFirst(held);
       } else {
         ordered.addLast(held);

@@ -35,7 +35,7 @@ final class LockOperations {
 
   CompletionStage<RequestAnswer> acquire(Request request) {
     long leaseMillis = request.leaseTime().map(LeaseMillis::of).orElse(0L);
-    return replicaConfirmation.track(
+    return replicaConfirmation.sendAndTrack(
         session, request, leaseMillis, millis -> sendAcquire(request, millis));
   }
 

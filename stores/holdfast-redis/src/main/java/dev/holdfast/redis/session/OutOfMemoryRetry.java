@@ -27,52 +27,52 @@ public final class OutOfMemoryRetry {
   /**
    * One sweep of a server.
    *
-   * @param ended completes with the value of {@code endedRounds} at the end of this round
+   * @param finished completes with the value of {@code finishedSweeps} at the end of this round
    */
-  private record Round(long startedNanos, CompletableFuture<Long> ended) {}
+  private record Sweep(long startedNanos, CompletableFuture<Long> finished) {}
 
   private final StoreContext context;
   private final Duration maxWait;
-  private final Function<String, CompletionStage<Void>> sweep;
-  private final AtomicLong endedRounds = new AtomicLong();
+  private final Function<String, CompletionStage<Void>> sweepServer;
+  private final AtomicLong finishedSweeps = new AtomicLong();
 
   /** The latest round of each server. */
-  private final Map<String, Round> rounds = new ConcurrentHashMap<>();
+  private final Map<String, Sweep> latestSweeps = new ConcurrentHashMap<>();
 
   /**
    * Creates the instance that all shards of a store share.
    *
    * @param timeout the command timeout
-   * @param sweep sweeps all shards of the named server
+   * @param sweepServer sweeps all shards of the named server
    */
   public OutOfMemoryRetry(
-      StoreContext context, Duration timeout, Function<String, CompletionStage<Void>> sweep) {
+      StoreContext context, Duration timeout, Function<String, CompletionStage<Void>> sweepServer) {
     this.context = context;
     this.maxWait = Collections.min(List.of(INTERVAL, timeout.dividedBy(2)));
-    this.sweep = sweep;
+    this.sweepServer = sweepServer;
   }
 
   /** Runs a call, which must be idempotent. */
   <T> CompletionStage<T> callWithRetry(RedisSession session, Supplier<CompletionStage<T>> call) {
-    long endedBefore = endedRounds.get();
+    long finishedBefore = finishedSweeps.get();
     return call.get()
         .exceptionallyCompose(
             failure ->
                 RedisErrors.isOutOfMemory(failure)
-                    ? joinOrStartRound(session.state().connection().serverName())
+                    ? joinOrStartSweep(session.state().connection().serverName())
                         .thenCompose(
-                            ended ->
-                                ended > endedBefore
+                            finished ->
+                                finished > finishedBefore
                                     ? call.get()
                                     : CompletableFuture.failedFuture(failure))
                     : CompletableFuture.failedFuture(failure));
   }
 
   /** Joins the server's latest round if it is recent, and starts one otherwise. */
-  private CompletionStage<Long> joinOrStartRound(String server) {
-    Round candidate = new Round(context.time().nanos(), new CompletableFuture<>());
-    Round current =
-        rounds.compute(
+  private CompletionStage<Long> joinOrStartSweep(String server) {
+    Sweep candidate = new Sweep(context.time().nanos(), new CompletableFuture<>());
+    Sweep current =
+        latestSweeps.compute(
             server,
             (key, last) ->
                 last != null && candidate.startedNanos() - last.startedNanos() < INTERVAL.toNanos()
@@ -80,16 +80,16 @@ public final class OutOfMemoryRetry {
                     : candidate);
     if (current.equals(candidate)) {
       // A long sweep continues in the background; its first steps make room for the callers.
-      Runnable end = () -> candidate.ended().complete(endedRounds.incrementAndGet());
-      Scheduler.Timer limit = context.scheduler().schedule(end, maxWait.toNanos());
-      sweep
+      Runnable finish = () -> candidate.finished().complete(finishedSweeps.incrementAndGet());
+      Scheduler.Timer timeoutTimer = context.scheduler().schedule(finish, maxWait.toNanos());
+      sweepServer
           .apply(server)
           .whenComplete(
               (swept, failure) -> {
-                limit.cancel();
-                end.run();
+                timeoutTimer.cancel();
+                finish.run();
               });
     }
-    return current.ended();
+    return current.finished();
   }
 }

@@ -29,13 +29,14 @@ public final class PushMessages {
   }
 
   /** Reports pending revocations. A malformed one is logged and left to expire. */
-  public void reportRevocations(List<String> notes) {
-    for (String note : notes) {
-      Optional<Revocation> revocation = RevocationText.parse(keys, note);
+  public void reportRevocations(List<String> storedRevocations) {
+    for (String storedRevocation : storedRevocations) {
+      Optional<Revocation> revocation = RevocationText.parse(keys, storedRevocation);
       if (revocation.isPresent()) {
         listener.onRevoked(revocation.get());
       } else {
-        LOGGER.log(Level.WARNING, "Ignoring a malformed revocation from Redis: {0}", note);
+        LOGGER.log(
+            Level.WARNING, "Ignoring a malformed revocation from Redis: {0}", storedRevocation);
       }
     }
   }
@@ -47,22 +48,22 @@ public final class PushMessages {
    *
    * @return the highest sequence of the grants, or the number of the round
    */
-  public Optional<Long> deliver(String text) {
+  public Optional<Long> dispatch(String text) {
     String[] parts = text.split(" ", 2);
     String rest = parts.length == 2 ? parts[1] : "";
     return switch (parts[0]) {
-      case "grant" -> parseGrant(text, rest);
-      case "grants" -> parseGrants(text, rest);
+      case "grant" -> dispatchGrant(text, rest);
+      case "grants" -> dispatchGrants(text, rest);
       case "wait" -> reportEach(rest, listener::onOthersWait);
       case "refused" -> reportEach(rest, listener::onRefused);
-      case "latch" -> parseLatchEnd(text, rest);
+      case "latch" -> dispatchLatchEnd(text, rest);
       case "revoke" -> reportRevocations(rest);
       default -> ignoreUnknown(text);
     };
   }
 
-  private Optional<Long> reportRevocations(String note) {
-    reportRevocations(List.of(note));
+  private Optional<Long> reportRevocations(String storedRevocation) {
+    reportRevocations(List.of(storedRevocation));
     return Optional.empty();
   }
 
@@ -73,14 +74,14 @@ public final class PushMessages {
     return Optional.empty();
   }
 
-  private Optional<Long> parseGrant(String text, String rest) {
+  private Optional<Long> dispatchGrant(String text, String rest) {
     String[] parts = rest.split(" ", 4);
     return parts.length == 4
         ? reportGrants(text, List.of(parts[0], parts[1]), parts[2], parts[3])
         : ignoreUnknown(text);
   }
 
-  private Optional<Long> parseGrants(String text, String rest) {
+  private Optional<Long> dispatchGrants(String text, String rest) {
     String[] parts = rest.split(" ", 3);
     if (parts.length < 3 || !parts[0].matches("\\d{1,4}")) {
       return ignoreUnknown(text);
@@ -94,7 +95,7 @@ public final class PushMessages {
 
   /** Reports grants, given as pairs of request id and sequence. */
   private Optional<Long> reportGrants(
-      String text, List<String> grants, String others, String record) {
+      String text, List<String> grants, String contentionFlag, String record) {
     Optional<ResourceId> resource = keys.resourceOf(record);
     if (resource.isEmpty() || grants.isEmpty()) {
       return ignoreUnknown(text);
@@ -108,14 +109,14 @@ public final class PushMessages {
     for (int i = 0; i < grants.size(); i += 2) {
       RequestId request = new RequestId(grants.get(i));
       long sequence = Long.parseLong(grants.get(i + 1));
-      Grant grant = new Grant(sequence, !others.equals("alone"));
+      Grant grant = new Grant(sequence, !contentionFlag.equals("alone"));
       listener.onGrant(request, resource.get(), grant);
       highest = Math.max(highest, sequence);
     }
     return Optional.of(highest);
   }
 
-  private Optional<Long> parseLatchEnd(String text, String rest) {
+  private Optional<Long> dispatchLatchEnd(String text, String rest) {
     String[] parts = rest.split(" ", -1);
     Optional<LatchEnd> end = parts.length == 3 ? toLatchEnd(parts[2]) : Optional.empty();
     if (end.isEmpty() || !isSequence(parts[1])) {

@@ -196,7 +196,7 @@ public final class RedisSession implements StoreSession, SessionScriptRunner {
         "",
         SessionScripts.close(connection, shard.keys, before.caller(), "")
             .thenApply(result -> resolve(before, "", false, result))
-            .thenCompose(closed -> connection.subscriptions().awaitMessages())
+            .thenCompose(closed -> connection.subscriptions().awaitPendingMessages())
             .whenComplete(
                 (closed, failure) ->
                     connection.subscriptions().unsubscribe(shard.keys.channel(before.id())))
@@ -242,7 +242,7 @@ public final class RedisSession implements StoreSession, SessionScriptRunner {
     return switch (result.status()) {
       case DONE, MORE -> result.get();
       case GONE -> {
-        markGone(stateAtSend);
+        markExpired(stateAtSend);
         yield ifGone;
       }
       case STALE ->
@@ -271,7 +271,7 @@ public final class RedisSession implements StoreSession, SessionScriptRunner {
   /**
    * Ends the session because the store reported it gone, unless its id has changed since the call.
    */
-  public void markGone(SessionState stateAtSend) {
+  public void markExpired(SessionState stateAtSend) {
     while (true) {
       SessionState current = state();
       if (current.isEnded() || !current.id().equals(stateAtSend.id())) {

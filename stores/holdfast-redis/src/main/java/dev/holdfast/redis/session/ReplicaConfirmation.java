@@ -56,7 +56,7 @@ public final class ReplicaConfirmation {
   private final Map<RequestId, Supplier<CompletionStage<?>>> orphans = new ConcurrentHashMap<>();
 
   /** Polls, keyed by tracked request, and releases of orphans, keyed by request id. */
-  private final CallLimiter calls = new CallLimiter(CALLS_IN_FLIGHT_MAX);
+  private final CallLimiter backgroundCalls = new CallLimiter(CALLS_IN_FLIGHT_MAX);
 
   private final AtomicLong confirmedRenewalNanos;
 
@@ -68,18 +68,18 @@ public final class ReplicaConfirmation {
    * @param sequence the sequence of the confirmed grant; 0 if there is none
    * @param rejection the reason for releasing the request; null unless it is being released
    */
-  private record Decision(long sequence, @Nullable Throwable rejection) {
-    static final Decision UNDECIDED = new Decision(0, null);
+  private record GrantDecision(long sequence, @Nullable Throwable rejection) {
+    static final GrantDecision UNDECIDED = new GrantDecision(0, null);
 
-    Decision updatedBy(long granted, @Nullable Throwable failure) {
+    GrantDecision updatedBy(long granted, @Nullable Throwable failure) {
       if (rejection != null) {
         return this;
       }
       if (failure == null) {
-        return new Decision(granted, null);
+        return new GrantDecision(granted, null);
       }
       boolean rejected = sequence == 0 && isTooFewReplicas(failure);
-      return rejected ? new Decision(0, failure) : this;
+      return rejected ? new GrantDecision(0, failure) : this;
     }
   }
 
@@ -87,17 +87,18 @@ public final class ReplicaConfirmation {
   private static final class TrackedRequest {
 
     private final Supplier<CompletionStage<?>> poll;
-    private final AtomicReference<Decision> decision = new AtomicReference<>(Decision.UNDECIDED);
+    private final AtomicReference<GrantDecision> decision =
+        new AtomicReference<>(GrantDecision.UNDECIDED);
 
     // Each is written by one thread at a time, in the order of replies and messages.
-    private volatile boolean othersWait;
+    private volatile boolean contended;
     private volatile @Nullable Throwable refusal;
 
     private TrackedRequest(Supplier<CompletionStage<?>> poll) {
       this.poll = poll;
     }
 
-    private Decision decision() {
+    private GrantDecision decision() {
       return Objects.requireNonNull(decision.get());
     }
   }
@@ -105,7 +106,7 @@ public final class ReplicaConfirmation {
   /** Must be created before the session is opened, because validity initially counts from now. */
   public ReplicaConfirmation(ShardContext shard) {
     this.shard = shard;
-    this.confirmedRenewalNanos = new AtomicLong(shard.context.time().nanos());
+    this.confirmedRenewalNanos = new AtomicLong(shard.storeContext.time().nanos());
   }
 
   // ---- renewals ----------------------------------------------------------------------------
@@ -139,7 +140,7 @@ public final class ReplicaConfirmation {
    *
    * @param send sends the request with a lease time in milliseconds, or 0, and confirms the reply
    */
-  CompletionStage<RequestAnswer> track(
+  CompletionStage<RequestAnswer> sendAndTrack(
       RedisSession session,
       Request request,
       long leaseMillis,
@@ -213,7 +214,7 @@ public final class ReplicaConfirmation {
   }
 
   private void releaseOrphan(RequestId id) {
-    calls.submit(
+    backgroundCalls.submit(
         id,
         () -> {
           Supplier<CompletionStage<?>> release = orphans.get(id);
@@ -239,7 +240,7 @@ public final class ReplicaConfirmation {
   void untrack(RequestId id) {
     TrackedRequest tracked = requests.remove(id);
     if (tracked != null) {
-      calls.cancel(tracked);
+      backgroundCalls.cancel(tracked);
     }
   }
 
@@ -284,7 +285,7 @@ public final class ReplicaConfirmation {
           : releaseIfUnconfirmed(failure, release);
     }
     Grant grant = granted.grant();
-    Decision decision =
+    GrantDecision decision =
         tracked.decision.updateAndGet(previous -> previous.updatedBy(grant.sequence(), failure));
     Throwable rejection = decision.rejection();
     if (rejection != null) {
@@ -297,8 +298,7 @@ public final class ReplicaConfirmation {
     // A waiter may have arrived in the meantime, and that is reported only once.
     return CompletableFuture.completedFuture(
         new RequestAnswer.Granted(
-            new Grant(grant.sequence(), grant.othersWait() || tracked.othersWait),
-            granted.units()));
+            new Grant(grant.sequence(), grant.othersWait() || tracked.contended), granted.units()));
   }
 
   /** Releases a grant that too few replicas have. If the outcome is unknown, the engine retries. */
@@ -342,7 +342,7 @@ public final class ReplicaConfirmation {
         super.onGrant(id, resource, grant);
         return;
       }
-      calls.submit(tracked, tracked.poll);
+      backgroundCalls.submit(tracked, tracked.poll);
     }
 
     @Override
@@ -355,7 +355,7 @@ public final class ReplicaConfirmation {
     public void onOthersWait(RequestId id) {
       TrackedRequest tracked = requests.get(id);
       if (tracked != null) {
-        tracked.othersWait = true;
+        tracked.contended = true;
       }
       super.onOthersWait(id);
     }

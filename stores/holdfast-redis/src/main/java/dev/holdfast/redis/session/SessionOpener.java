@@ -14,7 +14,7 @@ public final class SessionOpener {
   /** Completes once the session is open. If the outcome is unknown, the id must not be reused. */
   public static CompletionStage<Void> open(
       ShardContext shard, ShardConnection connection, String id, Duration ttl) {
-    long sentNanos = shard.context.time().nanos();
+    long sentNanos = shard.storeContext.time().nanos();
     return SessionScripts.open(
             connection,
             shard.keys,
@@ -26,7 +26,10 @@ public final class SessionOpener {
             reply -> {
               if (reply instanceof SessionScripts.Opened opened) {
                 shard.clockStepDetector.observe(
-                    connection, opened.serverMillis(), sentNanos, shard.context.time().nanos());
+                    connection,
+                    opened.serverMillis(),
+                    sentNanos,
+                    shard.storeContext.time().nanos());
                 if (opened.sweepDue()) {
                   shard.sweeper.start(connection);
                 }

@@ -19,7 +19,7 @@ import java.util.concurrent.CompletionStage;
 /** Renews a session, and reports the revocations and missing grants that the reply lists. */
 final class SessionRenewal {
 
-  private static final int SILENCE_LIMITS_PER_TTL = 6;
+  private static final int REPLY_TIMEOUTS_PER_TTL = 6;
 
   private final ShardContext shard;
   private final RedisSession session;
@@ -38,7 +38,7 @@ final class SessionRenewal {
         RenewAnswer.GONE,
         state -> {
           ShardConnection connection = state.connection();
-          long sentNanos = shard.context.time().nanos();
+          long sentNanos = shard.storeContext.time().nanos();
           connection.subscriptions().checkMessageChannel();
           CompletableFuture<ScriptResult<Renewed>> reply =
               SessionScripts.renew(connection, shard.keys, state.caller(), held)
@@ -54,8 +54,8 @@ final class SessionRenewal {
 
   /** With a short TTL, a silent connection is replaced before the command timeout. */
   private void failConnectionIfSilent(ShardConnection connection, CompletableFuture<?> reply) {
-    Duration limit = session.ttl().dividedBy(SILENCE_LIMITS_PER_TTL);
-    if (limit.compareTo(shard.timeout) >= 0) {
+    Duration replyTimeout = session.ttl().dividedBy(REPLY_TIMEOUTS_PER_TTL);
+    if (replyTimeout.compareTo(shard.timeout) >= 0) {
       return;
     }
     long replies = connection.replyCount();
@@ -66,19 +66,20 @@ final class SessionRenewal {
           }
           if (connection.replyCount() == replies) {
             connection.failNodeConnections(
-                new ConnectionDownException("a renewal timed out after " + DurationText.of(limit)));
+                new ConnectionDownException(
+                    "a renewal timed out after " + DurationText.of(replyTimeout)));
           } else {
             failConnectionIfSilent(connection, reply);
           }
         };
-    Scheduler.Timer timer = shard.context.scheduler().schedule(check, limit.toNanos());
+    Scheduler.Timer timer = shard.storeContext.scheduler().schedule(check, replyTimeout.toNanos());
     var unused = reply.whenComplete((result, failure) -> timer.cancel());
   }
 
   private RenewAnswer onRenewed(
       SessionState state, Renewed renewed, long sentNanos, List<Known> held) {
     shard.clockStepDetector.observe(
-        state.connection(), renewed.serverMillis(), sentNanos, shard.context.time().nanos());
+        state.connection(), renewed.serverMillis(), sentNanos, shard.storeContext.time().nanos());
     // Reported first, because a forcibly revoked lease is also listed as missing.
     session.messages().reportRevocations(renewed.revocations());
     if (!renewed.missing().isEmpty()) {

@@ -27,7 +27,7 @@ public final class SessionSubscription {
 
   /** To be called before the session is opened or attached under this id. */
   public CompletionStage<Void> subscribe(ShardConnection connection, String id) {
-    long beforeAttachNanos = shard.context.time().nanos();
+    long beforeAttachNanos = shard.storeContext.time().nanos();
     return connection
         .subscriptions()
         .subscribeOrDefer(
@@ -59,13 +59,13 @@ public final class SessionSubscription {
     session
         .events()
         .forward(
-            engine -> {
+            listener -> {
               SessionState current = session.state();
               if (current.phase() == SessionState.Phase.ATTACHED
                   && current.connection() == connection
                   && current.id().equals(id)) {
-                engine.onDetached();
-                engine.onAttached(renewedNanos, false, Set.of());
+                listener.onDetached();
+                listener.onAttached(renewedNanos, false, Set.of());
               }
             });
   }

@@ -20,7 +20,7 @@ public final class ShardContext {
 
   public final ShardKeys keys;
   public final RedisErrors errors;
-  public final StoreContext context;
+  public final StoreContext storeContext;
   final Duration timeout;
 
   /** Whether replicas must confirm grants and renewals. */
@@ -42,7 +42,7 @@ public final class ShardContext {
   public ShardContext(
       ShardKeys keys,
       RedisErrors errors,
-      StoreContext context,
+      StoreContext storeContext,
       Duration timeout,
       boolean requiresReplicas,
       ClockStepDetector clockStepDetector,
@@ -50,12 +50,12 @@ public final class ShardContext {
       Supplier<CompletionStage<ShardConnection>> currentConnection) {
     this.keys = keys;
     this.errors = errors;
-    this.context = context;
+    this.storeContext = storeContext;
     this.timeout = timeout;
     this.requiresReplicas = requiresReplicas;
     this.clockStepDetector = clockStepDetector;
-    this.sweeper = new ShardSweeper(keys, errors, context);
-    this.admin = new ShardAdmin(keys, errors, context, sweeper, currentConnection);
+    this.sweeper = new ShardSweeper(keys, errors, storeContext);
+    this.admin = new ShardAdmin(keys, errors, storeContext, sweeper, currentConnection);
     this.outOfMemoryRetry = outOfMemoryRetry;
     this.currentConnection = currentConnection;
   }
@@ -92,6 +92,6 @@ public final class ShardContext {
 
   /** Returns the human-readable description of this client. */
   String clientDescription() {
-    return PartyText.ofClient(context.pid(), context.host(), context.clientName());
+    return PartyText.ofClient(storeContext.pid(), storeContext.host(), storeContext.clientName());
   }
 }

@@ -41,7 +41,7 @@ public final class RedisShard {
       RedisOptions options,
       StoreContext context,
       RedisErrors errors,
-      ConnectionManager connections,
+      ConnectionManager connectionManager,
       OutOfMemoryRetry outOfMemoryRetry) {
     this.shardContext =
         new ShardContext(
@@ -56,7 +56,7 @@ public final class RedisShard {
             outOfMemoryRetry,
             this::connection);
     this.reconnector =
-        connections.addShard(
+        connectionManager.addShard(
             number,
             shardContext.keys.slot(),
             shardContext.keys.layout(),
@@ -147,7 +147,7 @@ public final class RedisShard {
       shardContext.closedSessionCleanup.observe(message);
       RedisSession session = shardContext.sessionsByChannel.get(channel);
       if (session != null) {
-        session.messages().deliver(message).ifPresent(shardContext::observeSequence);
+        session.messages().dispatch(message).ifPresent(shardContext::observeSequence);
       }
     }
   }

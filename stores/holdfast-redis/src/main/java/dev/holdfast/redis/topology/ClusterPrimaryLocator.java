@@ -99,7 +99,7 @@ public final class ClusterPrimaryLocator implements PrimaryLocator {
             before -> before != null && !before.isDone() ? before : candidate);
     if (current == candidate) {
       new StaggeredRace<>(
-              candidates(), this::querySlots, late -> {}, failure -> false, scheduler, STAGGER)
+              candidates(), this::querySlots, unusedMap -> {}, failure -> false, scheduler, STAGGER)
           .start()
           .whenComplete(
               (map, failure) -> {

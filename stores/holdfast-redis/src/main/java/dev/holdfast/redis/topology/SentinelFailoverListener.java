@@ -34,8 +34,8 @@ final class SentinelFailoverListener {
   private final Scheduler scheduler;
   private final Runnable onPossibleFailover;
   private final AtomicBoolean started = new AtomicBoolean();
-  private final AtomicReference<@Nullable StatefulRedisPubSubConnection<String, String>> current =
-      new AtomicReference<>();
+  private final AtomicReference<@Nullable StatefulRedisPubSubConnection<String, String>>
+      currentConnection = new AtomicReference<>();
   private volatile boolean closed;
 
   /**
@@ -106,11 +106,11 @@ final class SentinelFailoverListener {
     connection.addListener(
         new RedisConnectionStateListener() {
           @Override
-          public void onRedisDisconnected(RedisChannelHandler<?, ?> ended) {
+          public void onRedisDisconnected(RedisChannelHandler<?, ?> handler) {
             reconnect.run();
           }
         });
-    current.set(connection);
+    currentConnection.set(connection);
     if (closed || !connection.isOpen()) {
       reconnect.run();
       return;
@@ -131,7 +131,7 @@ final class SentinelFailoverListener {
   /** Stops listening. */
   void close() {
     closed = true;
-    StatefulRedisPubSubConnection<String, String> connection = current.get();
+    StatefulRedisPubSubConnection<String, String> connection = currentConnection.get();
     if (connection != null) {
       CompletableFuture<Void> unused = LettuceDriver.close(connection);
     }

@@ -58,8 +58,8 @@ public final class SentinelPrimaryLocator implements PrimaryLocator {
         Dialer.Role.SENTINEL,
         timeout,
         uri -> client.connectPubSubAsync(TextCodec.INSTANCE, uri).toCompletableFuture(),
-        late -> {
-          var unused = LettuceDriver.close(late);
+        unusedConnection -> {
+          var unused = LettuceDriver.close(unusedConnection);
         });
   }
 

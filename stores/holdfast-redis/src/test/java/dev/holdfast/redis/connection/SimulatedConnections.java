@@ -34,8 +34,8 @@ public final class SimulatedConnections
 
   /** Call before the store connects, with a route for each server of its address. */
   public static void install(LockStore store, StoreContext context, List<Route> routes, long seed) {
-    RedisOptions options = (RedisOptions) PrivateFields.get(store, "network", "options");
-    List<?> reconnectors = (List<?>) PrivateFields.get(store, "network", "reconnectors");
+    RedisOptions options = (RedisOptions) PrivateFields.get(store, "connectionManager", "options");
+    List<?> reconnectors = (List<?>) PrivateFields.get(store, "connectionManager", "reconnectors");
     for (int i = 0; i < reconnectors.size(); i++) {
       Endpoint server = options.endpoints().get(i);
       PrivateFields.set(
@@ -77,13 +77,13 @@ public final class SimulatedConnections
   }
 
   @Override
-  public void onMoved(Endpoint other) {
+  public void onMoved(Endpoint target) {
     throw new UnsupportedOperationException("Cluster is not simulated");
   }
 
   @Override
   public CompletionStage<NodeConnection> attachToNode(
-      Endpoint other, ShardConnection shardConnection) {
+      Endpoint target, ShardConnection shardConnection) {
     return CompletableFuture.failedFuture(
         new UnsupportedOperationException("Cluster is not simulated"));
   }

@@ -85,7 +85,7 @@ class SilenceDetectorTest {
   }
 
   @Test
-  void backlogOfManyTimeouts_isNotSilence_untilTheRepliesStop() {
+  void backlogLongerThanTimeout_isNotSilence_untilRepliesStop() {
     for (int i = 0; i < 1_000; i++) {
       detector.onSend();
     }

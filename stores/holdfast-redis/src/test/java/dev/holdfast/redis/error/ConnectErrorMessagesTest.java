@@ -52,7 +52,7 @@ class ConnectErrorMessagesTest {
   }
 
   @Test
-  void unknownFailures_loseTheirClassNames() {
+  void unknownFailure_messageOmitsClassNames() {
     assertThat(
             describe(
                 connectFailure(

@@ -22,11 +22,12 @@ class RevocationTextTest {
     ResourceId resource = new ResourceId(ResourceKind.LOCK, name);
     String record = KEYS.lock(resource).record();
     String revoker = PartyText.ofClient(42, "host 1", name);
-    String note = RevocationText.of("r.1", OptionalLong.of(Long.MAX_VALUE), false, record, revoker);
-    assertThat(note).doesNotContain("\n");
-    assertThat(note.split(" ", -1)).hasSize(4);
+    String stored =
+        RevocationText.of("r.1", OptionalLong.of(Long.MAX_VALUE), false, record, revoker);
+    assertThat(stored).doesNotContain("\n");
+    assertThat(stored.split(" ", -1)).hasSize(4);
     Party party = PartyText.parse(revoker, "");
-    assertThat(RevocationText.parse(KEYS, note))
+    assertThat(RevocationText.parse(KEYS, stored))
         .contains(
             new Revocation(
                 new RequestId("r.1"), resource, OptionalLong.of(Long.MAX_VALUE), false, party));
@@ -50,7 +51,7 @@ class RevocationTextTest {
         "r 1 {hf:0}:x:n by",
         "r 1 {hf:0}:l:n by more"
       })
-  void malformedText_isNotParsed(String note) {
-    assertThat(RevocationText.parse(KEYS, note)).isEmpty();
+  void malformedText_isNotParsed(String stored) {
+    assertThat(RevocationText.parse(KEYS, stored)).isEmpty();
   }
 }

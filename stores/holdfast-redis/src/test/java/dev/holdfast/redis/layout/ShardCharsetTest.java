@@ -21,11 +21,11 @@ class ShardCharsetTest {
   }
 
   @Test
-  void chosenCharset_overridesTheDefault() {
+  void configuredCharset_overridesTheDefault() {
     int standard = new ShardCharset(UTF_8, null).shardOf(NAME, 16);
     assertThat(new ShardCharset(US_ASCII, "UTF-8").shardOf(NAME, 16)).isEqualTo(standard);
     assertThat(new ShardCharset(UTF_8, "US-ASCII").shardOf(NAME, 16))
-        .isEqualTo(ShardKeys.of("m?ller", 16))
+        .isEqualTo(ShardKeys.shardOf("m?ller", 16))
         .isNotEqualTo(standard);
     assertThatThrownBy(() -> new ShardCharset(UTF_8, "x")).hasMessageContaining("not a charset");
   }

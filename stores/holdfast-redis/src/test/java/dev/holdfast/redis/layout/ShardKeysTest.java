@@ -14,32 +14,32 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 class ShardKeysTest {
 
-  private static final int SHARDS = ShardKeys.count(true);
+  private static final int SHARDS = ShardKeys.shardCount(true);
 
   @Test
   void singleServer_hasOneShard() {
-    assertThat(ShardKeys.count(false)).isEqualTo(1);
-    assertThat(ShardKeys.of("orders", 1)).isZero();
+    assertThat(ShardKeys.shardCount(false)).isEqualTo(1);
+    assertThat(ShardKeys.shardOf("orders", 1)).isZero();
     assertThat(new ShardKeys("hf", 0).sessions()).isEqualTo("{hf:0}:s");
   }
 
   @ParameterizedTest
   @CsvSource({"orders, 9", "a, 7", "'{customer:7}:cart', 9", "\u00fc\u4e2d, 11"})
   void shardOfAName_neverChanges(String name, int shard) {
-    assertThat(ShardKeys.of(name, SHARDS)).isEqualTo(shard);
+    assertThat(ShardKeys.shardOf(name, SHARDS)).isEqualTo(shard);
   }
 
   @Test
   void namesWithTheSameTag_shareAShard() {
-    assertThat(ShardKeys.of("{customer:7}:cart", SHARDS))
-        .isEqualTo(ShardKeys.of("{customer:7}:invoice", SHARDS));
+    assertThat(ShardKeys.shardOf("{customer:7}:cart", SHARDS))
+        .isEqualTo(ShardKeys.shardOf("{customer:7}:invoice", SHARDS));
   }
 
   @Test
   void names_areSpreadOverAllShards() {
     Map<Integer, Integer> counts = new HashMap<>();
     for (int i = 0; i < 16_000; i++) {
-      counts.merge(ShardKeys.of("order:" + i, SHARDS), 1, Integer::sum);
+      counts.merge(ShardKeys.shardOf("order:" + i, SHARDS), 1, Integer::sum);
     }
     assertThat(counts).hasSize(SHARDS);
     assertThat(counts.values()).allMatch(count -> count > 800 && count < 1_200);

@@ -16,13 +16,13 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 class RedisOptionsTest {
 
-  private static RedisOptions of(String uri) {
+  private static RedisOptions parse(String uri) {
     return RedisOptions.of(StoreAddress.parse(uri));
   }
 
   @Test
-  void defaults() {
-    RedisOptions options = of("redis:");
+  void emptyAddress_usesDefaults() {
+    RedisOptions options = parse("redis:");
     assertThat(options.topology()).isEqualTo(RedisOptions.Topology.SINGLE);
     assertThat(options.endpoints()).containsExactly(new Endpoint("localhost", 6379));
     assertThat(options.database()).isZero();
@@ -37,9 +37,9 @@ class RedisOptionsTest {
   }
 
   @Test
-  void allOptions() {
+  void allOptions_areParsed() {
     RedisOptions options =
-        of(
+        parse(
             "rediss://u:p@h:1/3?timeout=500ms&connectTimeout=1m&prefix=app&protocol=resp2"
                 + "&verify=ca&ttl=10s&db=3");
     assertThat(options.endpoints()).containsExactly(new Endpoint("h", 1));
@@ -63,14 +63,14 @@ class RedisOptionsTest {
     "redis://[::1]:7000, ::1, 7000",
     "redis://:7000, localhost, 7000",
   })
-  void hosts(String uri, String host, int port) {
-    assertThat(of(uri).endpoints()).containsExactly(new Endpoint(host, port));
+  void hostAndPort_areParsed(String uri, String host, int port) {
+    assertThat(parse(uri).endpoints()).containsExactly(new Endpoint(host, port));
   }
 
   @Test
   void sentinelAddress_hasSentinelsAndMasterName() {
     RedisOptions options =
-        of("redis-sentinel://u:p@h1,h2:7000/orders?db=2&sentinelUser=s&sentinelPassword=t");
+        parse("redis-sentinel://u:p@h1,h2:7000/orders?db=2&sentinelUser=s&sentinelPassword=t");
     assertThat(options.topology()).isEqualTo(RedisOptions.Topology.SENTINEL);
     assertThat(options.endpoints())
         .containsExactly(new Endpoint("h1", 26_379), new Endpoint("h2", 7_000));
@@ -80,13 +80,13 @@ class RedisOptionsTest {
     assertThat(options.sentinelUser()).isEqualTo("s");
     assertThat(options.sentinelPassword()).contains("t");
     assertThat(options.tls()).isFalse();
-    assertThat(of("rediss-sentinel://h/m").tls()).isTrue();
-    assertThat(of("redis-sentinel://u:p@h/m").sentinelPassword()).isEmpty();
+    assertThat(parse("rediss-sentinel://h/m").tls()).isTrue();
+    assertThat(parse("redis-sentinel://u:p@h/m").sentinelPassword()).isEmpty();
   }
 
   @Test
   void clusterAddress_listsSeedServers() {
-    RedisOptions options = of("rediss-cluster://:p@h1,[::1]:7000");
+    RedisOptions options = parse("rediss-cluster://:p@h1,[::1]:7000");
     assertThat(options.topology()).isEqualTo(RedisOptions.Topology.CLUSTER);
     assertThat(options.endpoints())
         .containsExactly(new Endpoint("h1", 6_379), new Endpoint("::1", 7_000));
@@ -131,23 +131,24 @@ class RedisOptionsTest {
         "redis://h?minReplicasTimeout=1s | minReplicasTimeout requires minReplicas",
       })
   void malformed_throwsIllegalArgumentException(String uri, String message) {
-    assertThatThrownBy(() -> of(uri))
+    assertThatThrownBy(() -> parse(uri))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining(message);
   }
 
   @Test
   void minReplicas_isParsedWithItsTimeout() {
-    assertThat(of("redis://h").minReplicas()).isZero();
-    RedisOptions options = of("redis://h?minReplicas=2&minReplicasTimeout=300ms");
+    assertThat(parse("redis://h").minReplicas()).isZero();
+    RedisOptions options = parse("redis://h?minReplicas=2&minReplicasTimeout=300ms");
     assertThat(options.minReplicas()).isEqualTo(2);
     assertThat(options.minReplicasTimeout()).isEqualTo(Duration.ofMillis(300));
-    assertThat(of("redis://h?minReplicas=1").minReplicasTimeout()).isEqualTo(Duration.ofSeconds(1));
+    assertThat(parse("redis://h?minReplicas=1").minReplicasTimeout())
+        .isEqualTo(Duration.ofSeconds(1));
   }
 
   @Test
   void invalidOption_messageOmitsThePassword() {
-    assertThatThrownBy(() -> of("redis://u:s3cret@h?color=red"))
+    assertThatThrownBy(() -> parse("redis://u:s3cret@h?color=red"))
         .isInstanceOf(IllegalArgumentException.class)
         .message()
         .doesNotContain("s3cret");
@@ -157,7 +158,7 @@ class RedisOptionsTest {
   void tlsFiles_areAccepted(@TempDir Path folder) throws Exception {
     TestCertificates files = TestCertificates.create(folder);
     RedisOptions options =
-        of(
+        parse(
             "rediss://h?ca=%s&cert=%s&key=%s"
                 .formatted(files.caCertificate(), files.clientCertificate(), files.clientKey()));
     assertThat(options.file("ca")).contains(files.caCertificate());
@@ -183,7 +184,7 @@ class RedisOptionsTest {
   }
 
   private static void assertRefused(String options, String message) {
-    assertThatThrownBy(() -> of("rediss://h?" + options))
+    assertThatThrownBy(() -> parse("rediss://h?" + options))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining(message);
   }

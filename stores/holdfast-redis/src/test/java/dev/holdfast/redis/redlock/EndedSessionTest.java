@@ -37,7 +37,7 @@ class EndedSessionTest {
    * A refusal would be final, and a caller that waits without a timeout would take it for success.
    */
   @Test
-  void sessionClosed_pendingRequestCompletesAsGone() throws Exception {
+  void sessionClosed_pendingRequestReportsSessionEnded() throws Exception {
     try (RedlockServers nodes = RedlockServers.start(3);
         TimerThread timer = new TimerThread("ended-session")) {
       LockStore store =

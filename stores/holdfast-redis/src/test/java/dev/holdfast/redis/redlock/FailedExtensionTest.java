@@ -31,7 +31,7 @@ class FailedExtensionTest {
 
   @ParameterizedTest(name = "inherited by a caller without a lease time: {0}")
   @ValueSource(booleans = {false, true})
-  void laterGrant_excludesOthers(boolean inherited) throws Exception {
+  void grantAfterFailedExtension_excludesOtherClients(boolean inherited) throws Exception {
     try (RedlockServers nodes = RedlockServers.start(1);
         TcpProxy proxy = TcpProxy.to(nodes.get(0).host(), nodes.get(0).port());
         LockClient a = connect(proxy);

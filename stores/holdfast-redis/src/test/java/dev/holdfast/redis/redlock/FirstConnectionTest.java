@@ -49,7 +49,7 @@ class FirstConnectionTest {
   }
 
   @Test
-  void majorityDown_failsWithNoQuorum_namingTheNodes() {
+  void majorityDown_failsWithNoQuorum_andListsTheNodes() {
     applyToFirstNodes(3, RedisServer::kill);
     assertNoQuorum(() -> nodes.connect(""))
         .hasMessageContaining(

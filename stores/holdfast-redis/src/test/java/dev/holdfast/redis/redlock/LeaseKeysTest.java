@@ -98,11 +98,11 @@ class LeaseKeysTest {
 
   @ParameterizedTest
   @ValueSource(ints = {1, 3})
-  void anotherHolderCameAndWent_theLeaseIsLost(int count) throws Exception {
-    try (LockClient a = LockClient.connect(uri(count) + "&ttl=3s");
-        LockClient b = LockClient.connect(uri(count))) {
+  void otherClientHeldLockInBetween_leaseIsLost(int nodeCount) throws Exception {
+    try (LockClient a = LockClient.connect(uri(nodeCount) + "&ttl=3s");
+        LockClient b = LockClient.connect(uri(nodeCount))) {
       Lease lease = a.lock(KEY).acquire(WAIT);
-      await().until(() -> nodes.countWithKey(KEY) == count);
+      await().until(() -> nodes.countWithKey(KEY) == nodeCount);
       delete(0, 1, 2);
       b.lock(KEY).acquire(WAIT).close();
       await().until(() -> !lease.isHeld());
@@ -112,8 +112,8 @@ class LeaseKeysTest {
 
   @ParameterizedTest
   @ValueSource(ints = {1, 3})
-  void renewalWithoutAReply_recreatesNoKey(int count) throws Exception {
-    hold(count);
+  void renewalWithoutAReply_recreatesNoKey(int nodeCount) throws Exception {
+    hold(nodeCount);
     delete(0, 1);
     proxies.forEach(proxy -> proxy.dropReply(EXTEND, AfterDrop.CUT));
     assertThatThrownBy(this::renewalReportsLoss)
@@ -124,7 +124,7 @@ class LeaseKeysTest {
   }
 
   @Test
-  void bareMajority_gainsTheOtherNodes_withoutARenewal() throws Exception {
+  void minimalQuorum_setsKeyOnRemainingNodes_withoutRenewal() throws Exception {
     open(3);
     nodes.command(2, "SET", KEY, "rival");
     HeldRequest extension = proxies.get(2).hold(EXTEND);
@@ -136,7 +136,7 @@ class LeaseKeysTest {
   }
 
   @Test
-  void keysLostOneAtATime_areRestored_andCountAgain() throws Exception {
+  void keysLostOneAtATime_areRestored_andCountTowardsQuorum() throws Exception {
     hold(3);
     for (int node = 0; node < 3; node++) {
       delete(node);
@@ -152,7 +152,7 @@ class LeaseKeysTest {
   }
 
   @Test
-  void keyRestoredAfterAnotherHolder_doesNotCount() throws Exception {
+  void keyRestoredAfterAnotherHolder_doesNotCountTowardsQuorum() throws Exception {
     hold(3);
     delete(2);
     HeldRequest restoration = proxies.get(2).hold(EXTEND.nth(2));
@@ -201,7 +201,7 @@ class LeaseKeysTest {
   }
 
   @Test
-  void release_reportsALoss_thatOnlyTheLastReplyShows() throws Exception {
+  void release_lossRevealedByLastReply_isReported() throws Exception {
     hold(3);
     delete(1, 2);
     proxies.get(2).delay(Direction.TO_SERVER, Duration.ofMillis(200));
@@ -210,18 +210,18 @@ class LeaseKeysTest {
 
   @ParameterizedTest
   @ValueSource(ints = {1, 3})
-  void leaseTimeGrantedAfterAWait_isStored(int count) throws Exception {
-    hold(count);
-    try (LockClient client = LockClient.connect(uri(count) + "&ttl=10m")) {
+  void leaseTimeGrantedAfterAWait_isStored(int nodeCount) throws Exception {
+    hold(nodeCount);
+    try (LockClient client = LockClient.connect(uri(nodeCount) + "&ttl=10m")) {
       var waiting = client.lock(KEY).leaseTime(Duration.ofMinutes(1)).acquireAsync(WAIT);
       await().until(() -> nodes.subscribers(0, KEY) == 1);
       release();
       try (Lease lease = get(waiting)) {
-        for (int node = 0; node < count; node++) {
+        for (int node = 0; node < nodeCount; node++) {
           int index = node;
           await().until(() -> Long.parseLong("" + nodes.command(index, "PTTL", KEY)) <= 60_000);
         }
-        assertThat(nodes.countWithKey(KEY)).isGreaterThan(count / 2);
+        assertThat(nodes.countWithKey(KEY)).isGreaterThan(nodeCount / 2);
         assertThat(lease.isHeld()).isTrue();
       }
     }
@@ -230,13 +230,13 @@ class LeaseKeysTest {
   /** The session simulates a killed holder: it never releases. */
   @ParameterizedTest
   @ValueSource(ints = {1, 3})
-  void waiterThatSawTheSessionTtl_acquiresAfterTheLeaseTime(int count) throws Exception {
-    hold(count);
-    try (LockClient client = LockClient.connect(uri(count) + "&ttl=10m")) {
+  void waiterThatSawTheSessionTtl_acquiresAfterTheLeaseTime(int nodeCount) throws Exception {
+    hold(nodeCount);
+    try (LockClient client = LockClient.connect(uri(nodeCount) + "&ttl=10m")) {
       long sent = scriptsSent();
       var waiting = client.lock(KEY).acquireAsync(WAIT);
       // It tries once before it subscribes and once after.
-      await().until(() -> nodes.subscribers(0, KEY) == 1 && scriptsSent() >= sent + 2L * count);
+      await().until(() -> nodes.subscribers(0, KEY) == 1 && scriptsSent() >= sent + 2L * nodeCount);
       assertThat(get(session.settle(LOCK, ID, Duration.ofMillis(300))))
           .isEqualTo(SettleAnswer.SETTLED);
       get(waiting).close();
@@ -255,21 +255,22 @@ class LeaseKeysTest {
 
   @ParameterizedTest
   @ValueSource(ints = {1, 3})
-  void grantAfterAFailedExtension_takesItsOwnLeaseTime(int count) throws Exception {
-    holdAfterAFailedExtension(count);
+  void grantAfterFailedExtension_usesItsOwnLeaseTime(int nodeCount) throws Exception {
+    holdAfterAFailedExtension(nodeCount);
     assertThat(get(session.settle(LOCK, ID, Duration.ofMinutes(1))))
         .isEqualTo(SettleAnswer.SETTLED);
-    assertThat(nodesWithMoreThan(Duration.ofMinutes(1))).isLessThanOrEqualTo(count / 2);
+    assertThat(countNodesWithTtlAbove(Duration.ofMinutes(1))).isLessThanOrEqualTo(nodeCount / 2);
   }
 
   @ParameterizedTest
   @ValueSource(ints = {1, 3})
-  void grantAfterAFailedExtension_withoutALeaseTime_isStillExtended(int count) throws Exception {
-    holdAfterAFailedExtension(count);
+  void grantAfterAFailedExtension_withoutALeaseTime_isStillExtended(int nodeCount)
+      throws Exception {
+    holdAfterAFailedExtension(nodeCount);
     for (int renewal = 0; renewal < 4; renewal++) {
       time.skip(Duration.ofMinutes(4));
       assertThat(renewalReportsLoss()).isFalse();
-      assertThat(nodesWithMoreThan(Duration.ofMinutes(9))).isGreaterThan(count / 2);
+      assertThat(countNodesWithTtlAbove(Duration.ofMinutes(9))).isGreaterThan(nodeCount / 2);
     }
   }
 
@@ -283,9 +284,9 @@ class LeaseKeysTest {
   }
 
   /** The first round wins during a renewal, with a lease time above the TTL. A later one holds. */
-  private void holdAfterAFailedExtension(int count) throws Exception {
-    open(count);
-    List<TcpProxy> used = proxies.subList(0, count);
+  private void holdAfterAFailedExtension(int nodeCount) throws Exception {
+    open(nodeCount);
+    List<TcpProxy> used = proxies.subList(0, nodeCount);
     List<HeldRequest> round = used.stream().map(proxy -> proxy.hold(ACQUIRE)).toList();
     Optional<Duration> leaseTime = Optional.of(Duration.ofMinutes(11));
     var pending = session.request(new Request(ID, LOCK, true, false, leaseTime, "main", ""));
@@ -297,7 +298,7 @@ class LeaseKeysTest {
     await().ignoreExceptions().until(() -> get(request(true)) instanceof RequestAnswer.Granted);
   }
 
-  private static long nodesWithMoreThan(Duration remaining) {
+  private static long countNodesWithTtlAbove(Duration remaining) {
     return IntStream.range(0, nodes.size())
         .filter(
             node -> Long.parseLong("" + nodes.command(node, "PTTL", KEY)) > remaining.toMillis())
@@ -306,7 +307,8 @@ class LeaseKeysTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void refusedOrCancelled_onlyAfterThePartialGrantIsReleased(boolean mayWait) throws Exception {
+  void refusalOrCancellation_completesOnlyAfterPartialGrantIsReleased(boolean mayWait)
+      throws Exception {
     open(3);
     nodes.command(0, "SET", KEY, "foreign");
     nodes.command(1, "SET", KEY, "foreign");
@@ -335,29 +337,30 @@ class LeaseKeysTest {
     }
   }
 
-  private String uri(int count) {
+  private String uri(int nodeCount) {
     return proxies.stream()
-        .limit(count)
+        .limit(nodeCount)
         .map(proxy -> proxy.host() + ":" + proxy.port())
         .collect(
             Collectors.joining(
                 ",",
-                count == 1 ? "redis-plain://" : "redlock://",
+                nodeCount == 1 ? "redis-plain://" : "redlock://",
                 "?longestTtl=0s&nodeTimeout=10s&timeout=1m&connectTimeout=1m"));
   }
 
-  private void open(int count) throws Exception {
+  private void open(int nodeCount) throws Exception {
     store =
         new RedlockStoreProvider()
-            .create(StoreAddress.parse(uri(count)), new StoreContext("a", "host", 42, time, timer));
+            .create(
+                StoreAddress.parse(uri(nodeCount)), new StoreContext("a", "host", 42, time, timer));
     get(store.connect());
     session = get(store.openSession(0, Duration.ofMinutes(10), log));
   }
 
-  private void hold(int count) throws Exception {
-    open(count);
+  private void hold(int nodeCount) throws Exception {
+    open(nodeCount);
     assertThat(get(request(false))).isInstanceOf(RequestAnswer.Granted.class);
-    await().until(() -> nodes.countWithKey(KEY) == count);
+    await().until(() -> nodes.countWithKey(KEY) == nodeCount);
   }
 
   private CompletionStage<RequestAnswer> request(boolean mayWait) {

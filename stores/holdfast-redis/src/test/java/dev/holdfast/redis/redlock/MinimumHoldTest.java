@@ -45,7 +45,7 @@ class MinimumHoldTest {
   }
 
   @Test
-  void afterTheClientClosed_excludesOtherPrograms_isListed_andCanBeRevoked() throws Exception {
+  void holdOfClosedClient_excludesOtherPrograms_isListed_andCanBeRevoked() throws Exception {
     long token;
     try (LockClient client = nodes.connect(OPTIONS)) {
       client.lock("free").acquire(WAIT).close();
@@ -76,7 +76,7 @@ class MinimumHoldTest {
 
   @Test
   @Tag("slow")
-  void renewal_restoresItOnARestartedNode() throws Exception {
+  void renewal_restoresHoldOnRestartedNode() throws Exception {
     try (LockClient client = nodes.connect(OPTIONS + "&ttl=6s");
         Lease lease = client.lock("job").atLeast(HOUR).acquire(WAIT)) {
       awaitOnAllNodes();

@@ -30,7 +30,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @SuppressWarnings("LockNotBeforeTry")
 class NpmRedlockTest {
 
-  private static final Duration INSTALL_MAX = Duration.ofSeconds(60);
+  private static final Duration INSTALL_TIMEOUT = Duration.ofSeconds(60);
 
   @TempDir static Path folder;
 
@@ -39,9 +39,9 @@ class NpmRedlockTest {
   /** A Node.js process that uses npm's redlock. */
   private record Peer(Process process, Writer in, BufferedReader out) implements AutoCloseable {
 
-    static Peer start(int count) throws IOException {
+    static Peer start(int nodeCount) throws IOException {
       List<String> command = new ArrayList<>(List.of("node", "peer.js"));
-      for (int node = 0; node < count; node++) {
+      for (int node = 0; node < nodeCount; node++) {
         command.add(Integer.toString(nodes.get(node).port()));
       }
       Process process =
@@ -79,7 +79,7 @@ class NpmRedlockTest {
             .redirectErrorStream(true)
             .redirectOutput(folder.resolve("npm.log").toFile())
             .start();
-    boolean ended = npm.waitFor(INSTALL_MAX.toSeconds(), TimeUnit.SECONDS);
+    boolean ended = npm.waitFor(INSTALL_TIMEOUT.toSeconds(), TimeUnit.SECONDS);
     npm.destroy();
     Assumptions.assumeTrue(
         ended && npm.exitValue() == 0,
@@ -101,17 +101,17 @@ class NpmRedlockTest {
     }
   }
 
-  private static LockClient connect(int count) {
+  private static LockClient connect(int nodeCount) {
     return LockClient.connect(
-        count == 1 ? "redis-plain://127.0.0.1:" + nodes.get(0).port() : nodes.uri("&ttl=5s"));
+        nodeCount == 1 ? "redis-plain://127.0.0.1:" + nodes.get(0).port() : nodes.uri("&ttl=5s"));
   }
 
   @ParameterizedTest
   @ValueSource(ints = {1, 5})
-  void eachExcludesTheOther(int count) throws Exception {
-    String name = "shared-" + count;
-    try (LockClient client = connect(count);
-        Peer peer = Peer.start(count)) {
+  void holdfastAndNpmRedlock_excludeEachOther(int nodeCount) throws Exception {
+    String name = "shared-" + nodeCount;
+    try (LockClient client = connect(nodeCount);
+        Peer peer = Peer.start(nodeCount)) {
       DistributedLock lock = client.lock(name);
       assertThat(peer.send("lock " + name + " 20000")).isEqualTo("yes");
       assertThat(lock.tryLock()).isFalse();
@@ -132,10 +132,10 @@ class NpmRedlockTest {
 
   @ParameterizedTest
   @ValueSource(ints = {1, 5})
-  void npmLockExpires_holdfastAcquiresIt(int count) throws Exception {
-    String name = "expires-" + count;
-    try (LockClient client = connect(count);
-        Peer peer = Peer.start(count)) {
+  void npmLockExpires_holdfastAcquiresIt(int nodeCount) throws Exception {
+    String name = "expires-" + nodeCount;
+    try (LockClient client = connect(nodeCount);
+        Peer peer = Peer.start(nodeCount)) {
       assertThat(peer.send("lock " + name + " 600")).isEqualTo("yes");
       assertThat(client.lock(name).tryLock(5, TimeUnit.SECONDS)).isTrue();
       client.lock(name).unlock();

@@ -100,7 +100,7 @@ class QuorumVotesTest {
   }
 
   @Test
-  void nodeThatWasSentNothing_cannotHaveTheKey() {
+  void uncontactedNode_cannotHaveTheKey() {
     QuorumVotes votes = new QuorumVotes(3);
     votes.onSent(0, true);
     votes.onGranted(0, 1);

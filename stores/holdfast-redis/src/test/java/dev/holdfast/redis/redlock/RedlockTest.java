@@ -45,7 +45,7 @@ class RedlockTest {
     return TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos);
   }
 
-  private static long scripts(RawRedis raw) {
+  private static long scriptCallCount(RawRedis raw) {
     return raw.commandStats().getOrDefault("evalsha", 0L);
   }
 
@@ -68,14 +68,14 @@ class RedlockTest {
       await().until(() -> nodes.countWithKey("counted") == 0);
       for (int node = 0; node < nodes.size(); node++) {
         try (RawRedis raw = nodes.get(node).raw()) {
-          assertThat(scripts(raw)).isEqualTo(2);
+          assertThat(scriptCallCount(raw)).isEqualTo(2);
         }
       }
     }
   }
 
   @Test
-  void waiter_isServedAtTheRelease_withAHigherToken() throws Exception {
+  void waiter_acquiresOnRelease_withHigherToken() throws Exception {
     try (LockClient a = nodes.connect("&ttl=60s");
         LockClient b = nodes.connect("&ttl=60s")) {
       Lease first = a.lock("n").acquire(Duration.ofSeconds(5));
@@ -148,7 +148,7 @@ class RedlockTest {
   }
 
   @Test
-  void lockOfAnotherProgram_isRespected_andItsNodeNeverTouched() {
+  void foreignKeyOnOneNode_isLeftIntact() {
     nodes.command(1, "SET", "f", "foreign", "PX", "60000");
     try (LockClient client = nodes.connect("&ttl=4s")) {
       DistributedLock lock = client.lock("f");
@@ -163,7 +163,7 @@ class RedlockTest {
   }
 
   @Test
-  void majorityOfAnotherProgram_isWaitedFor() throws Exception {
+  void foreignKeyOnMajority_blocksUntilItExpires() throws Exception {
     for (int node = 0; node < 3; node++) {
       nodes.command(node, "SET", "m", "foreign", "PX", "60000");
     }
@@ -281,7 +281,7 @@ class RedlockTest {
   }
 
   @Test
-  void unsupportedFeatures_areRejected_namingTheRedisStore() {
+  void unsupportedFeatures_areRejected_withAdviceToUseRedisStore() {
     try (LockClient client = nodes.connect("")) {
       assertThatThrownBy(() -> client.lock("n").fair().tryLock())
           .isInstanceOf(StoreRefusedException.class)

@@ -29,14 +29,14 @@ final class SearchState {
     String value = "";
     QuorumVotes votes = new QuorumVotes(NODES);
     int sequence;
-    int confirmed;
+    int confirmedNodes;
     boolean extended;
 
     /** Whether the current extension started after the restart. */
     boolean extendingSinceRestart;
 
     /** A bit mask of the nodes that have confirmed an extension, or a faulty variant's raise. */
-    int raised;
+    int raisedNodes;
 
     boolean raising;
     final List<List<Command>> inFlight =
@@ -48,10 +48,10 @@ final class SearchState {
       copy.value = value;
       copy.votes = votes.copy();
       copy.sequence = sequence;
-      copy.confirmed = confirmed;
+      copy.confirmedNodes = confirmedNodes;
       copy.extended = extended;
       copy.extendingSinceRestart = extendingSinceRestart;
-      copy.raised = raised;
+      copy.raisedNodes = raisedNodes;
       copy.raising = raising;
       for (int node = 0; node < NODES; node++) {
         copy.inFlight.get(node).addAll(inFlight.get(node));
@@ -69,10 +69,10 @@ final class SearchState {
           + value
           + votes
           + sequence
-          + confirmed
+          + confirmedNodes
           + extended
           + extendingSinceRestart
-          + raised
+          + raisedNodes
           + raising
           + inFlight;
     }

@@ -26,8 +26,8 @@ final class TokenSearch {
   /** The algorithm to check: the correct one, or a deliberately faulty variant. */
   enum Variant {
     CORRECT,
-    HIGHEST_OF_THE_MAJORITY,
-    RAISED_ANYWHERE,
+    NO_RAISE,
+    RAISE_WITHOUT_VALUE_CHECK,
     EXTENDED_WITHOUT_SEQUENCE,
     VOTE_AFTER_RESTART
   }
@@ -193,8 +193,8 @@ final class TokenSearch {
     }
     if (!step.reply().equals("raised")) {
       client.votes.onFailed(node);
-    } else if (variant == Variant.RAISED_ANYWHERE) {
-      client.raised |= 1 << node;
+    } else if (variant == Variant.RAISE_WITHOUT_VALUE_CHECK) {
+      client.raisedNodes |= 1 << node;
     } else {
       client.votes.onRaised(node, command.sequence());
     }
@@ -204,12 +204,12 @@ final class TokenSearch {
   private void decide(SearchState state, int clientIndex) {
     Client client = state.clients[clientIndex];
     switch (variant) {
-      case HIGHEST_OF_THE_MAJORITY -> {
+      case NO_RAISE -> {
         if (client.votes.grants() >= QUORUM) {
           grant(state, clientIndex, client.votes.sequence());
         }
       }
-      case RAISED_ANYWHERE -> decideAnywhere(state, clientIndex);
+      case RAISE_WITHOUT_VALUE_CHECK -> decideWithoutValueCheck(state, clientIndex);
       default -> {
         switch (client.votes.verdict()) {
           case WON -> grant(state, clientIndex, client.votes.sequence());
@@ -228,7 +228,7 @@ final class TokenSearch {
     }
   }
 
-  private void decideAnywhere(SearchState state, int clientIndex) {
+  private void decideWithoutValueCheck(SearchState state, int clientIndex) {
     Client client = state.clients[clientIndex];
     if (!client.raising && client.votes.grants() >= QUORUM) {
       client.raising = true;
@@ -240,7 +240,7 @@ final class TokenSearch {
             .add(new Command(Kind.RAISE_ANYWHERE, client.value, client.sequence));
       }
     }
-    if (client.raising && Integer.bitCount(client.raised) >= QUORUM) {
+    if (client.raising && Integer.bitCount(client.raisedNodes) >= QUORUM) {
       grant(state, clientIndex, client.sequence);
     }
   }
@@ -249,15 +249,15 @@ final class TokenSearch {
     Client client = state.clients[clientIndex];
     client.phase = Phase.HELD;
     client.sequence = (int) sequence;
-    client.confirmed = nodesWithValue(state, client.value);
+    client.confirmedNodes = nodesWithValue(state, client.value);
     for (Client other : state.clients) {
       if (other != client && (other.phase == Phase.HELD || other.phase == Phase.EXTENDING)) {
         throw new Violation("two holders: " + state);
       }
     }
     for (PastLease before : state.pastLeases) {
-      boolean shared = (before.nodes() & client.confirmed) != 0;
-      if (shared && client.sequence <= before.sequence()) {
+      boolean sharesNode = (before.nodes() & client.confirmedNodes) != 0;
+      if (sharesNode && client.sequence <= before.sequence()) {
         throw new Violation(
             "token " + client.sequence + " after " + before.sequence() + ": " + state);
       }
@@ -279,7 +279,7 @@ final class TokenSearch {
     client.extendingSinceRestart = true;
     Kind kind =
         variant == Variant.EXTENDED_WITHOUT_SEQUENCE ? Kind.EXTEND_WITHOUT_SEQUENCE : Kind.EXTEND;
-    client.raised = 0;
+    client.raisedNodes = 0;
     for (int node = 0; node < NODES; node++) {
       client.inFlight.get(node).add(new Command(kind, client.value, client.sequence));
     }
@@ -294,10 +294,10 @@ final class TokenSearch {
       // Without waiting for the quorum: this covers more orders than the client can produce.
       client.inFlight.get(node).add(new Command(Kind.RESTORE, client.value, client.sequence));
     } else if (!step.reply().equals("other")) {
-      client.confirmed |= 1 << node;
-      client.raised |= state.hasVote[node] && step.reply().equals("extended") ? 1 << node : 0;
+      client.confirmedNodes |= 1 << node;
+      client.raisedNodes |= state.hasVote[node] && step.reply().equals("extended") ? 1 << node : 0;
     }
-    if (client.phase == Phase.EXTENDING && Integer.bitCount(client.raised) >= QUORUM) {
+    if (client.phase == Phase.EXTENDING && Integer.bitCount(client.raisedNodes) >= QUORUM) {
       client.phase = Phase.HELD;
       state.unverifiedClients &= client.extendingSinceRestart ? ~(1 << clientIndex) : ~0;
     }
@@ -308,7 +308,7 @@ final class TokenSearch {
     Client client = state.clients[clientIndex];
     if (client.phase != Phase.ACQUIRING) {
       List<PastLease> past = new ArrayList<>(state.pastLeases);
-      past.add(new PastLease(client.sequence, client.confirmed));
+      past.add(new PastLease(client.sequence, client.confirmedNodes));
       state.pastLeases = List.copyOf(past);
     }
     client.phase = Phase.ENDED;
@@ -325,7 +325,7 @@ final class TokenSearch {
     for (int clientIndex = 0; clientIndex < 2; clientIndex++) {
       Client client = state.clients[clientIndex];
       client.inFlight.get(node).clear();
-      client.confirmed &= ~(1 << node);
+      client.confirmedNodes &= ~(1 << node);
       client.extendingSinceRestart = false;
       boolean alive = client.phase != Phase.NEW && client.phase != Phase.ENDED;
       state.unverifiedClients |= alive ? 1 << clientIndex : 0;

@@ -56,12 +56,12 @@ class TokenSearchTest {
 
   @Test
   void withoutRaising_isCaught() {
-    assertThat(search(Variant.HIGHEST_OF_THE_MAJORITY, 4, 2, 2).run()).isPresent();
+    assertThat(search(Variant.NO_RAISE, 4, 2, 2).run()).isPresent();
   }
 
   @Test
   void raisingRegardlessOfTheValue_isCaught() {
-    assertThat(search(Variant.RAISED_ANYWHERE, 4, 2, 2).run()).isPresent();
+    assertThat(search(Variant.RAISE_WITHOUT_VALUE_CHECK, 4, 2, 2).run()).isPresent();
   }
 
   @Test

@@ -21,7 +21,7 @@ class AcquireHashScriptTest extends HashScriptTestBase {
   }
 
   @Test
-  void hashOfRedissonOrALaterGrantOrAnotherPrefix_isBusy() {
+  void hashHeldByRedissonOrLaterGrantOrOtherPrefix_isBusy() {
     Map.of(CLIENT + ":-1", "1", "holdfast hf r2", "6", OWN_FIELD, "6", "holdfast other r0", "4")
         .forEach(
             (field, value) -> {

@@ -92,7 +92,7 @@ class BatchLocksScriptTest extends ScriptTestBase {
     Random random = new Random(1);
     for (int round = 0; round < 8; round++) {
       List<String> operations = new ArrayList<>();
-      for (int i = 0; i < BatchLocks.OPERATIONS_MAX; i++) {
+      for (int i = 0; i < BatchLocks.MAX_OPERATIONS; i++) {
         String name = List.of("a", "b", "m").get(random.nextInt(3));
         int id = random.nextInt(4);
         String units = name.equals("m") ? Integer.toString(id + 1) : id < 2 ? "all" : "1";
@@ -106,7 +106,7 @@ class BatchLocksScriptTest extends ScriptTestBase {
   }
 
   @Test
-  void uncontendedCycles_takeThreeCommandsEach() {
+  void uncontendedCycles_useThreeCommandsEach() {
     fixture.redis().resetStats();
     assertThat(batch("s 3", IntStream.range(0, 64).mapToObj(i -> "n" + i + " r t").toList()))
         .isSorted()
@@ -148,7 +148,7 @@ class BatchLocksScriptTest extends ScriptTestBase {
   }
 
   @Test
-  void workLimit_postponesAcquires_butNoRelease() {
+  void workLimit_postponesAcquires_butNotReleases() {
     fixture.holder("r", "s");
     for (int i = 0; i < 50; i++) {
       fixture.waiter("not-listening-" + i, "s");

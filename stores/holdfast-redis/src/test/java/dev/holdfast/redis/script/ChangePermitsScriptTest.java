@@ -109,18 +109,23 @@ class ChangePermitsScriptTest extends ScriptTestBase {
 
   @Test
   void increase_grantsWaiters() {
-    fixture.permits(1).session("w").sharer("r", "s", 1).waiter("r1", "w", 1).waiter("r2", "w", 2);
+    fixture
+        .permits(1)
+        .session("w")
+        .sharedHolder("r", "s", 1)
+        .waiter("r1", "w", 1)
+        .waiter("r2", "w", 2);
     try (RawRedis waiter = fixture.subscribe("w")) {
       assertThat(change("c", "add", 2)).isEqualTo("changed 3");
       assertThat(nextMessage(waiter)).matches("grants 1 others r1 [0-9]{16} \\{hf:0}:m:n");
     }
-    assertThat(fixture.sharers()).containsOnlyKeys("r", "r1");
+    assertThat(fixture.sharedHolders()).containsOnlyKeys("r", "r1");
     assertThat(fixture.queued()).containsExactly("r2");
   }
 
   @Test
   void decrease_refusesOversizedWaiters_withOneMessagePerClient() {
-    fixture.permits(3).session("w").session("v").sharer("r", "s", 2);
+    fixture.permits(3).session("w").session("v").sharedHolder("r", "s", 2);
     fixture.waiter("r1", "w", 3).waiter("r2", "v", 2).waiter("r3", "w", 3).waiter("r4", "dead", 3);
     try (RawRedis waiter = fixture.subscribe("w")) {
       assertThat(change("c", "add", -1)).isEqualTo("changed 2");
@@ -128,18 +133,18 @@ class ChangePermitsScriptTest extends ScriptTestBase {
       assertNoMessage(waiter);
     }
     assertThat(fixture.queued()).containsExactly("r2");
-    assertThat(fixture.sharers()).isEqualTo(Map.of("r", 2));
+    assertThat(fixture.sharedHolders()).isEqualTo(Map.of("r", 2));
   }
 
   @Test
   void delete_refusesWaiters_andKeepsHolders() {
-    fixture.permits(3).session("w").sharer("r", "s", 2).waiter("r1", "w", 2);
+    fixture.permits(3).session("w").sharedHolder("r", "s", 2).waiter("r1", "w", 2);
     try (RawRedis waiter = fixture.subscribe("w")) {
       assertThat(change("c", "delete", 0)).isEqualTo("changed 0");
       assertThat(nextMessage(waiter)).isEqualTo("refused r1");
     }
     assertThat(fixture.snapshot()).containsOnlyKeys("{hf:0}:s", "{hf:0}:mw:n", "{hf:0}:mh:n");
-    assertThat(fixture.sharers()).isEqualTo(Map.of("r", 2));
+    assertThat(fixture.sharedHolders()).isEqualTo(Map.of("r", 2));
     assertUnchanged("not-set", "c", "delete", 0);
   }
 
@@ -164,9 +169,9 @@ class ChangePermitsScriptTest extends ScriptTestBase {
       fixture.fairWaiter("r" + i, "w", 1);
     }
     assertThat(change("c", "add", 200)).isEqualTo("more");
-    assertThat(fixture.sharers()).hasSize(100);
+    assertThat(fixture.sharedHolders()).hasSize(100);
     assertThat(change("c", "add", 200)).isEqualTo("changed 200");
-    assertThat(fixture.sharers()).hasSize(150);
+    assertThat(fixture.sharedHolders()).hasSize(150);
   }
 
   @ForEachRejectedCaller

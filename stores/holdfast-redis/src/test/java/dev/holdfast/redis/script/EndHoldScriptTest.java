@@ -22,14 +22,14 @@ class EndHoldScriptTest extends ScriptTestBase {
   }
 
   @Test
-  void afterADeadHolder_theWaiterIsGranted_evenWhenOutOfMemory() {
+  void deadHolder_waiterIsGranted_evenWhenOutOfMemory() {
     hold(fixture.session("s").session("t").holder("r", "s").fairWaiter("r1", "t"), "s", "3", "r");
     assertThat(endHold(fixture.expiredSession("s").outOfMemory())).isEqualTo("ended");
     assertThat(fixture.text(fixture.record())).contains(" r1 t ");
   }
 
   @Test
-  void holdOfAnotherLock_stays() {
+  void holdOfAnotherLock_isKept() {
     Map<String, String> before = fixture.session(HOLD).snapshot();
     assertThat(endHold(fixture)).isEqualTo("none");
     assertThat(fixture.snapshot()).isEqualTo(before);

@@ -19,7 +19,7 @@ class ExpireHashScriptTest extends HashScriptTestBase {
   }
 
   @Test
-  void delayedRelease_leavesALaterGrantOfTheSameRequest() {
+  void delayedRelease_keepsALaterGrantOfTheSameRequest() {
     writeHash(OWN_FIELD, "6");
     assertThat(expire(OWN_FIELD, "0", "0")).isEqualTo("other");
     assertThat(fixture.field("n", OWN_FIELD)).isEqualTo("6");
@@ -36,7 +36,7 @@ class ExpireHashScriptTest extends HashScriptTestBase {
   }
 
   @Test
-  void revokedMinimumHold_leavesTheTimeThatTheLeaseNeeds() {
+  void revokedMinimumHold_keepsTheRemainingLeaseTime() {
     writeHash(OWN_FIELD, "5");
     expire(OWN_FIELD, "600000", "3600000");
     expire("holdfast hf ", "-1", "0");

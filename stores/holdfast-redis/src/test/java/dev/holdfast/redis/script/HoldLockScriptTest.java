@@ -15,7 +15,7 @@ class HoldLockScriptTest extends ScriptTestBase {
   }
 
   @Test
-  void queuesOnceAheadOfWaiters_evenWhenOutOfMemory() {
+  void minimumHold_isQueuedOnceAheadOfWaiters_evenWhenOutOfMemory() {
     fixture.session("s").holder("r", "s").fairWaiter("r1", "s").outOfMemory();
     assertThat(hold(fixture, "s", "3", "r")).isEqualTo("stored");
     assertThat(hold(fixture, "s", "3", "r")).isEqualTo("stored");
@@ -23,7 +23,7 @@ class HoldLockScriptTest extends ScriptTestBase {
   }
 
   @Test
-  void callerThatDoesNotHold_changesNothing() {
+  void nonHolder_changesNothing() {
     fixture.session("s").expiredSession("expired").holder("r", "s").waiter("r1", "s");
     Map<String, String> before = fixture.snapshot();
     assertThat(hold(fixture, "s", "3", "r1")).isEqualTo("not-holding");
@@ -44,7 +44,7 @@ class HoldLockScriptTest extends ScriptTestBase {
 
   @Test
   void readerWhoseRecordWasDeleted_leavesNoMalformedRecord() {
-    fixture.session("s").sharer("r", "s", 1).redis().command("DEL", fixture.record());
+    fixture.session("s").sharedHolder("r", "s", 1).redis().command("DEL", fixture.record());
     Object reply = hold(fixture, "s", "3", "r");
     assertThat(fixture.redis().command("GET", fixture.record())).isNull();
     assertThat(reply).isEqualTo("not-holding");

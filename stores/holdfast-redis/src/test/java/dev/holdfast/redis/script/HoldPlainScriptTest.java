@@ -16,7 +16,7 @@ class HoldPlainScriptTest extends ScriptTestBase {
     fixture.redis().command("SET", "n", VALUE, "PX", "90000");
   }
 
-  private String hold(long lease, int revision, long minimum) {
+  private String hold(long lease, int version, long minimum) {
     return String.valueOf(
         fixture.run(
             Script.HOLD_PLAIN,
@@ -25,7 +25,7 @@ class HoldPlainScriptTest extends ScriptTestBase {
             "" + lease,
             "7",
             "0",
-            "" + revision,
+            "" + version,
             "" + minimum,
             "" + Math.max(TTL, minimum)));
   }
@@ -48,7 +48,7 @@ class HoldPlainScriptTest extends ScriptTestBase {
   }
 
   @Test
-  void release_leavesTheHold_andALateRenewalDoesNotReviveTheLease() {
+  void release_keepsTheMinimumHold_andALateRenewalDoesNotRestoreTheLease() {
     hold(TTL, 1, TTL / 2);
     assertThat(millisLeft("n")).isGreaterThan(TTL / 2);
     assertThat(hold(0, 1, TTL / 2)).isEqualTo("updated");

@@ -32,11 +32,11 @@ class InspectHeadScriptTest extends ScriptTestBase {
   }
 
   @Test
-  void sharersBeyondTheLimitAreCountedWithTheirUnits() {
+  void sharedHoldersBeyondTheLimit_areCountedWithTheirUnits() {
     fixture.semaphore();
     fixture.permits(20).session("s");
     for (int i = 0; i < 5; i++) {
-      fixture.sharer("r" + i, "s", 3);
+      fixture.sharedHolder("r" + i, "s", 3);
     }
 
     AdminScripts.Head reply = inspectFirstTwo();

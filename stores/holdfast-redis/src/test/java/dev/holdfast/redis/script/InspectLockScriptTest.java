@@ -69,10 +69,11 @@ class InspectLockScriptTest extends ScriptTestBase {
   }
 
   @Test
-  void sharers_areListedBeforeWaiters_andPaged() {
+  void sharedHolders_areListedBeforeWaiters_andPaged() {
     fixture.session("s").session("w");
     for (int i = 0; i < 600; i++) {
-      fixture.sharer("r" + i, i % 2 == 0 ? "s" : "gone", 1, 0, fixture.nowMillis() + 1_000L * i);
+      fixture.sharedHolder(
+          "r" + i, i % 2 == 0 ? "s" : "gone", 1, 0, fixture.nowMillis() + 1_000L * i);
     }
     fixture.waiter("w0", "w").waiter("w1", "gone").waiter("w2", "w", 1);
     List<String> first = inspect(0);
@@ -87,7 +88,7 @@ class InspectLockScriptTest extends ScriptTestBase {
   void semaphore_reportsItsPermits() {
     fixture.semaphore();
     assertThat(inspect(0)).containsExactly("end", "0");
-    fixture.permits(7).session("s").sharer("r", "s", 3);
+    fixture.permits(7).session("s").sharedHolder("r", "s", 3);
     assertThat(inspect(0)).startsWith("end", "7").contains(fixture.field(fixture.waiters(), "r"));
   }
 }

@@ -9,9 +9,9 @@ final class LatchFixture {
 
   private static final LatchKeys KEYS =
       ScriptFixture.KEYS.latch(new ResourceId(ResourceKind.LATCH, ScriptFixture.LOCK));
-  static final String RECORD = KEYS.forRounds()[1];
-  static final String COUNT_DOWNS = KEYS.forRounds()[2];
-  static final String WAITERS = KEYS.forRounds()[3];
+  static final String RECORD = KEYS.forUpdate()[1];
+  static final String COUNT_DOWNS = KEYS.forUpdate()[2];
+  static final String WAITERS = KEYS.forUpdate()[3];
 
   private final ScriptFixture fixture;
 
@@ -45,7 +45,7 @@ final class LatchFixture {
     String[] keys =
         script == Script.INSPECT_LATCH
             ? KEYS.forInspection()
-            : script == Script.LEAVE_LATCH ? KEYS.forLeaving() : KEYS.forRounds();
+            : script == Script.LEAVE_LATCH ? KEYS.forCancelAwait() : KEYS.forUpdate();
     return (String) fixture.run(script, keys, arguments);
   }
 

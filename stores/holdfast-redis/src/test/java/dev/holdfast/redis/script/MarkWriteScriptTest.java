@@ -24,7 +24,7 @@ class MarkWriteScriptTest extends ScriptTestBase {
   }
 
   @Test
-  void marker_leavesNoTrace() {
+  void marker_leavesStoredDataUnchanged() {
     mark();
     assertThat(fixture.snapshot()).isEmpty();
 

@@ -19,7 +19,7 @@ class ReadPermitsScriptTest extends ScriptTestBase {
   @Test
   void notSet_isReported_evenWithHolders() {
     assertThat(read()).isEqualTo("not-set");
-    fixture.session("s").sharer("r", "s", 1);
+    fixture.session("s").sharedHolder("r", "s", 1);
     assertThat(read()).isEqualTo("not-set");
   }
 
@@ -27,14 +27,17 @@ class ReadPermitsScriptTest extends ScriptTestBase {
   void permitsOfDeadHolders_countAsAvailable() {
     fixture.permits(9).session("s").expiredSession("expired");
     assertThat(read()).isEqualTo("permits 9 9");
-    fixture.sharer("r1", "s", 3).sharer("r2", "expired", 2).sharer("r3", "gone", 1);
-    fixture.sharer("r4", "s", 1, fixture.nowMillis() - 1, fixture.nowMillis() - 1);
+    fixture
+        .sharedHolder("r1", "s", 3)
+        .sharedHolder("r2", "expired", 2)
+        .sharedHolder("r3", "gone", 1);
+    fixture.sharedHolder("r4", "s", 1, fixture.nowMillis() - 1, fixture.nowMillis() - 1);
     assertThat(read()).isEqualTo("permits 9 6");
   }
 
   @Test
   void moreHeldThanTheTotal_availableIsNegative() {
-    fixture.permits(2).session("s").sharer("r1", "s", 5);
+    fixture.permits(2).session("s").sharedHolder("r1", "s", 5);
     assertThat(read()).isEqualTo("permits 2 -3");
   }
 
@@ -42,7 +45,7 @@ class ReadPermitsScriptTest extends ScriptTestBase {
   void manyHolders_areAllCounted() {
     fixture.permits(5_000).session("s");
     for (int i = 0; i < 600; i++) {
-      fixture.sharer("r" + i, "s", 1);
+      fixture.sharedHolder("r" + i, "s", 1);
     }
     assertThat(read()).isEqualTo("permits 5000 4400");
   }

@@ -40,8 +40,13 @@ class RebaseLockScriptTest extends ScriptTestBase {
   }
 
   @Test
-  void sharer_isMovedWithItsUnits() {
-    fixture.semaphore().permits(5).session("fresh").sharer("r", "old", 3).sharer("r1", "old", 1);
+  void sharedHolder_isMovedWithItsUnits() {
+    fixture
+        .semaphore()
+        .permits(5)
+        .session("fresh")
+        .sharedHolder("r", "old", 3)
+        .sharedHolder("r1", "old", 1);
     assertThat(rebase("fresh", "3", "r", " old ")).isEqualTo("shared 3");
     assertThat(fixture.field(fixture.waiters(), "r"))
         .isEqualTo("h fresh 0000000000000007 3 0000000000000 thread\tnote");
@@ -50,8 +55,8 @@ class RebaseLockScriptTest extends ScriptTestBase {
   }
 
   @Test
-  void sharerOfAnUnlistedSession_isNotMoved() {
-    fixture.session("fresh").session("fresher").sharer("r", "fresher", 1);
+  void sharedHolderOfAnUnlistedSession_isNotMoved() {
+    fixture.session("fresh").session("fresher").sharedHolder("r", "fresher", 1);
     assertUnchanged("missing", "fresh", "3", "r");
   }
 
@@ -69,7 +74,7 @@ class RebaseLockScriptTest extends ScriptTestBase {
   }
 
   @Test
-  void freeLock_isMissing() {
+  void freeLock_repliesMissing() {
     fixture.session("fresh");
     assertUnchanged("missing", "fresh", "3", "r");
   }

@@ -22,16 +22,17 @@ class ReleaseLockScriptTest extends ScriptTestBase {
   }
 
   /** Asserts that a release does not find the request and changes nothing. */
-  private void assertReleaseIsANoOp(String session, String request, String after) {
-    assertThat(withoutChange(() -> release(session, request))).isEqualTo("not-holding " + after);
+  private void assertReleaseIsANoOp(String session, String request, String lockState) {
+    assertThat(withoutChange(() -> release(session, request)))
+        .isEqualTo("not-holding " + lockState);
   }
 
   @ParameterizedTest
   @CsvSource({
     "missing, 3, gone, r missing",
     "s, 2, stale, r s",
-    "s, 4, released free, nobody",
-    "expired, 3, released free, nobody"
+    "s, 4, released free, none",
+    "expired, 3, released free, none"
   })
   void uncontendedRelease_checksSessionAndEpoch_butNotTheClock(
       String session, String epoch, String reply, String holder) {
@@ -42,11 +43,11 @@ class ReleaseLockScriptTest extends ScriptTestBase {
         .indexed(fixture.record(), 0);
     assertThat(release(session, epoch, "r")).isEqualTo(reply);
     assertThat(fixture.currentHolder()).isEqualTo(holder);
-    assertThat(fixture.isIndexed(fixture.record())).isEqualTo(!holder.equals("nobody"));
+    assertThat(fixture.isIndexed(fixture.record())).isEqualTo(!holder.equals("none"));
   }
 
   @Test
-  void holderWithoutWaiters_leavesNothing() {
+  void holderWithoutWaiters_leavesNoKeys() {
     fixture.session("s").holder("r", "s");
     assertThat(release("s", "r")).isEqualTo("released free");
     assertThat(fixture.snapshot()).containsOnlyKeys("{hf:0}:s");
@@ -116,7 +117,7 @@ class ReleaseLockScriptTest extends ScriptTestBase {
   }
 
   @Test
-  void lockThatIsFree_isNotHolding() {
+  void freeLock_repliesNotHolding() {
     fixture.session("s");
     assertReleaseIsANoOp("s", "r", "free");
   }
@@ -142,7 +143,7 @@ class ReleaseLockScriptTest extends ScriptTestBase {
   }
 
   @Test
-  void unsubscribedWaiters_areSkipped_andTheLockStaysFreeIfAllAre() {
+  void unsubscribedWaiters_areSkipped_andTheLockStaysFreeIfNoneIsSubscribed() {
     fixture.session("s").session("unsubscribed").session("w").holder("r", "s");
     fixture.waiter("r1", "unsubscribed").waiter("r2", "unsubscribed").waiter("r3", "w");
     try (RawRedis waiter = fixture.subscribe("w")) {
@@ -205,7 +206,7 @@ class ReleaseLockScriptTest extends ScriptTestBase {
     }
     fixture.outOfMemory();
     assertThat(release("s", "r")).isEqualTo(waiters ? "released held" : "released free");
-    assertThat(fixture.currentHolder()).isEqualTo(waiters ? "r1 w" : "nobody");
+    assertThat(fixture.currentHolder()).isEqualTo(waiters ? "r1 w" : "none");
   }
 
   @Test

@@ -21,30 +21,36 @@ class ReleaseSharedScriptTest extends ScriptTestBase {
     return run(Script.RELEASE_LOCK, keys, session, epoch, request);
   }
 
-  private void assertReleaseIsANoOp(String session, String request, String after) {
-    assertThat(withoutChange(() -> release(session, request))).isEqualTo("not-holding " + after);
+  private void assertReleaseIsANoOp(String session, String request, String lockState) {
+    assertThat(withoutChange(() -> release(session, request)))
+        .isEqualTo("not-holding " + lockState);
   }
 
   @Test
-  void lastReader_leavesNothing() {
-    fixture.session("s").sharer("r", "s", 1);
+  void lastReader_leavesNoKeys() {
+    fixture.session("s").sharedHolder("r", "s", 1);
     assertThat(release("s", "r")).isEqualTo("released free");
     assertThat(fixture.snapshot()).containsOnlyKeys("{hf:0}:s");
     assertReleaseIsANoOp("s", "r", "free");
   }
 
   @Test
-  void oneOfTheReaders_leavesTheOthers() {
-    fixture.session("s").sharer("r", "s", 1).sharer("r1", "s", 1);
+  void releaseOfOneReader_keepsTheOtherReaders() {
+    fixture.session("s").sharedHolder("r", "s", 1).sharedHolder("r1", "s", 1);
     assertThat(release("s", "r")).isEqualTo("released held");
-    assertThat(fixture.sharers()).isEqualTo(Map.of("r1", 1));
+    assertThat(fixture.sharedHolders()).isEqualTo(Map.of("r1", 1));
     assertThat(fixture.field(fixture.waiters(), "#")).isEqualTo("1");
     assertReleaseIsANoOp("s", "r", "held");
   }
 
   @Test
   void lastReader_handsOffToAWriter() {
-    fixture.session("s").session("w").sharer("r", "s", 1).waiter("r1", "w").waiter("r2", "w", 1);
+    fixture
+        .session("s")
+        .session("w")
+        .sharedHolder("r", "s", 1)
+        .waiter("r1", "w")
+        .waiter("r2", "w", 1);
     try (RawRedis waiter = fixture.subscribe("w")) {
       assertThat(release("s", "r")).isEqualTo("released held");
       assertThat(nextMessage(waiter)).matches("grant r1 [0-9]{16} others \\{hf:0}:l:n");
@@ -68,7 +74,7 @@ class ReleaseSharedScriptTest extends ScriptTestBase {
       assertThat(nextMessage(b)).matches("grants 1 others r2 [0-9]{16} \\{hf:0}:l:n");
       assertNoMessage(a);
     }
-    assertThat(fixture.sharers()).containsOnlyKeys("r1", "r2", "r3");
+    assertThat(fixture.sharedHolders()).containsOnlyKeys("r1", "r2", "r3");
     assertThat(fixture.queued()).containsExactly("r4", "r5");
     String last = fixture.field(fixture.waiters(), "r3").split(" ", 6)[2];
     assertThat(fixture.field("{hf:0}:s", "#")).isEqualTo(last);
@@ -83,7 +89,7 @@ class ReleaseSharedScriptTest extends ScriptTestBase {
       release("s", "r");
       assertThat(a.awaitPush(TIMEOUT)).isPresent();
     }
-    assertThat(fixture.sharers()).containsOnlyKeys("r2");
+    assertThat(fixture.sharedHolders()).containsOnlyKeys("r2");
     assertThat(release("a", "r2")).isEqualTo("released free");
     assertThat(fixture.text(fixture.record())).isEqualTo("w 0000000000000 0000000000000000   ");
     assertThat(fixture.queued()).containsExactly("r1", "r3");
@@ -94,56 +100,58 @@ class ReleaseSharedScriptTest extends ScriptTestBase {
     fixture
         .session("s")
         .session("a")
-        .sharer("r0", "a", 1)
+        .sharedHolder("r0", "a", 1)
         .waiter("r", "s")
         .fairWaiter("r1", "a", 1);
     assertThat(release("s", "r")).isEqualTo("released held");
-    assertThat(fixture.sharers()).containsOnlyKeys("r0", "r1");
+    assertThat(fixture.sharedHolders()).containsOnlyKeys("r0", "r1");
   }
 
   @Test
-  void expiredLease_isNotHolding_andIsRemoved() {
-    fixture.session("s").sharer("r", "s", 1, fixture.nowMillis() - 1, fixture.nowMillis() - 1);
+  void expiredLease_repliesNotHolding_andIsRemoved() {
+    fixture
+        .session("s")
+        .sharedHolder("r", "s", 1, fixture.nowMillis() - 1, fixture.nowMillis() - 1);
     assertThat(release("s", "r")).isEqualTo("not-holding free");
     assertThat(fixture.snapshot()).containsOnlyKeys("{hf:0}:s");
   }
 
   @Test
   void unknownRequest_affectsNoOtherRequest() {
-    fixture.session("s").session("w").sharer("r0", "s", 1).fairWaiter("r1", "w");
+    fixture.session("s").session("w").sharedHolder("r0", "s", 1).fairWaiter("r1", "w");
     assertThat(release("s", "x")).isEqualTo("not-holding held");
     assertReleaseIsANoOp("s", "x", "held");
     assertReleaseIsANoOp("s", "", "held");
-    assertThat(fixture.sharers()).containsOnlyKeys("r0");
+    assertThat(fixture.sharedHolders()).containsOnlyKeys("r0");
     assertThat(fixture.queued()).containsExactly("r1");
   }
 
   @Test
   void permits_areGrantedInFifoOrderWhileTheyFit() {
     fixture.semaphore().permits(4).session("s").session("w");
-    fixture.sharer("r", "s", 3).sharer("r0", "s", 1);
+    fixture.sharedHolder("r", "s", 3).sharedHolder("r0", "s", 1);
     fixture.fairWaiter("r1", "w", 2).fairWaiter("r2", "w", 2).fairWaiter("r3", "w", 1);
     assertThat(release("s", "r")).isEqualTo("released held");
-    assertThat(fixture.sharers()).isEqualTo(Map.of("r0", 1, "r1", 2));
+    assertThat(fixture.sharedHolders()).isEqualTo(Map.of("r0", 1, "r1", 2));
     assertThat(fixture.queued()).containsExactly("r2", "r3");
     assertThat(release("s", "r0")).isEqualTo("released held");
-    assertThat(fixture.sharers()).isEqualTo(Map.of("r1", 2, "r2", 2));
+    assertThat(fixture.sharedHolders()).isEqualTo(Map.of("r1", 2, "r2", 2));
     assertThat(fixture.text(fixture.record())).isEqualTo("4 1000000000000:change-0");
   }
 
   @Test
   void permitsAfterAReduction_areNotGrantedUntilUsageFits() {
     fixture.semaphore().permits(1).session("s").session("w");
-    fixture.sharer("r", "s", 1).sharer("r0", "s", 1).fairWaiter("r1", "w", 1);
+    fixture.sharedHolder("r", "s", 1).sharedHolder("r0", "s", 1).fairWaiter("r1", "w", 1);
     assertThat(release("s", "r")).isEqualTo("released held");
     assertThat(fixture.queued()).containsExactly("r1");
     release("s", "r0");
-    assertThat(fixture.sharers()).isEqualTo(Map.of("r1", 1));
+    assertThat(fixture.sharedHolders()).isEqualTo(Map.of("r1", 1));
   }
 
   @ForEachRejectedCaller
   void expiredOrStaleCaller_changesNothing(String session, String epoch, String reply) {
-    fixture.session("s").expiredSession("expired").sharer("r", "s", 1).waiter("r1", "s", 1);
+    fixture.session("s").expiredSession("expired").sharedHolder("r", "s", 1).waiter("r1", "s", 1);
     Map<String, String> before = fixture.snapshot();
     for (String request : List.of("r", "r1", "r2")) {
       assertThat(release(session, epoch, request)).isEqualTo(reply);
@@ -153,7 +161,7 @@ class ReleaseSharedScriptTest extends ScriptTestBase {
 
   @Test
   void outOfMemory_readersStillReleaseAndHandOff() {
-    fixture.session("s").session("w").sharer("r", "s", 1).fairWaiter("r1", "w").outOfMemory();
+    fixture.session("s").session("w").sharedHolder("r", "s", 1).fairWaiter("r1", "w").outOfMemory();
     assertThat(release("s", "r")).isEqualTo("released held");
     assertThat(fixture.currentHolder()).isEqualTo("r1 w");
   }
@@ -161,22 +169,22 @@ class ReleaseSharedScriptTest extends ScriptTestBase {
   @Test
   void outOfMemory_permitsAreStillReleasedAndHandedOff() {
     fixture.semaphore().permits(1).session("s").session("w");
-    fixture.sharer("r", "s", 1).fairWaiter("r1", "w", 1).outOfMemory();
+    fixture.sharedHolder("r", "s", 1).fairWaiter("r1", "w", 1).outOfMemory();
     assertThat(release("s", "r")).isEqualTo("released held");
-    assertThat(fixture.sharers()).containsOnlyKeys("r1");
+    assertThat(fixture.sharedHolders()).containsOnlyKeys("r1");
   }
 
   @ParameterizedTest
   @CsvSource({"all, false", "all, true", "1, false", "1, true", "free, false"})
-  void expiredSharer_whoseUnitsWereGrantedAgain_isNotReportedReleased(
-      String units, boolean releasedAgain) {
+  void expiredSharedHolder_whoseUnitsWereReassigned_isNotReportedReleased(
+      String units, boolean newHolderReleased) {
     if (!units.equals("all")) {
       fixture.semaphore().permits(1);
     }
-    fixture.session("s").session("t").sharer("r", "s", 1).expiredSession("s");
+    fixture.session("s").session("t").sharedHolder("r", "s", 1).expiredSession("s");
     assertThat(run(Script.REQUEST_LOCK, fixture.lock().forRequests(), "t", "3", "q", "", units))
         .matches("(granted|shared) .*");
-    if (releasedAgain) {
+    if (newHolderReleased) {
       assertThat(release("t", "q")).isEqualTo("released free");
     }
     assertThat(withoutChange(() -> release("s", "r"))).isEqualTo("gone");

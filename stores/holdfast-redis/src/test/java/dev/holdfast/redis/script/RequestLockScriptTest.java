@@ -45,7 +45,7 @@ class RequestLockScriptTest extends ScriptTestBase {
   }
 
   @Test
-  void free_isGranted_andTheRecordHasNoTtl() {
+  void freeLock_isGranted_andTheRecordHasNoTtl() {
     fixture.session("s");
     long before = fixture.nowMillis();
     String reply = requestTwice("s", "r", "wait");
@@ -58,7 +58,7 @@ class RequestLockScriptTest extends ScriptTestBase {
   }
 
   @Test
-  void free_withALeaseTime_storesItsDeadlineOnce() {
+  void freeLock_withALeaseTime_storesItsDeadlineOnce() {
     fixture.session("s");
     long before = fixture.nowMillis();
     request("s", "3", "r", "15000", "once");
@@ -115,9 +115,9 @@ class RequestLockScriptTest extends ScriptTestBase {
 
   @ParameterizedTest
   @CsvSource({"true", "false"})
-  void mayNotWait_isRefusedWithoutATrace(boolean queue) {
+  void requestWithoutWaiting_isRefused_andChangesNothing(boolean hasWaiters) {
     fixture.session("s").session("h").holder("r0", "h");
-    if (queue) {
+    if (hasWaiters) {
       fixture.waiter("r1", "h");
     }
     assertThat(withoutChange(() -> request("s", "r", "once"))).isEqualTo("refused");
@@ -215,7 +215,7 @@ class RequestLockScriptTest extends ScriptTestBase {
   }
 
   @Test
-  void unsubscribedWaiterThatPolls_overtakesAnotherOfItsSession() {
+  void pollingUnsubscribedWaiter_overtakesAnotherWaiterOfItsSession() {
     fixture.session("s").placeholder().waiter("r1", "s").waiter("r", "s");
     assertThat(requestTwice("s", "r", "wait")).endsWith(" others");
     assertThat(fixture.currentHolder()).isEqualTo("r s");
@@ -298,7 +298,7 @@ class RequestLockScriptTest extends ScriptTestBase {
   }
 
   @Test
-  void outOfMemory_freeLock_isRefusedWithoutATrace() {
+  void outOfMemory_freeLock_isRefused_andChangesNothing() {
     fixture.session("s").outOfMemory();
     Map<String, String> before = fixture.snapshot();
     assertThatThrownBy(() -> request("s", "r", "wait"))

@@ -23,13 +23,13 @@ class RequestLocksScriptTest extends ScriptTestBase {
     return ScriptFixture.KEYS.lock(new ResourceId(ResourceKind.LOCK, lock)).record();
   }
 
-  private String request(String goal) {
-    return request("s", "3", goal, "0");
+  private String request(String mode) {
+    return request("s", "3", mode, "0");
   }
 
-  private String request(String session, String epoch, String goal, String lease) {
+  private String request(String session, String epoch, String mode, String lease) {
     List<String> keys = new ArrayList<>(List.of(ScriptFixture.KEYS.sessions()));
-    List<String> arguments = new ArrayList<>(List.of(session, epoch, goal));
+    List<String> arguments = new ArrayList<>(List.of(session, epoch, mode));
     for (String lock : LOCKS) {
       keys.add(record(lock));
       arguments.addAll(List.of("r-" + lock, lease, "thread\tnote"));
@@ -38,16 +38,16 @@ class RequestLocksScriptTest extends ScriptTestBase {
   }
 
   private static List<Long> sequences(String reply) {
-    String[] words = reply.split(" ", -1);
-    return List.of(words[words.length - 1].split(",", -1)).stream().map(Long::parseLong).toList();
+    String[] fields = reply.split(" ", -1);
+    return List.of(fields[fields.length - 1].split(",", -1)).stream().map(Long::parseLong).toList();
   }
 
   @ParameterizedTest
   @CsvSource({"all", "some"})
-  void free_areAllGranted_withSequencesInOrder(String goal) {
+  void freeLocks_areAllGranted_withSequencesInOrder(String mode) {
     fixture.session("s");
     long before = fixture.nowMillis();
-    String reply = request(goal);
+    String reply = request(mode);
     assertThat(reply).startsWith("all ");
     List<Long> sequences = sequences(reply);
     assertThat(sequences).hasSize(3).isSorted().doesNotHaveDuplicates();
@@ -84,7 +84,7 @@ class RequestLocksScriptTest extends ScriptTestBase {
   }
 
   @Test
-  void oneLockHeld_goalAllGrantsNone_andGoalSomeGrantsTheLocksBeforeIt() {
+  void oneLockHeld_modeAllGrantsNone_andModeSomeGrantsThePrecedingLocks() {
     fixture.session("s").session("o").holder("theirs", "o");
     assertThat(withoutChange(() -> request("all"))).isEqualTo("held 2 -");
     assertThat(request("some")).matches("held 2 [0-9]{16}");
@@ -94,14 +94,14 @@ class RequestLocksScriptTest extends ScriptTestBase {
   }
 
   @ParameterizedTest
-  @CsvSource({"expired", "gone", "bounded", "nobody", "own"})
-  void recordWithoutAnotherLiveHolder_isLeftToRequestLock(String kind) {
+  @CsvSource({"expired", "gone", "lease-expired", "placeholder", "own"})
+  void recordWithoutAnotherLiveHolder_mustBeRequestedSeparately(String kind) {
     fixture.session("s");
     switch (kind) {
       case "expired" -> fixture.expiredSession("o").holder("theirs", "o");
       case "gone" -> fixture.holder("theirs", "o");
-      case "bounded" -> fixture.session("o").holder("theirs", "o", fixture.nowMillis() - 1);
-      case "nobody" -> fixture.placeholder();
+      case "lease-expired" -> fixture.session("o").holder("theirs", "o", fixture.nowMillis() - 1);
+      case "placeholder" -> fixture.placeholder();
       default -> fixture.holder("r-" + ScriptFixture.LOCK, "s");
     }
     assertThat(withoutChange(() -> request("all"))).isEqualTo("used 2 -");

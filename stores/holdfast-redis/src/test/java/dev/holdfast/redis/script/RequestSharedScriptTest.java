@@ -52,11 +52,11 @@ class RequestSharedScriptTest extends ScriptTestBase {
   }
 
   @Test
-  void sharedLock_admitsMoreSharers_withIncreasingSequences_butNoExclusiveHolder() {
+  void sharedLock_admitsMoreSharedHolders_withIncreasingSequences_butNoExclusiveHolder() {
     fixture.session("s").session("t");
     long first = sequence(request("s", "r1", "1"));
     assertThat(sequence(request("t", "r2", "3"))).isGreaterThan(first);
-    assertThat(fixture.sharers()).isEqualTo(Map.of("r1", 1, "r2", 3));
+    assertThat(fixture.sharedHolders()).isEqualTo(Map.of("r1", 1, "r2", 3));
     assertThat(fixture.field(fixture.waiters(), "#")).isEqualTo("4");
     assertThat(withoutChange(() -> request("s", "3", "r3", "0", "once", "all")))
         .isEqualTo("refused");
@@ -85,7 +85,7 @@ class RequestSharedScriptTest extends ScriptTestBase {
   @Test
   void writerBehindReaders_notifiesEachClientOncePerPoll() {
     fixture.session("s").session("a").session("b");
-    fixture.sharer("r1", "a", 1).sharer("r2", "b", 1).sharer("r3", "a", 1);
+    fixture.sharedHolder("r1", "a", 1).sharedHolder("r2", "b", 1).sharedHolder("r3", "a", 1);
     try (RawRedis writer = fixture.subscribe("s");
         RawRedis a = fixture.subscribe("a");
         RawRedis b = fixture.subscribe("b")) {
@@ -103,7 +103,7 @@ class RequestSharedScriptTest extends ScriptTestBase {
 
   @Test
   void readerBehindASubscribedWriter_isQueuedOrRefused() {
-    fixture.session("s").session("a").session("w").sharer("r1", "a", 1).waiter("r2", "w");
+    fixture.session("s").session("a").session("w").sharedHolder("r1", "a", 1).waiter("r2", "w");
     try (RawRedis writer = fixture.subscribe("w")) {
       assertThat(withoutChange(() -> request("s", "3", "r", "0", "once", "1")))
           .isEqualTo("refused");
@@ -114,7 +114,7 @@ class RequestSharedScriptTest extends ScriptTestBase {
 
   @Test
   void unsubscribedWriter_isSkipped_unlessItIsFair() {
-    fixture.session("s").session("a").session("unsubscribed").sharer("r1", "a", 1);
+    fixture.session("s").session("a").session("unsubscribed").sharedHolder("r1", "a", 1);
     fixture.waiter("r2", "unsubscribed");
     assertThat(request("s", "r3", "1")).startsWith("shared ").endsWith(" others 1");
     assertThat(fixture.queued()).containsExactly("r2");
@@ -125,8 +125,8 @@ class RequestSharedScriptTest extends ScriptTestBase {
   @Test
   void deadReaders_areReplacedByAWriter() {
     fixture.session("s").expiredSession("expired").session("a");
-    fixture.sharer("r1", "expired", 1).sharer("r2", "missing", 1);
-    fixture.sharer("r3", "a", 1, fixture.nowMillis() - 1, fixture.nowMillis() - 1);
+    fixture.sharedHolder("r1", "expired", 1).sharedHolder("r2", "missing", 1);
+    fixture.sharedHolder("r3", "a", 1, fixture.nowMillis() - 1, fixture.nowMillis() - 1);
     assertThat(request("s", "r", "all")).startsWith("granted ").endsWith(" alone");
     assertThat(fixture.currentHolder()).isEqualTo("r s");
     assertThat(fixture.snapshot()).containsOnlyKeys("{hf:0}:s", "{hf:0}:l:n");
@@ -135,26 +135,26 @@ class RequestSharedScriptTest extends ScriptTestBase {
   @Test
   void liveReader_blocksAWriter_untilItExpires() {
     fixture.session("s").session("a", 7_000).session("b");
-    fixture.sharer("r1", "missing", 1).sharer("r2", "a", 1, 0, fixture.nowMillis() - 5);
-    fixture.sharer("r3", "b", 1, fixture.nowMillis() + 19_000, fixture.nowMillis() + 19_000);
+    fixture.sharedHolder("r1", "missing", 1).sharedHolder("r2", "a", 1, 0, fixture.nowMillis() - 5);
+    fixture.sharedHolder("r3", "b", 1, fixture.nowMillis() + 19_000, fixture.nowMillis() + 19_000);
     assertThat(request("s", "r", "all")).matches("queued 1 [2-7][0-9]{3}");
-    assertThat(fixture.sharers()).containsOnlyKeys("r2", "r3");
+    assertThat(fixture.sharedHolders()).containsOnlyKeys("r2", "r3");
     assertThat(fixture.field(fixture.waiters(), "#")).isEqualTo("2");
     String expiry = fixture.redis().command("ZSCORE", fixture.holders(), "r2").toString();
     assertThat((long) Double.parseDouble(expiry)).isGreaterThan(fixture.nowMillis() + 1_000);
   }
 
   @Test
-  void sharersSessionDeadlineBeyondItsTtl_isCapped() {
+  void sharedHolderSessionDeadlineBeyondItsTtl_isCapped() {
     fixture.session("s").session("a", 3_600_000);
-    fixture.sharer("r1", "a", 1, 0, fixture.nowMillis() + 3_600_000);
+    fixture.sharedHolder("r1", "a", 1, 0, fixture.nowMillis() + 3_600_000);
     assertThat(request("s", "r", "all")).matches("queued 1 3000[01]");
     long deadline = Long.parseLong(fixture.field("{hf:0}:s", "a").substring(0, 13));
     assertThat(deadline).isBetween(fixture.nowMillis() + 20_000, fixture.nowMillis() + 30_001);
   }
 
   @Test
-  void deadWriter_isReplacedByTheReadersThatWait_andTheNewcomer() {
+  void deadWriter_isReplacedByWaitingReadersAndTheNewReader() {
     fixture.session("s").session("w").holder("r0", "h").waiter("r1", "w", 1).waiter("r2", "w", 1);
     try (RawRedis waiter = fixture.subscribe("w")) {
       assertThat(request("s", "r", "1")).startsWith("shared ").endsWith(" alone 1");
@@ -162,13 +162,15 @@ class RequestSharedScriptTest extends ScriptTestBase {
           .matches("grants 2 alone r1 [0-9]{16} r2 [0-9]{16} \\{hf:0}:l:n");
       assertNoMessage(waiter);
     }
-    assertThat(fixture.sharers()).containsOnlyKeys("r", "r1", "r2");
+    assertThat(fixture.sharedHolders()).containsOnlyKeys("r", "r1", "r2");
     assertThat(fixture.queued()).isEmpty();
   }
 
   @Test
   void ownExpiredLease_isGrantedAgainWithANewSequence() {
-    fixture.session("s").sharer("r", "s", 1, fixture.nowMillis() - 1, fixture.nowMillis() - 1);
+    fixture
+        .session("s")
+        .sharedHolder("r", "s", 1, fixture.nowMillis() - 1, fixture.nowMillis() - 1);
     assertThat(sequence(request("s", "r", "1"))).isGreaterThan(7);
     assertThat(fixture.field(fixture.waiters(), "#")).isEqualTo("1");
   }
@@ -180,9 +182,9 @@ class RequestSharedScriptTest extends ScriptTestBase {
       fixture.fairWaiter("r" + i, "w", 1);
     }
     assertThat(request("w", "r149", "1")).isEqualTo("more");
-    assertThat(fixture.sharers()).hasSize(100);
+    assertThat(fixture.sharedHolders()).hasSize(100);
     assertThat(request("w", "r149", "1")).startsWith("shared ").endsWith(" alone 1");
-    assertThat(fixture.sharers()).hasSize(150);
+    assertThat(fixture.sharedHolders()).hasSize(150);
   }
 
   @Test
@@ -198,7 +200,7 @@ class RequestSharedScriptTest extends ScriptTestBase {
     fixture.redis().command(addEntries.toArray(String[]::new));
     fixture.placeholder();
     assertThat(request("s", "r", "all")).isEqualTo("more");
-    assertThat(fixture.sharers()).hasSize(500);
+    assertThat(fixture.sharedHolders()).hasSize(500);
     assertThat(request("s", "r", "all")).startsWith("granted ");
   }
 
@@ -227,17 +229,17 @@ class RequestSharedScriptTest extends ScriptTestBase {
 
   @Test
   void permits_drainAcquiresAllAvailable_orIsRefused() {
-    fixture.semaphore().permits(3).session("s").sharer("r0", "dead", 1);
+    fixture.semaphore().permits(3).session("s").sharedHolder("r0", "dead", 1);
     assertThat(request("s", "3", "r", "0", "once", "free")).endsWith(" alone 3");
     assertThat(request("s", "3", "r", "0", "once", "free")).endsWith(" alone 3");
     assertThat(request("s", "3", "r1", "0", "once", "free")).isEqualTo("refused");
-    assertThat(fixture.sharers()).isEqualTo(Map.of("r", 3));
+    assertThat(fixture.sharedHolders()).isEqualTo(Map.of("r", 3));
   }
 
   @ParameterizedTest
   @CsvSource({"r, 4, too-large 3", "r, 2147483647, too-large 3", "w, 4, too-large 3"})
   void permits_requestAboveTheTotal_isNotQueued(String request, String units, String reply) {
-    fixture.semaphore().permits(3).session("s").session("h").sharer("r0", "h", 1);
+    fixture.semaphore().permits(3).session("s").session("h").sharedHolder("r0", "h", 1);
     fixture.waiter("w", "s", 4);
     assertThat(request("s", request, units)).isEqualTo(reply);
     assertThat(fixture.queued()).isEmpty();
@@ -246,7 +248,7 @@ class RequestSharedScriptTest extends ScriptTestBase {
   }
 
   @Test
-  void permitsNotSet_isReported_withoutATrace() {
+  void permitsNotSet_isReported_andChangesNothing() {
     fixture.semaphore().session("s");
     Map<String, String> before = fixture.snapshot();
     for (String units : List.of("1", "free")) {
@@ -257,7 +259,7 @@ class RequestSharedScriptTest extends ScriptTestBase {
 
   @Test
   void deletedPermits_stayWithTheirHolders() {
-    fixture.semaphore().session("s").sharer("r", "s", 2);
+    fixture.semaphore().session("s").sharedHolder("r", "s", 2);
     assertThat(request("s", "r", "2")).isEqualTo("shared 0000000000000007 alone 2");
     assertThat(request("s", "r1", "1")).isEqualTo("not-set");
   }
@@ -272,12 +274,12 @@ class RequestSharedScriptTest extends ScriptTestBase {
       assertThat(nextMessage(w)).isEqualTo("refused r1");
       assertThat(nextMessage(v)).matches("grants 1 alone r2 [0-9]{16} \\{hf:0}:m:n");
     }
-    assertThat(fixture.sharers()).containsOnlyKeys("r", "r2");
+    assertThat(fixture.sharedHolders()).containsOnlyKeys("r", "r2");
   }
 
   @ForEachRejectedCaller
   void expiredOrStaleCaller_changesNothing(String session, String epoch, String reply) {
-    fixture.session("s").expiredSession("expired").sharer("r", "s", 1);
+    fixture.session("s").expiredSession("expired").sharedHolder("r", "s", 1);
     Map<String, String> before = fixture.snapshot();
     for (String request : List.of("r", "r1")) {
       assertThat(request(session, epoch, request, "0", "wait", "1")).isEqualTo(reply);
@@ -287,7 +289,12 @@ class RequestSharedScriptTest extends ScriptTestBase {
 
   @Test
   void outOfMemory_refusesNewRequests_butAllowsPolls() {
-    fixture.session("s").session("w").sharer("r1", "s", 1).fairWaiter("r2", "w").outOfMemory();
+    fixture
+        .session("s")
+        .session("w")
+        .sharedHolder("r1", "s", 1)
+        .fairWaiter("r2", "w")
+        .outOfMemory();
     Map<String, String> before = fixture.snapshot();
     for (String units : List.of("1", "all")) {
       assertThatThrownBy(() -> request("s", "r", units))

@@ -53,7 +53,7 @@ class RevokeLeaseScriptTest extends ScriptTestBase {
 
   @ParameterizedTest
   @ValueSource(strings = {"missing", "expired"})
-  void sessionThatHasEnded_isGone_andNothingIsChanged(String session) {
+  void endedSession_repliesGone_andChangesNothing(String session) {
     fixture.session("s").expiredSession("expired");
     assertThat(withoutChange(() -> revoke(session, "r 7 record by"))).isEqualTo("gone");
   }

@@ -178,14 +178,14 @@ final class ScriptFixture implements AutoCloseable {
   }
 
   /** Stores a sharer whose expiry is its session's deadline. */
-  ScriptFixture sharer(String request, String session, int units) {
+  ScriptFixture sharedHolder(String request, String session, int units) {
     Object entry = redis.command("HGET", KEYS.sessions(), session);
     long expiry =
         entry == null ? nowMillis() + 20_000 : Long.parseLong(entry.toString().substring(0, 13));
-    return sharer(request, session, units, 0, expiry);
+    return sharedHolder(request, session, units, 0, expiry);
   }
 
-  ScriptFixture sharer(
+  ScriptFixture sharedHolder(
       String request, String session, int units, long leaseDeadlineMillis, long expiryMillis) {
     String text =
         "h %s %016d %d %013d thread\tnote".formatted(session, 7, units, leaseDeadlineMillis);
@@ -227,11 +227,11 @@ final class ScriptFixture implements AutoCloseable {
 
   /** Runs a script as the store does. */
   Object run(Script script, String[] keys, String... arguments) {
-    List<String> words = new ArrayList<>(List.of("EVAL", script.text()));
-    words.add(Integer.toString(keys.length));
-    words.addAll(List.of(keys));
-    words.addAll(List.of(arguments));
-    return redis.command(words.toArray(String[]::new));
+    List<String> fields = new ArrayList<>(List.of("EVAL", script.text()));
+    fields.add(Integer.toString(keys.length));
+    fields.addAll(List.of(keys));
+    fields.addAll(List.of(arguments));
+    return redis.command(fields.toArray(String[]::new));
   }
 
   String record() {
@@ -251,13 +251,13 @@ final class ScriptFixture implements AutoCloseable {
   }
 
   /** Returns the units of each sharer, by request id. */
-  Map<String, Integer> sharers() {
-    Map<String, Integer> sharers = new TreeMap<>();
+  Map<String, Integer> sharedHolders() {
+    Map<String, Integer> sharedHolders = new TreeMap<>();
     for (Object request : (List<?>) redis.command("ZRANGE", holders(), "0", "-1")) {
-      String[] words = field(waiters(), request.toString()).split(" ", 6);
-      sharers.put(request.toString(), Integer.parseInt(words[3]));
+      String[] fields = field(waiters(), request.toString()).split(" ", 6);
+      sharedHolders.put(request.toString(), Integer.parseInt(fields[3]));
     }
-    return sharers;
+    return sharedHolders;
   }
 
   String text(String key) {
@@ -276,10 +276,10 @@ final class ScriptFixture implements AutoCloseable {
   String currentHolder() {
     Object text = redis.command("GET", record());
     if (text == null) {
-      return "nobody";
+      return "none";
     }
-    String[] words = text.toString().split(" ", 6);
-    return words[3] + " " + words[4];
+    String[] fields = text.toString().split(" ", 6);
+    return fields[3] + " " + fields[4];
   }
 
   /** Returns the queued requests in order. */
@@ -291,8 +291,8 @@ final class ScriptFixture implements AutoCloseable {
   /** Returns the content of every key, omitting the sweep index. */
   Map<String, String> snapshot() {
     Map<String, String> all = new TreeMap<>();
-    for (Object found : (List<?>) redis.command("KEYS", "*")) {
-      String key = found.toString();
+    for (Object rawKey : (List<?>) redis.command("KEYS", "*")) {
+      String key = rawKey.toString();
       all.put(
           key,
           switch (String.valueOf(redis.command("TYPE", key))) {

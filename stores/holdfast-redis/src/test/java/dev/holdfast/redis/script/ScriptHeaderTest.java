@@ -141,18 +141,18 @@ class ScriptHeaderTest {
     Set<String> replies = new LinkedHashSet<>();
     Matcher line = Pattern.compile("(?m)^(?:Returns|       ) '([^']+)'").matcher(header(script));
     while (line.find()) {
-      Set<String> found = new LinkedHashSet<>(Set.of(""));
+      Set<String> variants = new LinkedHashSet<>(Set.of(""));
       for (String word : line.group(1).split(" ", -1)) {
-        Set<String> longer = new LinkedHashSet<>();
-        for (String prefix : found) {
+        Set<String> extendedVariants = new LinkedHashSet<>();
+        for (String prefix : variants) {
           for (String choice : word.split("\\|", -1)) {
             String text = choice.matches("[A-Z]+") ? "7" : choice;
-            longer.add(prefix.isEmpty() ? text : prefix + " " + text);
+            extendedVariants.add(prefix.isEmpty() ? text : prefix + " " + text);
           }
         }
-        found = longer;
+        variants = extendedVariants;
       }
-      replies.addAll(found);
+      replies.addAll(variants);
     }
     return replies;
   }
@@ -192,9 +192,9 @@ class ScriptHeaderTest {
   @ParameterizedTest
   @MethodSource("scriptsWithAStringReply")
   void repliesInTheCode_matchTheHeader(Script script) {
-    Set<String> words = new TreeSet<>();
-    documentedReplies(script).forEach(line -> words.addAll(List.of(line.split(" ", -1))));
-    words.remove("7");
+    Set<String> documentedWords = new TreeSet<>();
+    documentedReplies(script).forEach(line -> documentedWords.addAll(List.of(line.split(" ", -1))));
+    documentedWords.remove("7");
     Set<String> inCode = new TreeSet<>();
     Matcher line =
         Pattern.compile("(?m)^ *(?:return|(?:local )?answer =) (.*)$").matcher(script.text());
@@ -208,7 +208,7 @@ class ScriptHeaderTest {
         }
       }
     }
-    assertThat(inCode).isEqualTo(words);
+    assertThat(inCode).isEqualTo(documentedWords);
   }
 
   @Test

@@ -62,7 +62,7 @@ class SetLatchScriptTest extends LatchScriptTestBase {
   }
 
   @Test
-  void zero_endsImmediately_andSetsNoTtl() {
+  void countOfZero_endsTheRoundImmediately_andSetsNoTtl() {
     assertThat(set("r", 0, "0")).endsWith(" 0");
     assertThat(latch.recordMillisLeft()).isEqualTo(-1);
   }

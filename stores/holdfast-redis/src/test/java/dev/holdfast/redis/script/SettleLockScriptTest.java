@@ -28,8 +28,8 @@ class SettleLockScriptTest extends ScriptTestBase {
   }
 
   @Test
-  void sharer_leaseTimeStartsOnce_andOtherSharersAreUnaffected() {
-    fixture.session("s").sharer("r", "s", 1).sharer("r1", "s", 1);
+  void sharedHolder_leaseTimeStartsOnce_andOtherHoldersAreUnaffected() {
+    fixture.session("s").sharedHolder("r", "s", 1).sharedHolder("r1", "s", 1);
     long before = fixture.nowMillis();
     assertThat(settle("s", "3", "r", "12000")).isEqualTo("settled");
     String text = fixture.field(fixture.waiters(), "r");
@@ -43,26 +43,28 @@ class SettleLockScriptTest extends ScriptTestBase {
   }
 
   @Test
-  void sharerWithAnExpiredLease_isNotHolding() {
-    fixture.session("s").sharer("r", "s", 1, fixture.nowMillis() - 1, fixture.nowMillis() - 1);
+  void sharedHolderWithAnExpiredLease_repliesNotHolding() {
+    fixture
+        .session("s")
+        .sharedHolder("r", "s", 1, fixture.nowMillis() - 1, fixture.nowMillis() - 1);
     assertUnchanged("not-holding", "s", "3", "r");
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"r1", "r2", "rx"})
-  void waiterOrUnknownRequest_isNotHolding(String request) {
+  void waiterOrUnknownRequest_repliesNotHolding(String request) {
     fixture.session("s").holder("r", "s").waiter("r1", "s");
     assertUnchanged("not-holding", "s", "3", request);
   }
 
   @Test
-  void freeLock_isNotHolding() {
+  void freeLock_repliesNotHolding() {
     fixture.session("s");
     assertUnchanged("not-holding", "s", "3", "r");
   }
 
   @Test
-  void expiredLease_isNotHolding() {
+  void expiredLease_repliesNotHolding() {
     fixture.session("s").holder("r", "s", fixture.nowMillis() - 1);
     assertUnchanged("not-holding", "s", "3", "r");
   }
@@ -81,8 +83,8 @@ class SettleLockScriptTest extends ScriptTestBase {
   }
 
   @Test
-  void outOfMemory_stillSetsASharersLeaseTime() {
-    fixture.semaphore().permits(2).session("s").sharer("r", "s", 1).outOfMemory();
+  void outOfMemory_stillSetsTheLeaseTimeOfASharedHolder() {
+    fixture.semaphore().permits(2).session("s").sharedHolder("r", "s", 1).outOfMemory();
     assertThat(settle("s", "3", "r", "12000")).isEqualTo("settled");
   }
 

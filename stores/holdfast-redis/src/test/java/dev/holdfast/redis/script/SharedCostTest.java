@@ -17,7 +17,7 @@ class SharedCostTest extends ScriptTestBase {
   private void resetWithReaders(int count) {
     fixture.redis().command("FLUSHALL");
     for (int i = 0; i < count; i++) {
-      fixture.session("s" + i).sharer("r" + i, "s" + i, 1);
+      fixture.session("s" + i).sharedHolder("r" + i, "s" + i, 1);
     }
   }
 
@@ -77,7 +77,7 @@ class SharedCostTest extends ScriptTestBase {
   }
 
   @Test
-  void releaseOfAReader_costsTheSame_howeverManyThereAre() {
+  void readerRelease_costIsIndependentOfReaderCount() {
     resetWithReaders(2);
     Map<String, Long> withFewReaders = release(1);
     resetWithReaders(500);
@@ -87,7 +87,7 @@ class SharedCostTest extends ScriptTestBase {
   }
 
   @Test
-  void releaseOfAReader_whileAWriterWaits_costsTheSame_howeverManyThereAre() {
+  void readerRelease_whileAWriterWaits_costIsIndependentOfReaderCount() {
     resetWithReaders(2);
     fixture.session("w").fairWaiter("w", "w");
     Map<String, Long> withFewReaders = release(1);
@@ -111,7 +111,7 @@ class SharedCostTest extends ScriptTestBase {
   }
 
   @Test
-  void joiningReaders_costsTheSame_howeverManyThereAre() {
+  void readerAcquire_costIsIndependentOfReaderCount() {
     resetWithReaders(1);
     Map<String, Long> withFewReaders = request("s0", "x", "1");
     resetWithReaders(500);

@@ -41,7 +41,7 @@ class ShrinkLockScriptTest extends ScriptTestBase {
     fixture.session("s").session("w").holder("r", "s");
     fixture.fairWaiter("r1", "w", 1).fairWaiter("r2", "w").fairWaiter("r3", "w", 1);
     shrinkTwice("r", "1");
-    assertThat(fixture.sharers()).containsOnlyKeys("r", "r1");
+    assertThat(fixture.sharedHolders()).containsOnlyKeys("r", "r1");
     assertThat(fixture.queued()).containsExactly("r2", "r3");
   }
 
@@ -55,13 +55,13 @@ class ShrinkLockScriptTest extends ScriptTestBase {
   @Test
   void permits_areReleasedInPart_andNeverIncreased() {
     fixture.semaphore().permits(4).session("s").session("w");
-    fixture.sharer("r", "s", 4).fairWaiter("r1", "w", 2);
+    fixture.sharedHolder("r", "s", 4).fairWaiter("r1", "w", 2);
     shrinkTwice("r", "3");
     assertThat(fixture.queued()).containsExactly("r1");
     shrinkTwice("r", "2");
-    assertThat(fixture.sharers()).isEqualTo(Map.of("r", 2, "r1", 2));
+    assertThat(fixture.sharedHolders()).isEqualTo(Map.of("r", 2, "r1", 2));
     shrinkTwice("r", "4");
-    assertThat(fixture.sharers()).isEqualTo(Map.of("r", 2, "r1", 2));
+    assertThat(fixture.sharedHolders()).isEqualTo(Map.of("r", 2, "r1", 2));
     assertThat(fixture.field(fixture.waiters(), "#")).isEqualTo("4");
   }
 
@@ -72,31 +72,31 @@ class ShrinkLockScriptTest extends ScriptTestBase {
       fixture.fairWaiter("r" + i, "w", 1);
     }
     assertThat(shrink("s", "3", "r", "1")).isEqualTo("more");
-    assertThat(fixture.sharers()).hasSize(101);
+    assertThat(fixture.sharedHolders()).hasSize(101);
     assertThat(shrink("s", "3", "r", "1")).isEqualTo("shrunk");
-    assertThat(fixture.sharers()).hasSize(151);
+    assertThat(fixture.sharedHolders()).hasSize(151);
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"r1", "r2", "rx", ""})
-  void waiterOrUnknownRequest_isNotHolding(String request) {
+  void waiterOrUnknownRequest_repliesNotHolding(String request) {
     fixture.session("s").holder("r", "s").waiter("r1", "s");
     assertUnchanged("not-holding", "s", "3", request);
   }
 
   @Test
-  void freeLock_isNotHolding() {
+  void freeLock_repliesNotHolding() {
     fixture.session("s");
     assertUnchanged("not-holding", "s", "3", "r");
   }
 
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  void expiredLease_isNotHolding(boolean shared) {
+  void expiredLease_repliesNotHolding(boolean shared) {
     long past = fixture.nowMillis() - 1;
     fixture.session("s");
     if (shared) {
-      fixture.sharer("r", "s", 3, past, past);
+      fixture.sharedHolder("r", "s", 3, past, past);
     } else {
       fixture.holder("r", "s", past);
     }
@@ -113,7 +113,7 @@ class ShrinkLockScriptTest extends ScriptTestBase {
   void outOfMemory_stillShrinks() {
     fixture.session("s").session("w").holder("r", "s").fairWaiter("r1", "w", 1).outOfMemory();
     assertThat(shrink("s", "3", "r", "1")).isEqualTo("shrunk");
-    assertThat(fixture.sharers()).containsOnlyKeys("r", "r1");
+    assertThat(fixture.sharedHolders()).containsOnlyKeys("r", "r1");
   }
 
   private void assertUnchanged(String reply, String session, String epoch, String request) {

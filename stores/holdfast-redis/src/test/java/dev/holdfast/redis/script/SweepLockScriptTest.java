@@ -38,7 +38,7 @@ class SweepLockScriptTest extends ScriptTestBase {
     long past = fixture.nowMillis() - 1;
     fixture.holder("r", "s", past);
     assertRemoved();
-    fixture.sharer("r", "s", 1, past, past);
+    fixture.sharedHolder("r", "s", 1, past, past);
     assertRemoved();
   }
 
@@ -49,7 +49,7 @@ class SweepLockScriptTest extends ScriptTestBase {
 
   @Test
   void semaphore_keepsItsPermits() {
-    fixture.semaphore().permits(2).sharer("r", "expired", 2).waiter("r1", "expired", 1);
+    fixture.semaphore().permits(2).sharedHolder("r", "expired", 2).waiter("r1", "expired", 1);
     assertThat(sweep()).isEqualTo("removed");
     assertThat(fixture.snapshot()).containsOnlyKeys("{hf:0}:s", fixture.record());
   }
@@ -73,25 +73,25 @@ class SweepLockScriptTest extends ScriptTestBase {
 
   @Test
   void ttlsOfOlderClients_areRemoved() {
-    fixture.sharer("r", "s", 1).waiter("r1", "s");
+    fixture.sharedHolder("r", "s", 1).waiter("r1", "s");
     fixture.redis().command("PEXPIRE", fixture.holders(), ScriptFixture.DAY_MILLIS);
     assertThat(sweep()).isEqualTo("kept");
     assertThat(fixture.lock().forRequests()).allMatch(key -> fixture.millisLeft(key) == -1);
   }
 
   @Test
-  void manyDeadSharers_areRemovedInSteps_andTheCountStaysExact() {
-    fixture.semaphore().permits(1_000).sharer("live", "s", 3);
+  void manyDeadSharedHolders_areRemovedInSteps_andTheCountStaysExact() {
+    fixture.semaphore().permits(1_000).sharedHolder("live", "s", 3);
     for (int i = 0; i < 120; i++) {
-      fixture.sharer("dead-" + i, "expired", 2);
+      fixture.sharedHolder("dead-" + i, "expired", 2);
     }
     assertThat(sweep()).isEqualTo("more");
     assertThat(fixture.dueForSweep()).containsExactly(fixture.record());
-    assertThat(fixture.sharers()).hasSizeBetween(21, 23);
+    assertThat(fixture.sharedHolders()).hasSizeBetween(21, 23);
     assertThat(Integer.parseInt(fixture.field(fixture.waiters(), "#")))
-        .isEqualTo(2 * fixture.sharers().size() + 1);
+        .isEqualTo(2 * fixture.sharedHolders().size() + 1);
     assertThat(sweep()).isEqualTo("kept");
-    assertThat(fixture.sharers()).isEqualTo(Map.of("live", 3));
+    assertThat(fixture.sharedHolders()).isEqualTo(Map.of("live", 3));
     assertThat(fixture.field(fixture.waiters(), "#")).isEqualTo("3");
   }
 }

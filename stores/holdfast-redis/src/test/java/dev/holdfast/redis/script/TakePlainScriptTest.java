@@ -19,7 +19,7 @@ class TakePlainScriptTest extends ScriptTestBase {
   }
 
   @Test
-  void free_isGranted_withTheClockRoundedDownTo20BitsAsSequence() {
+  void freeLock_isGranted_andSequenceIsTheClockWithLow20BitsCleared() {
     long before = fixture.nowMillis() * 1_000;
     long sequence = sequence(acquire("v1"));
     assertThat(sequence % (1 << 20)).isZero();
@@ -44,7 +44,7 @@ class TakePlainScriptTest extends ScriptTestBase {
   }
 
   @Test
-  void held_changesNothing_andReturnsTheTtl() {
+  void heldLock_changesNothing_andReturnsTheTtl() {
     fixture.redis().command("SET", "n", "anything", "PX", "30000");
     assertThat(acquire("v1")).matches("held others (2\\d{4}|30000) anything");
     fixture.redis().command("SET", "n", "hf:anything", "PX", "30000");
@@ -55,7 +55,7 @@ class TakePlainScriptTest extends ScriptTestBase {
   }
 
   @Test
-  void afterABackwardClockStep_ttlIsCappedAtTheOneInTheValue() {
+  void backwardClockStep_ttlIsCappedAtTheTtlStoredInTheValue() {
     fixture.redis().command("SET", "n", "hf:20000:x", "PX", "3600000");
     assertThat(acquire("v1")).isEqualTo("held ours 20000 hf:20000:x");
     assertThat(fixture.millisLeft("n")).isBetween(10_000L, 20_000L);

@@ -46,7 +46,7 @@ class ServerInfoTest {
     "cluster_enabled:1, cluster",
     "cluster_enabled:0, standalone"
   })
-  void mode_isReadFromAnyFieldThatHasIt(String info, String mode) {
+  void mode_isParsedFromRedisValkeyOrClusterField(String info, String mode) {
     assertThat(ServerInfo.parse(info).mode()).isEqualTo(mode);
   }
 

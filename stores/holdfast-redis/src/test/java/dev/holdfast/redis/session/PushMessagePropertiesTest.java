@@ -40,9 +40,10 @@ class PushMessagePropertiesTest {
   @Property(seed = "2")
   void revocation_isDeliveredForAnyName(@ForAll @NotEmpty String name, @ForAll String client) {
     String revokedBy = PartyText.ofClient(42, "host", client);
-    String note = RevocationText.of("r1", OptionalLong.of(7), false, record(name), revokedBy);
+    String storedRevocation =
+        RevocationText.of("r1", OptionalLong.of(7), false, record(name), revokedBy);
 
-    assertThat(deliver("revoke " + note).revocations())
+    assertThat(deliver("revoke " + storedRevocation).revocations())
         .containsExactly(
             new Revocation(
                 ID, lock(name), OptionalLong.of(7), false, PartyText.parse(revokedBy, "")));
@@ -73,7 +74,7 @@ class PushMessagePropertiesTest {
 
   private static SessionLog deliver(String message) {
     SessionLog log = new SessionLog();
-    var unused = new PushMessages(log, KEYS).deliver(message);
+    var unused = new PushMessages(log, KEYS).dispatch(message);
     return log;
   }
 

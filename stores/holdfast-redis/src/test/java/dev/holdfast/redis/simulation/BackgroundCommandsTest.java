@@ -30,10 +30,10 @@ import org.junit.jupiter.params.provider.EnumSource;
 class BackgroundCommandsTest {
 
   private static final Duration TTL = Duration.ofSeconds(30);
-  private static final int NAMES = 2000;
+  private static final int LOCK_COUNT = 2000;
 
   /** About 200 commands per second. */
-  private static final int SLOW_LINK = 40_000;
+  private static final int SLOW_LINK_BYTES_PER_SECOND = 40_000;
 
   enum Format {
     PLAIN,
@@ -57,8 +57,8 @@ class BackgroundCommandsTest {
   @EnumSource
   void manyHeldLocks_surviveASlowLinkAndAReconnect(Format format) {
     connect(format);
-    hold(NAMES);
-    slowDown(2 * SLOW_LINK);
+    hold(LOCK_COUNT);
+    slowDown(2 * SLOW_LINK_BYTES_PER_SECOND);
     sim.time.advance(TTL);
     client.routes().forEach(route -> route.cut(Duration.ofSeconds(1)));
     sim.time.advance(TTL.multipliedBy(2));
@@ -68,18 +68,18 @@ class BackgroundCommandsTest {
 
   @ParameterizedTest
   @EnumSource
-  void manyWaitingNames_loseNoLease_andAreGranted(Format format) {
+  void waitingForManyLocks_losesNoLease_andAllAreGranted(Format format) {
     connect(format);
     hold(1);
     List<CompletableFuture<Lease>> waiters = waitForForeignLocks();
-    slowDown(SLOW_LINK);
+    slowDown(SLOW_LINK_BYTES_PER_SECOND);
     sim.time.advance(TTL);
     client.routes().forEach(route -> route.cut(Duration.ofSeconds(1)));
     sim.time.advance(TTL);
     assertAllHeld();
-    assertQuorumHadInFlightAtMost(NAMES / 2);
+    assertQuorumHadInFlightAtMost(LOCK_COUNT / 2);
     client.routes().forEach(Route::heal);
-    IntStream.range(0, NAMES).forEach(i -> setForeignLock("foreign-" + i, 1));
+    IntStream.range(0, LOCK_COUNT).forEach(i -> setForeignLock("foreign-" + i, 1));
     sim.time.advance(TTL.dividedBy(2));
     assertThat(waiters.stream().filter(waiter -> !waiter.isDone()).count()).isZero();
     assertThat(waiters.stream().filter(CompletableFuture::isCompletedExceptionally).count())
@@ -91,25 +91,28 @@ class BackgroundCommandsTest {
   void manyCancellations_unsubscribeGradually(Format format) {
     connect(format);
     List<CompletableFuture<Lease>> waiters = waitForForeignLocks();
-    assertThat(sim.servers).allMatch(server -> server.channels() == NAMES);
-    slowDown(SLOW_LINK);
+    assertThat(sim.servers).allMatch(server -> server.channelCount() == LOCK_COUNT);
+    slowDown(SLOW_LINK_BYTES_PER_SECOND);
     waiters.forEach(waiter -> waiter.cancel(false));
     sim.time.advance(TTL);
-    assertInFlightAtMost(NAMES / 2);
-    assertThat(sim.servers).allMatch(server -> server.channels() == 0);
+    assertInFlightAtMost(LOCK_COUNT / 2);
+    assertThat(sim.servers).allMatch(server -> server.channelCount() == 0);
   }
 
   @ParameterizedTest
   @EnumSource
   void whileRenewalsBarelyKeepUp_acquisitionsAreRefused(Format format) {
     connect(format);
-    hold(NAMES);
+    hold(LOCK_COUNT);
     // A pass over all keys takes about a third of the TTL.
-    slowDown(format == Format.REDISSON ? SLOW_LINK * 5 / 4 : SLOW_LINK);
+    slowDown(
+        format == Format.REDISSON
+            ? SLOW_LINK_BYTES_PER_SECOND * 5 / 4
+            : SLOW_LINK_BYTES_PER_SECOND);
     sim.time.advance(TTL);
-    CompletableFuture<Lease> more = client.locks().lock("more").acquireAsync(Duration.ZERO);
+    CompletableFuture<Lease> extraAcquire = client.locks().lock("more").acquireAsync(Duration.ZERO);
     sim.time.advance(TTL.dividedBy(2));
-    assertThat(more)
+    assertThat(extraAcquire)
         .failsWithin(Duration.ZERO)
         .withThrowableThat()
         .havingCause()
@@ -124,7 +127,7 @@ class BackgroundCommandsTest {
   }
 
   @Test
-  void burst_isAdmittedOnlyAsFarAsItCanBeRenewed() {
+  void burst_isLimitedToTheLeasesThatCanBeRenewed() {
     Duration ttl = Duration.ofSeconds(6);
     sim = RedisSimulation.plain(1, 1);
     client = sim.connect("redis-plain", "ttl=6s", ttl);
@@ -148,7 +151,7 @@ class BackgroundCommandsTest {
   @Test
   void slowMinorityNode_getsABoundedBacklog() {
     connect(Format.REDLOCK);
-    hold(NAMES);
+    hold(LOCK_COUNT);
     client.routes().get(2).bytesPerSecond = 2_000;
     sim.time.advance(TTL.multipliedBy(2));
     assertAllHeld();
@@ -169,9 +172,9 @@ class BackgroundCommandsTest {
   }
 
   @Test
-  void releasesThatANodeMissed_areRepeatedGradually() {
+  void releasesThatANodeMissed_areResentGradually() {
     connect(Format.REDLOCK);
-    hold(NAMES);
+    hold(LOCK_COUNT);
     Route disconnected = client.routes().get(2);
     disconnected.cut(Duration.ofSeconds(2));
     var unused = releaseAll();
@@ -179,7 +182,7 @@ class BackgroundCommandsTest {
     disconnected.inFlightMax = 0;
     long before = disconnected.commands;
     sim.time.advance(Duration.ofSeconds(8));
-    assertThat(disconnected.commands - before).isEqualTo(NAMES);
+    assertThat(disconnected.commands - before).isEqualTo(LOCK_COUNT);
     assertThat(disconnected.inFlightMax).isLessThanOrEqualTo(32);
   }
 
@@ -189,7 +192,7 @@ class BackgroundCommandsTest {
     connect(format);
     hold(1);
     client.routes().forEach(route -> route.cut(Duration.ofSeconds(12)));
-    for (int i = 0; i < NAMES; i++) {
+    for (int i = 0; i < LOCK_COUNT; i++) {
       var unused = client.locks().lock("call-" + i).acquireAsync(Duration.ZERO);
       sim.time.advance(Duration.ofMillis(2));
     }
@@ -208,7 +211,7 @@ class BackgroundCommandsTest {
     List<CompletableFuture<Lease>> waiters =
         leases.stream().map(lease -> client.locks().lock(lease.name()).acquireAsync(TTL)).toList();
     sim.time.advance(Duration.ofSeconds(1));
-    slowDown(2 * SLOW_LINK);
+    slowDown(2 * SLOW_LINK_BYTES_PER_SECOND);
     var unused = releaseAll();
     sim.time.advance(Duration.ofSeconds(6));
     assertThat(waiters.stream().filter(CompletableFuture::isDone).map(CompletableFuture::join))
@@ -238,9 +241,9 @@ class BackgroundCommandsTest {
   }
 
   private List<CompletableFuture<Lease>> waitForForeignLocks() {
-    IntStream.range(0, NAMES).forEach(i -> setForeignLock("foreign-" + i, 3_600_000));
+    IntStream.range(0, LOCK_COUNT).forEach(i -> setForeignLock("foreign-" + i, 3_600_000));
     List<CompletableFuture<Lease>> waiters =
-        IntStream.range(0, NAMES)
+        IntStream.range(0, LOCK_COUNT)
             .mapToObj(i -> client.locks().lock("foreign-" + i).acquireAsync(Duration.ofHours(1)))
             .toList();
     sim.time.advance(Duration.ofMillis(500));

@@ -14,11 +14,11 @@ import org.jspecify.annotations.Nullable;
  */
 final class PlainServerModel extends SimulatedServer {
 
-  private record Key(String value, long expiryMillis) {}
+  private record Entry(String value, long expiryMillis) {}
 
   private final String name;
   private final VirtualTime time;
-  private final Map<String, Key> keys = new HashMap<>();
+  private final Map<String, Entry> keys = new HashMap<>();
   private final Map<String, Long> counters = new HashMap<>();
   private int restarts;
   private long startedMillis = -3_600_000;
@@ -31,7 +31,7 @@ final class PlainServerModel extends SimulatedServer {
   @Override
   Object evaluate(Script script, List<String> keyNames, List<String> arguments) {
     String key = keyNames.get(0);
-    Key held = get(key);
+    Entry held = get(key);
     if (script.file().startsWith("look")) {
       return held == null
           ? "free"
@@ -55,7 +55,7 @@ final class PlainServerModel extends SimulatedServer {
     };
   }
 
-  private String acquire(String key, @Nullable Key held, String value, long millis) {
+  private String acquire(String key, @Nullable Entry held, String value, long millis) {
     if (held != null) {
       String owner = held.value().startsWith("hf:") ? "ours" : "others";
       return "held " + owner + " " + millisLeft(held) + " " + held.value();
@@ -72,7 +72,7 @@ final class PlainServerModel extends SimulatedServer {
     return "raised";
   }
 
-  private String extend(String key, @Nullable Key held, List<String> arguments) {
+  private String extend(String key, @Nullable Entry held, List<String> arguments) {
     long millis = Long.parseLong(arguments.get(1));
     raise(key, arguments.get(2));
     set(key, arguments.get(0), millis);
@@ -89,15 +89,15 @@ final class PlainServerModel extends SimulatedServer {
   }
 
   void set(String key, String value, long millis) {
-    keys.put(key, new Key(value, nowMillis() + millis));
+    keys.put(key, new Entry(value, nowMillis() + millis));
   }
 
-  private @Nullable Key get(String key) {
-    Key held = keys.get(key);
+  private @Nullable Entry get(String key) {
+    Entry held = keys.get(key);
     return held == null || millisLeft(held) < 0 ? null : held;
   }
 
-  private long millisLeft(Key held) {
+  private long millisLeft(Entry held) {
     return held.expiryMillis() - nowMillis();
   }
 

@@ -13,10 +13,10 @@ import org.junit.jupiter.api.Test;
 class PlainServerModelTest {
 
   private static final List<String> KEYS = List.of("lock", "counter");
-  private static final String MILLIS = "600000";
+  private static final String TTL_MILLIS = "600000";
 
   /** Ahead of both clocks, so that neither affects the sequence numbers. */
-  private static final long NUMBER = 8_000_000_000_000_000L;
+  private static final long BASE_SEQUENCE = 8_000_000_000_000_000L;
 
   private final PlainServerModel model = new PlainServerModel("model", new VirtualTime());
 
@@ -25,14 +25,14 @@ class PlainServerModelTest {
     Random random = new Random(1);
     try (RedisServer redis = RedisServer.start();
         RealServer real = new RealServer(redis)) {
-      compare(real, "extend", "hf:600000:0", MILLIS, "" + NUMBER, "1");
+      compare(real, "extend", "hf:600000:0", TTL_MILLIS, "" + BASE_SEQUENCE, "1");
       for (int i = 0; i < 500; i++) {
         String value = "hf:600000:" + random.nextInt(2);
-        String number = "" + (NUMBER + random.nextInt(i + 1));
+        String number = "" + (BASE_SEQUENCE + random.nextInt(i + 1));
         switch (random.nextInt(5)) {
-          case 0 -> compare(real, "take", value, MILLIS);
+          case 0 -> compare(real, "take", value, TTL_MILLIS);
           case 1 -> compare(real, "raise", value, number);
-          case 2 -> compare(real, "extend", value, MILLIS, number, "" + random.nextInt(2));
+          case 2 -> compare(real, "extend", value, TTL_MILLIS, number, "" + random.nextInt(2));
           case 3 -> compare(real, "free", value);
           default -> compare(real, "look");
         }

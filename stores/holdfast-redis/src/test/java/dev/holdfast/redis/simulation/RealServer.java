@@ -27,15 +27,15 @@ final class RealServer extends SimulatedServer {
     redis.command("HELLO", "3");
     redis.command("FLUSHALL");
     Script.ALL.forEach(script -> redis.command("SCRIPT", "LOAD", script.text()));
-    onSubscribed(END_OF_MESSAGES, true);
+    onSubscriptionChanged(END_OF_MESSAGES, true);
   }
 
   @Override
   Object evaluate(Script script, List<String> keys, List<String> arguments) {
-    List<String> words = new ArrayList<>(List.of("EVALSHA", script.digest(), "" + keys.size()));
-    words.addAll(keys);
-    arguments.forEach(word -> words.add(word.equals(TTL_MILLIS) ? "3600000" : word));
-    redis.send(words.toArray(String[]::new));
+    List<String> args = new ArrayList<>(List.of("EVALSHA", script.digest(), "" + keys.size()));
+    args.addAll(keys);
+    arguments.forEach(argument -> args.add(argument.equals(TTL_MILLIS) ? "3600000" : argument));
+    redis.send(args.toArray(String[]::new));
     redis.send("PUBLISH", END_OF_MESSAGES, "");
     Object reply = Objects.requireNonNull(redis.receive());
     redis.receive();
@@ -50,13 +50,13 @@ final class RealServer extends SimulatedServer {
   }
 
   @Override
-  void onSubscribed(String channel, boolean subscribed) {
+  void onSubscriptionChanged(String channel, boolean subscribed) {
     redis.send(subscribed ? "SUBSCRIBE" : "UNSUBSCRIBE", channel);
     nextPush();
   }
 
-  void command(String... words) {
-    redis.command(words);
+  void command(String... args) {
+    redis.command(args);
   }
 
   /** The replica is simulated: see {@link Route#replicaLag}. */

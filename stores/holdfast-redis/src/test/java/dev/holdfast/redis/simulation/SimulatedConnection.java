@@ -114,19 +114,19 @@ final class SimulatedConnection implements InvocationHandler {
     byte[] bytes = ByteBufUtil.getBytes(buffer);
     // After the array's header, a length precedes each word.
     String[] lines = new String(bytes, StandardCharsets.UTF_8).split("\r\n", -1);
-    List<String> words = IntStream.range(1, lines.length / 2).mapToObj(i -> lines[2 * i]).toList();
-    Script script = SCRIPTS.get(words.get(1));
-    int firstArgument = 3 + Integer.parseInt(words.get(2));
+    List<String> args = IntStream.range(1, lines.length / 2).mapToObj(i -> lines[2 * i]).toList();
+    Script script = SCRIPTS.get(args.get(1));
+    int firstArgument = 3 + Integer.parseInt(args.get(2));
     return send(
         command,
         bytes.length,
         () ->
-            words.get(0).equals("EVALSHA") && route.random.nextDouble() < route.noScriptRate
+            args.get(0).equals("EVALSHA") && route.random.nextDouble() < route.noScriptRate
                 ? new RedisNoScriptException("NOSCRIPT No matching script")
                 : route.server.evaluate(
                     script,
-                    words.subList(3, firstArgument),
-                    words.subList(firstArgument, words.size())));
+                    args.subList(3, firstArgument),
+                    args.subList(firstArgument, args.size())));
   }
 
   private Object subscribe(String channel, boolean subscribing) {

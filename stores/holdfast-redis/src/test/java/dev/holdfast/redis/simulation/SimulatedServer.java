@@ -17,12 +17,12 @@ abstract class SimulatedServer implements AutoCloseable {
   abstract String info();
 
   /** Called for a channel's first subscriber, and after its last. */
-  void onSubscribed(String channel, boolean subscribed) {}
+  void onSubscriptionChanged(String channel, boolean subscribed) {}
 
   final void subscribe(String channel, SimulatedConnection connection) {
     if (!subscribers.containsKey(channel)) {
       subscribers.put(channel, new LinkedHashSet<>());
-      onSubscribed(channel, true);
+      onSubscriptionChanged(channel, true);
     }
     subscribers.get(channel).add(connection);
   }
@@ -31,7 +31,7 @@ abstract class SimulatedServer implements AutoCloseable {
     Set<SimulatedConnection> all = subscribers.get(channel);
     if (all != null && all.remove(connection) && all.isEmpty()) {
       subscribers.remove(channel);
-      onSubscribed(channel, false);
+      onSubscriptionChanged(channel, false);
     }
   }
 
@@ -39,7 +39,7 @@ abstract class SimulatedServer implements AutoCloseable {
     List.copyOf(subscribers.keySet()).forEach(channel -> unsubscribe(channel, connection));
   }
 
-  final int channels() {
+  final int channelCount() {
     return subscribers.size();
   }
 

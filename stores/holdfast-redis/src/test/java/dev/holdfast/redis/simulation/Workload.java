@@ -23,7 +23,7 @@ final class Workload {
 
   private final RedisSimulation sim;
   private final Duration maxHoldTime;
-  private final double leaseTimeShare;
+  private final double leaseTimeProbability;
   private final List<String> names;
   private final List<Lease> leases = new ArrayList<>();
   private final Map<String, Long> tokens = new HashMap<>();
@@ -36,12 +36,12 @@ final class Workload {
   /**
    * Prepares a run.
    *
-   * @param leaseTimeShare the fraction of acquisitions that have a lease time
+   * @param leaseTimeProbability the fraction of acquisitions that have a lease time
    */
-  Workload(RedisSimulation sim, Duration maxHoldTime, double leaseTimeShare) {
+  Workload(RedisSimulation sim, Duration maxHoldTime, double leaseTimeProbability) {
     this.sim = sim;
     this.maxHoldTime = maxHoldTime;
-    this.leaseTimeShare = leaseTimeShare;
+    this.leaseTimeProbability = leaseTimeProbability;
     this.names = List.of("a", "b", "c", "d", "e", "f").subList(0, 1 + sim.random.nextInt(6));
   }
 
@@ -75,7 +75,7 @@ final class Workload {
     Client client = sim.randomElement(sim.clients);
     DistributedLock lock = client.locks().lock(sim.randomElement(names));
     Duration leaseTime =
-        sim.withProbability(leaseTimeShare)
+        sim.withProbability(leaseTimeProbability)
             ? Duration.ofNanos(1_000_000 + (long) (maxHoldTime.toNanos() * sim.random.nextDouble()))
             : Duration.ZERO;
     Duration wait =
@@ -85,7 +85,7 @@ final class Workload {
         (leaseTime.isZero() ? lock : lock.leaseTime(leaseTime)).acquireAsync(wait);
     calls.add(call);
     for (String key : List.of(lock.name(), client.name())) {
-      requests.computeIfAbsent(key, same -> new ArrayList<>()).add(call);
+      requests.computeIfAbsent(key, unusedKey -> new ArrayList<>()).add(call);
     }
     calls.add(call.thenAccept(lease -> hold(client, lease)));
     if (sim.withProbability(0.2)) {

@@ -5,7 +5,7 @@ public enum CallType {
   /** {@code LockStore.connect}. */
   CONNECT,
   /** {@code LockStore.openSession}. */
-  OPEN,
+  OPEN_SESSION,
   /** {@code LockStore.inspect} and {@code LockStore.permits}. */
   INSPECT,
   /** {@code LockStore.list}. */
@@ -17,7 +17,7 @@ public enum CallType {
   /** {@code StoreSession.request}. */
   REQUEST,
   /** {@code StoreSession.requestTogether}. */
-  TOGETHER,
+  REQUEST_TOGETHER,
   /** {@code StoreSession.release}. */
   RELEASE,
   /** {@code StoreSession.settle} and {@code StoreSession.holdAtLeast}. */
@@ -25,7 +25,7 @@ public enum CallType {
   /** {@code StoreSession.shrink}. */
   SHRINK,
   /** {@code StoreSession.changePermits}. */
-  PERMITS,
+  CHANGE_PERMITS,
   /** {@code StoreSession.latch}. */
   LATCH,
   /** {@code StoreSession.acknowledge}. */

@@ -29,7 +29,7 @@ public final class Faults {
   private double messageDuplicationRate;
   private double lateArrivalRate;
   private Duration maxDelay = Duration.ZERO;
-  private @Nullable Predicate<CallType> dropped;
+  private @Nullable Predicate<CallType> dropFilter;
 
   /**
    * Creates a fault source.
@@ -109,7 +109,7 @@ public final class Faults {
    * @param filter selects the types
    */
   public void dropCalls(Predicate<CallType> filter) {
-    withMutex(() -> dropped = filter);
+    withMutex(() -> dropFilter = filter);
   }
 
   /**
@@ -127,7 +127,7 @@ public final class Faults {
     withMutex(
         () -> {
           scripted.clear();
-          dropped = null;
+          dropFilter = null;
           requestLossRate = 0;
           responseLossRate = 0;
           messageLossRate = 0;
@@ -162,10 +162,14 @@ public final class Faults {
       if (next != null) {
         return next;
       }
-      if (dropped != null && dropped.test(call)) {
+      if (dropFilter != null && dropFilter.test(call)) {
         return DeliveryFault.REQUEST_LOST;
       }
-      return new DeliveryFault(!draw(requestLossRate), !draw(responseLossRate), delay(), delay());
+      return new DeliveryFault(
+          !randomChanceLocked(requestLossRate),
+          !randomChanceLocked(responseLossRate),
+          delay(),
+          delay());
     } finally {
       mutex.unlock();
     }
@@ -176,7 +180,10 @@ public final class Faults {
     mutex.lock();
     try {
       return new MessageDelivery(
-          draw(messageLossRate) ? 0 : draw(messageDuplicationRate) ? 2 : 1, delay());
+          randomChanceLocked(messageLossRate)
+              ? 0
+              : randomChanceLocked(messageDuplicationRate) ? 2 : 1,
+          delay());
     } finally {
       mutex.unlock();
     }
@@ -186,17 +193,17 @@ public final class Faults {
   boolean arrivesLate() {
     mutex.lock();
     try {
-      return draw(lateArrivalRate);
+      return randomChanceLocked(lateArrivalRate);
     } finally {
       mutex.unlock();
     }
   }
 
   /** Returns true with the given probability. */
-  boolean happens(double probability) {
+  boolean randomChance(double probability) {
     mutex.lock();
     try {
-      return draw(probability);
+      return randomChanceLocked(probability);
     } finally {
       mutex.unlock();
     }
@@ -204,7 +211,7 @@ public final class Faults {
 
   record MessageDelivery(int copies, Duration delay) {}
 
-  private boolean draw(double probability) {
+  private boolean randomChanceLocked(double probability) {
     return probability > 0 && random.nextDouble() < probability;
   }
 

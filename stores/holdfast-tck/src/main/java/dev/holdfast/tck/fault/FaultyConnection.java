@@ -142,7 +142,7 @@ final class FaultyConnection {
   }
 
   /** Reconnects after a renewal timed out, unless the socket has already been replaced. */
-  private void replace(SimulatedSocket unresponsive) {
+  private void reconnectIfCurrent(SimulatedSocket unresponsive) {
     mutex.lock();
     try {
       if (socket != unresponsive || unresponsive.state() != SimulatedSocket.State.UP) {
@@ -176,14 +176,14 @@ final class FaultyConnection {
       if (closed) {
         return CompletableFuture.failedFuture(unavailable(lockName, "the store was closed"));
       }
-      SimulatedSocket current = socket;
-      if (current.state() != SimulatedSocket.State.UP) {
-        current.notifyClient(
+      SimulatedSocket callSocket = socket;
+      if (callSocket.state() != SimulatedSocket.State.UP) {
+        callSocket.notifyClient(
             () -> response.completeExceptionally(unavailable(lockName, "not connected")));
         return response;
       }
       DeliveryFault fault = faults.forCall(type);
-      long callId = current.addCall(response);
+      long callId = callSocket.addCall(response);
       boolean lost = !fault.requestArrives() || !fault.responseArrives();
       Duration effectiveTimeout =
           lost && timeout.compareTo(FaultyStore.LOST_CALL_TIMEOUT) > 0
@@ -193,10 +193,13 @@ final class FaultyConnection {
           context
               .scheduler()
               .schedule(
-                  () -> onTimeout(type, lockName, current, response), effectiveTimeout.toNanos());
-      var unused = response.whenComplete((result, failure) -> onCompleted(current, callId, timer));
+                  () -> onTimeout(type, lockName, callSocket, response),
+                  effectiveTimeout.toNanos());
+      var unused =
+          response.whenComplete((result, failure) -> onCompleted(callSocket, callId, timer));
       if (fault.requestArrives()) {
-        current.sendToStore(() -> deliver(current, fault, response, send), fault.requestDelay());
+        callSocket.sendToStore(
+            () -> deliver(callSocket, fault, response, send), fault.requestDelay());
       }
       return response;
     } finally {
@@ -205,43 +208,43 @@ final class FaultyConnection {
   }
 
   private void onTimeout(
-      CallType type, String lockName, SimulatedSocket current, CompletableFuture<?> response) {
+      CallType type, String lockName, SimulatedSocket callSocket, CompletableFuture<?> response) {
     if (response.completeExceptionally(unavailable(lockName, "no response in time"))
         && type == CallType.RENEW) {
-      replace(current);
+      reconnectIfCurrent(callSocket);
     }
   }
 
-  private void onCompleted(SimulatedSocket current, long callId, Timer timer) {
+  private void onCompleted(SimulatedSocket callSocket, long callId, Timer timer) {
     timer.cancel();
     mutex.lock();
     try {
-      current.removeCall(callId);
+      callSocket.removeCall(callId);
     } finally {
       mutex.unlock();
     }
   }
 
   private <T> void deliver(
-      SimulatedSocket current,
+      SimulatedSocket callSocket,
       DeliveryFault fault,
       CompletableFuture<T> response,
       Supplier<CompletionStage<T>> send) {
-    if (current.state() == SimulatedSocket.State.BROKEN && !deliversAfterBreak()) {
+    if (callSocket.state() == SimulatedSocket.State.BROKEN && !arrivesAfterDisconnect()) {
       return;
     }
     send.get()
         .whenComplete(
             (result, failure) -> {
               if (fault.responseArrives()) {
-                current.sendToClient(
+                callSocket.sendToClient(
                     () -> complete(response, result, failure), fault.responseDelay());
               }
             });
   }
 
   /** A call sent over a broken socket may still arrive until the next socket is connected. */
-  private boolean deliversAfterBreak() {
+  private boolean arrivesAfterDisconnect() {
     mutex.lock();
     try {
       return !closed && socket.state() == SimulatedSocket.State.DOWN && faults.arrivesLate();

@@ -41,10 +41,10 @@ final class FaultySession implements StoreSession {
   private final ReentrantLock mutex = new ReentrantLock();
 
   /** Requests that the store may still have. Guarded by the mutex. */
-  private final Map<RequestId, ResourceId> sent = new LinkedHashMap<>();
+  private final Map<RequestId, ResourceId> sentRequests = new LinkedHashMap<>();
 
   /** Requests that the store has lost, not yet reported to the client. Guarded by the mutex. */
-  private final Set<RequestId> lostUnreported = new HashSet<>();
+  private final Set<RequestId> unreportedLosses = new HashSet<>();
 
   /** Requests with a call in flight. Guarded by the mutex. */
   private final Set<RequestId> inFlight = new HashSet<>();
@@ -52,7 +52,7 @@ final class FaultySession implements StoreSession {
   /**
    * Requests that the store has lost and that were not resent. Their in-flight grants are dropped.
    */
-  private final Set<RequestId> discarded = ConcurrentHashMap.newKeySet();
+  private final Set<RequestId> discardedRequests = ConcurrentHashMap.newKeySet();
 
   /**
    * The fraction of data that the next attach finds lost; negative if the server did not restart.
@@ -124,8 +124,8 @@ final class FaultySession implements StoreSession {
     if (attached) {
       withMutex(
           () -> {
-            sent.put(request.id(), request.resource());
-            discarded.remove(request.id());
+            sentRequests.put(request.id(), request.resource());
+            discardedRequests.remove(request.id());
           });
     }
     return callForRequest(
@@ -136,7 +136,7 @@ final class FaultySession implements StoreSession {
         .thenApply(
             answer -> {
               if (answer instanceof RequestAnswer.Refused) {
-                withMutex(() -> sent.remove(request.id()));
+                withMutex(() -> sentRequests.remove(request.id()));
               }
               return answer;
             });
@@ -145,7 +145,7 @@ final class FaultySession implements StoreSession {
   @Override
   public CompletionStage<LatchAnswer> latch(LatchRequest request) {
     if (attached && request instanceof LatchRequest.Await) {
-      withMutex(() -> sent.put(request.id(), request.latch()));
+      withMutex(() -> sentRequests.put(request.id(), request.latch()));
     }
     return callForRequest(
         request.id(), CallType.LATCH, request.latch().name(), () -> delegate().latch(request));
@@ -156,7 +156,7 @@ final class FaultySession implements StoreSession {
       List<Request> requests, boolean allOrNone) {
     withMutex(() -> requests.forEach(this::markInFlight));
     return call(
-            CallType.TOGETHER,
+            CallType.REQUEST_TOGETHER,
             requests.get(0).resource().name(),
             store.commandTimeout(),
             () -> delegate().requestTogether(requests, allOrNone))
@@ -165,8 +165,8 @@ final class FaultySession implements StoreSession {
 
   private void markInFlight(Request request) {
     if (attached) {
-      sent.put(request.id(), request.resource());
-      discarded.remove(request.id());
+      sentRequests.put(request.id(), request.resource());
+      discardedRequests.remove(request.id());
     }
     if (!inFlight.add(request.id())) {
       store.recordViolation("A call about " + request.id() + " is already in flight");
@@ -180,7 +180,7 @@ final class FaultySession implements StoreSession {
     }
     for (int i = 0; i < requests.size(); i++) {
       if (i >= answers.size() || answers.get(i) instanceof RequestAnswer.Refused) {
-        sent.remove(requests.get(i).id());
+        sentRequests.remove(requests.get(i).id());
       }
     }
   }
@@ -191,7 +191,7 @@ final class FaultySession implements StoreSession {
             id, CallType.RELEASE, resource.name(), () -> delegate().release(resource, id))
         .thenApply(
             answer -> {
-              withMutex(() -> sent.remove(id));
+              withMutex(() -> sentRequests.remove(id));
               return answer;
             });
   }
@@ -229,7 +229,7 @@ final class FaultySession implements StoreSession {
   public CompletionStage<PermitsAnswer> changePermits(PermitsChange change) {
     return callForRequest(
         change.id(),
-        CallType.PERMITS,
+        CallType.CHANGE_PERMITS,
         change.semaphore().name(),
         () -> delegate().changePermits(change));
   }
@@ -279,7 +279,7 @@ final class FaultySession implements StoreSession {
 
   /** Whether the store has lost the request, so that an in-flight grant is void. */
   boolean wasDiscarded(RequestId id) {
-    return discarded.contains(id);
+    return discardedRequests.contains(id);
   }
 
   /** Called with the connection's mutex held. */
@@ -305,9 +305,9 @@ final class FaultySession implements StoreSession {
       return;
     }
     boolean processChanged = lostFraction >= 0;
-    List<Known> known = processChanged ? listener.known() : List.of();
-    CompletionStage<?> recovered = applyDataLoss(processChanged, known);
-    Set<RequestId> missing = missing(known);
+    List<Known> clientRequests = processChanged ? listener.known() : List.of();
+    CompletionStage<?> recovered = applyDataLoss(processChanged, clientRequests);
+    Set<RequestId> missing = findMissing(clientRequests);
     long sentNanos = store.context().time().nanos();
     recovered
         .thenCompose(done -> delegate().renew())
@@ -318,39 +318,43 @@ final class FaultySession implements StoreSession {
                     store.faults().forMessage().delay()));
   }
 
-  private Set<RequestId> missing(List<Known> known) {
+  private Set<RequestId> findMissing(List<Known> clientRequests) {
     Set<RequestId> missing = new HashSet<>();
     withMutex(
-        () -> known.stream().map(Known::id).filter(lostUnreported::contains).forEach(missing::add));
+        () ->
+            clientRequests.stream()
+                .map(Known::id)
+                .filter(unreportedLosses::contains)
+                .forEach(missing::add));
     return missing;
   }
 
   /** Releases the requests that count as lost, and those that the client does not know. */
-  private CompletableFuture<?> applyDataLoss(boolean processChanged, List<Known> known) {
+  private CompletableFuture<?> applyDataLoss(boolean processChanged, List<Known> clientRequests) {
     if (!processChanged) {
       return CompletableFuture.completedFuture(null);
     }
-    Set<RequestId> keep = new HashSet<>();
+    Set<RequestId> survivingIds = new HashSet<>();
     Map<RequestId, ResourceId> toRelease = new LinkedHashMap<>();
     withMutex(
         () -> {
-          for (Known request : known) {
-            if (lostUnreported.contains(request.id())) {
+          for (Known request : clientRequests) {
+            if (unreportedLosses.contains(request.id())) {
               continue;
             }
-            if (store.faults().happens(lostFraction)) {
+            if (store.faults().randomChance(lostFraction)) {
               if (request.held()) {
-                lostUnreported.add(request.id());
+                unreportedLosses.add(request.id());
               }
               toRelease.put(request.id(), request.resource());
             } else {
-              keep.add(request.id());
+              survivingIds.add(request.id());
             }
           }
-          toRelease.putAll(sent);
-          toRelease.keySet().removeAll(keep);
-          sent.keySet().retainAll(keep);
-          discarded.addAll(toRelease.keySet());
+          toRelease.putAll(sentRequests);
+          toRelease.keySet().removeAll(survivingIds);
+          sentRequests.keySet().retainAll(survivingIds);
+          discardedRequests.addAll(toRelease.keySet());
         });
     return CompletableFuture.allOf(
         toRelease.entrySet().stream()
@@ -370,7 +374,7 @@ final class FaultySession implements StoreSession {
     } else if (answer == RenewAnswer.GONE) {
       end();
     } else if (!ended) {
-      withMutex(lostUnreported::clear);
+      withMutex(unreportedLosses::clear);
       lostFraction = -1;
       attached = true;
       listener.onAttached(sentNanos, processChanged, missing);

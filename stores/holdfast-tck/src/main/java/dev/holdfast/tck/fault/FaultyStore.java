@@ -124,7 +124,7 @@ public final class FaultyStore implements LockStore {
       int shard, Duration ttl, SessionListener listener) {
     FaultySession session = new FaultySession(this, listener);
     return call(
-            CallType.OPEN,
+            CallType.OPEN_SESSION,
             "",
             commandTimeout(),
             () -> delegate.openSession(shard, ttl, session.storeListener()))

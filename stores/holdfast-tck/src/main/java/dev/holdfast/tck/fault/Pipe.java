@@ -20,7 +20,7 @@ final class Pipe {
   // Guarded by the mutex.
   private final Queue<Runnable> messages = new ArrayDeque<>();
   private long lastArrivalNanos;
-  private boolean used;
+  private boolean hasSentMessage;
 
   Pipe(TimeSource time, Scheduler scheduler) {
     this.time = time;
@@ -31,15 +31,15 @@ final class Pipe {
     mutex.lock();
     try {
       long now = time.nanos();
-      long wait = Math.max(0, delay.toNanos());
-      if (used) {
+      long delayNanos = Math.max(0, delay.toNanos());
+      if (hasSentMessage) {
         // A message must not overtake an earlier one.
-        wait = Math.max(wait, lastArrivalNanos - now);
+        delayNanos = Math.max(delayNanos, lastArrivalNanos - now);
       }
-      used = true;
-      lastArrivalNanos = now + wait;
+      hasSentMessage = true;
+      lastArrivalNanos = now + delayNanos;
       messages.add(message);
-      scheduler.schedule(this::deliverOne, wait);
+      scheduler.schedule(this::deliverOne, delayNanos);
     } finally {
       mutex.unlock();
     }

@@ -79,7 +79,7 @@ final class AwaitContract {
   }
 
   @Test
-  void timeout_returnsFalse_andLeavesNothing() throws Exception {
+  void timeout_returnsFalse_andUnregistersTheWaiter() throws Exception {
     assertThat(latch.await(Duration.ZERO)).isFalse();
     assertThat(latch.await(0, TimeUnit.SECONDS)).isFalse();
     assertThat(latch.await(-1, TimeUnit.SECONDS)).isFalse();
@@ -94,7 +94,7 @@ final class AwaitContract {
   }
 
   @Test
-  void timeout_leavesTheOthersWaiting() throws Exception {
+  void timeout_doesNotAffectOtherWaiters() throws Exception {
     CompletableFuture<Boolean> longWait = fixture.track(latch.awaitAsync(LONG));
     assertThat(latch.await(SHORT)).isFalse();
     assertThat(fixture.store().awaiting(fixture.latch())).isEqualTo(1);
@@ -151,7 +151,7 @@ final class AwaitContract {
   }
 
   @Test
-  void cancelled_leavesNothing() {
+  void cancelledAwait_isUnregistered() {
     CompletableFuture<Boolean> bounded = latch.awaitAsync(LONG);
     CompletableFuture<Void> unlimited = latch.awaitAsync();
     CompletableFuture<Boolean> timedOut = latch.awaitAsync(LONG);

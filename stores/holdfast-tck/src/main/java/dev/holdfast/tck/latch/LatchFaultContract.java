@@ -79,22 +79,22 @@ final class LatchFaultContract {
   @Test
   void countDown_firstArrivingInTheNextRound_countsInThatRound() throws Exception {
     other.trySetCount(1);
-    Duration late = Duration.ofSeconds(1);
+    Duration requestDelay = Duration.ofSeconds(1);
     // A renewal that timed out behind the late call would cause a reconnect and a retry.
     var client =
         fixture.client(network.uri(), options -> options.sessionTtl(ContractFixture.DEFAULT_TTL));
     DistributedCountDownLatch delayed = client.countDownLatch(fixture.name());
-    injectAfterInitialRead(DeliveryFault.delayRequest(late));
+    injectAfterInitialRead(DeliveryFault.delayRequest(requestDelay));
     long startNanos = System.nanoTime();
     CompletableFuture<Void> counting = fixture.track(delayed.countDownAsync());
     Waits.await("the initial read").until(() -> network.faults().count(CallType.LATCH) >= 2);
     other.countDown();
     assertThat(other.trySetCount(2)).isTrue();
-    boolean inTime = System.nanoTime() - startNanos < late.toNanos();
+    boolean ranWithoutStall = System.nanoTime() - startNanos < requestDelay.toNanos();
     get(counting);
-    inTime &= System.nanoTime() - startNanos < late.toNanos() * 2;
+    ranWithoutStall &= System.nanoTime() - startNanos < requestDelay.toNanos() * 2;
     // If the machine stalled, the call may have arrived in the previous round or been retried.
-    if (inTime) {
+    if (ranWithoutStall) {
       assertThat(other.getCount()).isEqualTo(1);
     }
     other.delete();

@@ -96,7 +96,7 @@ final class LatchLossContract {
 
   @Test
   @Needs(Capability.FORGET)
-  void recordLostBeforeItsSetterAwaits_throwsLatchLostException() {
+  void recordLostBetweenSetCountAndAwait_throwsLatchLostException() {
     latch.trySetCount(1);
     fixture.store().forget(fixture.latch());
     assertThatThrownBy(latch::await).isInstanceOf(LatchLostException.class);

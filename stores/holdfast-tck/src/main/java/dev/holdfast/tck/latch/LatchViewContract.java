@@ -37,7 +37,7 @@ final class LatchViewContract {
   }
 
   @Test
-  void openRound_isShownWithItsCount_andAnEndedOneIsNot() throws Exception {
+  void activeRound_isListedWithItsCount_untilItEnds() throws Exception {
     assertThat(latch.trySetCount(2)).isTrue();
     assertThat(listed())
         .singleElement()

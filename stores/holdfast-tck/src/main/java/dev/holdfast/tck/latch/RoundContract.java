@@ -56,7 +56,7 @@ final class RoundContract {
   }
 
   @Test
-  void nextRound_isStartedByTheFirstSetter() throws Exception {
+  void nextRound_isStartedByTheFirstTrySetCount() throws Exception {
     for (int round = 1; round <= 3; round++) {
       assertThat(latch.trySetCount(1)).isTrue();
       assertThat(other.trySetCount(1)).isFalse();
@@ -109,7 +109,7 @@ final class RoundContract {
   }
 
   @Test
-  void setter_awaitsItsOwnRound_thoughTheNextHasBegun() throws Exception {
+  void awaitAfterSetCount_refersToThatRound_evenIfTheNextHasStarted() throws Exception {
     assertThat(latch.trySetCount(1)).isTrue();
     other.countDown();
     assertThat(other.trySetCount(1)).isTrue();

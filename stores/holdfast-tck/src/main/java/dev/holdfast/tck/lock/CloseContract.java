@@ -65,12 +65,12 @@ final class CloseContract {
     DistributedLock held = fixture.client().lock(fixture.name());
     held.lock();
     LockClient closing = fixture.client();
-    DistributedLock wanted = closing.lock(fixture.name());
+    DistributedLock contender = closing.lock(fixture.name());
     TestThread first = fixture.thread();
     TestThread second = fixture.thread();
-    CompletableFuture<Boolean> locking = first.start(wanted::lock);
-    CompletableFuture<Lease> acquiring = second.submit(() -> wanted.acquire(LONG));
-    CompletableFuture<Lease> async = fixture.track(wanted.fair().acquireAsync(LONG));
+    CompletableFuture<Boolean> locking = first.start(contender::lock);
+    CompletableFuture<Lease> acquiring = second.submit(() -> contender.acquire(LONG));
+    CompletableFuture<Lease> async = fixture.track(contender.fair().acquireAsync(LONG));
     first.awaitBlocked();
     second.awaitBlocked();
     closing.close();

@@ -131,7 +131,7 @@ final class CrossClientMultiLockContract {
   }
 
   @Test
-  void sameNameInTwoStores_isTwoMembers_andItsTokenIsAmbiguous() throws Exception {
+  void sameNameInTwoStores_countsAsTwoMembers_andTokenLookupByNameFails() throws Exception {
     DistributedLock same =
         firstClient.multiLock(
             firstClient.lock("same" + fixture.name()), secondClient.lock("other"));

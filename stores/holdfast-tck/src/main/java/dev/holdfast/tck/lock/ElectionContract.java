@@ -161,7 +161,7 @@ final class ElectionContract {
   }
 
   @Test
-  void close_endsTermAndCampaign_andRefusesFurtherOnes() throws Exception {
+  void close_endsTermAndCampaign_andRejectsNewCampaigns() throws Exception {
     Lease term = local.campaign();
     TestThread candidate = fixture.thread();
     CompletableFuture<Lease> waiting = candidate.submit(remote::campaign);
@@ -237,23 +237,23 @@ final class ElectionContract {
   @Test
   @Needs(Capability.SESSIONS)
   void observation_reportsTheLeaderAndEachChange_untilClosed() throws Exception {
-    RecordingLeaderListener seen = new RecordingLeaderListener();
-    LeaderElection.Observation observation = remote.observe(Duration.ofMillis(20), seen);
-    seen.awaitLast("nobody");
+    RecordingLeaderListener listener = new RecordingLeaderListener();
+    LeaderElection.Observation observation = remote.observe(Duration.ofMillis(20), listener);
+    listener.awaitLast("vacant");
     local.campaign();
-    seen.awaitLast("local");
+    listener.awaitLast("local");
     LeaderElection.Observation late = local.observe(new RecordingLeaderListener());
     local.resign();
     remote.campaign();
-    seen.awaitLast("remote");
+    listener.awaitLast("remote");
     remote.resign();
-    seen.awaitLast("nobody");
-    int before = seen.size();
+    listener.awaitLast("vacant");
+    int before = listener.size();
     observation.close();
     late.close();
     local.campaign().close();
-    assertThat(seen.size()).isEqualTo(before);
-    assertThatThrownBy(() -> local.observe(Duration.ZERO, seen))
+    assertThat(listener.size()).isEqualTo(before);
+    assertThatThrownBy(() -> local.observe(Duration.ZERO, listener))
         .isInstanceOf(IllegalArgumentException.class);
   }
 
@@ -261,17 +261,17 @@ final class ElectionContract {
   @Needs(Capability.SESSIONS)
   void observation_reportsAnOutage_andResumesAfterwards() throws Exception {
     FaultyNetwork network = fixture.network();
-    RecordingLeaderListener seen = new RecordingLeaderListener();
+    RecordingLeaderListener listener = new RecordingLeaderListener();
     LeaderElection observer = fixture.client(network).election(fixture.name());
-    observer.observe(Duration.ofMillis(20), seen);
+    observer.observe(Duration.ofMillis(20), listener);
     Lease term = local.campaign();
-    seen.awaitLast("local");
+    listener.awaitLast("local");
     network.store().disconnect();
-    seen.awaitLast("unknown");
+    listener.awaitLast("unknown");
     network.store().reconnect();
-    seen.awaitLast("local");
+    listener.awaitLast("local");
     term.close();
-    seen.awaitLast("nobody");
+    listener.awaitLast("vacant");
     observer.close();
   }
 

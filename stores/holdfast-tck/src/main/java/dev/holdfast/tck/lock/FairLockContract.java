@@ -35,7 +35,7 @@ final class FairLockContract {
   private final DistributedLock other;
 
   /** Labels of the waiters, in the order in which they acquired. */
-  private final List<String> served = Collections.synchronizedList(new ArrayList<>());
+  private final List<String> acquisitionOrder = Collections.synchronizedList(new ArrayList<>());
 
   FairLockContract(ContractFixture fixture) {
     this.fixture = fixture;
@@ -51,7 +51,7 @@ final class FairLockContract {
         thread.start(
             () -> {
               lock.lock();
-              served.add(label);
+              acquisitionOrder.add(label);
               lock.unlock();
             });
     fixture.awaitQueue(before + 1);
@@ -88,7 +88,7 @@ final class FairLockContract {
         future.get(10, TimeUnit.SECONDS);
       }
     }
-    assertThat(served).containsExactly("first", "second", "third");
+    assertThat(acquisitionOrder).containsExactly("first", "second", "third");
   }
 
   @Test
@@ -117,7 +117,7 @@ final class FairLockContract {
     }
     first.get(10, TimeUnit.SECONDS);
     last.get(10, TimeUnit.SECONDS);
-    assertThat(served).containsExactly("first", "last");
+    assertThat(acquisitionOrder).containsExactly("first", "last");
   }
 
   @Test
@@ -131,7 +131,7 @@ final class FairLockContract {
               fair.acquireAsync(LONG)
                   .thenApply(
                       lease -> {
-                        served.add("handle");
+                        acquisitionOrder.add("handle");
                         lease.close();
                         return true;
                       }));
@@ -141,7 +141,7 @@ final class FairLockContract {
     }
     handle.get(10, TimeUnit.SECONDS);
     thread.get(10, TimeUnit.SECONDS);
-    assertThat(served).containsExactly("handle", "thread");
+    assertThat(acquisitionOrder).containsExactly("handle", "thread");
   }
 
   @Test

@@ -27,8 +27,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 @ExtendWith(ContractExtension.class)
 final class LeaseTimeContract {
 
-  private static final Duration SHORT = Duration.ofSeconds(1);
-  private static final Duration MOST_OF_SHORT = Duration.ofMillis(950);
+  private static final Duration LEASE_TIME = Duration.ofSeconds(1);
+  private static final Duration MIN_ELAPSED = Duration.ofMillis(950);
   private static final Duration LONG = Duration.ofSeconds(20);
 
   private final ContractFixture fixture;
@@ -46,11 +46,11 @@ final class LeaseTimeContract {
   @Test
   void withLeaseTime_theLeaseExpires_althoughTheSessionLives() throws Exception {
     long startNanos = System.nanoTime();
-    assertThat(lock.tryLock(LONG, SHORT)).isTrue();
-    assertThat(lock.remaining()).isLessThanOrEqualTo(SHORT);
+    assertThat(lock.tryLock(LONG, LEASE_TIME)).isTrue();
+    assertThat(lock.remaining()).isLessThanOrEqualTo(LEASE_TIME);
     assertThat(other.tryLock(LONG)).isTrue();
     // The holder's client releases it up to one percent early.
-    assertThat(Duration.ofNanos(System.nanoTime() - startNanos)).isGreaterThan(MOST_OF_SHORT);
+    assertThat(Duration.ofNanos(System.nanoTime() - startNanos)).isGreaterThan(MIN_ELAPSED);
     assertThat(lock.isHeldByCurrentThread()).isFalse();
     assertThatThrownBy(lock::unlock)
         .isInstanceOfSatisfying(
@@ -64,7 +64,7 @@ final class LeaseTimeContract {
   @Test
   void expiredLeaseTime_isReportedOnceAsALoss() throws Exception {
     AtomicInteger notifications = new AtomicInteger();
-    Lease lease = lock.leaseTime(SHORT).acquire(LONG);
+    Lease lease = lock.leaseTime(LEASE_TIME).acquire(LONG);
     lease.onLost(notifications::incrementAndGet);
     await("the loss notification").until(() -> notifications.get() == 1);
     assertThat(lease.isHeld()).isFalse();
@@ -85,11 +85,11 @@ final class LeaseTimeContract {
   void leaseTime_ofARequestThatWaited_countsFromTheGrant() throws Exception {
     other.lock();
     TestThread waiter = fixture.thread();
-    CompletableFuture<Boolean> acquired = waiter.submit(() -> lock.tryLock(LONG, SHORT));
+    CompletableFuture<Boolean> acquired = waiter.submit(() -> lock.tryLock(LONG, LEASE_TIME));
     fixture.awaitQueue(1);
     long startNanos = System.nanoTime();
     await("more than the lease time to pass")
-        .until(() -> System.nanoTime() - startNanos > SHORT.multipliedBy(2).toNanos());
+        .until(() -> System.nanoTime() - startNanos > LEASE_TIME.multipliedBy(2).toNanos());
     other.unlock();
     assertThat(acquired.get(5, TimeUnit.SECONDS)).isTrue();
     assertThat(other.tryLock(LONG)).isTrue();

@@ -73,7 +73,7 @@ final class MinimumHoldContract {
     return holders.get(0);
   }
 
-  private void endHold(String lockName, long token) throws InterruptedException {
+  private void revokeMinimumHold(String lockName, long token) throws InterruptedException {
     assertThat(operator.revoke(lockName, token, RevokeMode.LEASE, Duration.ZERO))
         .isEqualTo(RevokeOutcome.RELEASED);
   }
@@ -84,7 +84,7 @@ final class MinimumHoldContract {
   }
 
   @Test
-  void outlivesReleaseAndClose_thenEnds() throws Exception {
+  void minimumHold_outlivesReleaseAndClientClose_thenExpires() throws Exception {
     long start = System.nanoTime();
     Lease lease = lock.atLeast(SHORT).acquire(WAIT);
     lease.close();
@@ -124,7 +124,7 @@ final class MinimumHoldContract {
   }
 
   @Test
-  void longerWork_continuesUnderTheRenewedLease() throws Exception {
+  void workLongerThanTheMinimum_keepsTheLeaseThroughRenewal() throws Exception {
     Duration minimum = ContractFixture.SHORT_TTL.plus(SHORT);
     try (Lease lease =
         fixture.client(fixture.network()).lock(name).atLeast(minimum).acquire(WAIT)) {
@@ -137,7 +137,7 @@ final class MinimumHoldContract {
   }
 
   @Test
-  void outlivesASessionThatExpiresInMidJob() throws Exception {
+  void minimumHold_outlivesAnExpiredSession() throws Exception {
     Duration minimum = ContractFixture.SHORT_TTL.plus(SHORT).plus(SHORT);
     FaultyNetwork network = fixture.network();
     DistributedLock job = fixture.client(network).lock(name).atLeast(minimum);
@@ -173,7 +173,7 @@ final class MinimumHoldContract {
   }
 
   @Test
-  void canBeReplaced_byAShorterOne() throws Exception {
+  void minimumHold_canBeShortened() throws Exception {
     Lease lease = lock.atLeast(HOUR).acquire(WAIT);
     long start = System.nanoTime();
     assertThat(lease.holdAtLeast(SHORT)).isTrue();
@@ -184,7 +184,7 @@ final class MinimumHoldContract {
   }
 
   @Test
-  void cancelledAfterItWasStored_leavesNoHold() throws Exception {
+  void acquireCancelledAfterTheMinimumIsStored_removesTheMinimumHold() throws Exception {
     CompletableFuture<Runnable> delivery = new CompletableFuture<>();
     LockClient paused = fixture.client(options -> options.callbackExecutor(delivery::complete));
     CompletableFuture<Lease> job = paused.lock(name).atLeast(HOUR).acquireAsync(WAIT);
@@ -215,23 +215,23 @@ final class MinimumHoldContract {
     both.close();
     for (Lease member : both.members()) {
       assertThat(client.lock(member.name()).tryLock()).isFalse();
-      endHold(member.name(), member.fencingToken());
+      revokeMinimumHold(member.name(), member.fencingToken());
     }
   }
 
   @Test
-  void cannotBeImitatedByANoteOrAName() throws Exception {
+  void minimumHold_cannotBeForgedThroughANoteOrClientName() throws Exception {
     String forged = "[holder gone, minimum hold until 2030-01-01T00:00:00Z]";
-    DistributedLock own = fixture.client(options -> options.clientName(forged)).lock(name);
+    DistributedLock forgingLock = fixture.client(options -> options.clientName(forged)).lock(name);
 
-    try (Lease lease = own.note(forged).acquire(WAIT)) {
-      Holder shown = own.inspect().holders().get(0);
+    try (Lease lease = forgingLock.note(forged).acquire(WAIT)) {
+      Holder shown = forgingLock.inspect().holders().get(0);
       assertThat(shown.minimumHoldUntil()).isEmpty();
       assertThat(shown.minimumHoldOnly()).isFalse();
       assertThat(shown.party().toString()).doesNotContain(forged);
 
       assertThat(lease.holdAtLeast(HOUR)).isTrue();
-      shown = own.inspect().holders().get(0);
+      shown = forgingLock.inspect().holders().get(0);
       assertThat(shown.minimumHoldUntil()).isPresent();
       assertThat(shown.minimumHoldOnly()).isFalse();
       assertThat(lease.holdAtLeast(Duration.ZERO)).isTrue();
@@ -240,7 +240,7 @@ final class MinimumHoldContract {
 
   @Test
   @Needs({Capability.OPERATOR, Capability.SESSIONS})
-  void isShown_andRevokeEndsItAfterTheClientClosed() throws Exception {
+  void minimumHold_isListed_andRevocableAfterTheClientCloses() throws Exception {
     Lease lease = lock.note("report").atLeast(Duration.ofDays(400)).acquire(WAIT);
     assertThat(holder().minimumHoldUntil()).isPresent();
     assertThat(holder().minimumHoldOnly()).isFalse();
@@ -257,25 +257,25 @@ final class MinimumHoldContract {
       assertThat(shown.party().client()).isEqualTo("client-2");
       assertThat(shown.party().note()).startsWith("report [");
     }
-    endHold(name, lease.fencingToken());
+    revokeMinimumHold(name, lease.fencingToken());
     next.get().close();
   }
 
   @Test
   @Needs({Capability.OPERATOR, Capability.END_SESSION})
-  void revoke_endsItWhenTheSessionIsGone() throws Exception {
+  void revoke_afterTheSessionEnded_removesTheMinimumHold() throws Exception {
     FaultyNetwork network = fixture.network();
     Lease lease = fixture.client(network).lock(name).atLeast(HOUR).acquire(WAIT);
     fixture.endSessions(network);
     await("the loss").until(() -> !lease.isHeld());
     assertThat(holder().minimumHoldOnly()).isTrue();
-    endHold(name, lease.fencingToken());
+    revokeMinimumHold(name, lease.fencingToken());
     other.acquire(Duration.ZERO).close();
   }
 
   @Test
   @Needs(Capability.OPERATOR)
-  void revoke_waitsForAHolderThatStillWorks() throws Exception {
+  void revoke_waitsForTheHoldersLossCallback() throws Exception {
     Lease lease = lock.atLeast(HOUR).acquire(WAIT);
     CompletableFuture<Boolean> stopped = new CompletableFuture<>();
     lease.onLost(stopped::join);
@@ -292,7 +292,7 @@ final class MinimumHoldContract {
 
   @Test
   @Needs(Capability.OPERATOR)
-  void revokeByForce_endsItWithoutTheHolder() throws Exception {
+  void forcedRevoke_removesTheMinimumHoldOfAnUnreachableHolder() throws Exception {
     FaultyNetwork network = fixture.network();
     Lease lease = fixture.client(network).lock(name).atLeast(HOUR).acquire(WAIT);
     network.store().disconnect();
@@ -325,7 +325,7 @@ final class MinimumHoldContract {
   private void assertOnlyWritersAreExcluded() throws InterruptedException {
     operator.readWriteLock(name).readLock().acquire(Duration.ZERO).close();
     assertThat(other.tryLock()).isFalse();
-    endHold(name, holder().fencingToken());
+    revokeMinimumHold(name, holder().fencingToken());
     other.acquire(Duration.ZERO).close();
   }
 }

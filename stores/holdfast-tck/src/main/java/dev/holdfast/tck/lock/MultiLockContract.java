@@ -100,7 +100,7 @@ final class MultiLockContract {
 
   @Test
   @Needs(Capability.QUEUE)
-  void waiter_queuesForTheFirstBusyMember_andHoldsTheEarlierOnes() throws Exception {
+  void waiter_queuesForTheFirstBusyMember_whileHoldingEarlierMembers() throws Exception {
     member(other, "b").lock();
     TestThread waiter = fixture.thread();
     CompletableFuture<Boolean> acquired = waiter.submit(() -> abc.tryLock(LONG));
@@ -135,7 +135,7 @@ final class MultiLockContract {
   }
 
   @Test
-  void interrupt_doesNotEndLock_andStaysPending() throws Exception {
+  void interruptDuringLock_doesNotAbortTheWait_andPreservesInterruptStatus() throws Exception {
     member(other, "b").lock();
     TestThread waiter = fixture.thread();
     CompletableFuture<Boolean> acquired =
@@ -259,16 +259,16 @@ final class MultiLockContract {
             member(faultyClient, suffixes[2]));
     locks.lock();
     locks.unlock();
-    assertThat(network.faults().count(CallType.TOGETHER)).isEqualTo(1);
+    assertThat(network.faults().count(CallType.REQUEST_TOGETHER)).isEqualTo(1);
     assertThat(network.faults().count(CallType.REQUEST)).isZero();
     assertThat(network.faults().count(CallType.RELEASE)).isEqualTo(3);
-    network.faults().injectNext(CallType.TOGETHER, DeliveryFault.RESPONSE_LOST);
+    network.faults().injectNext(CallType.REQUEST_TOGETHER, DeliveryFault.RESPONSE_LOST);
     assertThatThrownBy(locks::tryLock).isInstanceOf(StoreUnavailableException.class);
     assertFree(suffixes);
-    network.faults().injectNext(CallType.TOGETHER, DeliveryFault.RESPONSE_LOST);
+    network.faults().injectNext(CallType.REQUEST_TOGETHER, DeliveryFault.RESPONSE_LOST);
     assertThat(locks.tryLock(LONG)).isTrue();
     locks.unlock();
-    network.faults().injectNext(CallType.TOGETHER, DeliveryFault.REQUEST_LOST);
+    network.faults().injectNext(CallType.REQUEST_TOGETHER, DeliveryFault.REQUEST_LOST);
     assertThat(locks.tryLock(LONG)).isTrue();
     locks.unlock();
     assertThat(network.store().violations()).isEmpty();

@@ -84,17 +84,17 @@ final class MutexContract {
   @Test
   void heldLock_isRefusedToOtherClients() throws Exception {
     DistributedLock held = fixture.client().lock(fixture.name());
-    DistributedLock wanted = fixture.client().lock(fixture.name());
+    DistributedLock contender = fixture.client().lock(fixture.name());
     held.lock();
-    assertThat(wanted.tryLock()).isFalse();
-    assertThat(wanted.tryLock(Duration.ZERO)).isFalse();
-    assertThat(wanted.tryLock(0, TimeUnit.SECONDS)).isFalse();
-    assertThat(wanted.tryLock(-1, TimeUnit.SECONDS)).isFalse();
-    assertThat(wanted.tryLock(Duration.ofMillis(100))).isFalse();
-    assertThat(wanted.tryAcquire(Duration.ofMillis(100))).isEmpty();
+    assertThat(contender.tryLock()).isFalse();
+    assertThat(contender.tryLock(Duration.ZERO)).isFalse();
+    assertThat(contender.tryLock(0, TimeUnit.SECONDS)).isFalse();
+    assertThat(contender.tryLock(-1, TimeUnit.SECONDS)).isFalse();
+    assertThat(contender.tryLock(Duration.ofMillis(100))).isFalse();
+    assertThat(contender.tryAcquire(Duration.ofMillis(100))).isEmpty();
     held.unlock();
-    assertThat(wanted.tryLock()).isTrue();
-    wanted.unlock();
+    assertThat(contender.tryLock()).isTrue();
+    contender.unlock();
   }
 
   @Test
@@ -113,14 +113,14 @@ final class MutexContract {
   @Test
   void waiter_getsTheLockWhenAnotherClientReleases() throws Exception {
     DistributedLock held = fixture.client().lock(fixture.name());
-    DistributedLock wanted = fixture.client().lock(fixture.name());
+    DistributedLock contender = fixture.client().lock(fixture.name());
     held.lock();
     TestThread waiter = fixture.thread();
-    CompletableFuture<Boolean> acquired = waiter.submit(() -> wanted.tryLock(LONG));
+    CompletableFuture<Boolean> acquired = waiter.submit(() -> contender.tryLock(LONG));
     waiter.awaitBlocked();
     held.unlock();
     assertThat(acquired.get(5, TimeUnit.SECONDS)).isTrue();
-    waiter.run(wanted::unlock);
+    waiter.run(contender::unlock);
   }
 
   @Test
@@ -138,9 +138,9 @@ final class MutexContract {
   @Test
   void timedOutWaiter_leavesTheQueue_andIsNotGranted() throws Exception {
     DistributedLock held = fixture.client().lock(fixture.name());
-    DistributedLock wanted = fixture.client().lock(fixture.name());
+    DistributedLock contender = fixture.client().lock(fixture.name());
     held.lock();
-    assertThat(wanted.tryLock(Duration.ofMillis(50))).isFalse();
+    assertThat(contender.tryLock(Duration.ofMillis(50))).isFalse();
     fixture.awaitQueue(0);
     held.unlock();
     assertThat(held.tryLock()).isTrue();
@@ -151,16 +151,16 @@ final class MutexContract {
   @Needs(Capability.QUEUE)
   void tryLock_doesNotOvertakeWaiters() throws Exception {
     DistributedLock held = fixture.client().lock(fixture.name());
-    DistributedLock wanted = fixture.client().lock(fixture.name());
+    DistributedLock contender = fixture.client().lock(fixture.name());
     DistributedLock noWait = fixture.client().lock(fixture.name());
     held.lock();
     TestThread waiter = fixture.thread();
-    CompletableFuture<Boolean> acquired = waiter.start(wanted::lock);
+    CompletableFuture<Boolean> acquired = waiter.start(contender::lock);
     fixture.awaitQueue(1);
     held.unlock();
     assertThat(noWait.tryLock()).isFalse();
     acquired.get(5, TimeUnit.SECONDS);
-    waiter.run(wanted::unlock);
+    waiter.run(contender::unlock);
   }
 
   @Test

@@ -10,29 +10,29 @@ import java.util.concurrent.CopyOnWriteArrayList;
 /** Records the events of a leader observation. */
 final class RecordingLeaderListener implements LeaderListener {
 
-  private final List<String> seen = new CopyOnWriteArrayList<>();
+  private final List<String> events = new CopyOnWriteArrayList<>();
 
   @Override
   public void onLeader(Leader leader) {
-    seen.add(leader.candidate());
+    events.add(leader.candidate());
   }
 
   @Override
   public void onVacancy() {
-    seen.add("nobody");
+    events.add("vacant");
   }
 
   @Override
   public void onUnknown(HoldfastException failure) {
-    seen.add("unknown");
+    events.add("unknown");
   }
 
   int size() {
-    return seen.size();
+    return events.size();
   }
 
   void awaitLast(String expected) {
     Waits.await(expected + " to be seen")
-        .until(() -> !seen.isEmpty() && seen.get(seen.size() - 1).equals(expected));
+        .until(() -> !events.isEmpty() && events.get(events.size() - 1).equals(expected));
   }
 }

@@ -37,7 +37,7 @@ final class RelockContract {
     this.lock = client.lock(fixture.name());
   }
 
-  private void loseUnnoticed() {
+  private void loseLeasesInStore() {
     network.store().loseData(1);
     await("the loss").until(() -> client.status().held().isEmpty());
   }
@@ -56,7 +56,7 @@ final class RelockContract {
   void observedLoss_allowsLocking_andUnlockOfTheLostHoldStillThrows() throws Exception {
     lock.lock();
     lock.lock();
-    loseUnnoticed();
+    loseLeasesInStore();
     assertThat(lock.isHeldByCurrentThread()).isFalse();
 
     assertUsable(lock);
@@ -70,7 +70,7 @@ final class RelockContract {
     DistributedLock both = client.multiLock(lock, client.lock(fixture.name() + "-b"));
     for (DistributedLock each : List.of(lock, both)) {
       each.lock();
-      loseUnnoticed();
+      loseLeasesInStore();
       assertThatThrownBy(each::lock).isInstanceOf(LockLostException.class);
       assertUsable(each);
       assertThatThrownBy(each::unlock).isInstanceOf(LockLostException.class);
@@ -90,14 +90,14 @@ final class RelockContract {
   @Test
   @Needs(Capability.UNITS)
   void lossObservedInOneMode_allowsBothModes() throws Exception {
-    DistributedLock reading = client.readWriteLock(fixture.name()).readLock();
+    DistributedLock readLock = client.readWriteLock(fixture.name()).readLock();
     lock.lock();
-    reading.lock();
-    loseUnnoticed();
-    assertThat(reading.isHeldByCurrentThread()).isFalse();
+    readLock.lock();
+    loseLeasesInStore();
+    assertThat(readLock.isHeldByCurrentThread()).isFalse();
 
     assertUsable(lock);
-    assertUsable(reading);
+    assertUsable(readLock);
   }
 
   @Test
@@ -108,7 +108,7 @@ final class RelockContract {
     DistributedLock all = client.multiLock(lock, survivor, outer);
     outer.lock();
     all.lock();
-    loseUnnoticed();
+    loseLeasesInStore();
 
     assertThat(all.isHeldByCurrentThread()).isFalse();
     assertThat(survivor.getHoldCount()).isZero();

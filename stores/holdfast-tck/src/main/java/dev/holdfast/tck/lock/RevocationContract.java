@@ -113,7 +113,8 @@ final class RevocationContract {
 
   @Test
   @Needs(Capability.PLACES)
-  void afterLocalHandoff_leaseModeMisses_andHolderModeRevokesTheSuccessor() throws Exception {
+  void afterLocalHandoff_leaseModeRevokesNothing_andHolderModeRevokesTheSuccessor()
+      throws Exception {
     DistributedLock lock = lockWithLongHandoffWindow();
     Lease first = lock.acquire(LONG);
     CompletableFuture<Lease> waiting = fixture.track(lock.acquireAsync(LONG));

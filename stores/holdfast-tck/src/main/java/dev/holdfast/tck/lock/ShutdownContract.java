@@ -44,16 +44,17 @@ final class ShutdownContract {
 
   private CompletableFuture<Boolean> beginShutdown(LockClient stopping) {
     TestThread stopper = fixture.thread();
-    CompletableFuture<Boolean> done = stopper.start(() -> stopping.shutdown(GRACE));
+    CompletableFuture<Boolean> shutdown = stopper.start(() -> stopping.shutdown(GRACE));
     await("the shutdown to wait")
         .until(
-            () -> done.isDone() || stopper.javaThread().getState() == Thread.State.TIMED_WAITING);
-    return done;
+            () ->
+                shutdown.isDone() || stopper.javaThread().getState() == Thread.State.TIMED_WAITING);
+    return shutdown;
   }
 
-  private void assertKeptUntil(AutoCloseable finish, String lockName) throws Exception {
+  private void assertHeldUntilClosed(AutoCloseable releaser, String lockName) throws Exception {
     assertThat(other.lock(lockName).tryLock()).as(lockName).isFalse();
-    finish.close();
+    releaser.close();
     other.lock(lockName).acquire(LONG).close();
   }
 
@@ -64,38 +65,38 @@ final class ShutdownContract {
     assertThat(timed.closeAfter(GRACE)).isTrue();
     Lease both = client.multiLock(client.lock(name + "-a"), client.lock(name + "-b")).acquire(LONG);
     Lease term = client.election(name + "-leader").campaign();
-    CompletableFuture<Boolean> done = beginShutdown(client);
+    CompletableFuture<Boolean> shutdown = beginShutdown(client);
 
-    assertKeptUntil(client.lock(name)::unlock, name);
-    assertKeptUntil(term, name + "-leader");
-    assertKeptUntil(both, name + "-b");
-    assertKeptUntil(timed, name + "-timed");
-    assertThat(done).succeedsWithin(LONG);
+    assertHeldUntilClosed(client.lock(name)::unlock, name);
+    assertHeldUntilClosed(term, name + "-leader");
+    assertHeldUntilClosed(both, name + "-b");
+    assertHeldUntilClosed(timed, name + "-timed");
+    assertThat(shutdown).succeedsWithin(LONG);
   }
 
   @Test
   @Needs(Capability.UNITS)
   void readersAndPermits_areKeptUntilTheyFinish() throws Exception {
-    DistributedLock reading = client.readWriteLock(name).readLock();
-    reading.lock();
+    DistributedLock readLock = client.readWriteLock(name).readLock();
+    readLock.lock();
     assertThat(other.semaphore(name).trySetPermits(1)).isTrue();
     Permits permit = client.semaphore(name).acquire(1, LONG);
-    CompletableFuture<Boolean> done = beginShutdown(client);
+    CompletableFuture<Boolean> shutdown = beginShutdown(client);
 
-    assertKeptUntil(reading::unlock, name);
+    assertHeldUntilClosed(readLock::unlock, name);
     assertThat(other.semaphore(name).tryAcquire()).isEmpty();
     permit.close();
-    assertThat(done).succeedsWithin(LONG);
+    assertThat(shutdown).succeedsWithin(LONG);
     other.semaphore(name).acquire(1, LONG).close();
   }
 
   @Test
-  void holder_getsNestedLocks_andOtherThreadsAreRejected() throws Exception {
+  void holder_canAcquireNestedLocks_butOtherThreadsAreRejected() throws Exception {
     client.lock(name).lock();
     TestThread newcomer = fixture.thread();
     CompletableFuture<Boolean> waiting = newcomer.start(client.lock(name)::lock);
     newcomer.awaitBlocked();
-    CompletableFuture<Boolean> done = beginShutdown(client);
+    CompletableFuture<Boolean> shutdown = beginShutdown(client);
 
     assertThat(waiting)
         .failsWithin(LONG)
@@ -105,17 +106,17 @@ final class ShutdownContract {
     assertThatThrownBy(() -> newcomer.run(nested::lock)).isInstanceOf(ClientClosedException.class);
     nested.acquire(LONG).close();
     client.lock(name).unlock();
-    assertThat(done).succeedsWithin(LONG);
+    assertThat(shutdown).succeedsWithin(LONG);
   }
 
   @Test
-  void handlePassedToAnotherThread_getsNestedLocksThere() throws Exception {
+  void threadThatReceivesAHandle_canAcquireNestedLocks() throws Exception {
     Lease outer = client.lock(name).acquire(LONG);
-    CompletableFuture<Boolean> done = beginShutdown(client);
+    CompletableFuture<Boolean> shutdown = beginShutdown(client);
 
     fixture.thread().run(() -> client.lock(name + "-nested").acquire(LONG).close());
     outer.close();
-    assertThat(done).succeedsWithin(LONG);
+    assertThat(shutdown).succeedsWithin(LONG);
   }
 
   @Test
@@ -123,7 +124,7 @@ final class ShutdownContract {
     Lease term = client.lock(name).acquire(LONG);
     try (Lease busy = other.lock(name + "-busy").acquire(LONG)) {
       CompletableFuture<Boolean> waiting = fixture.thread().start(client.lock(busy.name())::lock);
-      CompletableFuture<Boolean> done =
+      CompletableFuture<Boolean> shutdown =
           fixture.thread().start(() -> client.shutdown(Duration.ofSeconds(8)));
 
       assertThat(waiting)
@@ -132,7 +133,7 @@ final class ShutdownContract {
           .withCauseInstanceOf(ClientClosedException.class);
       assertThat(term.isHeld()).isTrue();
       term.close();
-      assertThat(done).succeedsWithin(LONG);
+      assertThat(shutdown).succeedsWithin(LONG);
     }
   }
 
@@ -177,8 +178,8 @@ final class ShutdownContract {
   @Test
   void close_endsAShutdown_andReleasesImmediately() throws Exception {
     client.lock(name).lock();
-    CompletableFuture<Boolean> done = beginShutdown(client);
-    assertKeptUntil(client, name);
-    assertThat(done).succeedsWithin(LONG);
+    CompletableFuture<Boolean> shutdown = beginShutdown(client);
+    assertHeldUntilClosed(client, name);
+    assertThat(shutdown).succeedsWithin(LONG);
   }
 }

@@ -31,7 +31,7 @@ final class UnlockContract {
   /**
    * A lease time. Acquiring with it needs a wait, since it can expire before the response arrives.
    */
-  private static final Duration SHORT = Duration.ofMillis(200);
+  private static final Duration SHORT_LEASE_TIME = Duration.ofMillis(200);
 
   private final ContractFixture fixture;
   private final FaultyNetwork network;
@@ -60,7 +60,7 @@ final class UnlockContract {
 
   @Test
   void expired_withoutANewHolder_throwsLockLostException() throws Exception {
-    assertThat(lock.tryLock(LONG, SHORT)).isTrue();
+    assertThat(lock.tryLock(LONG, SHORT_LEASE_TIME)).isTrue();
     await("the end of the lease").until(() -> !lock.isHeldByCurrentThread());
     assertThatThrownBy(lock::unlock)
         .hasMessageContaining("Unlock")
@@ -75,7 +75,7 @@ final class UnlockContract {
     // The TTL exceeds the lease time, so that no renewal extends the remaining time.
     DistributedLock next =
         fixture.client(options -> options.sessionTtl(LONG.plusSeconds(10))).lock(fixture.name());
-    assertThat(lock.tryLock(LONG, SHORT)).isTrue();
+    assertThat(lock.tryLock(LONG, SHORT_LEASE_TIME)).isTrue();
     assertThat(next.tryLock(LONG, LONG)).isTrue();
     Duration before = other.remaining();
 
@@ -109,7 +109,7 @@ final class UnlockContract {
   }
 
   @Test
-  void secondUnlockAfterUnknown_joinsTheAttempt_andReportsItsOutcome() throws Exception {
+  void unlockAfterReleaseUnknown_awaitsThePendingRelease() throws Exception {
     lock.lock();
     network.store().disconnect();
     assertThatThrownBy(lock::unlock).isInstanceOf(ReleaseUnknownException.class);

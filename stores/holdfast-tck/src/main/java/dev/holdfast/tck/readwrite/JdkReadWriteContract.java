@@ -33,12 +33,12 @@ final class JdkReadWriteContract {
 
   private final ContractFixture fixture;
   private final ReadWriteLock lock;
-  private final List<Lock> both;
+  private final List<Lock> bothLocks;
 
   JdkReadWriteContract(ContractFixture fixture) {
     this.fixture = fixture;
     this.lock = fixture.client().readWriteLock(fixture.name());
-    this.both = List.of(lock.readLock(), lock.writeLock());
+    this.bothLocks = List.of(lock.readLock(), lock.writeLock());
   }
 
   /** Acquires the write lock in another client, which blocks both modes. */
@@ -48,88 +48,88 @@ final class JdkReadWriteContract {
 
   @Test
   void freeLock_isAcquiredByEveryMethod_andIsReentrant() throws Exception {
-    for (Lock each : both) {
-      each.lock();
-      each.lockInterruptibly();
-      assertThat(each.tryLock()).isTrue();
-      assertThat(each.tryLock(1, TimeUnit.SECONDS)).isTrue();
-      assertThat(each.tryLock(0, TimeUnit.SECONDS)).isTrue();
-      assertThat(each.tryLock(-1, TimeUnit.SECONDS)).isTrue();
+    for (Lock modeLock : bothLocks) {
+      modeLock.lock();
+      modeLock.lockInterruptibly();
+      assertThat(modeLock.tryLock()).isTrue();
+      assertThat(modeLock.tryLock(1, TimeUnit.SECONDS)).isTrue();
+      assertThat(modeLock.tryLock(0, TimeUnit.SECONDS)).isTrue();
+      assertThat(modeLock.tryLock(-1, TimeUnit.SECONDS)).isTrue();
       for (int i = 0; i < 6; i++) {
-        each.unlock();
+        modeLock.unlock();
       }
-      assertThatThrownBy(each::unlock).isInstanceOf(IllegalMonitorStateException.class);
+      assertThatThrownBy(modeLock::unlock).isInstanceOf(IllegalMonitorStateException.class);
     }
   }
 
   @Test
   void unlock_byAThreadThatDoesNotOwnIt_throwsIllegalMonitorStateException() throws Exception {
     TestThread otherThread = fixture.thread();
-    for (Lock each : both) {
-      assertThatThrownBy(each::unlock).isInstanceOf(IllegalMonitorStateException.class);
-      each.lock();
-      assertThatThrownBy(() -> otherThread.run(each::unlock))
+    for (Lock modeLock : bothLocks) {
+      assertThatThrownBy(modeLock::unlock).isInstanceOf(IllegalMonitorStateException.class);
+      modeLock.lock();
+      assertThatThrownBy(() -> otherThread.run(modeLock::unlock))
           .isInstanceOf(IllegalMonitorStateException.class);
-      each.unlock();
+      modeLock.unlock();
     }
   }
 
   @Test
   void newCondition_isRefused() {
-    for (Lock each : both) {
-      assertThatThrownBy(each::newCondition).isInstanceOf(UnsupportedOperationException.class);
+    for (Lock modeLock : bothLocks) {
+      assertThatThrownBy(modeLock::newCondition).isInstanceOf(UnsupportedOperationException.class);
     }
   }
 
   @Test
   void heldLock_tryLockReturnsFalse_withAndWithoutAWait() throws Exception {
-    try (Lease writing = acquireRemoteWriter()) {
-      for (Lock each : both) {
-        assertThat(each.tryLock()).isFalse();
-        assertThat(each.tryLock(0, TimeUnit.SECONDS)).isFalse();
-        assertThat(each.tryLock(-5, TimeUnit.SECONDS)).isFalse();
+    try (Lease writeLease = acquireRemoteWriter()) {
+      for (Lock modeLock : bothLocks) {
+        assertThat(modeLock.tryLock()).isFalse();
+        assertThat(modeLock.tryLock(0, TimeUnit.SECONDS)).isFalse();
+        assertThat(modeLock.tryLock(-5, TimeUnit.SECONDS)).isFalse();
         long before = System.nanoTime();
-        assertThat(each.tryLock(60, TimeUnit.MILLISECONDS)).isFalse();
+        assertThat(modeLock.tryLock(60, TimeUnit.MILLISECONDS)).isFalse();
         assertThat(Duration.ofNanos(System.nanoTime() - before))
             .isGreaterThanOrEqualTo(Duration.ofMillis(60));
       }
-      assertThat(writing.isHeld()).isTrue();
+      assertThat(writeLease.isHeld()).isTrue();
     }
   }
 
   @Test
   void interruptBefore_failsInterruptibleMethods_evenOnAFreeLock() throws Exception {
-    for (Lock each : both) {
+    for (Lock modeLock : bothLocks) {
       List<ThrowingRunnable> calls =
-          List.of(each::lockInterruptibly, () -> each.tryLock(1, TimeUnit.SECONDS));
+          List.of(modeLock::lockInterruptibly, () -> modeLock.tryLock(1, TimeUnit.SECONDS));
       for (ThrowingRunnable call : calls) {
         Thread.currentThread().interrupt();
         assertThatThrownBy(call::run).isInstanceOf(InterruptedException.class);
         assertThat(Thread.currentThread().isInterrupted()).isFalse();
       }
-      assertThatThrownBy(each::unlock).isInstanceOf(IllegalMonitorStateException.class);
+      assertThatThrownBy(modeLock::unlock).isInstanceOf(IllegalMonitorStateException.class);
     }
   }
 
   @Test
   void interruptBefore_staysPending_withTryLockAndLock() {
-    for (Lock each : both) {
+    for (Lock modeLock : bothLocks) {
       Thread.currentThread().interrupt();
-      assertThat(each.tryLock()).isTrue();
-      each.lock();
+      assertThat(modeLock.tryLock()).isTrue();
+      modeLock.lock();
       assertThat(Thread.interrupted()).isTrue();
-      each.unlock();
-      each.unlock();
+      modeLock.unlock();
+      modeLock.unlock();
     }
   }
 
   @Test
   void interruptDuringAWait_endsIt_andLeavesNothing() throws Exception {
     TestThread waiter = fixture.thread();
-    try (Lease writing = acquireRemoteWriter()) {
-      for (Lock each : both) {
+    try (Lease writeLease = acquireRemoteWriter()) {
+      for (Lock modeLock : bothLocks) {
         List<ThrowingRunnable> calls =
-            List.of(each::lockInterruptibly, () -> each.tryLock(1, TimeUnit.MINUTES));
+            List.of(modeLock::lockInterruptibly, () -> modeLock.tryLock(1, TimeUnit.MINUTES));
         for (ThrowingRunnable call : calls) {
           CompletableFuture<Boolean> waiting = waiter.start(call);
           fixture.awaitQueue(1);
@@ -139,26 +139,26 @@ final class JdkReadWriteContract {
           fixture.awaitQueue(0);
         }
       }
-      assertThat(writing.isHeld()).isTrue();
+      assertThat(writeLease.isHeld()).isTrue();
     }
   }
 
   @Test
   void interruptDuringLock_staysPending_andTheLockIsStillAcquired() throws Exception {
     TestThread waiter = fixture.thread();
-    for (Lock each : both) {
-      Lease writing = acquireRemoteWriter();
+    for (Lock modeLock : bothLocks) {
+      Lease writeLease = acquireRemoteWriter();
       CompletableFuture<Boolean> pending =
           waiter.submit(
               () -> {
-                each.lock();
-                each.unlock();
+                modeLock.lock();
+                modeLock.unlock();
                 return Thread.interrupted();
               });
       fixture.awaitQueue(1);
       waiter.interrupt();
       assertThat(pending.isDone()).isFalse();
-      writing.close();
+      writeLease.close();
       assertThat(pending.get(10, TimeUnit.SECONDS)).isTrue();
     }
   }
@@ -166,13 +166,14 @@ final class JdkReadWriteContract {
   @Test
   void waiter_acquiresWhenTheLockIsReleased() throws Exception {
     TestThread waiter = fixture.thread();
-    for (Lock each : both) {
-      Lease writing = acquireRemoteWriter();
-      CompletableFuture<Boolean> waiting = waiter.submit(() -> each.tryLock(1, TimeUnit.MINUTES));
+    for (Lock modeLock : bothLocks) {
+      Lease writeLease = acquireRemoteWriter();
+      CompletableFuture<Boolean> waiting =
+          waiter.submit(() -> modeLock.tryLock(1, TimeUnit.MINUTES));
       fixture.awaitQueue(1);
-      writing.close();
+      writeLease.close();
       assertThat(waiting.get(10, TimeUnit.SECONDS)).isTrue();
-      waiter.run(each::unlock);
+      waiter.run(modeLock::unlock);
     }
   }
 

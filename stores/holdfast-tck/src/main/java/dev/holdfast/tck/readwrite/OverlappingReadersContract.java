@@ -26,54 +26,54 @@ final class OverlappingReadersContract {
   private static final Duration LONG = Duration.ofSeconds(20);
 
   private final ContractFixture fixture;
-  private final DistributedLock read;
-  private final DistributedLock write;
+  private final DistributedLock readLock;
+  private final DistributedLock writeLock;
 
   OverlappingReadersContract(ContractFixture fixture) {
     this.fixture = fixture;
-    this.read =
+    this.readLock =
         fixture
             .client(options -> options.sessionTtl(Duration.ofMinutes(1)))
             .readWriteLock(fixture.name())
             .readLock();
-    this.write = fixture.client().lock(fixture.name());
+    this.writeLock = fixture.client().lock(fixture.name());
   }
 
   @Test
   void writer_entersAfterTheLastReader_withAHigherToken() throws Exception {
-    Lease first = read.acquire(LONG);
-    Lease second = read.acquire(LONG);
+    Lease first = readLock.acquire(LONG);
+    Lease second = readLock.acquire(LONG);
 
     first.close();
     assertThat(first.isHeld()).isFalse();
     assertThat(second.isHeld()).isTrue();
-    assertThat(write.tryLock()).isFalse();
+    assertThat(writeLock.tryLock()).isFalse();
     second.close();
 
-    try (Lease writer = write.acquire(Duration.ZERO)) {
+    try (Lease writer = writeLock.acquire(Duration.ZERO)) {
       assertThat(writer.fencingToken()).isGreaterThan(second.fencingToken());
     }
   }
 
   @Test
   void minimumHold_isNotShortenedByAnotherReader() throws Exception {
-    try (Lease first = read.acquire(LONG);
-        Lease second = read.acquire(LONG)) {
+    try (Lease first = readLock.acquire(LONG);
+        Lease second = readLock.acquire(LONG)) {
       assertThat(first.holdAtLeast(LONG)).isTrue();
       assertThat(second.holdAtLeast(Duration.ZERO)).isTrue();
-      assertThat(read.inspect().holders())
+      assertThat(readLock.inspect().holders())
           .anyMatch(holder -> holder.minimumHoldUntil().isPresent());
       assertThat(first.holdAtLeast(Duration.ZERO)).isTrue();
     }
 
-    write.acquire(Duration.ZERO).close();
+    writeLock.acquire(Duration.ZERO).close();
   }
 
   @Test
   @Needs(Capability.OPERATOR)
   void revokedGrant_isKeptUntilEveryReaderHasStopped() throws Exception {
-    Lease first = read.acquire(LONG);
-    Lease second = read.acquire(LONG);
+    Lease first = readLock.acquire(LONG);
+    Lease second = readLock.acquire(LONG);
     CompletableFuture<Boolean> notified = new CompletableFuture<>();
     CompletableFuture<Boolean> stopped = new CompletableFuture<>();
     second.onLost(
@@ -91,11 +91,11 @@ final class OverlappingReadersContract {
       } else {
         first.close();
       }
-      assertThat(write.tryLock()).isFalse();
+      assertThat(writeLock.tryLock()).isFalse();
     } finally {
       stopped.complete(true);
     }
 
-    write.acquire(LONG).close();
+    writeLock.acquire(LONG).close();
   }
 }

@@ -41,7 +41,7 @@ final class ReadWriteContract {
   }
 
   @Test
-  void readersOfAllClientsAndThreads_holdItTogether() throws Exception {
+  void readersOfAllClientsAndThreads_shareTheLock() throws Exception {
     TestThread otherThread = fixture.thread();
     lock.readLock().lock();
     assertThat(otherThread.call(() -> lock.readLock().tryLock())).isTrue();
@@ -93,30 +93,30 @@ final class ReadWriteContract {
 
   @Test
   void release_grantsTheQueuedWriter_thenTheReadersBehindIt() throws Exception {
-    Lease reading = lock.readLock().fair().acquire(LONG);
-    Lease alsoReading = other.readLock().acquire(LONG);
-    CompletableFuture<Lease> writing = fixture.track(other.writeLock().acquireAsync(LONG));
+    Lease readLease = lock.readLock().fair().acquire(LONG);
+    Lease secondReadLease = other.readLock().acquire(LONG);
+    CompletableFuture<Lease> writer = fixture.track(other.writeLock().acquireAsync(LONG));
     fixture.awaitQueue(1);
-    CompletableFuture<Lease> readingNext = fixture.track(lock.readLock().acquireAsync(LONG));
+    CompletableFuture<Lease> queuedReader = fixture.track(lock.readLock().acquireAsync(LONG));
     fixture.awaitQueue(2);
-    reading.close();
-    assertThat(writing.isDone()).isFalse();
-    alsoReading.close();
-    Lease written = writing.get(10, TimeUnit.SECONDS);
-    assertThat(readingNext.isDone()).isFalse();
-    written.close();
-    readingNext.get(10, TimeUnit.SECONDS).close();
+    readLease.close();
+    assertThat(writer.isDone()).isFalse();
+    secondReadLease.close();
+    Lease writeLease = writer.get(10, TimeUnit.SECONDS);
+    assertThat(queuedReader.isDone()).isFalse();
+    writeLease.close();
+    queuedReader.get(10, TimeUnit.SECONDS).close();
   }
 
   @Test
   void readHandle_onTimeout_reportsNotAcquired() throws Exception {
-    try (Lease writing = other.writeLock().acquire(LONG)) {
+    try (Lease writer = other.writeLock().acquire(LONG)) {
       assertThat(lock.readLock().tryAcquire(Duration.ZERO)).isEmpty();
       assertThatThrownBy(() -> lock.readLock().acquire(Duration.ofMillis(50)))
           .isInstanceOf(LockNotAcquiredException.class)
           .hasMessageContaining(fixture.name())
           .hasMessageContaining("client-2");
-      assertThat(writing.isHeld()).isTrue();
+      assertThat(writer.isHeld()).isTrue();
     }
     assertThat(lock.readLock().<Integer, RuntimeException>call(LONG, lease -> 42)).isEqualTo(42);
   }
@@ -124,7 +124,7 @@ final class ReadWriteContract {
   @Test
   void cancelledReader_leavesNothing() throws Exception {
     TestThread interrupted = fixture.thread();
-    try (Lease writing = other.writeLock().acquire(LONG)) {
+    try (Lease writer = other.writeLock().acquire(LONG)) {
       CompletableFuture<Boolean> stopped = interrupted.start(lock.readLock()::lockInterruptibly);
       CompletableFuture<Lease> cancelled = fixture.track(lock.readLock().acquireAsync(LONG));
       fixture.awaitQueue(2);
@@ -134,13 +134,13 @@ final class ReadWriteContract {
           .hasCauseInstanceOf(InterruptedException.class);
       assertThat(lock.readLock().tryLock(Duration.ofMillis(100))).isFalse();
       fixture.awaitQueue(0);
-      assertThat(writing.isHeld()).isTrue();
+      assertThat(writer.isHeld()).isTrue();
     }
   }
 
   @Test
   void views_distinguishReadersFromWriters() throws Exception {
-    try (Lease reading = lock.readLock().note("reads").acquire(LONG)) {
+    try (Lease readLease = lock.readLock().note("reads").acquire(LONG)) {
       assertThat(other.readLock().isLocked()).isTrue();
       assertThat(other.readLock().remaining()).isPositive();
       assertThat(other.writeLock().isLocked()).isFalse();
@@ -148,15 +148,15 @@ final class ReadWriteContract {
       assertThat(other.readLock().inspect().holders())
           .singleElement()
           .satisfies(holder -> assertThat(holder.party().note()).isEqualTo("reads"));
-      assertThat(reading.isHeld()).isTrue();
+      assertThat(readLease.isHeld()).isTrue();
     }
-    try (Lease writing = lock.writeLock().acquire(LONG)) {
+    try (Lease writer = lock.writeLock().acquire(LONG)) {
       assertThat(other.writeLock().isLocked()).isTrue();
       assertThat(other.readLock().isLocked()).isTrue();
       assertThat(other.writeLock().inspect().holders())
           .singleElement()
           .satisfies(holder -> assertThat(holder.units()).isEqualTo(LockView.ALL_UNITS));
-      assertThat(writing.isHeld()).isTrue();
+      assertThat(writer.isHeld()).isTrue();
     }
   }
 
@@ -182,10 +182,10 @@ final class ReadWriteContract {
     LockClient third = fixture.client(options -> options.sessionTtl(Duration.ofMinutes(1)));
     fixture.thread().run(third.readWriteLock(fixture.name()).readLock()::lock);
     Lease handle = third.readWriteLock(fixture.name()).readLock().acquireAsync(LONG).get();
-    CompletableFuture<Lease> writing = fixture.track(other.writeLock().acquireAsync(LONG));
+    CompletableFuture<Lease> writer = fixture.track(other.writeLock().acquireAsync(LONG));
     fixture.awaitQueue(1);
     third.close();
-    writing.get(10, TimeUnit.SECONDS).close();
+    writer.get(10, TimeUnit.SECONDS).close();
     await("the handle to be released").until(() -> !handle.isHeld());
   }
 }

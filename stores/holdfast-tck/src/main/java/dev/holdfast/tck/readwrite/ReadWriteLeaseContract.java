@@ -43,13 +43,13 @@ final class ReadWriteLeaseContract {
 
   @Test
   void expiredReader_noLongerBlocksAWriter() throws Exception {
-    DistributedLock reading = lock.readLock();
-    assertThat(reading.tryLock(LONG, SHORT)).isTrue();
+    DistributedLock readLock = lock.readLock();
+    assertThat(readLock.tryLock(LONG, SHORT)).isTrue();
     assertThat(other.writeLock().tryLock(LONG)).isTrue();
-    assertThat(reading.isHeldByCurrentThread()).isFalse();
-    assertThat(reading.tryLock()).isFalse();
-    assertThatThrownBy(reading::unlock).isInstanceOf(LockLostException.class);
-    assertThatThrownBy(reading::unlock).isInstanceOf(NotHeldException.class);
+    assertThat(readLock.isHeldByCurrentThread()).isFalse();
+    assertThat(readLock.tryLock()).isFalse();
+    assertThatThrownBy(readLock::unlock).isInstanceOf(LockLostException.class);
+    assertThatThrownBy(readLock::unlock).isInstanceOf(NotHeldException.class);
     other.writeLock().unlock();
   }
 
@@ -109,17 +109,17 @@ final class ReadWriteLeaseContract {
 
   @Test
   void tokens_increaseAcrossConflictingLeases() throws Exception {
-    long written = tokenOf(lock.writeLock());
-    long highestRead;
+    long writeToken = tokenOf(lock.writeLock());
+    long highestReadToken;
     try (Lease first = lock.readLock().acquire(LONG);
         Lease second = other.readLock().acquire(LONG)) {
-      assertThat(first.fencingToken()).isGreaterThan(written);
-      assertThat(second.fencingToken()).isGreaterThan(written);
-      highestRead = Math.max(first.fencingToken(), second.fencingToken());
+      assertThat(first.fencingToken()).isGreaterThan(writeToken);
+      assertThat(second.fencingToken()).isGreaterThan(writeToken);
+      highestReadToken = Math.max(first.fencingToken(), second.fencingToken());
     }
-    long writtenNext = tokenOf(other.writeLock());
-    assertThat(writtenNext).isGreaterThan(highestRead);
-    assertThat(tokenOf(lock.readLock())).isGreaterThan(writtenNext);
+    long nextWriteToken = tokenOf(other.writeLock());
+    assertThat(nextWriteToken).isGreaterThan(highestReadToken);
+    assertThat(tokenOf(lock.readLock())).isGreaterThan(nextWriteToken);
   }
 
   private static long tokenOf(DistributedLock lock) throws InterruptedException {

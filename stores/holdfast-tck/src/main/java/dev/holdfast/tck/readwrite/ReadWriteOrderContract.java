@@ -40,29 +40,29 @@ final class ReadWriteOrderContract {
 
   @Test
   void readerBehindAWaitingWriter_waits_evenIfItsClientIsReading() throws Exception {
-    Lease reading = lock.readLock().acquire(LONG);
-    CompletableFuture<Lease> writing = fixture.track(other.writeLock().acquireAsync(LONG));
+    Lease readLease = lock.readLock().acquire(LONG);
+    CompletableFuture<Lease> queuedWriter = fixture.track(other.writeLock().acquireAsync(LONG));
     fixture.awaitQueue(1);
     assertThat(lock.readLock().tryLock()).isFalse();
     assertThat(other.readLock().tryLock()).isFalse();
-    CompletableFuture<Lease> late = fixture.track(lock.readLock().acquireAsync(LONG));
+    CompletableFuture<Lease> lateReader = fixture.track(lock.readLock().acquireAsync(LONG));
     fixture.awaitQueue(2);
-    assertThat(late.isDone()).isFalse();
-    reading.close();
-    writing.get(10, TimeUnit.SECONDS).close();
-    late.get(10, TimeUnit.SECONDS).close();
+    assertThat(lateReader.isDone()).isFalse();
+    readLease.close();
+    queuedWriter.get(10, TimeUnit.SECONDS).close();
+    lateReader.get(10, TimeUnit.SECONDS).close();
   }
 
   @Test
   void cancelledWriter_unblocksTheReadersBehindIt() throws Exception {
-    Lease reading = lock.readLock().fair().acquire(LONG);
-    CompletableFuture<Lease> writing = fixture.track(other.writeLock().acquireAsync(LONG));
+    Lease readLease = lock.readLock().fair().acquire(LONG);
+    CompletableFuture<Lease> queuedWriter = fixture.track(other.writeLock().acquireAsync(LONG));
     fixture.awaitQueue(1);
-    CompletableFuture<Lease> late = fixture.track(lock.readLock().acquireAsync(LONG));
+    CompletableFuture<Lease> lateReader = fixture.track(lock.readLock().acquireAsync(LONG));
     fixture.awaitQueue(2);
-    writing.cancel(false);
-    late.get(10, TimeUnit.SECONDS).close();
-    reading.close();
+    queuedWriter.cancel(false);
+    lateReader.get(10, TimeUnit.SECONDS).close();
+    readLease.close();
   }
 
   @Test
@@ -117,17 +117,17 @@ final class ReadWriteOrderContract {
 
   @Test
   void queuedReadersOfOneClient_acquireTogether() throws Exception {
-    DistributedLock reading = fixture.client().readWriteLock(fixture.name()).readLock();
-    assertAllHoldConcurrently(IntStream.range(0, 5).mapToObj(thread -> reading).toList());
+    DistributedLock readLease = fixture.client().readWriteLock(fixture.name()).readLock();
+    assertAllHoldConcurrently(IntStream.range(0, 5).mapToObj(thread -> readLease).toList());
   }
 
   /** Queues the readers behind a writer. Each releases only once all have acquired. */
   private void assertAllHoldConcurrently(List<DistributedLock> readers) throws Exception {
     CyclicBarrier all = new CyclicBarrier(readers.size());
-    List<CompletableFuture<Boolean>> reading = new ArrayList<>();
-    try (Lease writing = lock.writeLock().acquire(LONG)) {
+    List<CompletableFuture<Boolean>> readLease = new ArrayList<>();
+    try (Lease queuedWriter = lock.writeLock().acquire(LONG)) {
       for (DistributedLock reader : readers) {
-        reading.add(
+        readLease.add(
             fixture
                 .thread()
                 .start(
@@ -141,9 +141,9 @@ final class ReadWriteOrderContract {
                     }));
       }
       fixture.awaitQueue(readers.size());
-      assertThat(writing.isHeld()).isTrue();
+      assertThat(queuedWriter.isHeld()).isTrue();
     }
-    for (CompletableFuture<Boolean> result : reading) {
+    for (CompletableFuture<Boolean> result : readLease) {
       assertThat(result.get(10, TimeUnit.SECONDS)).isTrue();
     }
   }

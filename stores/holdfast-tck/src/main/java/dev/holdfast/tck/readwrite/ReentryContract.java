@@ -31,23 +31,23 @@ final class ReentryContract {
 
   private final ContractFixture fixture;
   private final LockClient client;
-  private final DistributedLock reading;
-  private final DistributedLock writing;
+  private final DistributedLock readLock;
+  private final DistributedLock writeLock;
   private final DistributedReadWriteLock other;
 
   ReentryContract(ContractFixture fixture) {
     this.fixture = fixture;
     this.client = fixture.client();
-    this.reading = client.readWriteLock(fixture.name()).readLock();
-    this.writing = client.readWriteLock(fixture.name()).writeLock();
+    this.readLock = client.readWriteLock(fixture.name()).readLock();
+    this.writeLock = client.readWriteLock(fixture.name()).writeLock();
     this.other = fixture.client().readWriteLock(fixture.name());
   }
 
   private void assertCounts(int read, int write) {
-    assertThat(reading.getHoldCount()).isEqualTo(read);
-    assertThat(reading.isHeldByCurrentThread()).isEqualTo(read > 0);
-    assertThat(writing.getHoldCount()).isEqualTo(write);
-    assertThat(writing.isHeldByCurrentThread()).isEqualTo(write > 0);
+    assertThat(readLock.getHoldCount()).isEqualTo(read);
+    assertThat(readLock.isHeldByCurrentThread()).isEqualTo(read > 0);
+    assertThat(writeLock.getHoldCount()).isEqualTo(write);
+    assertThat(writeLock.isHeldByCurrentThread()).isEqualTo(write > 0);
   }
 
   /** Asserts which of the two locks another client can acquire. */
@@ -64,55 +64,55 @@ final class ReentryContract {
 
   @Test
   void readLock_isReentrant_evenWithAWaitingWriter() throws Exception {
-    reading.lock();
+    readLock.lock();
     CompletableFuture<Lease> waiting = fixture.track(other.writeLock().acquireAsync(LONG));
     fixture.awaitQueue(1);
-    reading.lock();
-    assertThat(reading.tryLock()).isTrue();
+    readLock.lock();
+    assertThat(readLock.tryLock()).isTrue();
     assertCounts(3, 0);
-    reading.unlock();
-    reading.unlock();
+    readLock.unlock();
+    readLock.unlock();
     assertCounts(1, 0);
     assertThat(waiting.isDone()).isFalse();
-    reading.unlock();
+    readLock.unlock();
     assertCounts(0, 0);
     waiting.get(10, TimeUnit.SECONDS).close();
   }
 
   @Test
   void readLockInsideTheWriteLock_isReportedAsHeld_andItsUnlockKeepsTheWriteLock() {
-    writing.lock();
-    reading.lock();
+    writeLock.lock();
+    readLock.lock();
     assertCounts(1, 1);
-    assertThat(List.of(reading, writing))
+    assertThat(List.of(readLock, writeLock))
         .allMatch(lock -> lock.isLocked() && lock.remaining().toNanos() > 0);
     assertThat(List.of(other.readLock(), other.writeLock()))
         .allMatch(
             lock -> lock.isLocked() && !lock.isHeldByCurrentThread() && lock.getHoldCount() == 0);
 
-    reading.unlock();
+    readLock.unlock();
     assertOtherClient(false, false);
 
-    writing.unlock();
+    writeLock.unlock();
     assertThat(other.readLock().isLocked()).isFalse();
     assertOtherClient(true, true);
   }
 
   @Test
   void unlockingTheWriteLockFirst_downgrades() throws Exception {
-    writing.lock();
-    writing.lock();
-    reading.lock();
+    writeLock.lock();
+    writeLock.lock();
+    readLock.lock();
     CompletableFuture<Lease> nextReader = fixture.track(other.readLock().acquireAsync(LONG));
     fixture.awaitQueue(1);
-    writing.unlock();
+    writeLock.unlock();
     assertThat(nextReader.isDone()).isFalse();
-    writing.unlock();
+    writeLock.unlock();
     assertCounts(1, 0);
     nextReader.get(10, TimeUnit.SECONDS).close();
     assertOtherClient(true, false);
-    assertThatThrownBy(writing::unlock).isInstanceOf(NotHeldException.class);
-    reading.unlock();
+    assertThatThrownBy(writeLock::unlock).isInstanceOf(NotHeldException.class);
+    readLock.unlock();
     assertCounts(0, 0);
     assertOtherClient(true, true);
   }
@@ -120,108 +120,108 @@ final class ReentryContract {
   @Test
   void downgrade_admitsNoLocalOrRemoteWriter() throws Exception {
     TestThread otherThread = fixture.thread();
-    writing.lock();
-    reading.lock();
+    writeLock.lock();
+    readLock.lock();
     CompletableFuture<Lease> remoteWriter = fixture.track(other.writeLock().acquireAsync(LONG));
     fixture.awaitQueue(1);
-    CompletableFuture<Boolean> localWriter = otherThread.start(writing::lock);
+    CompletableFuture<Boolean> localWriter = otherThread.start(writeLock::lock);
     otherThread.awaitBlocked();
-    writing.unlock();
+    writeLock.unlock();
     fixture.awaitQueue(2);
     assertThat(remoteWriter.isDone()).isFalse();
     assertThat(localWriter.isDone()).isFalse();
     assertCounts(1, 0);
-    reading.unlock();
+    readLock.unlock();
     remoteWriter.get(10, TimeUnit.SECONDS).close();
     localWriter.get(10, TimeUnit.SECONDS);
-    otherThread.run(writing::unlock);
+    otherThread.run(writeLock::unlock);
   }
 
   @Test
   void downgradedThread_mayReadAgain_andWriteAfterItHasUnlocked() throws Exception {
-    writing.lock();
-    reading.lock();
-    writing.unlock();
-    reading.lock();
+    writeLock.lock();
+    readLock.lock();
+    writeLock.unlock();
+    readLock.lock();
     assertCounts(2, 0);
-    assertThatThrownBy(() -> writing.tryLock(LONG)).isInstanceOf(ReentrantWaitException.class);
-    reading.unlock();
-    reading.unlock();
-    assertThat(writing.tryLock()).isTrue();
-    writing.unlock();
+    assertThatThrownBy(() -> writeLock.tryLock(LONG)).isInstanceOf(ReentrantWaitException.class);
+    readLock.unlock();
+    readLock.unlock();
+    assertThat(writeLock.tryLock()).isTrue();
+    writeLock.unlock();
   }
 
   @Test
   void writerInAnotherThread_waits() throws Exception {
     TestThread writer = fixture.thread();
-    reading.lock();
-    CompletableFuture<Boolean> acquired = writer.start(writing::lock);
+    readLock.lock();
+    CompletableFuture<Boolean> acquired = writer.start(writeLock::lock);
     fixture.awaitQueue(1);
     assertThat(acquired.isDone()).isFalse();
-    reading.unlock();
+    readLock.unlock();
     acquired.get(10, TimeUnit.SECONDS);
-    writer.run(writing::unlock);
+    writer.run(writeLock::unlock);
   }
 
   @Test
   void readLockOfAnotherThread_canNotBeUnlocked() throws Exception {
     TestThread otherThread = fixture.thread();
-    reading.lock();
-    assertThatThrownBy(() -> otherThread.run(reading::unlock))
+    readLock.lock();
+    assertThatThrownBy(() -> otherThread.run(readLock::unlock))
         .isInstanceOf(NotHeldException.class)
         .hasMessageContaining(fixture.name());
-    assertThatThrownBy(writing::unlock).isInstanceOf(NotHeldException.class);
+    assertThatThrownBy(writeLock::unlock).isInstanceOf(NotHeldException.class);
     assertCounts(1, 0);
-    reading.unlock();
-    assertThatThrownBy(reading::unlock).isInstanceOf(NotHeldException.class);
+    readLock.unlock();
+    assertThatThrownBy(readLock::unlock).isInstanceOf(NotHeldException.class);
   }
 
   @Test
   void handle_whileTheThreadOwnsTheLock_throwsReentrantWaitException() throws Exception {
-    writing.lock();
-    assertThatThrownBy(() -> reading.acquire(LONG)).isInstanceOf(ReentrantWaitException.class);
-    assertThat(reading.tryAcquire(Duration.ZERO)).isEmpty();
-    writing.unlock();
-    reading.lock();
-    assertThatThrownBy(() -> reading.acquire(LONG)).isInstanceOf(ReentrantWaitException.class);
-    reading.unlock();
+    writeLock.lock();
+    assertThatThrownBy(() -> readLock.acquire(LONG)).isInstanceOf(ReentrantWaitException.class);
+    assertThat(readLock.tryAcquire(Duration.ZERO)).isEmpty();
+    writeLock.unlock();
+    readLock.lock();
+    assertThatThrownBy(() -> readLock.acquire(LONG)).isInstanceOf(ReentrantWaitException.class);
+    readLock.unlock();
   }
 
   @Test
   void upgrade_failsImmediately_insteadOfWaitingForItself() throws Exception {
-    reading.lock();
+    readLock.lock();
     List<ThrowingRunnable> waits =
         List.of(
-            writing::lock,
-            writing::lockInterruptibly,
-            () -> writing.tryLock(LONG),
-            () -> writing.tryLock(LONG, LONG),
-            () -> writing.fair().lock(),
+            writeLock::lock,
+            writeLock::lockInterruptibly,
+            () -> writeLock.tryLock(LONG),
+            () -> writeLock.tryLock(LONG, LONG),
+            () -> writeLock.fair().lock(),
             () -> client.lock(fixture.name()).lock(),
-            () -> writing.acquire(LONG));
+            () -> writeLock.acquire(LONG));
     for (ThrowingRunnable wait : waits) {
       assertThatThrownBy(wait::run)
           .isInstanceOf(ReentrantWaitException.class)
           .hasMessageContaining(fixture.name())
           .hasMessageContaining("wait for itself");
     }
-    assertThat(writing.tryLock()).isFalse();
-    assertThat(writing.tryLock(Duration.ZERO)).isFalse();
-    assertThat(writing.tryAcquire(Duration.ZERO)).isEmpty();
-    assertThat(reading.isHeldByCurrentThread()).isTrue();
+    assertThat(writeLock.tryLock()).isFalse();
+    assertThat(writeLock.tryLock(Duration.ZERO)).isFalse();
+    assertThat(writeLock.tryAcquire(Duration.ZERO)).isEmpty();
+    assertThat(readLock.isHeldByCurrentThread()).isTrue();
     assertThat(fixture.queueSize()).isZero();
-    reading.unlock();
+    readLock.unlock();
   }
 
   @Test
   void upgradeByTwoReaders_failsForBoth() throws Exception {
     TestThread otherThread = fixture.thread();
-    reading.lock();
-    otherThread.run(reading::lock);
-    assertThatThrownBy(writing::lock).isInstanceOf(ReentrantWaitException.class);
-    assertThatThrownBy(() -> otherThread.run(writing::lock))
+    readLock.lock();
+    otherThread.run(readLock::lock);
+    assertThatThrownBy(writeLock::lock).isInstanceOf(ReentrantWaitException.class);
+    assertThatThrownBy(() -> otherThread.run(writeLock::lock))
         .isInstanceOf(ReentrantWaitException.class);
-    reading.unlock();
-    otherThread.run(reading::unlock);
+    readLock.unlock();
+    otherThread.run(readLock::unlock);
   }
 }

@@ -138,13 +138,13 @@ final class CapacityContract {
   void waiterAboveAReducedCapacity_isRefused_andOthersAreServed() throws Exception {
     semaphore.trySetPermits(3);
     Permits two = semaphore.acquire(2);
-    CompletableFuture<Permits> many = enqueueWaiter(3);
-    CompletableFuture<Permits> few = enqueueWaiter(1);
+    CompletableFuture<Permits> largeRequest = enqueueWaiter(3);
+    CompletableFuture<Permits> smallRequest = enqueueWaiter(1);
     semaphore.addPermits(-1);
-    assertThatThrownBy(() -> many.get(10, TimeUnit.SECONDS))
+    assertThatThrownBy(() -> largeRequest.get(10, TimeUnit.SECONDS))
         .hasCauseInstanceOf(CapacityExceededException.class);
     two.close();
-    few.get(10, TimeUnit.SECONDS).close();
+    smallRequest.get(10, TimeUnit.SECONDS).close();
   }
 
   @Test

@@ -99,29 +99,29 @@ final class PermitsAcquireContract {
   @Test
   void largeRequest_isNotOvertakenBySmallOnes() throws Exception {
     Permits one = semaphore.acquire();
-    CompletableFuture<Permits> many = fixture.track(other.acquireAsync(3, LONG));
+    CompletableFuture<Permits> largeRequest = fixture.track(other.acquireAsync(3, LONG));
     awaitQueue(1);
     assertThat(semaphore.tryAcquire()).isEmpty();
     assertThat(semaphore.drainPermits()).isEmpty();
-    CompletableFuture<Permits> few = fixture.track(semaphore.acquireAsync(1, LONG));
+    CompletableFuture<Permits> smallRequest = fixture.track(semaphore.acquireAsync(1, LONG));
     awaitQueue(2);
-    assertThat(few.isDone()).isFalse();
+    assertThat(smallRequest.isDone()).isFalse();
     one.close();
-    Permits all = many.get(10, TimeUnit.SECONDS);
-    assertThat(few.isDone()).isFalse();
+    Permits all = largeRequest.get(10, TimeUnit.SECONDS);
+    assertThat(smallRequest.isDone()).isFalse();
     all.close();
-    few.get(10, TimeUnit.SECONDS).close();
+    smallRequest.get(10, TimeUnit.SECONDS).close();
   }
 
   @Test
   void cancelledLargeRequest_unblocksSmallOnes() throws Exception {
     Permits two = semaphore.acquire(2);
-    CompletableFuture<Permits> many = fixture.track(other.acquireAsync(3, LONG));
+    CompletableFuture<Permits> largeRequest = fixture.track(other.acquireAsync(3, LONG));
     awaitQueue(1);
-    CompletableFuture<Permits> few = fixture.track(semaphore.acquireAsync(1, LONG));
+    CompletableFuture<Permits> smallRequest = fixture.track(semaphore.acquireAsync(1, LONG));
     awaitQueue(2);
-    many.cancel(false);
-    few.get(10, TimeUnit.SECONDS).close();
+    largeRequest.cancel(false);
+    smallRequest.get(10, TimeUnit.SECONDS).close();
     two.close();
   }
 

@@ -1,7 +1,7 @@
 package dev.holdfast.tck.session;
 
-import static dev.holdfast.tck.fixture.TestLatch.applied;
-import static dev.holdfast.tck.fixture.TestLatch.rejected;
+import static dev.holdfast.tck.fixture.TestLatch.assertApplied;
+import static dev.holdfast.tck.fixture.TestLatch.assertRejected;
 import static dev.holdfast.tck.fixture.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -50,8 +50,8 @@ final class LatchContract {
   void neverSet_hasNoState_andRequestsWriteNothing() {
     assertThat(latch.inspect()).isEqualTo(LatchState.NONE);
     assertThat(latch.startAwait(latch.newId())).isEqualTo(LatchState.NONE);
-    assertThat(rejected(latch.countDown(latch.newId(), 7))).isEqualTo(LatchState.NONE);
-    assertThat(rejected(latch.delete(7))).isEqualTo(LatchState.NONE);
+    assertThat(assertRejected(latch.countDown(latch.newId(), 7))).isEqualTo(LatchState.NONE);
+    assertThat(assertRejected(latch.delete(7))).isEqualTo(LatchState.NONE);
     assertThat(fixture.store().awaiting(fixture.latch())).isZero();
     assertThat(fixture.store().leftovers()).isEmpty();
   }
@@ -71,19 +71,19 @@ final class LatchContract {
     long round = latch.startRound(3);
     RequestId id = latch.newId();
     for (int i = 0; i < 3; i++) {
-      assertThat(applied(latch.countDown(id, round)).count()).isEqualTo(2);
+      assertThat(assertApplied(latch.countDown(id, round)).count()).isEqualTo(2);
     }
-    assertThat(applied(fixture.session().latch().countDown(id, round)).count()).isEqualTo(2);
+    assertThat(assertApplied(fixture.session().latch().countDown(id, round)).count()).isEqualTo(2);
     countDownToZero(round);
   }
 
   @Test
   void setCount_resent_startsOneRound_evenAfterItEnded() {
     RequestId id = latch.newId();
-    LatchState started = applied(latch.setCount(id, 0, 1));
-    assertThat(applied(latch.setCount(id, 0, 1))).isEqualTo(started);
+    LatchState started = assertApplied(latch.setCount(id, 0, 1));
+    assertThat(assertApplied(latch.setCount(id, 0, 1))).isEqualTo(started);
     latch.countDownAndGet(started.round());
-    LatchState ended = applied(latch.setCount(id, 0, 1));
+    LatchState ended = assertApplied(latch.setCount(id, 0, 1));
     assertThat(ended).isEqualTo(new LatchState(started.round(), started.unbrokenFrom(), 0));
   }
 
@@ -91,23 +91,24 @@ final class LatchContract {
   void setCount_duringARound_orWithAStaleRound_changesNothing() {
     long round = latch.startRound(1);
     LatchState open = latch.inspect();
-    assertThat(rejected(latch.setCount(latch.newId(), round, 5))).isEqualTo(open);
-    assertThat(rejected(latch.setCount(latch.newId(), 0, 5))).isEqualTo(open);
+    assertThat(assertRejected(latch.setCount(latch.newId(), round, 5))).isEqualTo(open);
+    assertThat(assertRejected(latch.setCount(latch.newId(), 0, 5))).isEqualTo(open);
     countDownToZero(round);
     LatchState ended = latch.inspect();
-    assertThat(rejected(latch.setCount(latch.newId(), 0, 5))).isEqualTo(ended);
-    assertThat(rejected(latch.setCount(latch.newId(), round - 1, 5))).isEqualTo(ended);
+    assertThat(assertRejected(latch.setCount(latch.newId(), 0, 5))).isEqualTo(ended);
+    assertThat(assertRejected(latch.setCount(latch.newId(), round - 1, 5))).isEqualTo(ended);
   }
 
   @Test
   void nextRound_hasAHigherNumber_andIgnoresStaleCountDowns() {
     long first = latch.startRound(1);
     RequestId id = latch.newId();
-    applied(latch.countDown(id, first));
+    assertApplied(latch.countDown(id, first));
     long second = latch.startRound(2);
     assertThat(second).isGreaterThan(first);
-    assertThat(rejected(latch.countDown(id, first))).isEqualTo(new LatchState(second, first, 2));
-    assertThat(rejected(latch.countDown(latch.newId(), first)).count()).isEqualTo(2);
+    assertThat(assertRejected(latch.countDown(id, first)))
+        .isEqualTo(new LatchState(second, first, 2));
+    assertThat(assertRejected(latch.countDown(latch.newId(), first)).count()).isEqualTo(2);
     assertThat(latch.inspect().standingOf(first)).isEqualTo(Standing.ENDED);
     assertThat(latch.inspect().standingOf(second)).isEqualTo(Standing.OPEN);
     countDownToZero(second);
@@ -117,9 +118,9 @@ final class LatchContract {
   void sameId_countsAgainInAnotherRound() {
     RequestId id = latch.newId();
     long first = latch.startRound(1);
-    applied(latch.countDown(id, first));
+    assertApplied(latch.countDown(id, first));
     long second = latch.startRound(1);
-    assertThat(applied(latch.countDown(id, second)).count()).isZero();
+    assertThat(assertApplied(latch.countDown(id, second)).count()).isZero();
   }
 
   @Test
@@ -135,7 +136,7 @@ final class LatchContract {
     assertThat(latch.inspect().count()).isEqualTo(DistributedCountDownLatch.COUNT_MAX);
     assertThat(latch.countDownAndGet(round)).isEqualTo(DistributedCountDownLatch.COUNT_MAX - 1);
     assertThat(latch.countDownAndGet(round)).isEqualTo(DistributedCountDownLatch.COUNT_MAX - 2);
-    applied(latch.delete(round));
+    assertApplied(latch.delete(round));
   }
 
   @Test
@@ -151,8 +152,8 @@ final class LatchContract {
     assertThat(fixture.store().awaiting(fixture.latch())).isEqualTo(3);
     latch.countDownAndGet(round);
     RequestId last = latch.newId();
-    applied(latch.countDown(last, round));
-    applied(latch.countDown(last, round));
+    assertApplied(latch.countDown(last, round));
+    assertApplied(latch.countDown(last, round));
     for (int i = 0; i < waiting.length; i++) {
       LatchEnded expected = new LatchEnded(ids[i], round, LatchEnd.COUNTED_DOWN);
       TestSession waiter = waiting[i];
@@ -232,7 +233,7 @@ final class LatchContract {
     long first = latch.startRound(1);
     RequestId id = latch.newId();
     latch.startAwait(id);
-    assertThat(applied(latch.delete(first))).isEqualTo(LatchState.NONE);
+    assertThat(assertApplied(latch.delete(first))).isEqualTo(LatchState.NONE);
     await("the message")
         .untilAsserted(
             () ->
@@ -244,7 +245,7 @@ final class LatchContract {
     assertThat(second).isGreaterThan(first);
     assertThat(latch.inspect()).isEqualTo(new LatchState(second, second, 1));
     assertThat(latch.inspect().standingOf(first)).isEqualTo(Standing.LOST);
-    assertThat(rejected(latch.delete(first)).count()).isEqualTo(1);
+    assertThat(assertRejected(latch.delete(first)).count()).isEqualTo(1);
     countDownToZero(second);
   }
 
@@ -255,7 +256,7 @@ final class LatchContract {
     latch.startAwait(latch.newId());
     fixture.store().forget(fixture.latch());
     assertThat(latch.inspect().standingOf(first)).isEqualTo(Standing.LOST);
-    assertThat(rejected(latch.countDown(latch.newId(), first))).isEqualTo(LatchState.NONE);
+    assertThat(assertRejected(latch.countDown(latch.newId(), first))).isEqualTo(LatchState.NONE);
     long second = latch.startRound(1);
     assertThat(second).isGreaterThan(first);
     assertThat(latch.inspect().standingOf(first)).isEqualTo(Standing.LOST);
@@ -301,7 +302,7 @@ final class LatchContract {
     assertThat(latch.countDownAndGet(round)).isEqualTo(1);
     lock.release();
     assertThat(permits.permits().orElseThrow().available()).isZero();
-    applied(latch.delete(round));
+    assertApplied(latch.delete(round));
     assertThat(permits.permits().orElseThrow().available()).isZero();
     permit.release();
     permits.changePermits(Action.DELETE, 0);

@@ -64,7 +64,7 @@ final class LatchModelContract {
     }
     for (int i = 0; i < REQUESTS; i++) {
       sendRandomRequest(random, random.nextInt(sessions.size()));
-      compareMessages();
+      compareNotifications();
     }
     int lastSession = sessions.size() - 1;
     long last =
@@ -74,7 +74,7 @@ final class LatchModelContract {
       sendAndCompare(
           lastSession, new LatchRequest.Delete(newId(lastSession), fixture.latch(), last));
     }
-    compareMessages();
+    compareNotifications();
   }
 
   private void openSession() {
@@ -191,7 +191,7 @@ final class LatchModelContract {
     openSession();
   }
 
-  private void compareMessages() {
+  private void compareNotifications() {
     for (int index = 0; index < sessions.size(); index++) {
       List<String> expected = model.latchEnds(sessionId(index));
       TestSession session = sessions.get(index);

@@ -44,7 +44,7 @@ final class ModelRun {
   private final List<String> history = new ArrayList<>();
   private final Map<Long, RequestId> sequences = new HashMap<>();
   private long highestSequence;
-  private int changes;
+  private int changeCount;
 
   /**
    * Prepares a run.
@@ -70,13 +70,13 @@ final class ModelRun {
     }
     for (int i = 0; i < commands; i++) {
       sendRandomCommand(random, random.nextInt(sessions.size()));
-      compareMessagesAndView();
+      compareNotificationsAndView();
     }
     for (int index = 0; index < sessions.size(); index++) {
       for (Request request : requests.get(index)) {
         release(index, request.id());
         // Compare after each release: a store need not notify a grant that is already released.
-        compareMessagesAndView();
+        compareNotificationsAndView();
       }
     }
     if (isSemaphore()) {
@@ -96,21 +96,22 @@ final class ModelRun {
   }
 
   private void sendRandomCommand(Random random, int index) {
-    List<Request> known = requests.get(index);
-    int kind = known.isEmpty() ? 0 : random.nextInt(100);
-    Request old = known.isEmpty() ? null : known.get(random.nextInt(known.size()));
-    if (old == null || kind < 35) {
-      Request next = randomRequest(random, sessions.get(index), known.size());
-      known.add(next);
+    List<Request> sentRequests = requests.get(index);
+    int kind = sentRequests.isEmpty() ? 0 : random.nextInt(100);
+    Request earlierRequest =
+        sentRequests.isEmpty() ? null : sentRequests.get(random.nextInt(sentRequests.size()));
+    if (earlierRequest == null || kind < 35) {
+      Request next = randomRequest(random, sessions.get(index), sentRequests.size());
+      sentRequests.add(next);
       sendRequest(index, next);
     } else if (kind < 48) {
-      sendRequest(index, old);
+      sendRequest(index, earlierRequest);
     } else if (kind < 80) {
-      release(index, old.id());
+      release(index, earlierRequest.id());
     } else if (kind < 86) {
-      shrinkOrSettle(index, old, random.nextInt(3));
+      shrinkOrSettle(index, earlierRequest, random.nextInt(3));
     } else if (kind < 92) {
-      settle(index, old.id());
+      settle(index, earlierRequest.id());
     } else if (kind < 95) {
       changeOrRenew(index, random);
     } else if (kind < 97) {
@@ -215,8 +216,8 @@ final class ModelRun {
   }
 
   private void changePermits(int index, Action action, int permits) {
-    changes++;
-    RequestId id = new RequestId(sessionId(index) + ".change-" + changes);
+    changeCount++;
+    RequestId id = new RequestId(sessionId(index) + ".change-" + changeCount);
     PermitsChange change = new PermitsChange(id, resource, action, permits);
     var expected = model.changePermits(sessionId(index), change);
     var actual = TestSession.await(sessions.get(index).storeSession().changePermits(change));
@@ -239,11 +240,11 @@ final class ModelRun {
     openSession();
     if (fixture.store().capabilities().contains(Capability.SERVES_AT_END)) {
       // The model grants only during a call, and any release triggers that.
-      model.release(sessionId(sessions.size() - 1), new RequestId("nobody"));
+      model.release(sessionId(sessions.size() - 1), new RequestId("unknown-request"));
     }
   }
 
-  private void compareMessagesAndView() {
+  private void compareNotificationsAndView() {
     for (int index = 0; index < sessions.size(); index++) {
       List<String> grants = model.grants(sessionId(index));
       List<String> refusals = model.refusals(sessionId(index));

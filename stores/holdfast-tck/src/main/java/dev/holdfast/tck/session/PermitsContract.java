@@ -32,7 +32,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 final class PermitsContract {
 
   /** More waiters than a store has to refuse in one batch. */
-  private static final int MANY = 1_300;
+  private static final int MANY_WAITERS = 1_300;
 
   private final ContractFixture fixture;
   private final TestSession session;
@@ -54,8 +54,8 @@ final class PermitsContract {
   @Test
   void unsetSemaphore_answersNotSet() {
     assertThat(session.permits()).isEmpty();
-    assertThat(session.request(1).answer()).isEqualTo(new NotSet());
-    assertThat(session.requestNoWait(1).answer()).isEqualTo(new NotSet());
+    assertThat(session.request(1).firstAnswer()).isEqualTo(new NotSet());
+    assertThat(session.requestNoWait(1).firstAnswer()).isEqualTo(new NotSet());
     assertThat(session.changePermits(Action.ADD, 1)).isEqualTo(new PermitsAnswer(NOT_SET, 0));
     assertThat(session.changePermits(Action.DELETE, 0)).isEqualTo(new PermitsAnswer(NOT_SET, 0));
     assertThat(session.inspect().capacity()).isZero();
@@ -146,8 +146,8 @@ final class PermitsContract {
   @Test
   void requestAboveTheCapacity_isRefusedImmediately() {
     session.changePermits(Action.SET, 3);
-    assertThat(session.request(4).answer()).isEqualTo(new TooLarge(3));
-    assertThat(session.requestNoWait(4).answer()).isEqualTo(new TooLarge(3));
+    assertThat(session.request(4).firstAnswer()).isEqualTo(new TooLarge(3));
+    assertThat(session.requestNoWait(4).firstAnswer()).isEqualTo(new TooLarge(3));
     assertThat(session.inspect().queue()).isEmpty();
   }
 
@@ -176,7 +176,7 @@ final class PermitsContract {
     assertThat(session.permits()).isEmpty();
     holder.assertGrantedOnResend();
     assertThat(session.changePermits(Action.SET, 1)).isEqualTo(new PermitsAnswer(CHANGED, 1));
-    assertThat(session.requestNoWait(1).answer()).isEqualTo(new Refused());
+    assertThat(session.requestNoWait(1).firstAnswer()).isEqualTo(new Refused());
     holder.release();
     session.requestNoWait(1).assertGranted();
   }
@@ -187,7 +187,7 @@ final class PermitsContract {
     session.changePermits(Action.SET, 1);
     TestRequest holder = session.request(1);
     TestSession waiters = newSession();
-    for (int number = 0; number < MANY; number++) {
+    for (int number = 0; number < MANY_WAITERS; number++) {
       waiters.request(1).assertQueued();
     }
     assertThat(session.changePermits(Action.DELETE, 0)).isEqualTo(new PermitsAnswer(CHANGED, 0));

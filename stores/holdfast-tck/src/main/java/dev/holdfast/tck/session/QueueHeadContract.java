@@ -35,7 +35,7 @@ final class QueueHeadContract {
   }
 
   @Test
-  void aShortQueueIsComplete() {
+  void shortQueue_isListedCompletely() {
     TestSession session = fixture.session();
     assertThat(head(session).holders()).isZero();
 
@@ -50,12 +50,12 @@ final class QueueHeadContract {
 
   @Test
   @Needs({Capability.UNITS, Capability.QUEUE})
-  void aLongQueueIsTruncatedAndCounted() {
+  void longQueue_isTruncatedButFullyCounted() {
     TestSession session = fixture.session(ContractFixture.LONG_TTL, fixture.semaphore());
     session.changePermits(Action.SET, 2 * MANY + 1);
     for (int i = 0; i < MANY; i++) {
       TestRequest request = session.request(2);
-      if (request.answer() instanceof RequestAnswer.Queued) {
+      if (request.firstAnswer() instanceof RequestAnswer.Queued) {
         request.awaitGrant();
       }
     }

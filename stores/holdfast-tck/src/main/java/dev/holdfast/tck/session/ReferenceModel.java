@@ -49,12 +49,12 @@ final class ReferenceModel implements SessionNotifier {
   }
 
   @Override
-  public void othersWait(String session, RequestId id) {
+  public void contended(String session, RequestId id) {
     // Not compared: a store may repeat this notification any number of times.
   }
 
   @Override
-  public void refused(String session, RequestId id) {
+  public void retryNeeded(String session, RequestId id) {
     refusals(session).add(id.value());
   }
 
@@ -100,7 +100,7 @@ final class ReferenceModel implements SessionNotifier {
   }
 
   SettleAnswer settle(String session, RequestId id, Duration leaseTime) {
-    return space.settle(NOW, session, resource, id, leaseTime);
+    return space.startLeaseTime(NOW, session, resource, id, leaseTime);
   }
 
   ShrinkAnswer shrink(String session, RequestId id, int units) {

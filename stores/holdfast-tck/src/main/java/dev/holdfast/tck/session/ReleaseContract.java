@@ -33,7 +33,7 @@ final class ReleaseContract {
   }
 
   @Test
-  void resentRelease_isNotHolding_andDoesNotAffectTheNextHolder() {
+  void resentRelease_returnsNotHolding_andDoesNotAffectTheNextHolder() {
     TestRequest first = fixture.session().request();
     first.release();
     TestSession other = fixture.session();
@@ -44,7 +44,7 @@ final class ReleaseContract {
   }
 
   @Test
-  void unknownRequest_isNotHolding_andLeavesNothing() {
+  void unknownRequest_returnsNotHolding_andLeavesNoRecord() {
     TestSession session = fixture.session();
     TestRequest request = session.request();
     request.release();
@@ -90,7 +90,7 @@ final class ReleaseContract {
 
   @Test
   @Needs(Capability.END_SESSION)
-  void endedSession_answersGone_andReportsAnotherHolder() {
+  void endedSession_returnsGone_andReportsAnotherHolder() {
     TestSession session = fixture.session();
     TestRequest request = session.request();
     fixture.store().endSession(session.storeSession().id());

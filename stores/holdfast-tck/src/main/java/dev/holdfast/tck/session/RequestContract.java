@@ -50,7 +50,7 @@ final class RequestContract {
     TestSession session = fixture.session();
     session.request().assertGranted();
     TestRequest second = session.requestNoWait();
-    assertThat(second.answer()).isEqualTo(new Refused());
+    assertThat(second.firstAnswer()).isEqualTo(new Refused());
   }
 
   @Test
@@ -68,7 +68,7 @@ final class RequestContract {
   void noWaitRequest_forAHeldLock_isRefused_andLeavesNothing() {
     TestSession holderSession = fixture.session();
     TestRequest holder = holderSession.request();
-    assertThat(fixture.session().requestNoWait().answer()).isEqualTo(new Refused());
+    assertThat(fixture.session().requestNoWait().firstAnswer()).isEqualTo(new Refused());
     assertThat(holderSession.inspect().queue()).isEmpty();
     holder.release();
     fixture.awaitEmptyStore();
@@ -83,7 +83,7 @@ final class RequestContract {
     waiter.assertQueued();
     fixture.store().endSession(dead.storeSession().id());
     TestRequest noWait = fixture.session().requestNoWait();
-    assertThat(noWait.answer()).isEqualTo(new Refused());
+    assertThat(noWait.firstAnswer()).isEqualTo(new Refused());
     waiter.awaitGrant();
   }
 

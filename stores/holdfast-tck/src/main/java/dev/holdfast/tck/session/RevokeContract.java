@@ -123,7 +123,7 @@ final class RevokeContract {
   }
 
   @Test
-  void sequenceWithoutAHolder_isNotHeld_andLeavesNothing() {
+  void sequenceWithoutAHolder_returnsNotHeld_andLeavesNoRecord() {
     TestSession operator = fixture.session();
     assertThat(operator.revoke(7)).isEqualTo(new NotHeld());
     TestSession holderSession = fixture.session();
@@ -138,7 +138,7 @@ final class RevokeContract {
 
   @Test
   @Needs(Capability.END_SESSION)
-  void deadHolder_isNotHeld_andMayBeReplaced() {
+  void revokingADeadHolder_returnsNotHeld_andTheLockIsFree() {
     TestSession dead = fixture.session();
     TestRequest holder = dead.request();
     fixture.store().endSession(dead.storeSession().id());

@@ -42,11 +42,11 @@ final class RevokeSharedContract {
     return operator.revoke(fixture.name(), token, mode, Duration.ZERO);
   }
 
-  private LockSummary listed() {
+  private LockSummary summary() {
     return operator.list(fixture.name()).findFirst().orElseThrow();
   }
 
-  private LockView shown() {
+  private LockView view() {
     return operator.inspect(fixture.name()).get(0);
   }
 
@@ -56,22 +56,22 @@ final class RevokeSharedContract {
 
   @Test
   void readers_areAllListed_andOnlyTheRevokedOneIsNotified() throws Exception {
-    TestSession reading = fixture.session();
-    TestRequest reader = reading.request(1);
-    TestSession alsoReading = fixture.session();
-    TestRequest other = alsoReading.request(1);
+    TestSession readerSession = fixture.session();
+    TestRequest reader = readerSession.request(1);
+    TestSession otherReaderSession = fixture.session();
+    TestRequest other = otherReaderSession.request(1);
     other.assertGranted();
     TestRequest writer = fixture.session().request();
-    assertThat(listed().kind()).isEqualTo(LockKind.LOCK);
-    assertThat(listed().holders()).isEqualTo(2);
-    assertThat(listed().waiting()).isEqualTo(1);
-    assertThat(shown().capacity()).isEqualTo(LockView.ALL_UNITS);
-    assertThat(shown().holders()).hasSize(2).allMatch(holder -> holder.units() == 1);
-    assertThat(shown().queue()).singleElement().matches(w -> w.units() == LockView.ALL_UNITS);
+    assertThat(summary().kind()).isEqualTo(LockKind.LOCK);
+    assertThat(summary().holders()).isEqualTo(2);
+    assertThat(summary().waiting()).isEqualTo(1);
+    assertThat(view().capacity()).isEqualTo(LockView.ALL_UNITS);
+    assertThat(view().holders()).hasSize(2).allMatch(holder -> holder.units() == 1);
+    assertThat(view().queue()).singleElement().matches(w -> w.units() == LockView.ALL_UNITS);
     assertThat(revoke(reader, RevokeMode.HOLDER)).isEqualTo(RevokeOutcome.PENDING);
-    awaitRevocation(reading);
-    assertThat(reading.log().revocations().get(0).id()).isEqualTo(reader.id());
-    assertThat(alsoReading.log().revocations()).isEmpty();
+    awaitRevocation(readerSession);
+    assertThat(readerSession.log().revocations().get(0).id()).isEqualTo(reader.id());
+    assertThat(otherReaderSession.log().revocations()).isEmpty();
     assertThat(reader.release().outcome()).isEqualTo(Outcome.RELEASED);
     assertThat(other.release().outcome()).isEqualTo(Outcome.RELEASED);
     writer.awaitGrant();
@@ -83,7 +83,7 @@ final class RevokeSharedContract {
     TestRequest other = fixture.session().request(1);
     other.assertGranted();
     assertThat(revoke(reader, RevokeMode.FORCE)).isEqualTo(RevokeOutcome.RELEASED);
-    assertThat(shown().holders())
+    assertThat(view().holders())
         .singleElement()
         .matches(holder -> holder.fencingToken() == Token.of(other.assertGranted().sequence(), 0));
     assertThat(revoke(reader, RevokeMode.FORCE)).isEqualTo(RevokeOutcome.NOT_HELD);
@@ -98,10 +98,10 @@ final class RevokeSharedContract {
     TestRequest three = session.request(3);
     three.assertGranted();
     TestRequest two = fixture.session(ContractFixture.LONG_TTL, fixture.semaphore()).request(2);
-    assertThat(listed().kind()).isEqualTo(LockKind.SEMAPHORE);
-    assertThat(shown().capacity()).isEqualTo(CAPACITY);
-    assertThat(shown().holders()).singleElement().matches(holder -> holder.units() == 3);
-    assertThat(shown().queue()).singleElement().matches(waiter -> waiter.units() == 2);
+    assertThat(summary().kind()).isEqualTo(LockKind.SEMAPHORE);
+    assertThat(view().capacity()).isEqualTo(CAPACITY);
+    assertThat(view().holders()).singleElement().matches(holder -> holder.units() == 3);
+    assertThat(view().queue()).singleElement().matches(waiter -> waiter.units() == 2);
     assertThat(revoke(three, RevokeMode.FORCE)).isEqualTo(RevokeOutcome.RELEASED);
     two.awaitGrant();
     awaitRevocation(session);

@@ -61,7 +61,7 @@ final class SemaphoreContract {
     assertThat(available()).isEqualTo(1);
     newSession().request(1).assertGranted();
     assertThat(available()).isZero();
-    assertThat(newSession().requestNoWait(1).answer()).isEqualTo(new Refused());
+    assertThat(newSession().requestNoWait(1).firstAnswer()).isEqualTo(new Refused());
   }
 
   @Test
@@ -89,7 +89,7 @@ final class SemaphoreContract {
     TestRequest small = newSession().request(1);
     large.assertQueued();
     small.assertQueued();
-    assertThat(newSession().requestNoWait(1).answer()).isEqualTo(new Refused());
+    assertThat(newSession().requestNoWait(1).firstAnswer()).isEqualTo(new Refused());
     three.release();
     assertThat(large.awaitGrant().sequence()).isLessThan(small.awaitGrant().sequence());
     assertThat(available()).isEqualTo(1);
@@ -111,7 +111,7 @@ final class SemaphoreContract {
     assertThat(drained.units()).isEqualTo(3);
     assertThat(drained.resend()).isEqualTo(new Granted(drained.assertGranted(), 3));
     assertThat(available()).isZero();
-    assertThat(newSession().request(Request.WHAT_IS_FREE).answer()).isEqualTo(new Refused());
+    assertThat(newSession().request(Request.WHAT_IS_FREE).firstAnswer()).isEqualTo(new Refused());
     assertThat(session.inspect().queue()).isEmpty();
     drained.release();
     assertThat(available()).isEqualTo(3);
@@ -121,7 +121,7 @@ final class SemaphoreContract {
   void drain_doesNotOvertakeWaiters() {
     session.request(3).assertGranted();
     newSession().request(2).assertQueued();
-    assertThat(newSession().request(Request.WHAT_IS_FREE).answer()).isEqualTo(new Refused());
+    assertThat(newSession().request(Request.WHAT_IS_FREE).firstAnswer()).isEqualTo(new Refused());
   }
 
   @Test
@@ -136,7 +136,7 @@ final class SemaphoreContract {
     boolean served = fixture.store().capabilities().contains(Capability.SERVES_AT_END);
     assertThat(available()).isEqualTo(served ? 0 : 3);
     waiter.assertGrantedOnResend();
-    assertThat(newSession().requestNoWait(1).answer()).isEqualTo(new Refused());
+    assertThat(newSession().requestNoWait(1).firstAnswer()).isEqualTo(new Refused());
   }
 
   @Test

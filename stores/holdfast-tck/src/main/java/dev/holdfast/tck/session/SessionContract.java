@@ -69,7 +69,7 @@ final class SessionContract {
 
   @Test
   @Needs(Capability.END_SESSION)
-  void ended_everyCallAnswersGone_andTheListenerIsNotifiedOnce() {
+  void ended_everyCallReturnsGone_andTheListenerIsNotifiedOnce() {
     TestSession session = fixture.session();
     TestRequest request = session.request();
     fixture.store().endSession(session.storeSession().id());
@@ -80,7 +80,7 @@ final class SessionContract {
   private void assertGone(TestSession session, TestRequest request) {
     assertThat(session.renew()).isEqualTo(RenewAnswer.GONE);
     assertThat(request.resend()).isEqualTo(new Gone());
-    assertThat(session.request().answer()).isEqualTo(new Gone());
+    assertThat(session.request().firstAnswer()).isEqualTo(new Gone());
     assertThat(request.settle(Duration.ofSeconds(1))).isEqualTo(SettleAnswer.NOT_HOLDING);
     assertThat(session.renew()).isEqualTo(RenewAnswer.GONE);
     await("the listener to be notified").until(() -> session.log().count(Event.Gone.class) == 1);
@@ -88,7 +88,7 @@ final class SessionContract {
   }
 
   @Test
-  void closed_freesItsLocks() {
+  void closed_releasesItsLocks() {
     TestSession session = fixture.session();
     session.request().assertGranted();
     TestRequest waiter = fixture.session().request();

@@ -95,7 +95,7 @@ final class SettleContract {
 
   @Test
   @Needs(Capability.QUEUE)
-  void settle_ofAQueuedOrReleasedRequest_isNotHolding() {
+  void settle_ofAQueuedOrReleasedRequest_returnsNotHolding() {
     TestRequest holder = fixture.session().request();
     TestRequest waiter = fixture.session().request();
     assertThat(waiter.settle(LONG)).isEqualTo(SettleAnswer.NOT_HOLDING);

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @Needs({Capability.UNITS, Capability.QUEUE, Capability.HANDOFF_MESSAGE})
 final class ShrinkContract {
 
-  private static final int READ = 1;
+  private static final int READ_UNITS = 1;
 
   private final ContractFixture fixture;
 
@@ -36,21 +36,21 @@ final class ShrinkContract {
   void downgrade_keepsTheSequence_andAdmitsReaders() {
     TestSession session = fixture.session();
     TestRequest writer = session.request();
-    TestRequest reader = fixture.session().request(READ);
+    TestRequest reader = fixture.session().request(READ_UNITS);
     reader.assertQueued();
-    assertThat(writer.shrink(READ)).isEqualTo(ShrinkAnswer.SHRUNK);
+    assertThat(writer.shrink(READ_UNITS)).isEqualTo(ShrinkAnswer.SHRUNK);
     reader.awaitGrant();
     assertThat(writer.resend())
         .isInstanceOfSatisfying(
             Granted.class,
             granted -> {
-              assertThat(granted.units()).isEqualTo(READ);
+              assertThat(granted.units()).isEqualTo(READ_UNITS);
               assertThat(granted.grant().sequence()).isEqualTo(writer.assertGranted().sequence());
             });
     assertThat(session.inspect().holders())
         .extracting(LockView.Holder::fencingToken)
         .contains(Token.of(writer.assertGranted().sequence(), 0));
-    assertThat(fixture.session().requestNoWait().answer()).isEqualTo(new Refused());
+    assertThat(fixture.session().requestNoWait().firstAnswer()).isEqualTo(new Refused());
     assertThat(writer.release().outcome()).isEqualTo(Outcome.RELEASED);
   }
 
@@ -59,8 +59,8 @@ final class ShrinkContract {
     TestRequest writer = fixture.session().request();
     TestSession other = fixture.session();
     TestRequest next = other.request();
-    TestRequest reader = fixture.session().request(READ);
-    writer.shrink(READ);
+    TestRequest reader = fixture.session().request(READ_UNITS);
+    writer.shrink(READ_UNITS);
     assertThat(next.resend()).isNotInstanceOf(Granted.class);
     assertThat(reader.resend()).isNotInstanceOf(Granted.class);
     writer.release();
@@ -71,9 +71,9 @@ final class ShrinkContract {
   void resentOrLargerShrink_changesNothing() {
     TestSession session = fixture.session();
     TestRequest writer = session.request();
-    writer.shrink(READ);
+    writer.shrink(READ_UNITS);
     LockView before = session.inspect();
-    assertThat(writer.shrink(READ)).isEqualTo(ShrinkAnswer.SHRUNK);
+    assertThat(writer.shrink(READ_UNITS)).isEqualTo(ShrinkAnswer.SHRUNK);
     assertThat(writer.shrink(5)).isEqualTo(ShrinkAnswer.SHRUNK);
     assertThat(session.inspect().holders())
         .extracting(LockView.Holder::units)
@@ -81,13 +81,13 @@ final class ShrinkContract {
   }
 
   @Test
-  void queuedOrReleasedRequest_isNotHolding() {
+  void queuedOrReleasedRequest_returnsNotHolding() {
     TestRequest writer = fixture.session().request();
     TestRequest waiter = fixture.session().request();
-    assertThat(waiter.shrink(READ)).isEqualTo(ShrinkAnswer.NOT_HOLDING);
+    assertThat(waiter.shrink(READ_UNITS)).isEqualTo(ShrinkAnswer.NOT_HOLDING);
     waiter.release();
     writer.release();
-    assertThat(writer.shrink(READ)).isEqualTo(ShrinkAnswer.NOT_HOLDING);
+    assertThat(writer.shrink(READ_UNITS)).isEqualTo(ShrinkAnswer.NOT_HOLDING);
     assertThat(fixture.store().leftovers()).isEmpty();
   }
 
@@ -95,7 +95,7 @@ final class ShrinkContract {
   void downgrade_keepsTheLeaseTime() {
     TestSession session = fixture.session();
     TestRequest writer = session.requestWithLeaseTime(Duration.ofSeconds(20));
-    writer.shrink(READ);
+    writer.shrink(READ_UNITS);
     assertThat(session.inspect().holders())
         .singleElement()
         .satisfies(

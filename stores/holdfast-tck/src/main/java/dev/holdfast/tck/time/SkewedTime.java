@@ -11,26 +11,26 @@ import java.time.Duration;
 public final class SkewedTime implements TimeSource, Scheduler {
 
   private final VirtualTime reference;
-  private final int perMille;
+  private final int driftPerMille;
   private final long wallOffsetMillis;
 
   /**
    * Creates a machine's time.
    *
    * @param reference the true time
-   * @param perMille the drift in parts per thousand; negative for a slow clock
+   * @param driftPerMille the drift in parts per thousand; negative for a slow clock
    * @param wallOffset how far the wall clock is ahead
    */
-  public SkewedTime(VirtualTime reference, int perMille, Duration wallOffset) {
+  public SkewedTime(VirtualTime reference, int driftPerMille, Duration wallOffset) {
     this.reference = reference;
-    this.perMille = perMille;
+    this.driftPerMille = driftPerMille;
     this.wallOffsetMillis = wallOffset.toMillis();
   }
 
   @Override
   public long nanos() {
     // Drift is computed from the elapsed time, because the reference clock may wrap around.
-    return reference.nanos() + reference.elapsedNanos() / 1_000 * perMille;
+    return reference.nanos() + reference.elapsedNanos() / 1_000 * driftPerMille;
   }
 
   @Override
@@ -41,7 +41,8 @@ public final class SkewedTime implements TimeSource, Scheduler {
   @Override
   public Timer schedule(Runnable task, long delayNanos) {
     // Never early by this machine's clock, or a task that rechecks its deadline would loop.
-    long trueNanos = delayNanos <= 0 ? 0 : (delayNanos / (1_000 + perMille) + 1) * 1_000 + 1_000;
-    return reference.schedule(task, trueNanos);
+    long referenceDelayNanos =
+        delayNanos <= 0 ? 0 : (delayNanos / (1_000 + driftPerMille) + 1) * 1_000 + 1_000;
+    return reference.schedule(task, referenceDelayNanos);
   }
 }

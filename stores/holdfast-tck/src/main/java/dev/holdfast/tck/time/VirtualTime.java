@@ -30,10 +30,10 @@ public final class VirtualTime implements TimeSource, Scheduler, Executor {
   private static final long ORIGIN_WALL_MILLIS = 1_700_000_000_000L;
   private static final int MAX_TASKS_PER_INSTANT = 1_000_000;
 
-  private record Task(Runnable work, long dueNanos, long rank) {}
+  private record Task(Runnable work, long dueNanos, long tieBreaker) {}
 
   private final ReentrantLock mutex = new ReentrantLock();
-  private final LongSupplier ranks;
+  private final LongSupplier tieBreakers;
 
   // Guarded by the mutex.
   private final PriorityQueue<Task> tasks =
@@ -41,7 +41,7 @@ public final class VirtualTime implements TimeSource, Scheduler, Executor {
           (one, other) ->
               one.dueNanos != other.dueNanos
                   ? Long.compare(one.dueNanos, other.dueNanos)
-                  : Long.compare(one.rank, other.rank));
+                  : Long.compare(one.tieBreaker, other.tieBreaker));
 
   private final List<Throwable> failures = new ArrayList<>();
 
@@ -55,7 +55,7 @@ public final class VirtualTime implements TimeSource, Scheduler, Executor {
 
   /** Creates a clock that runs simultaneous tasks in FIFO order. */
   public VirtualTime() {
-    this.ranks =
+    this.tieBreakers =
         new LongSupplier() {
           private long last;
 
@@ -73,7 +73,7 @@ public final class VirtualTime implements TimeSource, Scheduler, Executor {
    */
   public VirtualTime(long seed) {
     Random random = new Random(seed);
-    this.ranks = random::nextLong;
+    this.tieBreakers = random::nextLong;
   }
 
   @Override
@@ -108,7 +108,7 @@ public final class VirtualTime implements TimeSource, Scheduler, Executor {
   public Timer schedule(Runnable work, long delayNanos) {
     mutex.lock();
     try {
-      Task task = new Task(work, elapsedNanos + Math.max(0, delayNanos), ranks.getAsLong());
+      Task task = new Task(work, elapsedNanos + Math.max(0, delayNanos), tieBreakers.getAsLong());
       tasks.add(task);
       return () -> cancel(task);
     } finally {
@@ -156,9 +156,9 @@ public final class VirtualTime implements TimeSource, Scheduler, Executor {
    */
   public void advance(Duration duration) {
     long end = elapsedNanos + duration.toNanos();
-    boolean more = true;
-    while (more) {
-      more = runNext(end);
+    boolean ranTask = true;
+    while (ranTask) {
+      ranTask = runNext(end);
     }
     moveTo(end);
     throwFailures();

@@ -224,7 +224,7 @@ class FaultyStoreTest {
     try (FaultyNetwork network =
         FaultyNetwork.to("memory://history-" + UUID.randomUUID(), faults)) {
       faults.injectNext(CallType.CONNECT, DeliveryFault.NONE);
-      faults.injectNext(CallType.OPEN, DeliveryFault.NONE);
+      faults.injectNext(CallType.OPEN_SESSION, DeliveryFault.NONE);
       VirtualSession session = new VirtualSession(time, network.uri(), "a");
       for (int i = 0; i < 100; i++) {
         CompletableFuture<?> answer =

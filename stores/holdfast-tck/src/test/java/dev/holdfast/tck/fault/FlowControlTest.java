@@ -137,14 +137,14 @@ class FlowControlTest {
   }
 
   @Test
-  void outcomesThatWaitForTheExecutor_fillTheBacklog_andRefusalsDoNotWait() {
-    List<Runnable> stalled = new ArrayList<>();
+  void resultsQueuedInTheExecutor_fillTheBacklog_andRejectionsBypassTheExecutor() {
+    List<Runnable> blockedCallbacks = new ArrayList<>();
     LockClient client =
         LockClient.builder(network.uri())
             .maxBacklog(10)
             .time(time, time)
             .shutdownHook(false)
-            .callbackExecutor(stalled::add)
+            .callbackExecutor(blockedCallbacks::add)
             .lazyConnect(true)
             .connect();
     List<CompletableFuture<Lease>> granted = start(10, i -> client.lock("k" + i).acquireAsync());
@@ -156,9 +156,9 @@ class FlowControlTest {
                 client.multiLock(client.lock("a"), client.lock("b")).acquireAsync(),
                 client.countDownLatch("l").awaitAsync()))
         .allMatch(call -> failure(call) instanceof ClientOverloadedException);
-    assertThat(stalled).hasSize(10);
+    assertThat(blockedCallbacks).hasSize(10);
 
-    List.copyOf(stalled).forEach(Runnable::run);
+    List.copyOf(blockedCallbacks).forEach(Runnable::run);
     assertThat(granted).allMatch(CompletableFuture::isDone);
     assertThat(client.lock("a").acquireAsync()).isNotDone();
   }
@@ -290,7 +290,7 @@ class FlowControlTest {
   }
 
   @Test
-  void outage_keepsAtMostAThousandRequestsInDoubt_onAFewTimers() {
+  void outage_limitsUnresolvedRequestsToAThousand_andUsesFewTimers() {
     LockClient client = client(100_000);
     faults.dropCalls(call -> call == CallType.REQUEST || call == CallType.RELEASE);
     List<CompletableFuture<?>> calls = new ArrayList<>();
@@ -310,7 +310,7 @@ class FlowControlTest {
   }
 
   @Test
-  void callsThatFailImmediately_stopBeingSentAtAThousandInDoubt() {
+  void whileDisconnected_sendingStopsAtAThousandUnresolvedRequests() {
     LockClient client = client(100_000);
     network.store().disconnect();
     time.runDueTasks();

@@ -81,7 +81,9 @@ class LateGrantTest {
   private void delayResponses(int times) {
     for (int i = 0; i < times; i++) {
       network.faults().injectNext(CallType.REQUEST, DeliveryFault.delayResponse(RESPONSE_DELAY));
-      network.faults().injectNext(CallType.TOGETHER, DeliveryFault.delayResponse(RESPONSE_DELAY));
+      network
+          .faults()
+          .injectNext(CallType.REQUEST_TOGETHER, DeliveryFault.delayResponse(RESPONSE_DELAY));
     }
   }
 

@@ -35,7 +35,7 @@ class MinimumHoldFaultTest {
   }
 
   @Test
-  void interruptWhileItIsStored_leavesNoHold() throws Exception {
+  void interruptWhileStoringTheMinimumHold_removesIt() throws Exception {
     Thread caller = Thread.currentThread();
     onNthHoldCall(1, caller::interrupt);
     assertThatThrownBy(job::lockInterruptibly).isInstanceOf(InterruptedException.class);
@@ -71,7 +71,7 @@ class MinimumHoldFaultTest {
   }
 
   @Test
-  void unsupported_delaysTheRelease() throws Exception {
+  void storeWithoutMinimumHolds_clientDelaysTheRelease() throws Exception {
     network.store().lacksMinimumHolds = true;
     long start = System.nanoTime();
     job.atLeast(SHORT).acquire(WAIT).close();
@@ -80,7 +80,7 @@ class MinimumHoldFaultTest {
   }
 
   @Test
-  void unsupported_endsWithTheClient_withoutDelayingItsShutdown() throws Exception {
+  void storeWithoutMinimumHolds_shutdownReleasesImmediately() throws Exception {
     network.store().lacksMinimumHolds = true;
     job.acquire(WAIT).close();
     assertThat(other.lock("a").tryLock()).isFalse();

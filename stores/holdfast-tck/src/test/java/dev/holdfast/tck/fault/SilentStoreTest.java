@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
  */
 class SilentStoreTest {
 
-  private static final Duration WITHOUT_LIMIT = Duration.ofSeconds(Long.MAX_VALUE);
+  private static final Duration UNBOUNDED_WAIT = Duration.ofSeconds(Long.MAX_VALUE);
   private static final Duration TTL = Duration.ofHours(1);
 
   private final VirtualTime time = new VirtualTime(7);
@@ -58,7 +58,7 @@ class SilentStoreTest {
   @Test
   void queuedWaiter_failsAfterThirtySecondsWithoutAConnection() {
     Lease otherLease = get(other.lock("k").acquireAsync());
-    CompletableFuture<Lease> pending = client.lock("k").acquireAsync(WITHOUT_LIMIT);
+    CompletableFuture<Lease> pending = client.lock("k").acquireAsync(UNBOUNDED_WAIT);
     time.advance(Duration.ofSeconds(1));
 
     network.store().disconnect();
@@ -76,7 +76,7 @@ class SilentStoreTest {
     network.store().disconnect();
     time.advance(Duration.ofSeconds(3));
 
-    CompletableFuture<Lease> pending = client.lock("k").acquireAsync(WITHOUT_LIMIT);
+    CompletableFuture<Lease> pending = client.lock("k").acquireAsync(UNBOUNDED_WAIT);
     time.advance(Duration.ofSeconds(29));
     assertThat(pending).isNotDone();
     time.advance(Duration.ofSeconds(7));
@@ -88,7 +88,7 @@ class SilentStoreTest {
   void reconnect_resetsTheTimeout() {
     DistributedLock bounded = other.lock("k").leaseTime(Duration.ofMinutes(5));
     Lease otherLease = get(bounded.acquireAsync());
-    CompletableFuture<Lease> pending = client.lock("k").acquireAsync(WITHOUT_LIMIT);
+    CompletableFuture<Lease> pending = client.lock("k").acquireAsync(UNBOUNDED_WAIT);
     time.advance(Duration.ofSeconds(1));
     for (int disconnects = 0; disconnects < 3; disconnects++) {
       network.store().disconnect();
@@ -112,7 +112,7 @@ class SilentStoreTest {
     network.store().reconnect();
     time.advance(Duration.ofMinutes(5));
     network.store().disconnect();
-    CompletableFuture<Lease> pending = client.fairLock("k").acquireAsync(WITHOUT_LIMIT);
+    CompletableFuture<Lease> pending = client.fairLock("k").acquireAsync(UNBOUNDED_WAIT);
     time.advance(Duration.ofSeconds(20));
 
     assertThat(pending).isNotDone();

@@ -50,7 +50,7 @@ class MemoryStoreTest {
   }
 
   @Test
-  void answersAndMessages_keepTheirOrder() {
+  void responsesAndNotifications_keepTheirOrder() {
     for (int seed = 0; seed < 50; seed++) {
       VirtualTime seededTime = new VirtualTime(seed);
       VirtualSession a = new VirtualSession(seededTime, "memory://order-" + seed, "a");
@@ -88,7 +88,7 @@ class MemoryStoreTest {
   }
 
   @Test
-  void bareAddress_isSharedToo() {
+  void addressesWithoutAName_shareLocks() {
     VirtualSession a = open("memory:");
     VirtualSession b = open("memory:");
     a.send("a1");
@@ -98,7 +98,7 @@ class MemoryStoreTest {
   }
 
   @Test
-  void sessionEnd_isReportedOnce_beforeTheAnswerThatDetectsIt() {
+  void sessionEnd_isReportedOnce_beforeTheGoneResponse() {
     VirtualSession a = open("memory://end");
     a.send("a1");
     time.advance(TTL);

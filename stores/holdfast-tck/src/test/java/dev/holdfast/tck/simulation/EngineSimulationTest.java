@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Timeout;
 class EngineSimulationTest {
 
   private static final int SEEDS = Integer.getInteger("seeds", 300);
-  private static final int SEEDS_PER_OVERLOAD = 15;
+  private static final int OVERLOAD_SEED_INTERVAL = 15;
 
   private final Logger logger = Logger.getLogger("dev.holdfast");
   private final List<LogRecord> errors = Collections.synchronizedList(new ArrayList<>());
@@ -96,7 +96,7 @@ class EngineSimulationTest {
 
   private int runSeed(long seed, boolean ordered, boolean verbose) {
     Simulation simulation = new Simulation(seed, ordered, verbose);
-    if (seed % SEEDS_PER_OVERLOAD == 0) {
+    if (seed % OVERLOAD_SEED_INTERVAL == 0) {
       simulation.addBursts();
     }
     try {

@@ -50,13 +50,13 @@ final class EntryServer implements SimulatedStore {
   private final Random random;
   private final Map<ResourceId, NavigableMap<Long, QueueEntry>> queues = new LinkedHashMap<>();
   private final Map<ResourceId, PermitsText> permits = new HashMap<>();
-  private final Map<ResourceId, Long> writtenAt = new HashMap<>();
+  private final Map<ResourceId, Long> lastWriteRevisions = new HashMap<>();
   private final Map<String, Long> partitionedUntilNanos = new HashMap<>();
   // Cached, because the invariant checker inspects after every event.
   private final Map<ResourceId, LockView> views = new HashMap<>();
   private long revision = 1;
   private long maxDelayNanos;
-  private double loss;
+  private double messageLossRate;
 
   EntryServer(String name, VirtualTime time, long seed) {
     this.name = name;
@@ -68,7 +68,7 @@ final class EntryServer implements SimulatedStore {
 
   void setFaults(Duration maxDelay, double lossRate) {
     maxDelayNanos = maxDelay.toNanos();
-    loss = lossRate;
+    messageLossRate = lossRate;
     partitionedUntilNanos.clear();
   }
 
@@ -80,7 +80,7 @@ final class EntryServer implements SimulatedStore {
   void send(String client, Runnable message) {
     if (client.equals("operator")) {
       var unused = time.schedule(message, 0);
-    } else if (random.nextDouble() >= loss
+    } else if (random.nextDouble() >= messageLossRate
         && time.elapsedNanos() >= partitionedUntilNanos.getOrDefault(client, 0L)) {
       var unused =
           time.schedule(message, (long) (maxDelayNanos * Math.pow(random.nextDouble(), 3)));
@@ -98,7 +98,7 @@ final class EntryServer implements SimulatedStore {
         () -> {
           if (!response.isDone()) {
             CompletableFuture<T> result = CompletableFuture.supplyAsync(operation, Runnable::run);
-            send(client, () -> Futures.pass(() -> result, response));
+            send(client, () -> Futures.forward(() -> result, response));
           }
         });
     return response.whenComplete((value, failure) -> timeout.cancel());
@@ -122,13 +122,14 @@ final class EntryServer implements SimulatedStore {
 
   QueueSnapshot queue(ResourceId resource, Collection<QueueEntry> entries) {
     return QueueSnapshot.of(resource, Optional.ofNullable(permits.get(resource)), entries)
-        .at(revision);
+        .withRevision(revision);
   }
 
   boolean satisfies(ResourceId resource, long condition) {
     return condition == EntryStore.IF_EMPTY
         ? entries(resource).isEmpty()
-        : condition == EntryStore.ALWAYS || writtenAt.getOrDefault(resource, 0L) <= condition;
+        : condition == EntryStore.ALWAYS
+            || lastWriteRevisions.getOrDefault(resource, 0L) <= condition;
   }
 
   Optional<ResourceId> resourceOf(QueueEntry entry) {
@@ -139,14 +140,14 @@ final class EntryServer implements SimulatedStore {
 
   void put(ResourceId resource, QueueEntry entry) {
     entries(resource).put(entry.sequence(), entry);
-    writtenAt.put(resource, revision);
-    changed(resource);
+    lastWriteRevisions.put(resource, revision);
+    onChanged(resource);
   }
 
   boolean delete(ResourceId resource, Predicate<QueueEntry> filter) {
     boolean deleted = entries(resource).values().removeIf(filter);
     if (deleted) {
-      changed(resource);
+      onChanged(resource);
     }
     return deleted;
   }
@@ -158,15 +159,15 @@ final class EntryServer implements SimulatedStore {
         .answerWithoutWrite()
         .orElseGet(
             () -> {
-              permits.put(semaphore, update.after());
-              writtenAt.put(semaphore, nextRevision());
+              permits.put(semaphore, update.newValue());
+              lastWriteRevisions.put(semaphore, nextRevision());
               entries(semaphore).values().removeAll(update.refused());
-              changed(semaphore);
+              onChanged(semaphore);
               return new PermitsAnswer(PermitsAnswer.Outcome.CHANGED, update.permits());
             });
   }
 
-  private void changed(ResourceId resource) {
+  private void onChanged(ResourceId resource) {
     views.remove(resource);
     sessions.values().forEach(session -> session.entries.publish(resource));
   }

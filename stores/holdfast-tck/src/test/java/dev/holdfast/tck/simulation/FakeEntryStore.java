@@ -67,7 +67,7 @@ final class FakeEntryStore implements EntryStore {
         deadlineNanos,
         () -> {
           QueueSnapshot before = server.queue(resource);
-          if (before.isSet()
+          if (before.isInitialized()
               && before.find(id).isEmpty()
               && (!server.transactional || server.satisfies(resource, condition))) {
             long revision = server.nextRevision();
@@ -196,12 +196,12 @@ final class FakeEntryStore implements EntryStore {
   public void notifyHolder(ResourceId resource, QueueEntry holder) {
     FakeOrderedSession target = server.sessions.get(holder.session());
     if (target != null) {
-      push(() -> target.othersWait(holder.id()));
+      push(() -> target.reportContention(holder.id()));
     }
   }
 
   @Override
-  public RuntimeException contended(ResourceId resource) {
+  public RuntimeException tooManyConflicts(ResourceId resource) {
     return server.unavailable();
   }
 }

@@ -25,13 +25,13 @@ final class InvariantChecker {
   private final SimulatedStore store;
   private final VirtualTime time;
   private final List<TrackedLease> leases = new ArrayList<>();
-  private final Map<ResourceId, Long> highest = new HashMap<>();
-  private final Map<ResourceId, Long> highestExclusive = new HashMap<>();
+  private final Map<ResourceId, Long> highestToken = new HashMap<>();
+  private final Map<ResourceId, Long> highestExclusiveToken = new HashMap<>();
 
   /** When each grant was removed by an injected fault, by sequence. */
   private final Map<Long, Long> forcedLossNanos = new HashMap<>();
 
-  private final Set<Long> delivered = new HashSet<>();
+  private final Set<Long> deliveredSequences = new HashSet<>();
   private final Map<Long, Long> undeliveredSinceNanos = new HashMap<>();
   private int validLeases;
 
@@ -41,7 +41,7 @@ final class InvariantChecker {
   }
 
   void add(TrackedLease lease) {
-    delivered.add(lease.sequence());
+    deliveredSequences.add(lease.sequence());
     leases.add(lease);
   }
 
@@ -106,7 +106,7 @@ final class InvariantChecker {
     for (ResourceId resource : store.resources()) {
       for (LockView.Holder holder : store.inspect(resource).holders()) {
         long sequence = Token.sequence(holder.fencingToken());
-        if (delivered.contains(sequence)) {
+        if (deliveredSequences.contains(sequence)) {
           continue;
         }
         long since = undeliveredSinceNanos.computeIfAbsent(sequence, s -> time.elapsedNanos());
@@ -125,14 +125,14 @@ final class InvariantChecker {
     lease.seenValid = true;
     validLeases++;
     long token = lease.token();
-    Map<ResourceId, Long> conflicting = lease.exclusive() ? highest : highestExclusive;
+    Map<ResourceId, Long> conflicting = lease.exclusive() ? highestToken : highestExclusiveToken;
     Long before = conflicting.get(lease.resource());
     if (before != null && before >= token) {
       throw new AssertionError("Token " + token + " came after " + before + ": " + lease);
     }
-    highest.merge(lease.resource(), token, Math::max);
+    highestToken.merge(lease.resource(), token, Math::max);
     if (lease.exclusive()) {
-      highestExclusive.put(lease.resource(), token);
+      highestExclusiveToken.put(lease.resource(), token);
     }
   }
 

@@ -165,8 +165,9 @@ final class LatchSimulation {
   }
 
   private void await(SimulatedLatchClient client) {
-    Round open = current;
-    trace(() -> client + " awaits" + (open == null ? "" : ", open is " + open.number));
+    Round activeRound = current;
+    trace(
+        () -> client + " awaits" + (activeRound == null ? "" : ", open is " + activeRound.number));
     if (withProbability(0.3)) {
       Duration wait = randomDuration(Duration.ofSeconds(4));
       track(
@@ -176,8 +177,8 @@ final class LatchSimulation {
                   (opened, failure) -> {
                     if (failure != null) {
                       checkFailure(failure);
-                    } else if (opened && open != null) {
-                      checkRoundComplete(open);
+                    } else if (opened && activeRound != null) {
+                      checkRoundComplete(activeRound);
                     }
                     return true;
                   }),
@@ -188,8 +189,8 @@ final class LatchSimulation {
     track(
         awaited.thenRun(
             () -> {
-              if (open != null) {
-                checkRoundComplete(open);
+              if (activeRound != null) {
+                checkRoundComplete(activeRound);
               }
             }),
         "await without a limit");

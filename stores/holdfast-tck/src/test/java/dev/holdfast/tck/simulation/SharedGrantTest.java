@@ -29,8 +29,8 @@ class SharedGrantTest {
   private final MemorySpaceView space = MemorySpaceView.open(name, time);
   private final FaultyNetwork network = FaultyNetwork.to("memory://" + name, new Faults(1));
   private final LockClient client = client(network.uri());
-  private final DistributedLock read = client.readWriteLock("a").readLock();
-  private final DistributedLock remoteWrite = client("memory://" + name).lock("a");
+  private final DistributedLock readLock = client.readWriteLock("a").readLock();
+  private final DistributedLock remoteWriteLock = client("memory://" + name).lock("a");
 
   @AfterEach
   void close() {
@@ -40,7 +40,8 @@ class SharedGrantTest {
 
   @Test
   void simultaneousReaders_shareOneGrant_untilTheLastReleases() {
-    List<CompletableFuture<Lease>> pending = Stream.generate(read::acquireAsync).limit(8).toList();
+    List<CompletableFuture<Lease>> pending =
+        Stream.generate(readLock::acquireAsync).limit(8).toList();
     List<Lease> readers = pending.stream().map(this::await).toList();
     assertThat(grants()).isEqualTo(1);
     assertThat(readers).extracting(Lease::fencingToken).doesNotHaveDuplicates();
@@ -52,9 +53,9 @@ class SharedGrantTest {
   }
 
   @Test
-  void cancelledFirstReader_leavesItsRequestToTheNext() {
-    CompletableFuture<Lease> first = read.acquireAsync();
-    CompletableFuture<Lease> second = read.acquireAsync();
+  void cancelledFirstReader_nextReaderReusesItsRequest() {
+    CompletableFuture<Lease> first = readLock.acquireAsync();
+    CompletableFuture<Lease> second = readLock.acquireAsync();
     first.cancel(false);
 
     release(await(second));
@@ -63,66 +64,66 @@ class SharedGrantTest {
 
   @Test
   void optionsAndZeroWait_needTheirOwnGrant() {
-    acquire(read);
+    acquire(readLock);
     List.of(
-            read.fair(),
-            read.note("n"),
-            read.leaseTime(TTL),
-            read.atLeast(TTL),
-            client.multiLock(List.of(read)).leaseTime(TTL),
-            client.multiLock(read, client.lock("b")).leaseTime(TTL))
+            readLock.fair(),
+            readLock.note("n"),
+            readLock.leaseTime(TTL),
+            readLock.atLeast(TTL),
+            client.multiLock(List.of(readLock)).leaseTime(TTL),
+            client.multiLock(readLock, client.lock("b")).leaseTime(TTL))
         .forEach(this::acquire);
-    await(read.acquireAsync(Duration.ZERO));
+    await(readLock.acquireAsync(Duration.ZERO));
 
     assertThat(grants()).isEqualTo(8);
   }
 
   @Test
   void localWriter_isNotOvertaken() {
-    Lease first = acquire(read);
+    Lease first = acquire(readLock);
     assertWriterIsNext(first, client.lock("a").acquireAsync(TTL));
   }
 
   @Test
   void remoteWriter_isNotOvertakenOnceReported() {
-    Lease first = acquire(read);
-    CompletableFuture<Lease> writer = remoteWrite.acquireAsync(TTL);
+    Lease first = acquire(readLock);
+    CompletableFuture<Lease> writer = remoteWriteLock.acquireAsync(TTL);
     advance(SHORT);
     assertWriterIsNext(first, writer);
   }
 
   @Test
   void unreportedWriter_isOvertakenForAThirdOfTheTtlAtMost() {
-    Lease first = acquire(read);
+    Lease first = acquire(readLock);
     network.faults().loseOrDuplicateMessages(1, 0);
-    CompletableFuture<Lease> writer = remoteWrite.acquireAsync(TTL);
+    CompletableFuture<Lease> writer = remoteWriteLock.acquireAsync(TTL);
     advance(TTL.dividedBy(3));
     assertWriterIsNext(first, writer);
   }
 
   @Test
-  void grant_isJoinedOnlyAsOftenAsItHasTokens() {
+  void grant_isSharedOnlyUntilItsTokensAreExhausted() {
     for (int i = 0; i <= Token.HANDOFFS_MAX; i++) {
-      acquire(read);
+      acquire(readLock);
     }
     assertThat(grants()).isEqualTo(1);
-    acquire(read);
+    acquire(readLock);
     assertThat(grants()).isEqualTo(2);
   }
 
   @Test
   void reconnect_endsSharing() {
-    acquire(read);
+    acquire(readLock);
     network.store().disconnect(SHORT);
     advance(Duration.ofSeconds(1));
-    acquire(read);
+    acquire(readLock);
     assertThat(grants()).isEqualTo(2);
   }
 
   @Test
   void expiryOfOneLease_keepsTheGrantForTheOthers() {
-    var first = HandleInternals.engineLease(acquire(read));
-    Lease second = acquire(read);
+    var first = HandleInternals.engineLease(acquire(readLock));
+    Lease second = acquire(readLock);
     first.queue().expire(first);
     advance(SHORT);
     assertThat(grants()).isEqualTo(1);
@@ -131,7 +132,7 @@ class SharedGrantTest {
   }
 
   private void assertWriterIsNext(Lease reader, CompletableFuture<Lease> writer) {
-    CompletableFuture<Lease> late = read.acquireAsync(TTL);
+    CompletableFuture<Lease> late = readLock.acquireAsync(TTL);
     release(reader);
     assertThat(late).isNotDone();
     release(await(writer));

@@ -9,14 +9,14 @@ import dev.holdfast.spi.ResourceId;
 import dev.holdfast.spi.ResourceKind;
 import dev.holdfast.store.ordered.LockViews;
 import dev.holdfast.store.ordered.QueueEntry;
-import dev.holdfast.store.ordered.QueueFront;
+import dev.holdfast.store.ordered.QueuePrefix;
 import dev.holdfast.store.ordered.QueueSnapshot;
-import dev.holdfast.zookeeper.client.Calls;
 import dev.holdfast.zookeeper.client.Node;
+import dev.holdfast.zookeeper.client.SessionCalls;
 import dev.holdfast.zookeeper.latch.LatchRound;
 import dev.holdfast.zookeeper.layout.SessionText;
-import dev.holdfast.zookeeper.queue.FrontReader;
 import dev.holdfast.zookeeper.queue.MinimumHolds;
+import dev.holdfast.zookeeper.queue.QueueHeadReader;
 import dev.holdfast.zookeeper.queue.QueueReader;
 import java.time.Duration;
 import java.util.HashMap;
@@ -27,10 +27,10 @@ import java.util.concurrent.CompletableFuture;
 
 /** Reads the view of one resource. */
 public final class Inspector {
-  private final Calls calls;
+  private final SessionCalls calls;
 
   /** Reads through the given session. */
-  public Inspector(Calls calls) {
+  public Inspector(SessionCalls calls) {
     this.calls = calls;
   }
 
@@ -55,17 +55,17 @@ public final class Inspector {
       return completedFuture(QueueHead.of(withoutQueue(resource, 0)));
     }
     long deadlineNanos = calls.deadline();
-    return new FrontReader(calls, resource, deadlineNanos)
-        .read(QueueFront.HEAD_ENTRIES_MAX)
+    return new QueueHeadReader(calls, resource, deadlineNanos)
+        .read(QueuePrefix.HEAD_ENTRIES_MAX)
         .thenCompose(
-            front -> readSessions(resource, front.listed(), deadlineNanos).thenApply(front::head));
+            head -> readSessions(resource, head.listed(), deadlineNanos).thenApply(head::head));
   }
 
   /** A semaphore's permits, from its holders. */
   public CompletableFuture<Optional<Permits>> permits(ResourceId semaphore) {
-    return new FrontReader(calls, semaphore, calls.deadline())
+    return new QueueHeadReader(calls, semaphore, calls.deadline())
         .read(Integer.MAX_VALUE)
-        .thenApply(front -> LockViews.permits(front.queue()));
+        .thenApply(head -> LockViews.permits(head.queue()));
   }
 
   private CompletableFuture<LockView> readSessions(
@@ -99,8 +99,9 @@ public final class Inspector {
             session == null
                 ? calls.handle().sessionTimeout()
                 : SessionText.parse(session.text()).timeout());
-      } else if (MinimumHolds.end(holder.text()) > now) {
-        remaining.put(holder.session(), Duration.ofMillis(MinimumHolds.end(holder.text()) - now));
+      } else if (MinimumHolds.endMillis(holder.text()) > now) {
+        remaining.put(
+            holder.session(), Duration.ofMillis(MinimumHolds.endMillis(holder.text()) - now));
       }
     }
     return LockViews.of(resource, queue, id -> Optional.ofNullable(remaining.get(id)), now);

@@ -12,7 +12,7 @@ import dev.holdfast.store.codec.KeyValueText;
 import dev.holdfast.store.ordered.LockViews;
 import dev.holdfast.store.support.Futures;
 import dev.holdfast.zookeeper.client.CallException;
-import dev.holdfast.zookeeper.client.Calls;
+import dev.holdfast.zookeeper.client.SessionCalls;
 import dev.holdfast.zookeeper.layout.EntryName;
 import dev.holdfast.zookeeper.layout.NodePaths;
 import java.util.ArrayList;
@@ -28,17 +28,17 @@ import java.util.stream.Stream;
 public final class Lister {
   private static final int NODES_PER_PAGE = 200;
 
-  private final Calls calls;
+  private final SessionCalls calls;
   private final NodePaths paths;
   private final NamePattern pattern;
   private final List<String> cursor;
   private final long pageEndNanos;
   private final List<ResourceId> found = new ArrayList<>();
   private int visited;
-  private Optional<String> next = Optional.empty();
+  private Optional<String> nextCursor = Optional.empty();
 
   /** Prepares the page after a cursor, which is empty for the first. */
-  public Lister(Calls calls, NamePattern pattern, String cursor) {
+  public Lister(SessionCalls calls, NamePattern pattern, String cursor) {
     this.calls = calls;
     this.paths = calls.paths();
     this.pattern = pattern;
@@ -57,7 +57,7 @@ public final class Lister {
                   .thenApply(
                       all ->
                           LockViews.page(
-                              views.stream().map(CompletableFuture::join).toList(), next));
+                              views.stream().map(CompletableFuture::join).toList(), nextCursor));
             });
   }
 
@@ -92,7 +92,7 @@ public final class Lister {
                 done =
                     done.thenCompose(
                         previous ->
-                            next.isPresent()
+                            nextCursor.isPresent()
                                 ? completedFuture(null)
                                 : walk(Stream.concat(segments.stream(), Stream.of(name)).toList()));
               }
@@ -143,7 +143,7 @@ public final class Lister {
     resource.filter(id -> pattern.matches(id.name())).ifPresent(found::add);
     visited++;
     if (visited >= NODES_PER_PAGE || calls.context().time().nanos() - pageEndNanos > 0) {
-      next = Optional.of(String.join("/", segments));
+      nextCursor = Optional.of(String.join("/", segments));
     }
   }
 }

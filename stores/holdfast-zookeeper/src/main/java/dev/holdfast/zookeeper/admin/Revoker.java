@@ -8,8 +8,8 @@ import dev.holdfast.spi.RevokeAnswer;
 import dev.holdfast.store.codec.RevocationText;
 import dev.holdfast.store.ordered.QueueEntry;
 import dev.holdfast.zookeeper.client.CallException;
-import dev.holdfast.zookeeper.client.Calls;
 import dev.holdfast.zookeeper.client.Node;
+import dev.holdfast.zookeeper.client.SessionCalls;
 import dev.holdfast.zookeeper.layout.SessionText;
 import dev.holdfast.zookeeper.queue.MinimumHolds;
 import dev.holdfast.zookeeper.queue.QueueReader;
@@ -23,13 +23,13 @@ import org.apache.zookeeper.Op;
  * on a conflict.
  */
 public final class Revoker {
-  private final Calls calls;
+  private final SessionCalls calls;
   private final RevocationText revocation;
   private final long sequence;
   private final long deadlineNanos;
 
   /** Prepares the revocation of the grant with this sequence. */
-  public Revoker(Calls calls, RevocationText revocation, long sequence) {
+  public Revoker(SessionCalls calls, RevocationText revocation, long sequence) {
     this.calls = calls;
     this.revocation = revocation;
     this.sequence = sequence;
@@ -57,11 +57,11 @@ public final class Revoker {
               session ->
                   session.isPresent()
                       ? addNotice(holder, session.get())
-                      : withoutSessionNode(holder));
+                      : revokeWithoutSessionNode(holder));
     }
     return holder.owner() == 0
         ? calls
-            .delete(holder.key(), Calls.ANY_VERSION, deadlineNanos)
+            .delete(holder.key(), SessionCalls.ANY_VERSION, deadlineNanos)
             .thenApply(deleted -> RevokeAnswer.HOLD_ENDED)
         : MinimumHolds.rewrite(
                 calls, holder, holder.text().withMinimum(Optional.empty()), deadlineNanos)
@@ -77,13 +77,13 @@ public final class Revoker {
             .anyMatch(old -> old.id().equals(notice.id()) && old.text().equals(notice.text()));
     String text = before.with(notice).format();
     if (text.getBytes(UTF_8).length > calls.options().maxBuffer() / 2) {
-      return cannotNotify(holder, "has too many unacknowledged revocations");
+      return forceOrRefuse(holder, "has too many unacknowledged revocations");
     }
     return calls
         .multi(
             List.of(
                 Op.check(holder.key(), (int) holder.version()),
-                Calls.set(session.path(), text, session.version())),
+                SessionCalls.set(session.path(), text, session.version())),
             deadlineNanos)
         .thenCompose(
             result ->
@@ -92,17 +92,17 @@ public final class Revoker {
                     : run());
   }
 
-  private CompletableFuture<RevokeAnswer> withoutSessionNode(QueueEntry holder) {
+  private CompletableFuture<RevokeAnswer> revokeWithoutSessionNode(QueueEntry holder) {
     return calls
         .get(holder.key(), deadlineNanos)
         .thenCompose(
             node ->
                 node.isEmpty()
                     ? run()
-                    : cannotNotify(holder, "is another program, such as Curator"));
+                    : forceOrRefuse(holder, "is another program, such as Curator"));
   }
 
-  private CompletableFuture<RevokeAnswer> cannotNotify(QueueEntry holder, String reason) {
+  private CompletableFuture<RevokeAnswer> forceOrRefuse(QueueEntry holder, String reason) {
     return revocation.force()
         ? completedFuture(new RevokeAnswer.Noted(holder.id(), false))
         : failedFuture(

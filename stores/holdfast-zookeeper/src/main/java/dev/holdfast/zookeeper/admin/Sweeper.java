@@ -7,7 +7,7 @@ import dev.holdfast.spi.ResourceKind;
 import dev.holdfast.spi.Scheduler;
 import dev.holdfast.store.codec.KeyValueText;
 import dev.holdfast.store.support.Futures;
-import dev.holdfast.zookeeper.client.Calls;
+import dev.holdfast.zookeeper.client.SessionCalls;
 import dev.holdfast.zookeeper.latch.LatchRound;
 import dev.holdfast.zookeeper.layout.NodePaths;
 import dev.holdfast.zookeeper.queue.QueueReader;
@@ -28,12 +28,12 @@ public final class Sweeper {
   private static final long INTERVAL_NANOS = Duration.ofMinutes(1).toNanos();
 
   private final Scheduler scheduler;
-  private final Supplier<Optional<Calls>> session;
+  private final Supplier<Optional<SessionCalls>> session;
   private volatile Scheduler.Timer timer = () -> {};
   private volatile boolean closed;
 
   /** Sweeps through whichever session is open at the time. */
-  public Sweeper(Scheduler scheduler, Supplier<Optional<Calls>> session) {
+  public Sweeper(Scheduler scheduler, Supplier<Optional<SessionCalls>> session) {
     this.scheduler = scheduler;
     this.session = session;
   }
@@ -60,7 +60,7 @@ public final class Sweeper {
   }
 
   /** Sweeps one bucket, one resource at a time. */
-  public static CompletableFuture<Void> sweep(Calls calls, String bucket) {
+  public static CompletableFuture<Void> sweep(SessionCalls calls, String bucket) {
     return Futures.forEach(
         List.of(ResourceKind.LOCK, ResourceKind.LATCH),
         kind ->
@@ -80,7 +80,7 @@ public final class Sweeper {
                     }));
   }
 
-  private static CompletableFuture<Void> sweep(Calls calls, ResourceId resource) {
+  private static CompletableFuture<Void> sweep(SessionCalls calls, ResourceId resource) {
     return resource.kind() == ResourceKind.LOCK
         ? new QueueReader(calls, resource, calls.deadline()).deleteExpiredHolds()
         : LatchRound.read(calls, resource, calls.deadline())

@@ -4,7 +4,7 @@ import dev.holdfast.store.support.Futures;
 import org.apache.zookeeper.KeeperException.Code;
 import org.jspecify.annotations.Nullable;
 
-/** A failed request, before {@link Calls#translate} adds the store and the lock. */
+/** A failed request, before {@link SessionCalls#translate} adds the store and the lock. */
 public final class CallException extends RuntimeException {
   private static final long serialVersionUID = 1L;
 

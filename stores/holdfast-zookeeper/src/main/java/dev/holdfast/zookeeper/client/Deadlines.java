@@ -22,17 +22,17 @@ final class Deadlines {
   private final Map<CompletableFuture<?>, Pending> pending = new ConcurrentHashMap<>();
   private final AtomicBoolean scheduled = new AtomicBoolean();
   private final long silenceNanos;
-  private volatile long receivedNanos;
+  private volatile long lastActivityNanos;
 
   /** A request times out after its deadline, once nothing has arrived for {@code silence}. */
   Deadlines(StoreContext context, Duration silence) {
     this.context = context;
     this.silenceNanos = silence.toNanos();
-    this.receivedNanos = context.time().nanos() - silenceNanos;
+    this.lastActivityNanos = context.time().nanos() - silenceNanos;
   }
 
-  void received() {
-    receivedNanos = context.time().nanos();
+  void recordActivity() {
+    lastActivityNanos = context.time().nanos();
   }
 
   void add(CompletableFuture<?> reply, String path, long deadlineNanos) {
@@ -54,7 +54,7 @@ final class Deadlines {
   private void check() {
     scheduled.set(false);
     long now = context.time().nanos();
-    if (now - receivedNanos >= silenceNanos) {
+    if (now - lastActivityNanos >= silenceNanos) {
       pending.forEach(
           (reply, call) -> {
             if (now - call.deadlineNanos() >= 0) {

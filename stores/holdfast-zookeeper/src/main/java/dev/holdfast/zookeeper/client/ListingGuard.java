@@ -16,20 +16,20 @@ final class ListingGuard {
   private static final int LONGEST_NAME_BYTES = 4096;
   private static final int LOSSES_MAX = 3;
   private static final int PATHS_MAX = 1024;
-  private static final long MEMORY_NANOS = Duration.ofMinutes(1).toNanos();
+  private static final long LOSS_RETENTION_NANOS = Duration.ofMinutes(1).toNanos();
 
-  private record Losses(int count, long lastNanos) {}
+  private record ConnectionLosses(int count, long lastNanos) {}
 
-  private final Calls calls;
-  private final Map<String, Losses> losses = new ConcurrentHashMap<>();
+  private final SessionCalls calls;
+  private final Map<String, ConnectionLosses> losses = new ConcurrentHashMap<>();
 
-  ListingGuard(Calls calls) {
+  ListingGuard(SessionCalls calls) {
     this.calls = calls;
   }
 
   <T> CompletableFuture<T> list(
       String path, long deadlineNanos, Supplier<CompletableFuture<T>> request) {
-    Losses before = losses.get(path);
+    ConnectionLosses before = losses.get(path);
     if (before == null) {
       return send(path, 0, request);
     }
@@ -39,7 +39,7 @@ final class ListingGuard {
             children -> {
               boolean repeated =
                   before.count() >= LOSSES_MAX
-                      && calls.context().time().nanos() - before.lastNanos() < MEMORY_NANOS;
+                      && calls.context().time().nanos() - before.lastNanos() < LOSS_RETENTION_NANOS;
               long bytes = (long) children * (repeated ? LONGEST_NAME_BYTES : TYPICAL_NAME_BYTES);
               if (bytes > calls.options().maxBuffer()) {
                 throw calls.tooManyChildren(path, children);
@@ -49,7 +49,7 @@ final class ListingGuard {
   }
 
   private <T> CompletableFuture<T> send(
-      String path, int lost, Supplier<CompletableFuture<T>> request) {
+      String path, int lossCount, Supplier<CompletableFuture<T>> request) {
     return request
         .get()
         .whenComplete(
@@ -60,7 +60,8 @@ final class ListingGuard {
                 if (losses.size() >= PATHS_MAX) {
                   losses.clear();
                 }
-                losses.put(path, new Losses(lost + 1, calls.context().time().nanos()));
+                losses.put(
+                    path, new ConnectionLosses(lossCount + 1, calls.context().time().nanos()));
               }
             });
   }

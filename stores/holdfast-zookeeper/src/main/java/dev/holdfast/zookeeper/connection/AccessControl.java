@@ -57,7 +57,7 @@ final class AccessControl {
     return credentials
         .thenAccept(current -> current.ifPresent(this::authenticate))
         .thenCompose(done -> readChrootAcl())
-        .thenAccept(this::adopt);
+        .thenAccept(this::selectAcl);
   }
 
   private void authenticate(Credentials credentials) {
@@ -95,21 +95,21 @@ final class AccessControl {
     return result;
   }
 
-  private void adopt(List<ACL> chroot) {
+  private void selectAcl(List<ACL> chrootAcl) {
     acl =
         switch (options.aclMode()) {
           case OPEN -> ZooDefs.Ids.OPEN_ACL_UNSAFE;
           case CREATOR -> ZooDefs.Ids.CREATOR_ALL_ACL;
           case INHERIT -> {
             // Copying masked hashes would create nodes that nobody can use.
-            if (chroot.stream()
+            if (chrootAcl.stream()
                 .map(ACL::getId)
                 .anyMatch(id -> id.getScheme().equals("digest") && id.getId().endsWith(":x"))) {
               throw errors.refused(
                   "no permission to copy the chroot's ACL; check the credentials, and grant this client cdrwa or set acl=creator or acl=open",
                   "");
             }
-            yield chroot;
+            yield chrootAcl;
           }
         };
   }

@@ -53,7 +53,7 @@ final class ClientConfig extends ZKClientConfig {
   @Override
   public @Nullable String getProperty(String key) {
     return tls != null && key.equals(CONTEXT_SUPPLIER)
-        ? SslContextSupplier.offer(tls.reloadOrLast())
+        ? SslContextSupplier.offer(tls.currentContext())
         : super.getProperty(key);
   }
 }

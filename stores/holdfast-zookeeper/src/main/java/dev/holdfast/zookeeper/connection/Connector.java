@@ -37,7 +37,7 @@ public final class Connector {
   private final ZooKeeperErrors errors;
   private final @Nullable Tls tls;
   private final Set<Runnable> aborts = ConcurrentHashMap.newKeySet();
-  private final Set<Handle> handles = ConcurrentHashMap.newKeySet();
+  private final Set<SessionHandle> handles = ConcurrentHashMap.newKeySet();
   private volatile boolean closed;
 
   /**
@@ -79,17 +79,17 @@ public final class Connector {
    * @param stateWatcher receives the session's state changes once it is open
    * @return fails with a {@link HoldfastException}
    */
-  public CompletableFuture<Handle> open(Duration ttl, Watcher stateWatcher) {
+  public CompletableFuture<SessionHandle> open(Duration ttl, Watcher stateWatcher) {
     return open(options.endpoints(), errors, ttl, stateWatcher, reply -> {});
   }
 
-  CompletableFuture<Handle> open(
+  CompletableFuture<SessionHandle> open(
       List<Endpoint> servers,
       ZooKeeperErrors errors,
       Duration ttl,
       Watcher stateWatcher,
       Consumer<ServerProbe.Reply> onFound) {
-    CompletableFuture<Handle> result = new CompletableFuture<>();
+    CompletableFuture<SessionHandle> result = new CompletableFuture<>();
     Runnable abort = () -> result.completeExceptionally(closedFailure());
     aborts.add(abort);
     if (closed) {
@@ -98,11 +98,13 @@ public final class Connector {
     }
     ServerProbe probe = new ServerProbe(options, tls);
     ServerSearch search = new ServerSearch(probe, errors, context.scheduler());
-    Duration limit = options.connectTimeout();
+    Duration connectTimeout = options.connectTimeout();
     Scheduler.Timer timer =
         context
             .scheduler()
-            .schedule(() -> result.completeExceptionally(search.timedOut(limit)), limit.toNanos());
+            .schedule(
+                () -> result.completeExceptionally(search.timeoutFailure(connectTimeout)),
+                connectTimeout.toNanos());
     var unused =
         result.whenComplete(
             (handle, failure) -> {
@@ -117,7 +119,8 @@ public final class Connector {
                 reply -> {
                   onFound.accept(reply);
                   checkServer(reply, servers.size(), errors);
-                  ServerRotation rotation = new ServerRotation(servers, reply.address(), limit);
+                  ServerRotation rotation =
+                      new ServerRotation(servers, reply.address(), connectTimeout);
                   return create(rotation, errors, ttl, result).establish(stateWatcher);
                 },
                 BLOCKING)
@@ -132,12 +135,13 @@ public final class Connector {
     return result;
   }
 
-  private static void checkServer(ServerProbe.Reply reply, int listed, ZooKeeperErrors errors) {
+  private static void checkServer(
+      ServerProbe.Reply reply, int serverCount, ZooKeeperErrors errors) {
     if (reply.version().matches("3\\.[0-5]\\..*")) {
       throw errors.refused(
           "version " + reply.version() + " is too old; upgrade to 3.6 or later", "");
     }
-    if (listed > 1 && reply.mode().equals("standalone")) {
+    if (serverCount > 1 && reply.mode().equals("standalone")) {
       throw errors.refused(
           "%s:%d is a standalone server, so the others could grant the same lock; list only the members of one ensemble"
               .formatted(reply.address().getHostString(), reply.address().getPort()),
@@ -146,14 +150,14 @@ public final class Connector {
   }
 
   /** Creates a handle that is closed if {@code result} fails or is cancelled. */
-  private Handle create(
+  private SessionHandle create(
       ServerRotation servers,
       ZooKeeperErrors errors,
       Duration ttl,
-      CompletionStage<Handle> result) {
+      CompletionStage<SessionHandle> result) {
     try {
-      Handle handle =
-          new Handle(options, context, errors, ttl, servers, new ClientConfig(options, tls));
+      SessionHandle handle =
+          new SessionHandle(options, context, errors, ttl, servers, new ClientConfig(options, tls));
       handles.add(handle);
       handle.stopped().thenRun(() -> handles.remove(handle));
       result.exceptionallyCompose(failure -> handle.close().thenApply(done -> handle));
@@ -175,7 +179,7 @@ public final class Connector {
     closed = true;
     aborts.forEach(Runnable::run);
     return CompletableFuture.allOf(
-        handles.stream().map(Handle::abandon).toArray(CompletableFuture<?>[]::new));
+        handles.stream().map(SessionHandle::abandon).toArray(CompletableFuture<?>[]::new));
   }
 
   private HoldfastException closedFailure() {

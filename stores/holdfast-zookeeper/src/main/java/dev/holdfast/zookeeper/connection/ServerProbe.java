@@ -109,7 +109,7 @@ final class ServerProbe implements AutoCloseable {
     }
     SSLSocket socket =
         (SSLSocket)
-            tls.reloadOrLast()
+            tls.currentContext()
                 .getSocketFactory()
                 .createSocket(plain, address.getHostString(), address.getPort(), true);
     SSLParameters parameters = socket.getSSLParameters();
@@ -118,7 +118,7 @@ final class ServerProbe implements AutoCloseable {
     return socket;
   }
 
-  HoldfastException explain(IOException failure, ZooKeeperErrors errors) {
+  HoldfastException translate(IOException failure, ZooKeeperErrors errors) {
     if (failure instanceof SocketTimeoutException) {
       return errors.timedOut(options.connectTimeout(), "");
     }

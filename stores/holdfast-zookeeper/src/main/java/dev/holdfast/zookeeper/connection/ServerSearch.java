@@ -45,14 +45,14 @@ final class ServerSearch {
     // Shuffled, so that sessions spread over the ensemble.
     List<Endpoint> shuffled = new ArrayList<>(endpoints);
     Collections.shuffle(shuffled);
-    expect(shuffled.size());
+    addPending(shuffled.size());
     shuffled.forEach(endpoint -> run(() -> resolve(endpoint)));
     return found;
   }
 
   private void resolve(Endpoint endpoint) throws IOException {
     for (InetAddress address : InetAddress.getAllByName(endpoint.host())) {
-      expect(1);
+      addPending(1);
       run(() -> query(new InetSocketAddress(address, endpoint.port())));
     }
   }
@@ -71,7 +71,7 @@ final class ServerSearch {
     }
   }
 
-  private synchronized void expect(int steps) {
+  private synchronized void addPending(int steps) {
     pending += steps;
   }
 
@@ -80,16 +80,16 @@ final class ServerSearch {
         () -> {
           try {
             step.run();
-            finished(null);
+            onStepFinished(null);
           } catch (IOException e) {
-            finished(probe.explain(e, errors));
+            onStepFinished(probe.translate(e, errors));
           } catch (RuntimeException | LinkageError e) {
-            finished(errors.of(e, ""));
+            onStepFinished(errors.of(e, ""));
           }
         });
   }
 
-  private void finished(@Nullable HoldfastException error) {
+  private void onStepFinished(@Nullable HoldfastException error) {
     HoldfastException result;
     synchronized (this) {
       // A rejected certificate is a more useful error than a server that is down.
@@ -104,7 +104,7 @@ final class ServerSearch {
   }
 
   /** The most specific error to report on timeout. */
-  synchronized HoldfastException timedOut(Duration limit) {
+  synchronized HoldfastException timeoutFailure(Duration limit) {
     if (!found.isDone() && noQuorum) {
       return errors.unavailable(
           "has no quorum; check that a majority of the servers is running and connected", "");

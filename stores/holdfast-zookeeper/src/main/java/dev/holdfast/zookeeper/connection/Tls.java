@@ -15,7 +15,7 @@ final class Tls {
 
   private final ZooKeeperOptions options;
   private final Optional<TlsManagers> managers;
-  private volatile SSLContext last;
+  private volatile SSLContext lastLoaded;
 
   Tls(ZooKeeperOptions options, Optional<TlsManagers> managers) {
     if (Version.getVersion().matches("3\\.([0-8]\\.\\d+|9\\.[0-5])(\\D.*)?")) {
@@ -25,16 +25,16 @@ final class Tls {
     }
     this.options = options;
     this.managers = managers;
-    last = load();
+    lastLoaded = load();
   }
 
-  SSLContext reloadOrLast() {
+  SSLContext currentContext() {
     try {
-      last = load();
+      lastLoaded = load();
     } catch (IllegalArgumentException beingReplaced) {
       // The previous certificates may still be valid.
     }
-    return last;
+    return lastLoaded;
   }
 
   private SSLContext load() {

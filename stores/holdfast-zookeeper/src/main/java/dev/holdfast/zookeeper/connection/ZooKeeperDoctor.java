@@ -29,8 +29,8 @@ final class ZooKeeperDoctor {
   private final ZooKeeperOptions options;
   private final StoreContext context;
   private final Duration ttl;
-  private final List<Handle> opened = new CopyOnWriteArrayList<>();
-  private final List<Handle> healthy = new CopyOnWriteArrayList<>();
+  private final List<SessionHandle> opened = new CopyOnWriteArrayList<>();
+  private final List<SessionHandle> healthy = new CopyOnWriteArrayList<>();
 
   ZooKeeperDoctor(
       Connector connector, ZooKeeperOptions options, StoreContext context, Duration ttl) {
@@ -51,7 +51,9 @@ final class ZooKeeperDoctor {
         .thenCompose(
             found ->
                 CompletableFuture.allOf(
-                        opened.stream().map(Handle::close).toArray(CompletableFuture<?>[]::new))
+                        opened.stream()
+                            .map(SessionHandle::close)
+                            .toArray(CompletableFuture<?>[]::new))
                     .thenApply(closed -> found));
   }
 
@@ -84,7 +86,7 @@ final class ZooKeeperDoctor {
   }
 
   /** A round trip through the leader. */
-  private CompletableFuture<Void> sync(Handle handle) {
+  private CompletableFuture<Void> sync(SessionHandle handle) {
     CompletableFuture<Void> result = new CompletableFuture<>();
     Scheduler.Timer timer =
         context
@@ -119,7 +121,7 @@ final class ZooKeeperDoctor {
         : check.ok(reply.version() + ", " + reply.mode());
   }
 
-  private StoreFinding sessionTimeout(String server, Handle handle) {
+  private StoreFinding sessionTimeout(String server, SessionHandle handle) {
     StoreCheck check = new StoreCheck("session", server);
     String granted = "granted a timeout of " + DurationText.of(handle.sessionTimeout());
     return handle.sessionTimeout().toMillis() == ttl.toMillis()
@@ -134,7 +136,7 @@ final class ZooKeeperDoctor {
   private StoreFinding replication() {
     StoreCheck check = new StoreCheck("replication", "");
     try {
-      if (!shareData()) {
+      if (!serversShareData()) {
         return check.problem(
             Status.UNSAFE,
             "the address lists servers of different ensembles",
@@ -174,15 +176,15 @@ final class ZooKeeperDoctor {
    * Ensembles have no ID, so this creates a node through one server and checks that every server
    * has it.
    */
-  private boolean shareData() throws KeeperException, InterruptedException {
+  private boolean serversShareData() throws KeeperException, InterruptedException {
     String marker = "/holdfast-doctor-" + UUID.randomUUID();
-    Handle first = healthy.get(0);
+    SessionHandle first = healthy.get(0);
     first.zk().create(marker, new byte[0], first.acl(), CreateMode.EPHEMERAL);
-    for (Handle handle : healthy) {
+    for (SessionHandle handle : healthy) {
       try {
         // A write, so that a lagging follower cannot miss the node.
         handle.zk().setData(marker, new byte[0], -1);
-      } catch (KeeperException.NoNodeException elsewhere) {
+      } catch (KeeperException.NoNodeException otherEnsemble) {
         // Throws if the node is gone because its session expired.
         first.zk().delete(marker, -1);
         return false;

@@ -62,7 +62,7 @@ public final class ZooKeeperErrors {
                   + "; "
                   + credentialsAdvice()
                   + ", and that the ACL grants this client cdrwa"
-                  + strayCharacters(),
+                  + strayCharacterHints(),
               lockName);
       case AUTHFAILED -> refused("authentication failed; " + credentialsAdvice(), lockName);
       case SESSIONCLOSEDREQUIRESASLAUTH ->
@@ -97,7 +97,7 @@ public final class ZooKeeperErrors {
                 : "check whether the address needs user:password@ or sasl=SECTION");
   }
 
-  private String strayCharacters() {
+  private String strayCharacterHints() {
     return AddressOptions.strayCharacterHint("the user", options.user())
         + AddressOptions.strayCharacterHint("the password", options.password().orElse(""));
   }
@@ -120,9 +120,9 @@ public final class ZooKeeperErrors {
         description + " refused: " + reason, lockName, options.address(), cause);
   }
 
-  /** A transient failure; {@code predicate} continues "ZooKeeper at host". */
-  public StoreUnavailableException unavailable(String predicate, String lockName) {
+  /** A transient failure; {@code problem} continues "ZooKeeper at host". */
+  public StoreUnavailableException unavailable(String problem, String lockName) {
     return new StoreUnavailableException(
-        description + " " + predicate, lockName, options.address(), null);
+        description + " " + problem, lockName, options.address(), null);
   }
 }

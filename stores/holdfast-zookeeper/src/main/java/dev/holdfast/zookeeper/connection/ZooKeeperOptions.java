@@ -101,7 +101,7 @@ public final class ZooKeeperOptions extends StoreOptions {
   private static void checkPath(String optionName, String path) {
     try {
       PathUtils.validatePath(path.isEmpty() ? "/" : path);
-    } catch (IllegalArgumentException quotesThePath) {
+    } catch (IllegalArgumentException invalidPath) {
       throw new IllegalArgumentException(
           "The "
               + optionName

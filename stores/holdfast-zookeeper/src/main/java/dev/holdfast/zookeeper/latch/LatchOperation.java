@@ -7,8 +7,8 @@ import dev.holdfast.spi.LatchRequest;
 import dev.holdfast.spi.LatchState;
 import dev.holdfast.store.codec.LatchText;
 import dev.holdfast.store.support.Futures;
-import dev.holdfast.zookeeper.client.Calls;
 import dev.holdfast.zookeeper.client.Node;
+import dev.holdfast.zookeeper.client.SessionCalls;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -23,13 +23,13 @@ import org.apache.zookeeper.Op;
  * over on a conflict.
  */
 public final class LatchOperation {
-  private final Calls calls;
+  private final SessionCalls calls;
   private final LatchWaiters waiters;
   private final LatchRequest request;
   private final long deadlineNanos;
 
   /** Prepares a request. */
-  public LatchOperation(Calls calls, LatchWaiters waiters, LatchRequest request) {
+  public LatchOperation(SessionCalls calls, LatchWaiters waiters, LatchRequest request) {
     this.calls = calls;
     this.waiters = waiters;
     this.request = request;
@@ -39,7 +39,7 @@ public final class LatchOperation {
   /** Executes the request. */
   public CompletableFuture<LatchAnswer> run() {
     return calls
-        .synced(deadlineNanos, () -> LatchRound.read(calls, request.latch(), deadlineNanos))
+        .syncThenRead(deadlineNanos, () -> LatchRound.read(calls, request.latch(), deadlineNanos))
         .thenCompose(this::apply);
   }
 
@@ -49,10 +49,12 @@ public final class LatchOperation {
       return setCount(set, last, state);
     }
     if (request instanceof LatchRequest.CountDown countDown) {
-      return state.round() == countDown.round() ? countDown(last.orElseThrow()) : other(state);
+      return state.round() == countDown.round()
+          ? countDown(last.orElseThrow())
+          : roundMismatch(state);
     }
     if (request instanceof LatchRequest.Delete delete) {
-      return state.round() == delete.round() ? delete(last.orElseThrow()) : other(state);
+      return state.round() == delete.round() ? delete(last.orElseThrow()) : roundMismatch(state);
     }
     if (request instanceof LatchRequest.Await) {
       return waiters
@@ -64,15 +66,15 @@ public final class LatchOperation {
 
   private CompletableFuture<LatchAnswer> setCount(
       LatchRequest.SetCount set, Optional<LatchRound> last, LatchState state) {
-    if (last.filter(round -> round.text().setter().equals(set.id())).isPresent()) {
+    if (last.filter(round -> round.text().startedBy().equals(set.id())).isPresent()) {
       return applied(state);
     }
     if (state.round() != set.round() || state.count() > 0) {
-      return other(state);
+      return roundMismatch(state);
     }
-    List<Op> ops = new ArrayList<>(last.map(LatchRound::deletion).orElse(List.of()));
+    List<Op> ops = new ArrayList<>(last.map(LatchRound::deleteOps).orElse(List.of()));
     ops.addAll(
-        LatchRound.creation(
+        LatchRound.createOps(
             calls, set.latch(), new LatchText(0, state.unbrokenFrom(), set.count(), set.id())));
     return (last.isPresent()
             ? calls.multi(ops, deadlineNanos)
@@ -91,37 +93,37 @@ public final class LatchOperation {
 
   private CompletableFuture<LatchAnswer> countDown(LatchRound round) {
     if (!round.isOpen()) {
-      return counted(round);
+      return afterCountDown(round);
     }
     Node node = round.node();
     List<Op> ops =
         List.of(
             calls.create(round.countDownPath(request.id()), "", CreateMode.PERSISTENT),
-            Op.check(round.marker(), Calls.ANY_VERSION),
-            Calls.set(node.path(), node.text(), Calls.ANY_VERSION));
+            Op.check(round.markerPath(), SessionCalls.ANY_VERSION),
+            SessionCalls.set(node.path(), node.text(), SessionCalls.ANY_VERSION));
     return calls
         .multiWithParents(ops, deadlineNanos)
         .thenCompose(
             result -> {
               if (result.ok()) {
-                return counted(
+                return afterCountDown(
                     new LatchRound(new Node(node.path(), node.text(), result.lastStat())));
               }
-              return result.code() == Code.NODEEXISTS ? counted(round) : run();
+              return result.code() == Code.NODEEXISTS ? afterCountDown(round) : run();
             });
   }
 
-  private CompletableFuture<LatchAnswer> counted(LatchRound round) {
+  private CompletableFuture<LatchAnswer> afterCountDown(LatchRound round) {
     return round.isOpen()
         ? applied(round.state())
         : calls
-            .multi(List.of(Calls.touch(round.marker())), deadlineNanos)
+            .multi(List.of(SessionCalls.touch(round.markerPath())), deadlineNanos)
             .thenCompose(notified -> cleanUp(round, round.state()));
   }
 
   private CompletableFuture<LatchAnswer> delete(LatchRound round) {
     return calls
-        .multi(round.deletion(), deadlineNanos)
+        .multi(round.deleteOps(), deadlineNanos)
         .thenCompose(result -> result.ok() ? cleanUp(round, LatchState.NONE) : run());
   }
 
@@ -143,7 +145,7 @@ public final class LatchOperation {
     return completedFuture(new LatchAnswer.Applied(state));
   }
 
-  private static CompletableFuture<LatchAnswer> other(LatchState state) {
+  private static CompletableFuture<LatchAnswer> roundMismatch(LatchState state) {
     return completedFuture(new LatchAnswer.Other(state));
   }
 }

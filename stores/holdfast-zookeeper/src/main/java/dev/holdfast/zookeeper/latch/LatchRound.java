@@ -8,8 +8,8 @@ import dev.holdfast.spi.ResourceId;
 import dev.holdfast.store.codec.KeyValueText;
 import dev.holdfast.store.codec.LatchText;
 import dev.holdfast.store.support.Futures;
-import dev.holdfast.zookeeper.client.Calls;
 import dev.holdfast.zookeeper.client.Node;
+import dev.holdfast.zookeeper.client.SessionCalls;
 import dev.holdfast.zookeeper.layout.NodePaths;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -32,7 +32,7 @@ public record LatchRound(Node node) {
 
   /** Reads the last round, if there is one. */
   public static CompletableFuture<Optional<LatchRound>> read(
-      Calls calls, ResourceId latch, long deadlineNanos) {
+      SessionCalls calls, ResourceId latch, long deadlineNanos) {
     return calls
         .get(calls.paths().of(latch) + "/state", deadlineNanos)
         .thenApply(found -> found.map(LatchRound::new));
@@ -44,13 +44,13 @@ public record LatchRound(Node node) {
   }
 
   /** The operations that begin a round. The last one returns its zxid. */
-  static List<Op> creation(Calls calls, ResourceId latch, LatchText text) {
+  static List<Op> createOps(SessionCalls calls, ResourceId latch, LatchText text) {
     String parent = calls.paths().of(latch);
     String marker = UUID.randomUUID().toString();
     return List.of(
         calls.create(parent + "/state", text.format() + " marker=" + marker, CreateMode.PERSISTENT),
         calls.create(parent + "/round~" + marker, "", CreateMode.PERSISTENT),
-        Calls.touch(parent));
+        SessionCalls.touch(parent));
   }
 
   long number() {
@@ -65,7 +65,7 @@ public record LatchRound(Node node) {
     LatchText text = text();
     return new LatchState(
         number(),
-        text.from() == 0 ? number() : text.from(),
+        text.earliestKnownRound() == 0 ? number() : text.earliestKnownRound(),
         Math.max(0, text.count() - Integer.toUnsignedLong(node.version())));
   }
 
@@ -74,12 +74,12 @@ public record LatchRound(Node node) {
   }
 
   /** Waiters watch this node. A write to it means that the count has reached zero. */
-  String marker() {
+  String markerPath() {
     return sibling(
         "round~" + NodePaths.escape(KeyValueText.parse(node.text()).getOrDefault("marker", "")));
   }
 
-  String waiter(RequestId id) {
+  String waiterPath(RequestId id) {
     return sibling("await~" + number() + "~" + NodePaths.escape(id.value()));
   }
 
@@ -99,23 +99,23 @@ public record LatchRound(Node node) {
   }
 
   /** The operations that remove this round unless it has changed. */
-  List<Op> deletion() {
+  List<Op> deleteOps() {
     List<Op> ops = new ArrayList<>();
     if (!isOpen()) {
       // The client that counted to zero may not have notified the waiters yet.
-      ops.add(Calls.touch(marker()));
+      ops.add(SessionCalls.touch(markerPath()));
     }
-    ops.add(Op.delete(marker(), Calls.ANY_VERSION));
+    ops.add(Op.delete(markerPath(), SessionCalls.ANY_VERSION));
     ops.add(Op.delete(node.path(), node.version()));
     return ops;
   }
 
   /** Deletes this round if it ended more than a day ago. */
-  public CompletableFuture<Void> deleteIfExpired(Calls calls) {
+  public CompletableFuture<Void> deleteIfExpired(SessionCalls calls) {
     return isOpen() || !calls.clock().hasPassed(node.stat().getMtime() + RETENTION.toMillis())
         ? completedFuture(null)
         : deleteCountDowns(calls)
-            .thenCompose(done -> calls.multi(deletion(), calls.deadline()))
+            .thenCompose(done -> calls.multi(deleteOps(), calls.deadline()))
             .thenAccept(result -> {});
   }
 
@@ -123,7 +123,7 @@ public record LatchRound(Node node) {
    * Deletes the count-downs of this round, which must be over, and of earlier ones, bucket by
    * bucket.
    */
-  CompletableFuture<Void> deleteCountDowns(Calls calls) {
+  CompletableFuture<Void> deleteCountDowns(SessionCalls calls) {
     return calls
         .children(sibling("tally"), calls.deadline())
         .thenCompose(
@@ -138,7 +138,7 @@ public record LatchRound(Node node) {
             });
   }
 
-  private CompletableFuture<Void> deleteCountDowns(Calls calls, String bucket) {
+  private CompletableFuture<Void> deleteCountDowns(SessionCalls calls, String bucket) {
     return calls
         .children(bucket, calls.deadline())
         .thenCompose(
@@ -149,7 +149,9 @@ public record LatchRound(Node node) {
                         calls.background(
                             deadlineNanos ->
                                 calls.delete(
-                                    bucket + "/" + name, Calls.ANY_VERSION, deadlineNanos))));
+                                    bucket + "/" + name,
+                                    SessionCalls.ANY_VERSION,
+                                    deadlineNanos))));
   }
 
   private boolean isObsolete(String nodeName) {

@@ -7,8 +7,8 @@ import dev.holdfast.spi.LatchState;
 import dev.holdfast.spi.RequestId;
 import dev.holdfast.spi.ResourceId;
 import dev.holdfast.spi.SessionListener;
-import dev.holdfast.zookeeper.client.Calls;
 import dev.holdfast.zookeeper.client.Node;
+import dev.holdfast.zookeeper.client.SessionCalls;
 import dev.holdfast.zookeeper.client.WriteResult;
 import dev.holdfast.zookeeper.queue.NodeBudget;
 import java.util.List;
@@ -29,9 +29,9 @@ import org.apache.zookeeper.Watcher.Event.EventType;
  * that fails. Thread-safe.
  */
 public final class LatchWaiters implements Watcher {
-  private record Wait(long round, String state, String marker, String path) {}
+  private record Wait(long round, String statePath, String marker, String path) {}
 
-  private final Calls calls;
+  private final SessionCalls calls;
   private final NodeBudget budget;
   private final SessionListener events;
   private final Map<RequestId, Wait> waits = new ConcurrentHashMap<>();
@@ -39,7 +39,7 @@ public final class LatchWaiters implements Watcher {
   private final Map<String, Set<RequestId>> byMarker = new ConcurrentHashMap<>();
 
   /** Creates the waiters of a session. */
-  public LatchWaiters(Calls calls, NodeBudget budget, SessionListener events) {
+  public LatchWaiters(SessionCalls calls, NodeBudget budget, SessionListener events) {
     this.calls = calls;
     this.budget = budget;
     this.events = events;
@@ -50,7 +50,11 @@ public final class LatchWaiters implements Watcher {
     Wait wait =
         open.map(
                 round ->
-                    new Wait(round.number(), round.node().path(), round.marker(), round.waiter(id)))
+                    new Wait(
+                        round.number(),
+                        round.node().path(),
+                        round.markerPath(),
+                        round.waiterPath(id)))
             .orElse(null);
     Wait before = waits.get(id);
     if (before != null && !before.equals(wait)) {
@@ -61,13 +65,13 @@ public final class LatchWaiters implements Watcher {
       return completedFuture(true);
     }
     if (before == null && !budget.reserve(id, wait.path())) {
-      return CompletableFuture.failedFuture(budget.exhausted());
+      return CompletableFuture.failedFuture(budget.exhaustedFailure());
     }
     waits.put(id, wait);
     byMarker.compute(
         wait.marker(),
-        (marker, known) -> {
-          Set<RequestId> ids = known == null ? ConcurrentHashMap.newKeySet() : known;
+        (marker, existingIds) -> {
+          Set<RequestId> ids = existingIds == null ? ConcurrentHashMap.newKeySet() : existingIds;
           ids.add(id);
           return ids;
         });
@@ -94,7 +98,7 @@ public final class LatchWaiters implements Watcher {
         .multi(
             existing.isEmpty()
                 ? List.of(open, create)
-                : List.of(open, Op.delete(wait.path(), Calls.ANY_VERSION), create),
+                : List.of(open, Op.delete(wait.path(), SessionCalls.ANY_VERSION), create),
             deadlineNanos)
         .thenApply(WriteResult::ok);
   }
@@ -113,18 +117,21 @@ public final class LatchWaiters implements Watcher {
                 removed
                     ? completedFuture(true)
                     : calls
-                        .synced(deadlineNanos, () -> LatchRound.read(calls, latch, deadlineNanos))
+                        .syncThenRead(
+                            deadlineNanos, () -> LatchRound.read(calls, latch, deadlineNanos))
                         .thenCompose(
                             round ->
                                 round.isEmpty()
                                     ? completedFuture(false)
                                     : calls.delete(
-                                        round.get().waiter(id), Calls.ANY_VERSION, deadlineNanos)));
+                                        round.get().waiterPath(id),
+                                        SessionCalls.ANY_VERSION,
+                                        deadlineNanos)));
   }
 
   private CompletableFuture<Boolean> remove(RequestId id, Wait wait, long deadlineNanos) {
     return calls
-        .delete(wait.path(), Calls.ANY_VERSION, deadlineNanos)
+        .delete(wait.path(), SessionCalls.ANY_VERSION, deadlineNanos)
         .thenApply(
             deleted -> {
               if (waits.remove(id, wait)) {
@@ -141,7 +148,7 @@ public final class LatchWaiters implements Watcher {
     if (event.getType() == EventType.None) {
       return;
     }
-    calls.eventArrived();
+    calls.recordWatchEvent();
     for (RequestId id : byMarker.getOrDefault(event.getPath(), Set.of())) {
       Wait wait = waits.get(id);
       if (wait != null && wait.marker().equals(event.getPath())) {
@@ -158,7 +165,7 @@ public final class LatchWaiters implements Watcher {
     return event.getType() == EventType.NodeDataChanged
         ? completedFuture(LatchEnd.COUNTED_DOWN)
         : calls
-            .get(wait.state(), deadlineNanos)
+            .get(wait.statePath(), deadlineNanos)
             .thenApply(
                 node ->
                     LatchRound.stateOf(node.map(LatchRound::new)).standingOf(wait.round())

@@ -19,7 +19,7 @@ import java.util.Optional;
 public record EntryName(String name, RequestId id, long session, int units, int counter) {
   private static final String VERSION = "v1~";
   private static final String HOLD = VERSION + "hold~";
-  private static final String MARK = "lock-";
+  private static final String COUNTER_PREFIX = "lock-";
   private static final int COUNTER_DIGITS = 10;
 
   /** The name to which ZooKeeper appends the counter. */
@@ -31,7 +31,7 @@ public record EntryName(String name, RequestId id, long session, int units, int 
         + "~"
         + NodePaths.escape(id.value())
         + "~"
-        + MARK;
+        + COUNTER_PREFIX;
   }
 
   /** The path of an entry's minimum hold. It has the same counter, and so the same position. */
@@ -46,15 +46,18 @@ public record EntryName(String name, RequestId id, long session, int units, int 
   /** The counter in the path of a queue node. */
   public static int counterOf(String entryPath) {
     return Integer.parseInt(
-        entryPath, entryPath.lastIndexOf(MARK) + MARK.length(), entryPath.length(), 10);
+        entryPath,
+        entryPath.lastIndexOf(COUNTER_PREFIX) + COUNTER_PREFIX.length(),
+        entryPath.length(),
+        10);
   }
 
   /** Parses a child's name; empty if it is not a queue node. */
   public static Optional<EntryName> parse(String name) {
-    int mark = name.lastIndexOf(MARK);
-    int digits = mark + MARK.length();
-    boolean insideWord = mark > 0 && Character.isLetter(name.charAt(mark - 1));
-    if (mark < 0 || insideWord || name.length() - digits < COUNTER_DIGITS) {
+    int prefixIndex = name.lastIndexOf(COUNTER_PREFIX);
+    int digits = prefixIndex + COUNTER_PREFIX.length();
+    boolean insideWord = prefixIndex > 0 && Character.isLetter(name.charAt(prefixIndex - 1));
+    if (prefixIndex < 0 || insideWord || name.length() - digits < COUNTER_DIGITS) {
       return Optional.empty();
     }
     try {

@@ -4,8 +4,8 @@ import dev.holdfast.spi.ResourceKind;
 import dev.holdfast.store.codec.PermitsText;
 import dev.holdfast.store.ordered.QueueEntry;
 import dev.holdfast.store.ordered.QueueSnapshot;
-import dev.holdfast.zookeeper.client.Calls;
 import dev.holdfast.zookeeper.client.Node;
+import dev.holdfast.zookeeper.client.SessionCalls;
 import dev.holdfast.zookeeper.layout.EntryName;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -77,9 +77,9 @@ final class CachedListing {
 
   /** Empty if the names do not determine the queue. */
   static Optional<CachedListing> of(QueueListing listing) {
-    boolean unset =
+    boolean permitsUnset =
         listing.resource().kind() == ResourceKind.SEMAPHORE && listing.permits().isEmpty();
-    return unset
+    return permitsUnset
             || listing.overflowed()
             || listing.names().stream().anyMatch(listing::isDetachedHold)
         ? Optional.empty()
@@ -91,7 +91,7 @@ final class CachedListing {
     return probeDepth <= PROBE_DEPTH_MAX && indexes.containsKey(waiter.key());
   }
 
-  void mayBeDeleted(String path) {
+  void markPossiblyDeleted(String path) {
     if (indexes.containsKey(path)) {
       changed.add(path);
     }
@@ -103,11 +103,11 @@ final class CachedListing {
     changed.stream().limit(CHANGES_MAX).forEach(entries::add);
     int reported = entries.size();
     int last = entries.stream().mapToInt(path -> indexes.getOrDefault(path, 0)).max().orElse(0);
-    for (Collection<String> run :
+    for (Collection<String> candidates :
         List.of(paths.values(), paths.headMap(last, false).descendingMap().values())) {
-      int left = probeDepth;
-      for (String path : run) {
-        if (!watched.test(path) && entries.add(path) && --left == 0) {
+      int remainingDepth = probeDepth;
+      for (String path : candidates) {
+        if (!watched.test(path) && entries.add(path) && --remainingDepth == 0) {
           break;
         }
       }
@@ -129,7 +129,7 @@ final class CachedListing {
   }
 
   /** Removes the entries that a probe did not find; false if the queue must be listed again. */
-  boolean apply(Probe probe, Calls.Children found) {
+  boolean apply(Probe probe, SessionCalls.Children found) {
     if (!lastWriteZxid(found.node()).equals(lastWriteZxid(listing.permits()))) {
       return false;
     }
@@ -163,22 +163,24 @@ final class CachedListing {
    * The head of the queue. For a lock it extends to one of the session's waiters, whose blocker may
    * be anywhere.
    *
-   * @param known nodes that were read before the last probe
+   * @param loadedNodes nodes that were read before the last probe
    */
-  QueueSnapshot snapshot(Map<String, Node> known, Predicate<QueueEntry> isOwn) {
-    QueueSnapshot head = QueueSnapshot.front(listing.resource(), permits, entries(known));
+  QueueSnapshot snapshot(Map<String, Node> loadedNodes, Predicate<QueueEntry> isOwn) {
+    QueueSnapshot head = QueueSnapshot.prefix(listing.resource(), permits, entries(loadedNodes));
     boolean suffices = permits.isPresent() || head.waiters().stream().anyMatch(isOwn);
-    return (suffices ? head : QueueSnapshot.of(listing.resource(), permits, entries(known)))
+    return (suffices ? head : QueueSnapshot.of(listing.resource(), permits, entries(loadedNodes)))
         .asPartial();
   }
 
-  private Iterable<QueueEntry> entries(Map<String, Node> known) {
+  private Iterable<QueueEntry> entries(Map<String, Node> loadedNodes) {
     return () ->
         paths.entrySet().stream()
             .map(
-                at ->
+                indexed ->
                     QueueListing.entry(
-                        listing.names().get(at.getKey()), at.getValue(), known.get(at.getValue())))
+                        listing.names().get(indexed.getKey()),
+                        indexed.getValue(),
+                        loadedNodes.get(indexed.getValue())))
             .iterator();
   }
 }

@@ -8,7 +8,7 @@ import dev.holdfast.spi.ResourceId;
 import dev.holdfast.spi.Scheduler;
 import dev.holdfast.store.codec.EntryText;
 import dev.holdfast.store.ordered.QueueEntry;
-import dev.holdfast.zookeeper.client.Calls;
+import dev.holdfast.zookeeper.client.SessionCalls;
 import dev.holdfast.zookeeper.client.WriteResult;
 import dev.holdfast.zookeeper.layout.EntryName;
 import dev.holdfast.zookeeper.layout.NodePaths;
@@ -28,13 +28,13 @@ import org.apache.zookeeper.Op;
  * any {@link QueueReader} deletes the twin. Thread-safe.
  */
 public final class MinimumHolds {
-  private final Calls calls;
+  private final SessionCalls calls;
   private final Map<RequestId, Scheduler.Timer> cleanups = new ConcurrentHashMap<>();
   // The end of each hold whose request is not released yet.
   private final Map<RequestId, Long> ends = new ConcurrentHashMap<>();
 
   /** Manages the holds of one session. */
-  public MinimumHolds(Calls calls) {
+  public MinimumHolds(SessionCalls calls) {
     this.calls = calls;
   }
 
@@ -45,7 +45,7 @@ public final class MinimumHolds {
       return store(entry, Optional.empty(), deadlineNanos);
     }
     return calls
-        .multi(List.of(Calls.touch(NodePaths.parent(entry.key()))), deadlineNanos)
+        .multi(List.of(SessionCalls.touch(NodePaths.parent(entry.key()))), deadlineNanos)
         .thenCompose(
             now -> {
               if (!now.ok()) {
@@ -55,13 +55,14 @@ public final class MinimumHolds {
               ends.put(entry.id(), end);
               return store(
                   entry,
-                  Optional.of(new EntryText.Minimum(entry.sequence(), entry.session(), end)),
+                  Optional.of(
+                      new EntryText.StoredMinimumHold(entry.sequence(), entry.session(), end)),
                   deadlineNanos);
             });
   }
 
   private CompletableFuture<HoldAnswer> store(
-      QueueEntry entry, Optional<EntryText.Minimum> minimum, long deadlineNanos) {
+      QueueEntry entry, Optional<EntryText.StoredMinimumHold> minimum, long deadlineNanos) {
     return calls
         .get(entry.key(), deadlineNanos)
         .thenCompose(
@@ -89,22 +90,22 @@ public final class MinimumHolds {
 
   /** Replaces a holder's data and makes its twin match; false if the entry has changed. */
   public static CompletableFuture<Boolean> rewrite(
-      Calls calls, QueueEntry entry, EntryText text, long deadlineNanos) {
-    String twin = EntryName.holdPath(entry.key());
+      SessionCalls calls, QueueEntry entry, EntryText text, long deadlineNanos) {
+    String holdPath = EntryName.holdPath(entry.key());
     List<Op> ops = new ArrayList<>();
-    ops.add(Calls.set(entry.key(), text.format(), (int) entry.version()));
+    ops.add(SessionCalls.set(entry.key(), text.format(), (int) entry.version()));
     return calls
-        .get(twin, deadlineNanos)
+        .get(holdPath, deadlineNanos)
         .thenCompose(
             existing -> {
-              existing.ifPresent(node -> ops.add(Op.delete(twin, Calls.ANY_VERSION)));
+              existing.ifPresent(node -> ops.add(Op.delete(holdPath, SessionCalls.ANY_VERSION)));
               text.minimum()
                   .ifPresent(
                       hold ->
                           ops.add(
                               calls.create(
-                                  twin,
-                                  text.holdOnly(hold.sequence(), hold.endsMillis()).format(),
+                                  holdPath,
+                                  text.minimumHoldOnly(hold.sequence(), hold.endsMillis()).format(),
                                   CreateMode.PERSISTENT)));
               return calls.multi(ops, deadlineNanos);
             })
@@ -112,14 +113,14 @@ public final class MinimumHolds {
   }
 
   /** When a hold ends on the leader's clock; never, if the data has no end time. */
-  public static long end(EntryText text) {
-    return text.minimum().map(EntryText.Minimum::endsMillis).orElse(Long.MAX_VALUE);
+  public static long endMillis(EntryText text) {
+    return text.minimum().map(EntryText.StoredMinimumHold::endsMillis).orElse(Long.MAX_VALUE);
   }
 
   /**
    * Schedules the deletion of a released request's twin, in case the lock is never requested again.
    */
-  public void released(ResourceId resource, RequestId id) {
+  public void onReleased(ResourceId resource, RequestId id) {
     Long end = ends.remove(id);
     if (end != null) {
       cleanUpAt(resource, id, end);

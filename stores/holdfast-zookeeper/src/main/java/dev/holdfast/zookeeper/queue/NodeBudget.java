@@ -21,7 +21,7 @@ public final class NodeBudget {
 
   private final ZooKeeperOptions options;
   private final Map<RequestId, String> paths = new ConcurrentHashMap<>();
-  private final AtomicLong total = new AtomicLong();
+  private final AtomicLong totalBytes = new AtomicLong();
 
   NodeBudget(ZooKeeperOptions options) {
     this.options = options;
@@ -38,7 +38,7 @@ public final class NodeBudget {
     int bytes = bytes(path);
     paths.put(id, path);
     // A tenth is left for the session's own nodes and the transaction's header.
-    if (total.addAndGet(bytes) > options.maxBuffer() * 9L / 10) {
+    if (totalBytes.addAndGet(bytes) > options.maxBuffer() * 9L / 10) {
       unreserve(id);
       return false;
     }
@@ -49,7 +49,7 @@ public final class NodeBudget {
   public void unreserve(RequestId id) {
     String path = paths.remove(id);
     if (path != null) {
-      total.addAndGet(-bytes(path));
+      totalBytes.addAndGet(-bytes(path));
     }
   }
 
@@ -58,7 +58,7 @@ public final class NodeBudget {
   }
 
   /** The refusal of a request that does not fit. */
-  public CallException exhausted() {
+  public CallException exhaustedFailure() {
     return CallException.refused(
         "this client holds or awaits %s locks and latches, as many as one session can with a jute.maxbuffer of %s bytes; use more clients, or raise the limit on all servers and here"
             .formatted(paths.size(), options.maxBuffer()));

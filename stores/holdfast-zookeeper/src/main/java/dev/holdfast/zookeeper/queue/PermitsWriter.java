@@ -8,8 +8,8 @@ import dev.holdfast.store.codec.PermitsText;
 import dev.holdfast.store.ordered.PermitsUpdate;
 import dev.holdfast.store.ordered.QueueEntry;
 import dev.holdfast.store.ordered.QueueSnapshot;
-import dev.holdfast.zookeeper.client.Calls;
 import dev.holdfast.zookeeper.client.Node;
+import dev.holdfast.zookeeper.client.SessionCalls;
 import dev.holdfast.zookeeper.client.WriteResult;
 import dev.holdfast.zookeeper.layout.NodePaths;
 import java.util.ArrayList;
@@ -30,13 +30,13 @@ public final class PermitsWriter {
   private static final int ATOMIC_ATTEMPTS = 5;
   private static final int OP_OVERHEAD_BYTES = 20;
 
-  private final Calls calls;
+  private final SessionCalls calls;
   private final PermitsChange change;
   private final String path;
   private final long deadlineNanos;
 
   /** Prepares a change. */
-  public PermitsWriter(Calls calls, PermitsChange change) {
+  public PermitsWriter(SessionCalls calls, PermitsChange change) {
     this.calls = calls;
     this.change = change;
     this.path = calls.paths().permits(change.semaphore());
@@ -45,7 +45,7 @@ public final class PermitsWriter {
 
   /** Applies the change. */
   public CompletableFuture<PermitsAnswer> run() {
-    return calls.synced(deadlineNanos, () -> attempt(0));
+    return calls.syncThenRead(deadlineNanos, () -> attempt(0));
   }
 
   private CompletableFuture<PermitsAnswer> attempt(int conflicts) {
@@ -71,9 +71,9 @@ public final class PermitsWriter {
 
   private CompletableFuture<PermitsAnswer> write(
       PermitsUpdate update, Optional<Node> parent, QueueListing listing, int conflicts) {
-    Optional<PermitsAnswer> known = update.answerWithoutWrite();
-    if (known.isPresent()) {
-      return completedFuture(known.get());
+    Optional<PermitsAnswer> earlyResult = update.answerWithoutWrite();
+    if (earlyResult.isPresent()) {
+      return completedFuture(earlyResult.get());
     }
     Optional<Node> stored = listing.permits();
     CompletableFuture<WriteResult> written;
@@ -82,20 +82,20 @@ public final class PermitsWriter {
       written =
           calls.multiWithParents(
               List.of(
-                  calls.create(path, update.after().format(), CreateMode.PERSISTENT),
+                  calls.create(path, update.newValue().format(), CreateMode.PERSISTENT),
                   calls.create(marker, "", CreateMode.PERSISTENT)),
               deadlineNanos);
     } else {
       int version = stored.get().version();
       // Versions restart when a semaphore is deleted and created again.
       List<Op> ops = new ArrayList<>();
-      listing.markers().forEach(marker -> ops.add(Op.check(marker, Calls.ANY_VERSION)));
+      listing.markers().forEach(marker -> ops.add(Op.check(marker, SessionCalls.ANY_VERSION)));
       ops.addAll(
           parent
               .filter(node -> conflicts < ATOMIC_ATTEMPTS)
-              .map(node -> withQueue(update, node, version, listing.markers()))
+              .map(node -> atomicOps(update, node, version, listing.markers()))
               .filter(this::fits)
-              .orElseGet(() -> numberOnly(update, version)));
+              .orElseGet(() -> permitsOnlyOps(update, version)));
       written = calls.multi(ops, deadlineNanos);
     }
     return written.thenCompose(
@@ -107,30 +107,33 @@ public final class PermitsWriter {
   }
 
   /** The transaction fails if a request has arrived, or if a waiter may have been promoted. */
-  private List<Op> withQueue(PermitsUpdate update, Node parent, int version, List<String> markers) {
+  private List<Op> atomicOps(PermitsUpdate update, Node parent, int version, List<String> markers) {
     QueueSnapshot queue = update.queue();
     List<Op> ops = new ArrayList<>();
     ops.add(Op.check(parent.path(), parent.version()));
     Stream.concat(queue.holders().stream(), queue.waiters().stream().limit(1))
         .forEach(entry -> ops.add(Op.check(entry.key(), (int) entry.version())));
     List<QueueEntry> refused = update.refused();
-    refused.forEach(entry -> ops.add(Op.delete(entry.key(), Calls.ANY_VERSION)));
+    refused.forEach(entry -> ops.add(Op.delete(entry.key(), SessionCalls.ANY_VERSION)));
     // Without the node every entry holds, so remaining waiters need a tombstone.
-    boolean removes = update.after().deleted() && refused.size() == queue.waiters().size();
-    ops.add(removes ? Op.delete(path, version) : Calls.set(path, update.after().format(), version));
+    boolean removes = update.newValue().deleted() && refused.size() == queue.waiters().size();
+    ops.add(
+        removes
+            ? Op.delete(path, version)
+            : SessionCalls.set(path, update.newValue().format(), version));
     if (removes) {
-      markers.forEach(marker -> ops.add(Op.delete(marker, Calls.ANY_VERSION)));
+      markers.forEach(marker -> ops.add(Op.delete(marker, SessionCalls.ANY_VERSION)));
     }
     return ops;
   }
 
-  private List<Op> numberOnly(PermitsUpdate update, int version) {
+  private List<Op> permitsOnlyOps(PermitsUpdate update, int version) {
     boolean reduces = update.permits() < update.queue().capacity();
     PermitsText text =
         reduces
-            ? update.after().unsettledUpTo(QueueListing.UNSETTLED_UNTIL_WRITTEN)
-            : update.after();
-    return List.of(Calls.set(path, text.format(), version));
+            ? update.newValue().withUncertainUpTo(QueueListing.UNSETTLED_UNTIL_WRITTEN)
+            : update.newValue();
+    return List.of(SessionCalls.set(path, text.format(), version));
   }
 
   private boolean fits(List<Op> ops) {

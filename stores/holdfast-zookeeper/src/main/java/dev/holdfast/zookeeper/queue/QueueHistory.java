@@ -38,40 +38,41 @@ final class QueueHistory {
     }
   }
 
-  private record Last(OnlyChild node, boolean deleted) {}
+  private record LastNode(OnlyChild node, boolean deleted) {}
 
   private final Set<ResourceId> contended = ConcurrentHashMap.newKeySet();
-  private final Map<ResourceId, Last> uncontended = new ConcurrentHashMap<>();
+  private final Map<ResourceId, LastNode> uncontended = new ConcurrentHashMap<>();
 
   /** Whether the queue had other entries at the last enqueue. */
   boolean wasContended(ResourceId resource) {
     return contended.contains(resource);
   }
 
-  void setContended(ResourceId resource, boolean others) {
-    if (!others) {
+  void setContended(ResourceId resource, boolean isContended) {
+    if (!isContended) {
       contended.remove(resource);
     } else if (contended.add(resource) && contended.size() > QUEUES_MAX) {
       contended.clear();
     }
   }
 
-  void created(ResourceId lock, OnlyChild node) {
+  void recordCreated(ResourceId lock, OnlyChild node) {
     if (uncontended.size() >= QUEUES_MAX) {
       uncontended.clear();
     }
-    uncontended.put(lock, new Last(node, false));
+    uncontended.put(lock, new LastNode(node, false));
   }
 
   /** Records a deletion that the server has acknowledged. */
-  void deleted(ResourceId lock, String path) {
+  void recordDeleted(ResourceId lock, String path) {
     uncontended.computeIfPresent(
-        lock, (same, last) -> last.node().path().equals(path) ? new Last(last.node(), true) : null);
+        lock,
+        (same, last) -> last.node().path().equals(path) ? new LastNode(last.node(), true) : null);
   }
 
   /** Removes the record of a lock's last only child, and returns it if that node is deleted. */
-  @Nullable OnlyChild takeDeleted(ResourceId lock) {
-    Last last = uncontended.remove(lock);
+  @Nullable OnlyChild removeIfDeleted(ResourceId lock) {
+    LastNode last = uncontended.remove(lock);
     return last != null && last.deleted() ? last.node() : null;
   }
 }

@@ -34,7 +34,7 @@ record QueueListing(
     List<String> markers) {
   static final String MARKER = "instance~";
 
-  /** As {@link PermitsText#unsettled}: every entry that is older than this write. */
+  /** As {@link PermitsText#uncertainUpTo}: every entry that is older than this write. */
   static final long UNSETTLED_UNTIL_WRITTEN = Token.SEQUENCE_MAX;
 
   static QueueListing of(
@@ -111,8 +111,8 @@ record QueueListing(
 
   static PermitsText permitsOf(Node node) {
     PermitsText text = PermitsText.parse(node.text());
-    return text.unsettled() == UNSETTLED_UNTIL_WRITTEN
-        ? text.unsettledUpTo(node.stat().getMzxid())
+    return text.uncertainUpTo() == UNSETTLED_UNTIL_WRITTEN
+        ? text.withUncertainUpTo(node.stat().getMzxid())
         : text;
   }
 
@@ -128,15 +128,16 @@ record QueueListing(
           new RequestId("hold:" + name.id()),
           path,
           czxid,
-          text.minimum().map(EntryText.Minimum::sequence).orElse(czxid),
+          text.minimum().map(EntryText.StoredMinimumHold::sequence).orElse(czxid),
           node.version(),
           text);
     }
     // Servers with an id above 127 issue negative session ids, which the text parses as no owner.
     long owner = node.stat().getEphemeralOwner();
-    Optional<EntryText.Minimum> minimum =
+    Optional<EntryText.StoredMinimumHold> minimum =
         text.minimum()
-            .map(hold -> new EntryText.Minimum(hold.sequence(), owner, hold.endsMillis()));
+            .map(
+                hold -> new EntryText.StoredMinimumHold(hold.sequence(), owner, hold.endsMillis()));
     return new QueueEntry(name.id(), path, owner, czxid, node.version(), text.withMinimum(minimum));
   }
 }

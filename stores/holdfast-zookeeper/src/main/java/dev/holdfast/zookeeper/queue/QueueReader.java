@@ -10,8 +10,8 @@ import dev.holdfast.store.codec.EntryText;
 import dev.holdfast.store.ordered.QueueEntry;
 import dev.holdfast.store.ordered.QueueSnapshot;
 import dev.holdfast.store.support.Futures;
-import dev.holdfast.zookeeper.client.Calls;
 import dev.holdfast.zookeeper.client.Node;
+import dev.holdfast.zookeeper.client.SessionCalls;
 import dev.holdfast.zookeeper.layout.EntryName;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -33,13 +33,13 @@ public final class QueueReader {
   private static final int LOOKAHEAD = 8;
   private static final int VIEW_ATTEMPTS = 5;
 
-  private final Calls calls;
+  private final SessionCalls calls;
   private final ResourceId resource;
   private final String parent;
   private final long deadlineNanos;
 
   /** Prepares one read. */
-  public QueueReader(Calls calls, ResourceId resource, long deadlineNanos) {
+  public QueueReader(SessionCalls calls, ResourceId resource, long deadlineNanos) {
     this.calls = calls;
     this.resource = resource;
     this.parent = calls.paths().of(resource);
@@ -110,62 +110,65 @@ public final class QueueReader {
    * only shrink, so older data is safe, whereas newer data could be combined with a capacity that
    * no longer applies.
    *
-   * @param known nodes that were read before the listing
+   * @param loadedNodes nodes that were read before the listing
    * @param request the request whose state must be exact, if any
    */
   CompletableFuture<QueueSnapshot> resolve(
-      QueueListing listing, Map<String, Node> known, @Nullable RequestId request) {
-    return resolve(listing, listing, known, request);
+      QueueListing listing, Map<String, Node> loadedNodes, @Nullable RequestId request) {
+    return resolve(listing, listing, loadedNodes, request);
   }
 
   private CompletableFuture<QueueSnapshot> resolve(
       QueueListing first,
       QueueListing listing,
-      Map<String, Node> known,
+      Map<String, Node> loadedNodes,
       @Nullable RequestId request) {
-    QueueSnapshot queue = listing.snapshot(known);
-    Set<String> wanted = new HashSet<>();
+    QueueSnapshot queue = listing.snapshot(loadedNodes);
+    Set<String> pathsToLoad = new HashSet<>();
     if (listing.overflowed()) {
       listing.names().stream()
           .filter(name -> !name.isHold())
-          .forEach(name -> wanted.add(listing.path(name)));
+          .forEach(name -> pathsToLoad.add(listing.path(name)));
     } else if (request != null) {
-      addDeciding(queue, request, wanted);
+      addRelevantPaths(queue, request, pathsToLoad);
     }
-    if (!wanted.isEmpty()) {
+    if (!pathsToLoad.isEmpty()) {
       // Later arrivals decide nothing, and following them might never end.
-      wanted.retainAll(first.names().stream().map(first::path).collect(Collectors.toSet()));
+      pathsToLoad.retainAll(first.names().stream().map(first::path).collect(Collectors.toSet()));
     }
     for (EntryName name : listing.names()) {
       if (listing.isDetachedHold(name)) {
-        wanted.add(listing.path(name));
+        pathsToLoad.add(listing.path(name));
       }
     }
-    wanted.removeAll(known.keySet());
-    List<Node> expired = expiredHolds(listing, known);
-    if (wanted.isEmpty() && expired.isEmpty()) {
+    pathsToLoad.removeAll(loadedNodes.keySet());
+    List<Node> expired = expiredHolds(listing, loadedNodes);
+    if (pathsToLoad.isEmpty() && expired.isEmpty()) {
       return completedFuture(queue);
     }
-    Map<String, Node> loaded = new HashMap<>(known);
+    Map<String, Node> loaded = new HashMap<>(loadedNodes);
     expired.forEach(hold -> loaded.remove(hold.path()));
     return delete(expired)
-        .thenCompose(done -> calls.getAll(wanted, deadlineNanos))
+        .thenCompose(done -> calls.getAll(pathsToLoad, deadlineNanos))
         .thenAccept(loaded::putAll)
         .thenCompose(done -> list())
         .thenCompose(next -> resolve(first, next, loaded, request));
   }
 
   /** Names suffice unless an entry may have shrunk, or may hold from before a reduction. */
-  private void addDeciding(QueueSnapshot queue, RequestId request, Set<String> wanted) {
+  private void addRelevantPaths(QueueSnapshot queue, RequestId request, Set<String> pathsToLoad) {
     Optional<QueueEntry> own = queue.find(request);
-    own.filter(entry -> !entry.isLoaded()).ifPresent(entry -> wanted.add(entry.key()));
+    own.filter(entry -> !entry.isLoaded()).ifPresent(entry -> pathsToLoad.add(entry.key()));
     if (queue.holds(request) || own.filter(entry -> isExclusive(resource, entry)).isPresent()) {
       return;
     }
-    boolean changed = queue.permits().filter(permits -> permits.granted() > 0).isPresent();
-    Stream.concat(queue.holders().stream(), queue.waiters().stream().limit(changed ? LOOKAHEAD : 1))
-        .filter(entry -> changed || entry.units() > 1)
-        .forEach(entry -> wanted.add(entry.key()));
+    boolean permitsChanged =
+        queue.permits().filter(permits -> permits.grantedUpTo() > 0).isPresent();
+    Stream.concat(
+            queue.holders().stream(),
+            queue.waiters().stream().limit(permitsChanged ? LOOKAHEAD : 1))
+        .filter(entry -> permitsChanged || entry.units() > 1)
+        .forEach(entry -> pathsToLoad.add(entry.key()));
   }
 
   static boolean isExclusive(ResourceId resource, QueueEntry entry) {
@@ -177,7 +180,8 @@ public final class QueueReader {
     List<Node> expired = new ArrayList<>();
     for (EntryName name : listing.names()) {
       Node hold = listing.isDetachedHold(name) ? nodes.get(listing.path(name)) : null;
-      if (hold != null && calls.clock().hasPassed(MinimumHolds.end(EntryText.parse(hold.text())))) {
+      if (hold != null
+          && calls.clock().hasPassed(MinimumHolds.endMillis(EntryText.parse(hold.text())))) {
         expired.add(hold);
       }
     }

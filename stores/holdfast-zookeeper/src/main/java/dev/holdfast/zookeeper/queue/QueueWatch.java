@@ -11,8 +11,8 @@ import dev.holdfast.store.ordered.EntryStore.Observer;
 import dev.holdfast.store.ordered.QueueEntry;
 import dev.holdfast.store.ordered.QueueSnapshot;
 import dev.holdfast.store.support.CallLimiter;
-import dev.holdfast.zookeeper.client.Calls;
 import dev.holdfast.zookeeper.client.Node;
+import dev.holdfast.zookeeper.client.SessionCalls;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -42,9 +42,9 @@ final class QueueWatch {
   // Polls within this time after a listing share it.
   private static final long POLL_GAP_NANOS = Duration.ofSeconds(2).toNanos();
 
-  private record Listed(QueueListing listing, QueueSnapshot queue) {}
+  private record ListingResult(QueueListing listing, QueueSnapshot queue) {}
 
-  private final Calls calls;
+  private final SessionCalls calls;
   private final Serial serial;
   private final CallLimiter longListings;
   private final Watcher watcher;
@@ -53,14 +53,14 @@ final class QueueWatch {
   private final Map<RequestId, QueueEntry> waiters = new HashMap<>();
   private final NavigableMap<Long, QueueEntry> bySequence = new TreeMap<>();
   // The reads that have set a watch. Each result is current until that watch fires.
-  private final Map<String, CompletableFuture<Optional<Node>>> armed = new HashMap<>();
+  private final Map<String, CompletableFuture<Optional<Node>>> watchedReads = new HashMap<>();
   private @Nullable CachedListing cache;
   private @Nullable ReleaseSignal signal;
   // The waiter whose blockers are watched.
-  private @Nullable QueueEntry followed;
+  private @Nullable QueueEntry watchedWaiter;
   private long listedNanos;
-  private boolean reading;
-  private boolean outdated;
+  private boolean readInFlight;
+  private boolean updateRequested;
   private boolean listingDue;
   private Scheduler.Timer holdTimer = () -> {};
   private Scheduler.Timer retryTimer = () -> {};
@@ -70,7 +70,7 @@ final class QueueWatch {
   private volatile boolean ended;
 
   QueueWatch(
-      Calls calls,
+      SessionCalls calls,
       Serial serial,
       CallLimiter longListings,
       Watcher watcher,
@@ -90,19 +90,19 @@ final class QueueWatch {
   }
 
   /** Adds a waiter, or records its poll. */
-  void add(QueueEntry waiter, QueueSnapshot seen) {
+  void add(QueueEntry waiter, QueueSnapshot snapshot) {
     QueueEntry before = waiters.put(waiter.id(), waiter);
     if (before != null) {
       bySequence.remove(before.sequence());
     }
     bySequence.put(waiter.sequence(), waiter);
-    if (!seen.isUnread()) {
-      measure(seen);
-      follow(seen, true, !seen.partial());
+    if (!snapshot.isUnread()) {
+      updateIsLong(snapshot);
+      reportAndWatch(snapshot, true, !snapshot.partial());
     } else if (before != null && now() - listedNanos >= POLL_GAP_NANOS) {
       listedNanos = now();
       relist();
-    } else if (followed == null || waiter.sequence() < followed.sequence()) {
+    } else if (watchedWaiter == null || waiter.sequence() < watchedWaiter.sequence()) {
       update();
     }
   }
@@ -120,33 +120,33 @@ final class QueueWatch {
       ended = true;
       holdTimer.cancel();
       retryTimer.cancel();
-    } else if (followed == null || waiter.sequence() <= followed.sequence()) {
+    } else if (watchedWaiter == null || waiter.sequence() <= watchedWaiter.sequence()) {
       update();
     }
     return ended;
   }
 
-  void changed(String path, EventType type) {
+  void onNodeEvent(String path, EventType type) {
     ReleaseSignal expected = signal;
     if (type == EventType.NodeCreated && expected != null && expected.marker().equals(path)) {
       signal = null;
-      armed.remove(expected.predecessor());
-      mayBeDeleted(expected.predecessor());
+      watchedReads.remove(expected.predecessor());
+      markPossiblyDeleted(expected.predecessor());
       // Not current: the signal does not show that the waiter's own node still exists.
       observer.onQueue(expected.queue(), false);
-    } else if (armed.remove(path) != null) {
-      mayBeDeleted(path);
+    } else if (watchedReads.remove(path) != null) {
+      markPossiblyDeleted(path);
       update();
     }
   }
 
-  private void mayBeDeleted(String path) {
+  private void markPossiblyDeleted(String path) {
     if (cache != null) {
-      cache.mayBeDeleted(path);
+      cache.markPossiblyDeleted(path);
     }
   }
 
-  private void measure(QueueSnapshot queue) {
+  private void updateIsLong(QueueSnapshot queue) {
 
     isLong = queue.holders().size() + queue.waiters().size() > SHORT_QUEUE_MAX;
   }
@@ -156,9 +156,9 @@ final class QueueWatch {
    *
    * @param ordered whether no entry is omitted between those that it has
    */
-  private void follow(QueueSnapshot queue, boolean current, boolean ordered) {
+  private void reportAndWatch(QueueSnapshot queue, boolean current, boolean ordered) {
     observer.onQueue(queue, current);
-    followed = null;
+    watchedWaiter = null;
     int index = 0;
     while (index < queue.waiters().size() && !isOwn(queue.waiters().get(index))) {
       index++;
@@ -166,27 +166,27 @@ final class QueueWatch {
     if (index < queue.waiters().size()) {
       QueueEntry listed = queue.waiters().get(index);
       QueueEntry own = waiters.getOrDefault(listed.id(), listed);
-      followed = own;
+      watchedWaiter = own;
       // Only a request that had to wait signals its release.
       if (index > 0 && ordered && own.isSame(listed)) {
-        awaitSignal(queue.waiters().get(index - 1), own);
+        watchReleaseSignal(queue.waiters().get(index - 1), own);
       }
     } else if (!current && queue.permits().isPresent() && !queue.waiters().isEmpty()) {
       // Beyond the head of a semaphore's queue. All its waiters have the same blockers.
-      followed = bySequence.firstEntry().getValue();
+      watchedWaiter = bySequence.firstEntry().getValue();
       index = 0;
     } else {
       return;
     }
-    blockers(queue, index).forEach(entry -> arm(entry.key(), node -> matches(entry, node)));
+    blockers(queue, index).forEach(entry -> watchNode(entry.key(), node -> matches(entry, node)));
     queue
         .permits()
         .ifPresent(
             permits ->
-                arm(
+                watchNode(
                     calls.paths().permits(resource),
                     node -> QueueListing.permitsOf(node).equals(permits)));
-    awaitHolds(queue);
+    scheduleHoldExpiry(queue);
   }
 
   private boolean isOwn(QueueEntry entry) {
@@ -212,7 +212,7 @@ final class QueueWatch {
     return ahead.subList(0, queue.holders().size() + 1);
   }
 
-  private void awaitSignal(QueueEntry predecessor, QueueEntry waiter) {
+  private void watchReleaseSignal(QueueEntry predecessor, QueueEntry waiter) {
     ReleaseSignal next = new ReleaseSignal(predecessor.key(), waiter);
     if (!calls.paths().curator()
         && QueueReader.isExclusive(resource, predecessor)
@@ -231,16 +231,16 @@ final class QueueWatch {
     }
   }
 
-  private void awaitHolds(QueueSnapshot queue) {
+  private void scheduleHoldExpiry(QueueSnapshot queue) {
     long end = Long.MAX_VALUE;
     for (QueueEntry holder : queue.holders()) {
       if (holder.owner() == 0) {
-        end = Math.min(end, MinimumHolds.end(holder.text()));
+        end = Math.min(end, MinimumHolds.endMillis(holder.text()));
       }
     }
     if (end != Long.MAX_VALUE) {
       holdTimer.cancel();
-      holdTimer = later(this::relist, calls.clock().nanosUntil(end));
+      holdTimer = schedule(this::relist, calls.clock().nanosUntil(end));
     }
   }
 
@@ -251,8 +251,8 @@ final class QueueWatch {
         : node.version() == 0 && resource.kind() == ResourceKind.LOCK;
   }
 
-  private void arm(String path, Predicate<Node> expected) {
-    CompletableFuture<Optional<Node>> pending = armed.get(path);
+  private void watchNode(String path, Predicate<Node> expected) {
+    CompletableFuture<Optional<Node>> pending = watchedReads.get(path);
     CompletableFuture<Optional<Node>> read =
         pending != null
             ? pending
@@ -261,18 +261,18 @@ final class QueueWatch {
                     ended
                         ? completedFuture(Optional.empty())
                         : calls.get(path, watcher, deadlineNanos));
-    armed.put(path, read);
+    watchedReads.put(path, read);
     var unused =
         read.whenComplete(
             (node, failure) ->
                 serial.run(
                     () -> {
                       if (failure != null) {
-                        armed.remove(path, read);
+                        watchedReads.remove(path, read);
                         retry();
                       } else if (node.isEmpty()) {
-                        armed.remove(path, read);
-                        mayBeDeleted(path);
+                        watchedReads.remove(path, read);
+                        markPossiblyDeleted(path);
                         update();
                       } else if (!expected.test(node.get())) {
                         update();
@@ -287,13 +287,13 @@ final class QueueWatch {
 
   /** Reads the queue, after the read in flight if there is one. */
   private void update() {
-    outdated = reading;
-    if (reading || ended) {
+    updateRequested = readInFlight;
+    if (readInFlight || ended) {
       return;
     }
-    reading = true;
+    readInFlight = true;
     Map<String, Node> known = new HashMap<>();
-    armed.forEach(
+    watchedReads.forEach(
         (path, read) ->
             read.exceptionally(failure -> Optional.empty())
                 .getNow(Optional.empty())
@@ -312,33 +312,33 @@ final class QueueWatch {
 
   private void probe(CachedListing cached, Map<String, Node> known) {
     CachedListing.Probe probe =
-        cached.nextProbe(armed::containsKey, calls.options().maxBuffer() / 4);
+        cached.nextProbe(watchedReads::containsKey, calls.options().maxBuffer() / 4);
     Optional<String> permits =
         resource.kind() == ResourceKind.SEMAPHORE
             ? Optional.of(calls.paths().permits(resource))
             : Optional.empty();
     var unused =
         calls
-            .background(deadlineNanos -> calls.existing(probe.nodes(), permits, deadlineNanos))
+            .background(deadlineNanos -> calls.findExisting(probe.nodes(), permits, deadlineNanos))
             .whenComplete(
-                (found, failure) -> serial.run(() -> probed(cached, probe, found, known)));
+                (found, failure) -> serial.run(() -> onProbed(cached, probe, found, known)));
   }
 
-  private void probed(
+  private void onProbed(
       CachedListing cached,
       CachedListing.Probe probe,
-      Calls.@Nullable Children found,
+      SessionCalls.@Nullable Children found,
       Map<String, Node> known) {
-    reading = false;
+    readInFlight = false;
     if (found == null) {
-      probe.entries().forEach(cached::mayBeDeleted);
+      probe.entries().forEach(cached::markPossiblyDeleted);
       retry();
     } else if (!cached.apply(probe, found)) {
       relist();
     } else if (!ended) {
-      boolean needsUpdate = outdated || cached.isBehind();
+      boolean needsUpdate = updateRequested || cached.isBehind();
       if (cached.covers(bySequence.firstEntry().getValue())) {
-        follow(cached.snapshot(known, this::isOwn), false, true);
+        reportAndWatch(cached.snapshot(known, this::isOwn), false, true);
       } else {
         needsUpdate = true;
       }
@@ -354,17 +354,18 @@ final class QueueWatch {
     List<QueueEntry> expected = List.copyOf(bySequence.values());
     // On a slow link, a long listing may need more than the timeout of a request.
     long extraTimeoutNanos = calls.handle().sessionTimeout().toNanos();
-    CompletableFuture<Optional<Listed>> read =
+    CompletableFuture<Optional<ListingResult>> read =
         isLong
             ? longListings.submit(() -> read(known, calls.deadline() + extraTimeoutNanos))
             : calls.background(deadlineNanos -> read(known, deadlineNanos));
     var unused =
         read.exceptionally(failure -> Optional.empty())
-            .thenAccept(result -> serial.run(() -> listed(result, expected)));
+            .thenAccept(result -> serial.run(() -> onListed(result, expected)));
   }
 
   /** Runs on any thread. */
-  private CompletableFuture<Optional<Listed>> read(Map<String, Node> known, long deadlineNanos) {
+  private CompletableFuture<Optional<ListingResult>> read(
+      Map<String, Node> known, long deadlineNanos) {
     if (ended) {
       return completedFuture(Optional.empty());
     }
@@ -375,20 +376,20 @@ final class QueueWatch {
             names ->
                 reader
                     .resolve(names, known, null)
-                    .thenApply(queue -> Optional.of(new Listed(names, queue))));
+                    .thenApply(queue -> Optional.of(new ListingResult(names, queue))));
   }
 
-  private void listed(Optional<Listed> result, List<QueueEntry> expected) {
-    reading = false;
+  private void onListed(Optional<ListingResult> result, List<QueueEntry> expected) {
+    readInFlight = false;
     if (result.isEmpty() || ended) {
       retry();
       return;
     }
     QueueSnapshot queue = result.get().queue();
     listedNanos = now();
-    measure(queue);
+    updateIsLong(queue);
     cache = isLong ? CachedListing.of(result.get().listing()).orElse(null) : null;
-    follow(queue, true, !queue.partial());
+    reportAndWatch(queue, true, !queue.partial());
     Set<String> viable = new HashSet<>();
     queue.holders().forEach(entry -> viable.add(entry.key()));
     for (QueueEntry entry : queue.waiters()) {
@@ -401,7 +402,7 @@ final class QueueWatch {
         observer.onDeleted(waiter, queue);
       }
     }
-    if (outdated) {
+    if (updateRequested) {
       update();
     }
   }
@@ -409,11 +410,11 @@ final class QueueWatch {
   private void retry() {
     retryTimer.cancel();
     if (!ended) {
-      retryTimer = later(this::update, RETRY_NANOS);
+      retryTimer = schedule(this::update, RETRY_NANOS);
     }
   }
 
-  private Scheduler.Timer later(Runnable task, long nanos) {
+  private Scheduler.Timer schedule(Runnable task, long nanos) {
     return calls.context().scheduler().schedule(() -> serial.run(task), nanos);
   }
 

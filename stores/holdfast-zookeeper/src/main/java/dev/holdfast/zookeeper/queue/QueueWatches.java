@@ -6,7 +6,7 @@ import dev.holdfast.store.ordered.EntryStore.Observer;
 import dev.holdfast.store.ordered.QueueEntry;
 import dev.holdfast.store.ordered.QueueSnapshot;
 import dev.holdfast.store.support.CallLimiter;
-import dev.holdfast.zookeeper.client.Calls;
+import dev.holdfast.zookeeper.client.SessionCalls;
 import dev.holdfast.zookeeper.layout.NodePaths;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -21,14 +21,14 @@ import org.apache.zookeeper.Watcher.Event.EventType;
  * serves all nodes, so that abandoned waits do not accumulate in the client.
  */
 final class QueueWatches implements Watcher {
-  private final Calls calls;
+  private final SessionCalls calls;
   private final Serial serial = new Serial();
   // One at a time, since each reply may be as large as the buffer.
   private final CallLimiter longListings = new CallLimiter(1);
   // Several per path: in Curator's layout, "a" and "/a" are the same lock.
   private final Map<String, Map<ResourceId, QueueWatch>> byPath = new ConcurrentHashMap<>();
 
-  QueueWatches(Calls calls) {
+  QueueWatches(SessionCalls calls) {
     this.calls = calls;
   }
 
@@ -70,14 +70,14 @@ final class QueueWatches implements Watcher {
   @Override
   public void process(WatchedEvent event) {
     if (event.getType() != EventType.None) {
-      calls.eventArrived();
+      calls.recordWatchEvent();
       String path = event.getPath();
       serial.run(
           () ->
               byPath
                   .getOrDefault(NodePaths.parent(path), Map.of())
                   .values()
-                  .forEach(watch -> watch.changed(path, event.getType())));
+                  .forEach(watch -> watch.onNodeEvent(path, event.getType())));
     }
   }
 }

@@ -7,7 +7,7 @@ import dev.holdfast.spi.Request;
 import dev.holdfast.store.ordered.QueueEntry;
 import dev.holdfast.store.ordered.QueueSnapshot;
 import dev.holdfast.zookeeper.client.CallException;
-import dev.holdfast.zookeeper.client.Calls;
+import dev.holdfast.zookeeper.client.SessionCalls;
 import dev.holdfast.zookeeper.client.WriteResult;
 import java.util.List;
 import java.util.Optional;
@@ -30,13 +30,14 @@ record ReleaseSignal(String predecessor, QueueEntry waiter) {
    * Deletes a granted exclusive entry and signals it; false if nothing was done. Requiring version
    * 0 rules out a minimum hold, which would stay in the queue.
    */
-  static CompletableFuture<Boolean> send(Calls calls, QueueEntry holder, long deadlineNanos) {
+  static CompletableFuture<Boolean> send(
+      SessionCalls calls, QueueEntry holder, long deadlineNanos) {
     String marker = holder.key() + SUFFIX;
     // The marker comes first, so that its event arrives before the one that triggers a listing.
     List<Op> ops =
         List.of(
             calls.create(marker, "", CreateMode.EPHEMERAL),
-            Op.delete(marker, Calls.ANY_VERSION),
+            Op.delete(marker, SessionCalls.ANY_VERSION),
             Op.delete(holder.key(), 0));
     return calls
         .multi(ops, deadlineNanos)

@@ -12,7 +12,7 @@ import dev.holdfast.store.codec.EntryText;
 import dev.holdfast.store.ordered.EntryStore;
 import dev.holdfast.store.ordered.QueueEntry;
 import dev.holdfast.store.ordered.QueueSnapshot;
-import dev.holdfast.zookeeper.client.Calls;
+import dev.holdfast.zookeeper.client.SessionCalls;
 import dev.holdfast.zookeeper.client.WriteResult;
 import dev.holdfast.zookeeper.layout.NodePaths;
 import java.util.List;
@@ -31,17 +31,17 @@ import org.apache.zookeeper.Op;
  * left.
  */
 public final class ZooKeeperEntries implements EntryStore {
-  private final Calls calls;
+  private final SessionCalls calls;
   private final NodeBudget budget;
   private final QueueWatches watches;
   private final QueueHistory history = new QueueHistory();
   // Requests that had to wait, or still may, and whose nodes are unchanged. Only a hint.
-  private final Set<RequestId> signalling = ConcurrentHashMap.newKeySet();
+  private final Set<RequestId> signalOnRelease = ConcurrentHashMap.newKeySet();
   // Holders whose notification is not sent yet.
-  private final Set<RequestId> notifying = ConcurrentHashMap.newKeySet();
+  private final Set<RequestId> pendingNotifications = ConcurrentHashMap.newKeySet();
 
   /** Creates the entry store of a session. */
-  public ZooKeeperEntries(Calls calls) {
+  public ZooKeeperEntries(SessionCalls calls) {
     this.calls = calls;
     this.budget = new NodeBudget(calls.options());
     this.watches = new QueueWatches(calls);
@@ -67,17 +67,18 @@ public final class ZooKeeperEntries implements EntryStore {
       ResourceId resource, EntryText text, long condition, long deadlineNanos) {
     RequestId id = new RequestId(text.request());
     if (budget.path(id).isEmpty()) {
-      signalling.add(id);
+      signalOnRelease.add(id);
     }
     boolean needsListing = condition != ALWAYS || !watches.isLong(resource);
-    Enqueue enqueue =
-        new Enqueue(calls, budget, history, resource, id, text, needsListing, deadlineNanos);
+    EnqueueOperation enqueue =
+        new EnqueueOperation(
+            calls, budget, history, resource, id, text, needsListing, deadlineNanos);
     CompletableFuture<Position> position =
-        findOwn(id, deadlineNanos)
+        findOwnNode(id, deadlineNanos)
             .thenCompose(path -> path.map(enqueue::adopt).orElseGet(enqueue::create));
     // A refusal promises that nothing is left behind.
     return position
-        .thenApply(found -> noteContention(resource, id, found))
+        .thenApply(found -> recordContention(resource, id, found))
         .exceptionallyCompose(
             failure ->
                 calls.translate(failure, "") instanceof StoreRefusedException
@@ -85,10 +86,10 @@ public final class ZooKeeperEntries implements EntryStore {
                     : failedFuture(failure));
   }
 
-  private Position noteContention(ResourceId resource, RequestId id, Position position) {
+  private Position recordContention(ResourceId resource, RequestId id, Position position) {
     history.setContended(resource, !position.holds() || position.queue().holders().size() > 1);
     if (position.holds()) {
-      signalling.remove(id);
+      signalOnRelease.remove(id);
     }
     return position;
   }
@@ -97,12 +98,12 @@ public final class ZooKeeperEntries implements EntryStore {
    * Searches for the node of an earlier attempt. The server filters the session's nodes, so the
    * reply is small, and the search works even if the queue cannot be listed.
    */
-  private CompletableFuture<Optional<String>> findOwn(RequestId id, long deadlineNanos) {
+  private CompletableFuture<Optional<String>> findOwnNode(RequestId id, long deadlineNanos) {
     String prefix = budget.path(id).orElse(null);
     return prefix == null
         ? completedFuture(Optional.empty())
         : calls
-            .synced(deadlineNanos, () -> calls.findEphemeral(prefix, deadlineNanos))
+            .syncThenRead(deadlineNanos, () -> calls.findEphemeral(prefix, deadlineNanos))
             .thenApply(found -> found.map(name -> NodePaths.parent(prefix) + "/" + name));
   }
 
@@ -125,28 +126,28 @@ public final class ZooKeeperEntries implements EntryStore {
   /** Deletes the node of a request that failed permanently; false if it has none. */
   public CompletableFuture<Boolean> discard(RequestId id) {
     long deadlineNanos = deadline();
-    return findOwn(id, deadlineNanos)
+    return findOwnNode(id, deadlineNanos)
         .thenCompose(
             path ->
                 path.isPresent()
-                    ? calls.delete(path.get(), Calls.ANY_VERSION, deadlineNanos)
+                    ? calls.delete(path.get(), SessionCalls.ANY_VERSION, deadlineNanos)
                     : completedFuture(false))
         .thenApply(
             deleted -> {
-              finished(id);
+              discardLocalState(id);
               return deleted;
             });
   }
 
   @Override
-  public void finished(RequestId id) {
+  public void discardLocalState(RequestId id) {
     budget.unreserve(id);
-    signalling.remove(id);
+    signalOnRelease.remove(id);
   }
 
   /** Notes that a holder's node is about to change, after which a release signal would fail. */
   public void beforeUpdate(RequestId id) {
-    signalling.remove(id);
+    signalOnRelease.remove(id);
   }
 
   @Override
@@ -154,7 +155,7 @@ public final class ZooKeeperEntries implements EntryStore {
       ResourceId resource, RequestId id, long deadlineNanos) {
     QueueReader reader = new QueueReader(calls, resource, deadlineNanos);
     return calls
-        .synced(deadlineNanos, reader::list)
+        .syncThenRead(deadlineNanos, reader::list)
         .thenCompose(listing -> reader.resolve(listing, Map.of(), id));
   }
 
@@ -187,7 +188,7 @@ public final class ZooKeeperEntries implements EntryStore {
         ? MinimumHolds.rewrite(calls, entry, text, deadlineNanos)
         : calls
             .multi(
-                List.of(Calls.set(entry.key(), text.format(), (int) entry.version())),
+                List.of(SessionCalls.set(entry.key(), text.format(), (int) entry.version())),
                 deadlineNanos)
             .thenApply(WriteResult::ok);
   }
@@ -195,18 +196,18 @@ public final class ZooKeeperEntries implements EntryStore {
   @Override
   public CompletableFuture<ReleaseAnswer> release(
       ResourceId resource, QueueEntry holder, long deadlineNanos) {
-    if (!signalling.remove(holder.id())
+    if (!signalOnRelease.remove(holder.id())
         || calls.paths().curator()
         || !QueueReader.isExclusive(resource, holder)) {
       return delete(resource, holder, deadlineNanos);
     }
     return ReleaseSignal.send(calls, holder, deadlineNanos)
         .thenCompose(
-            sent -> sent ? released(resource, holder) : delete(resource, holder, deadlineNanos));
+            sent -> sent ? onReleased(resource, holder) : delete(resource, holder, deadlineNanos));
   }
 
-  private CompletableFuture<ReleaseAnswer> released(ResourceId resource, QueueEntry entry) {
-    history.deleted(resource, entry.key());
+  private CompletableFuture<ReleaseAnswer> onReleased(ResourceId resource, QueueEntry entry) {
+    history.recordDeleted(resource, entry.key());
     boolean mayBeHeld = history.wasContended(resource) || !QueueReader.isExclusive(resource, entry);
     return completedFuture(new ReleaseAnswer(Outcome.RELEASED, mayBeHeld));
   }
@@ -216,18 +217,18 @@ public final class ZooKeeperEntries implements EntryStore {
       ResourceId resource, QueueEntry entry, long deadlineNanos) {
     // Counting the remaining children would slow every release, and only a failed one needs it.
     return calls
-        .delete(entry.key(), Calls.ANY_VERSION, deadlineNanos)
+        .delete(entry.key(), SessionCalls.ANY_VERSION, deadlineNanos)
         .thenCompose(
             deleted ->
                 deleted
-                    ? released(resource, entry)
+                    ? onReleased(resource, entry)
                     : isHeld(calls, resource, deadlineNanos)
                         .thenApply(held -> new ReleaseAnswer(Outcome.NOT_HOLDING, held)));
   }
 
   /** Whether a resource may have a holder. */
   public static CompletableFuture<Boolean> isHeld(
-      Calls calls, ResourceId resource, long deadlineNanos) {
+      SessionCalls calls, ResourceId resource, long deadlineNanos) {
     return calls
         .countChildren(calls.paths().of(resource), deadlineNanos)
         .thenApply(children -> children > 0);
@@ -255,22 +256,24 @@ public final class ZooKeeperEntries implements EntryStore {
 
   @Override
   public void notifyHolder(ResourceId resource, QueueEntry holder) {
-    if (holder.owner() != 0 && notifying.add(holder.id())) {
+    if (holder.owner() != 0 && pendingNotifications.add(holder.id())) {
       Op write =
-          Calls.set(
-              calls.paths().contention(holder.session()), holder.id().value(), Calls.ANY_VERSION);
+          SessionCalls.set(
+              calls.paths().contention(holder.session()),
+              holder.id().value(),
+              SessionCalls.ANY_VERSION);
       // The next poll repeats a notification that fails.
       var unused =
           calls.background(
               deadlineNanos -> {
-                notifying.remove(holder.id());
+                pendingNotifications.remove(holder.id());
                 return calls.multi(List.of(write), deadlineNanos);
               });
     }
   }
 
   @Override
-  public RuntimeException contended(ResourceId resource) {
+  public RuntimeException tooManyConflicts(ResourceId resource) {
     return calls
         .errors()
         .unavailable(

@@ -4,7 +4,7 @@ import dev.holdfast.spi.Scheduler;
 import dev.holdfast.spi.TimeSource;
 import dev.holdfast.store.ordered.SessionGoneException;
 import dev.holdfast.zookeeper.client.CallException;
-import dev.holdfast.zookeeper.client.Calls;
+import dev.holdfast.zookeeper.client.SessionCalls;
 import dev.holdfast.zookeeper.client.WriteResult;
 import dev.holdfast.zookeeper.layout.NodePaths;
 import java.time.Duration;
@@ -15,7 +15,7 @@ import org.apache.zookeeper.Op;
 
 /** Renews a session through the quorum. Thread-safe. */
 final class Heartbeat {
-  private final Calls calls;
+  private final SessionCalls calls;
   private final boolean standalone;
   private final Duration timeout;
   private final TimeSource time;
@@ -30,7 +30,7 @@ final class Heartbeat {
    * The Apache client's pings keep a session alive forever, so {@code onIdle} must end one that is
    * no longer renewed.
    */
-  Heartbeat(Calls calls, boolean standalone, Runnable onIdle) {
+  Heartbeat(SessionCalls calls, boolean standalone, Runnable onIdle) {
     this.calls = calls;
     this.standalone = standalone;
     this.timeout = calls.handle().sessionTimeout();
@@ -45,11 +45,11 @@ final class Heartbeat {
     if (stopped) {
       return;
     }
-    long leftNanos = lastSentNanos + timeout.toNanos() - time.nanos();
-    if (leftNanos <= 0) {
+    long remainingNanos = lastSentNanos + timeout.toNanos() - time.nanos();
+    if (remainingNanos <= 0) {
       onIdle.run();
     } else {
-      idleTimer = calls.context().scheduler().schedule(this::watchIdle, leftNanos);
+      idleTimer = calls.context().scheduler().schedule(this::watchIdle, remainingNanos);
     }
   }
 
@@ -71,7 +71,7 @@ final class Heartbeat {
   }
 
   CompletableFuture<Void> send(long deadlineNanos) {
-    long reconnectNanos = proof.reconnectAfterNanos();
+    long reconnectNanos = proof.connectionOpenedAfterNanos();
     long sentNanos = time.nanos();
     lastSentNanos = sentNanos;
     NodePaths paths = calls.paths();
@@ -79,14 +79,14 @@ final class Heartbeat {
         () ->
             calls.multi(
                 List.of(
-                    Op.check(paths.session(calls.session()), Calls.ANY_VERSION),
-                    Calls.touch(paths.sessions())),
+                    Op.check(paths.session(calls.session()), SessionCalls.ANY_VERSION),
+                    SessionCalls.touch(paths.sessions())),
                 deadlineNanos);
-    return (standalone ? write.get() : calls.synced(deadlineNanos, write))
+    return (standalone ? write.get() : calls.syncThenRead(deadlineNanos, write))
         .whenComplete(
             (result, failure) -> {
               if (CallException.isConnectionLoss(failure)) {
-                proof.connectionLost(sentNanos);
+                proof.recordConnectionLoss(sentNanos);
               } else if (failure != null
                   && !CallException.isRefusal(failure)
                   && sentNanos - connectedNanos > 0) {
@@ -99,7 +99,7 @@ final class Heartbeat {
               if (!result.ok()) {
                 throw new SessionGoneException();
               }
-              proof.committed(sentNanos, reconnectNanos, result.lastStat().getMzxid());
+              proof.recordCommit(sentNanos, reconnectNanos, result.lastStat().getMzxid());
             });
   }
 }

@@ -4,8 +4,8 @@ import dev.holdfast.spi.RequestId;
 import dev.holdfast.spi.Serial;
 import dev.holdfast.store.ordered.OrderedSession;
 import dev.holdfast.store.ordered.SessionGoneException;
-import dev.holdfast.zookeeper.client.Calls;
 import dev.holdfast.zookeeper.client.Node;
+import dev.holdfast.zookeeper.client.SessionCalls;
 import dev.holdfast.zookeeper.layout.SessionText;
 import java.util.List;
 import java.util.Set;
@@ -21,7 +21,7 @@ import org.apache.zookeeper.Watcher.Event.EventType;
  * executor guards the fields.
  */
 final class Inbox implements Watcher {
-  private final Calls calls;
+  private final SessionCalls calls;
   private final OrderedSession session;
   private final String sessionPath;
   private final Serial serial = new Serial();
@@ -29,7 +29,7 @@ final class Inbox implements Watcher {
   private int noticesVersion;
   private int contentionVersion;
 
-  Inbox(Calls calls, OrderedSession session) {
+  Inbox(SessionCalls calls, OrderedSession session) {
     this.calls = calls;
     this.session = session;
     this.sessionPath = calls.paths().session(calls.session());
@@ -84,10 +84,10 @@ final class Inbox implements Watcher {
     int writes = node.version() - contentionVersion;
     if (writes > 0) {
       contentionVersion = node.version();
-      session.othersWait(new RequestId(node.text()));
+      session.reportContention(new RequestId(node.text()));
     }
     if (writes > 1) {
-      session.othersMayWait();
+      session.reportPossibleContention();
     }
   }
 
@@ -100,7 +100,7 @@ final class Inbox implements Watcher {
               Node node = found.orElseThrow(SessionGoneException::new);
               return calls.multi(
                   List.of(
-                      Calls.set(
+                      SessionCalls.set(
                           sessionPath,
                           SessionText.parse(node.text()).without(id).format(),
                           node.version())),

@@ -26,13 +26,13 @@ final class LivenessProof {
   private final long timeoutNanos;
   private final Deque<Activity> unreported = new ArrayDeque<>();
   private long provenNanos;
-  private long reconnectAfterNanos;
+  private long connectionOpenedAfterNanos;
 
   LivenessProof(TimeSource time, Duration timeout, long openedNanos) {
     this.time = time;
     this.timeoutNanos = timeout.toNanos();
     this.provenNanos = openedNanos;
-    this.reconnectAfterNanos = openedNanos;
+    this.connectionOpenedAfterNanos = openedNanos;
   }
 
   /** Only a server without an ensemble, which expires sessions itself, has epoch 0. */
@@ -41,17 +41,19 @@ final class LivenessProof {
   }
 
   /** The earliest time of the reconnect that any write sent from now on will follow. */
-  synchronized long reconnectAfterNanos() {
-    return reconnectAfterNanos;
+  synchronized long connectionOpenedAfterNanos() {
+    return connectionOpenedAfterNanos;
   }
 
   /** Records that a request failed with its connection, so that the next one is opened later. */
-  synchronized void connectionLost(long sentNanos) {
-    reconnectAfterNanos = later(reconnectAfterNanos, sentNanos);
+  synchronized void recordConnectionLoss(long sentNanos) {
+    connectionOpenedAfterNanos = later(connectionOpenedAfterNanos, sentNanos);
   }
 
-  /** Records a committed write, given {@link #reconnectAfterNanos} from before it was sent. */
-  synchronized void committed(long sentNanos, long reconnectNanos, long zxid) {
+  /**
+   * Records a committed write, given {@link #connectionOpenedAfterNanos} from before it was sent.
+   */
+  synchronized void recordCommit(long sentNanos, long reconnectNanos, long zxid) {
     if (isStandalone(zxid)) {
       provenNanos = later(provenNanos, sentNanos);
       return;

@@ -9,9 +9,9 @@ import dev.holdfast.spi.StoreContext;
 import dev.holdfast.spi.StoreSession;
 import dev.holdfast.store.support.Futures;
 import dev.holdfast.zookeeper.client.CallException;
-import dev.holdfast.zookeeper.client.Calls;
+import dev.holdfast.zookeeper.client.SessionCalls;
 import dev.holdfast.zookeeper.connection.Connector;
-import dev.holdfast.zookeeper.connection.Handle;
+import dev.holdfast.zookeeper.connection.SessionHandle;
 import dev.holdfast.zookeeper.connection.ZooKeeperOptions;
 import dev.holdfast.zookeeper.layout.NodePaths;
 import dev.holdfast.zookeeper.layout.SessionText;
@@ -40,18 +40,18 @@ public final class Sessions {
 
   private final Connector connector;
 
-  private final Function<Handle, Calls> wrap;
+  private final Function<SessionHandle, SessionCalls> wrap;
   private final Set<ZooKeeperSession> open = ConcurrentHashMap.newKeySet();
   // Consecutive sessions that expired at their first write.
-  private final AtomicInteger expiredAtOnce = new AtomicInteger();
-  private @Nullable CompletableFuture<Calls> spare;
+  private final AtomicInteger consecutiveExpiries = new AtomicInteger();
+  private @Nullable CompletableFuture<SessionCalls> spare;
   private int spareUsers;
 
   /** Starts without a session. */
   public Sessions(
       Connector connector, ZooKeeperOptions options, NodePaths paths, StoreContext context) {
     this.connector = connector;
-    this.wrap = handle -> new Calls(handle, options, paths, context);
+    this.wrap = handle -> new SessionCalls(handle, options, paths, context);
   }
 
   /** Opens a session and creates its nodes. */
@@ -69,7 +69,7 @@ public final class Sessions {
                             var unused = calls.handle().close();
                             throw registrationFailed(calls, failure);
                           }
-                          expiredAtOnce.set(0);
+                          consecutiveExpiries.set(0);
                           ZooKeeperSession session =
                               new ZooKeeperSession(
                                   calls, new ZooKeeperEntries(calls), this, listener, zxid);
@@ -83,8 +83,8 @@ public final class Sessions {
   }
 
   /** Only the leader reports a local session as such. A follower reports it as expired. */
-  private HoldfastException registrationFailed(Calls calls, Throwable failure) {
-    return CallException.isExpiry(failure) && expiredAtOnce.incrementAndGet() > 1
+  private HoldfastException registrationFailed(SessionCalls calls, Throwable failure) {
+    return CallException.isExpiry(failure) && consecutiveExpiries.incrementAndGet() > 1
         ? calls
             .errors()
             .unavailable(
@@ -103,7 +103,7 @@ public final class Sessions {
     }
   }
 
-  private static CompletableFuture<Long> register(Calls calls) {
+  private static CompletableFuture<Long> register(SessionCalls calls) {
     NodePaths paths = calls.paths();
     String text = SessionText.of(calls.context(), calls.handle().sessionTimeout()).format();
     return calls
@@ -111,21 +111,21 @@ public final class Sessions {
             List.of(
                 calls.create(paths.session(calls.session()), text, CreateMode.EPHEMERAL),
                 calls.create(paths.contention(calls.session()), "", CreateMode.EPHEMERAL),
-                Calls.touch(paths.sessions())),
+                SessionCalls.touch(paths.sessions())),
             calls.deadline())
         .thenApply(result -> result.lastStat().getMzxid());
   }
 
-  void ended(ZooKeeperSession session) {
+  void onEnded(ZooKeeperSession session) {
     open.remove(session);
   }
 
   /** The requests of some open session. */
-  public Optional<Calls> any() {
+  public Optional<SessionCalls> anyOpen() {
     return open.stream().map(ZooKeeperSession::calls).filter(Sessions::isAlive).findAny();
   }
 
-  private static boolean isAlive(Calls calls) {
+  private static boolean isAlive(SessionCalls calls) {
     return calls.handle().zk().getState().isAlive();
   }
 
@@ -134,20 +134,20 @@ public final class Sessions {
    * failure.
    */
   public <T> CompletableFuture<T> query(
-      String lockName, Function<Calls, CompletableFuture<T>> operation) {
-    Function<Calls, CompletableFuture<T>> run =
+      String lockName, Function<SessionCalls, CompletableFuture<T>> operation) {
+    Function<SessionCalls, CompletableFuture<T>> run =
         calls ->
             Futures.mapFailure(
-                    calls.synced(calls.deadline(), () -> operation.apply(calls)),
+                    calls.syncThenRead(calls.deadline(), () -> operation.apply(calls)),
                     failure -> calls.translate(failure, lockName))
                 .toCompletableFuture();
-    return any()
+    return anyOpen()
         .map(run)
         .orElseGet(
             () -> borrowSpare().thenCompose(run).whenComplete((value, failure) -> returnSpare()));
   }
 
-  private synchronized CompletableFuture<Calls> borrowSpare() {
+  private synchronized CompletableFuture<SessionCalls> borrowSpare() {
     if (spare == null
         || (spare.isDone() && (spare.isCompletedExceptionally() || !isAlive(spare.join())))) {
       var unused = closeSpare();
@@ -170,7 +170,7 @@ public final class Sessions {
 
   /** A spare session that is still connecting is closed by the connector instead. */
   private synchronized CompletableFuture<Void> closeSpare() {
-    CompletableFuture<Calls> closing = spare;
+    CompletableFuture<SessionCalls> closing = spare;
     spare = null;
     return closing == null || !closing.isDone()
         ? completedFuture(null)

@@ -25,7 +25,7 @@ import dev.holdfast.store.ordered.SessionGoneException;
 import dev.holdfast.store.support.ExclusiveOnlySession;
 import dev.holdfast.store.support.SessionEventDispatcher;
 import dev.holdfast.zookeeper.client.CallException;
-import dev.holdfast.zookeeper.client.Calls;
+import dev.holdfast.zookeeper.client.SessionCalls;
 import dev.holdfast.zookeeper.latch.LatchOperation;
 import dev.holdfast.zookeeper.latch.LatchWaiters;
 import dev.holdfast.zookeeper.layout.NodePaths;
@@ -47,7 +47,7 @@ public final class ZooKeeperSession extends OrderedSession {
   /** Keeps the age of a {@link LivenessProof} below half of the timeout. */
   private static final int ENSEMBLE_RENEWALS_PER_TTL = 10;
 
-  private final Calls calls;
+  private final SessionCalls calls;
   private final Sessions sessions;
   private final ZooKeeperEntries entries;
   private final boolean standalone;
@@ -62,7 +62,7 @@ public final class ZooKeeperSession extends OrderedSession {
   private volatile OptionalLong disconnectedNanos = OptionalLong.empty();
 
   ZooKeeperSession(
-      Calls calls,
+      SessionCalls calls,
       ZooKeeperEntries entries,
       Sessions sessions,
       SessionListener listener,
@@ -84,20 +84,20 @@ public final class ZooKeeperSession extends OrderedSession {
     heartbeat.watchIdle();
   }
 
-  Calls calls() {
+  SessionCalls calls() {
     return calls;
   }
 
   void onState(WatchedEvent event) {
     switch (event.getState()) {
-      case Disconnected -> disconnected();
-      case SyncConnected -> reconnected();
+      case Disconnected -> onDisconnected();
+      case SyncConnected -> onReconnected();
       case Expired, AuthFailed -> expire();
       default -> {}
     }
   }
 
-  private void disconnected() {
+  private void onDisconnected() {
     if (disconnectedNanos.isEmpty()) {
       disconnectedNanos = OptionalLong.of(calls.context().time().nanos());
     }
@@ -117,7 +117,7 @@ public final class ZooKeeperSession extends OrderedSession {
     return Optional.of(calls.translate(new TimeoutException(), name));
   }
 
-  private void reconnected() {
+  private void onReconnected() {
     disconnectedNanos = OptionalLong.empty();
     // Each server renegotiates the timeout, and the lease clock relies on the first value.
     if (calls.handle().zk().getSessionTimeout() < ttl.toMillis()) {
@@ -179,7 +179,7 @@ public final class ZooKeeperSession extends OrderedSession {
   @Override
   public CompletionStage<RequestAnswer> request(Request request) {
     return calls.paths().curator() && !ExclusiveOnlySession.isExclusiveLock(request)
-        ? onlyMutexes(request.resource())
+        ? refuseInCuratorLayout(request.resource())
         : super.request(request);
   }
 
@@ -200,7 +200,7 @@ public final class ZooKeeperSession extends OrderedSession {
                     : failedFuture(failure))
         .thenApply(
             answer -> {
-              holds.released(resource, id);
+              holds.onReleased(resource, id);
               return answer;
             });
   }
@@ -227,13 +227,15 @@ public final class ZooKeeperSession extends OrderedSession {
 
   @Override
   public CompletionStage<ShrinkAnswer> shrink(ResourceId resource, RequestId id, int units) {
-    return calls.paths().curator() ? onlyMutexes(resource) : super.shrink(resource, id, units);
+    return calls.paths().curator()
+        ? refuseInCuratorLayout(resource)
+        : super.shrink(resource, id, units);
   }
 
   @Override
   public CompletionStage<PermitsAnswer> changePermits(PermitsChange change) {
     return calls.paths().curator()
-        ? onlyMutexes(change.semaphore())
+        ? refuseInCuratorLayout(change.semaphore())
         : call(
             change.semaphore().name(),
             new PermitsAnswer(PermitsAnswer.Outcome.GONE, 0),
@@ -243,14 +245,14 @@ public final class ZooKeeperSession extends OrderedSession {
   @Override
   public CompletionStage<LatchAnswer> latch(LatchRequest request) {
     return calls.paths().curator()
-        ? onlyMutexes(request.latch())
+        ? refuseInCuratorLayout(request.latch())
         : call(
             request.latch().name(),
             new LatchAnswer.Gone(),
             new LatchOperation(calls, latches, request)::run);
   }
 
-  private <T> CompletionStage<T> onlyMutexes(ResourceId resource) {
+  private <T> CompletionStage<T> refuseInCuratorLayout(ResourceId resource) {
     return failedFuture(
         calls
             .errors()
@@ -278,7 +280,7 @@ public final class ZooKeeperSession extends OrderedSession {
 
   @Override
   protected RuntimeException translate(Throwable failure, String lockName) {
-    return Calls.isSessionGone(failure)
+    return SessionCalls.isSessionGone(failure)
         ? new SessionGoneException()
         : calls.translate(failure, lockName);
   }
@@ -295,7 +297,7 @@ public final class ZooKeeperSession extends OrderedSession {
   protected void onEnd() {
     heartbeat.stop();
     holds.close();
-    sessions.ended(this);
+    sessions.onEnded(this);
     if (!closing) {
       var unused = calls.handle().abandon();
     }

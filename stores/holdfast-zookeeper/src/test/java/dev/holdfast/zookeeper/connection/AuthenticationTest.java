@@ -1,8 +1,8 @@
 package dev.holdfast.zookeeper.connection;
 
 import static dev.holdfast.zookeeper.connection.ConnectionTestSupport.WAIT;
+import static dev.holdfast.zookeeper.connection.ConnectionTestSupport.assertCanAcquire;
 import static dev.holdfast.zookeeper.connection.ConnectionTestSupport.assertFails;
-import static dev.holdfast.zookeeper.connection.ConnectionTestSupport.assertLocks;
 import static dev.holdfast.zookeeper.connection.ConnectionTestSupport.createChroot;
 import static dev.holdfast.zookeeper.connection.ConnectionTestSupport.withLongTimeouts;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -150,9 +150,10 @@ class AuthenticationTest {
 
   @Test
   void creatorAcl_excludesOtherUsers() throws Exception {
-    assertLocks(withLongTimeouts(uriWithLogin("a:s3cret", "?prefix=own&acl=creator")));
+    assertCanAcquire(withLongTimeouts(uriWithLogin("a:s3cret", "?prefix=own&acl=creator")));
 
-    assertThatThrownBy(() -> assertLocks(withLongTimeouts(uriWithLogin("b:s3cret", "?prefix=own"))))
+    assertThatThrownBy(
+            () -> assertCanAcquire(withLongTimeouts(uriWithLogin("b:s3cret", "?prefix=own"))))
         .isInstanceOf(StoreRefusedException.class)
         .hasMessageContaining("no permission");
   }
@@ -165,7 +166,7 @@ class AuthenticationTest {
         new ACL(ZooDefs.Perms.ALL & ~ZooDefs.Perms.ADMIN, digest("a:s3cret").getId()));
 
     assertFails(uriWithLogin("a:s3cret", "/masked"), "copy the chroot's ACL");
-    assertLocks(withLongTimeouts(uriWithLogin("a:s3cret", "/masked?acl=creator")));
+    assertCanAcquire(withLongTimeouts(uriWithLogin("a:s3cret", "/masked?acl=creator")));
   }
 
   @Test
@@ -214,7 +215,7 @@ class AuthenticationTest {
       alice.lock("other").acquire(WAIT).close();
       assertThat(lease.isHeld()).isTrue();
     }
-    assertLocks(withLongTimeouts(tls("127.0.0.1", "/sasl") + "&sasl=Alice"));
+    assertCanAcquire(withLongTimeouts(tls("127.0.0.1", "/sasl") + "&sasl=Alice"));
   }
 
   @Test
@@ -232,8 +233,8 @@ class AuthenticationTest {
     createChroot(
         server, "/x509", new ACL(ZooDefs.Perms.ALL, new Id("x509", "CN=holdfast-test-client")));
 
-    assertLocks(withLongTimeouts(tls("127.0.0.1", "/x509")));
-    assertLocks(
+    assertCanAcquire(withLongTimeouts(tls("127.0.0.1", "/x509")));
+    assertCanAcquire(
         withLongTimeouts("zookeepers://127.0.0.1:" + TLS_PORT + "/x509")
             .tls(certificates.clientKeyManagers(), certificates.trustManagers()));
   }

@@ -1,8 +1,8 @@
 package dev.holdfast.zookeeper.connection;
 
 import static dev.holdfast.zookeeper.connection.ConnectionTestSupport.WAIT;
+import static dev.holdfast.zookeeper.connection.ConnectionTestSupport.assertCanAcquire;
 import static dev.holdfast.zookeeper.connection.ConnectionTestSupport.assertFails;
-import static dev.holdfast.zookeeper.connection.ConnectionTestSupport.assertLocks;
 import static dev.holdfast.zookeeper.connection.ConnectionTestSupport.diagnose;
 import static dev.holdfast.zookeeper.connection.ConnectionTestSupport.withLongTimeouts;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -107,7 +107,7 @@ class ConnectionTest {
       follower.pause();
       for (int i = 0; i < 5; i++) {
         // The Apache client alone would wait a third of the TTL for the silent member.
-        assertLocks(withLongTimeouts(ensemble.uri() + "?ttl=5m"));
+        assertCanAcquire(withLongTimeouts(ensemble.uri() + "?ttl=5m"));
       }
 
       ensemble.isolate(leader);

@@ -28,7 +28,7 @@ final class ConnectionTestSupport {
         .connectWait(WAIT);
   }
 
-  static void assertLocks(LockClientBuilder builder) throws InterruptedException {
+  static void assertCanAcquire(LockClientBuilder builder) throws InterruptedException {
     try (LockClient client = builder.connect();
         Lease lease = client.lock("job").acquire(WAIT)) {
       assertThat(lease.isHeld()).isTrue();

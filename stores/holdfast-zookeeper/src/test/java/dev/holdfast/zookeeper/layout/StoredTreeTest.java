@@ -26,7 +26,7 @@ class StoredTreeTest extends ServerFixture {
     latch.countDown();
     assertThat(latch.awaitAsync()).isNotDone();
     awaitChildren("/hf/latch/26/" + NAME, 4);
-    client(QUIET + "&layout=curator").lock("/a").acquire(WAIT);
+    client(LONG_TTL + "&layout=curator").lock("/a").acquire(WAIT);
 
     assertLeaves(
         "/hf/lock/26/" + NAME,

@@ -12,12 +12,12 @@ import org.junit.jupiter.api.Test;
 
 class QueueListingTest {
   @Test
-  void afterAnOverflow_unreadNodesNeverHold() {
+  void afterCounterOverflow_unloadedNodesAreNotHolders() {
     List<String> arrivals = List.of("v1~1~all~a~lock-2147483647", "v1~2~all~b~lock--2147483648");
     QueueSnapshot queue =
         QueueListing.of(new ResourceId(ResourceKind.LOCK, "k"), "/k", arrivals, Optional.empty())
             .snapshot(Map.of());
     assertThat(queue.holders()).isEmpty();
-    assertThat(queue.othersWait(1)).isTrue();
+    assertThat(queue.isContended(1)).isTrue();
   }
 }

@@ -27,30 +27,30 @@ class LivenessProofTest implements TimeSource {
 
   private long renewAt(int second, long zxid) {
     now = second * SECOND + 1;
-    proof.committed(second * SECOND, proof.reconnectAfterNanos(), zxid);
+    proof.recordCommit(second * SECOND, proof.connectionOpenedAfterNanos(), zxid);
     return proof.provenNanos() / SECOND;
   }
 
   @Test
-  void standaloneServer_countsAtOnce() {
+  void standaloneServer_provesRenewalImmediately() {
     assertThat(renewAt(3, 7)).isEqualTo(3);
   }
 
   @Test
-  void ensemble_countsOnlyActivityReportedToTheLeader() {
+  void ensemble_provesOnlyActivityReportedToLeader() {
     assertThat(Stream.of(1, 2, 3, 4, 5, 11).map(second -> renewAt(second, ENSEMBLE_ZXID)))
         .containsExactly(0L, 0L, 0L, 1L, 2L, 5L);
   }
 
   @Test
-  void reconnect_countsOnceAWriteConfirmsIt() {
-    proof.connectionLost(4 * SECOND);
+  void reconnect_provesLivenessAfterNextCommittedWrite() {
+    proof.recordConnectionLoss(4 * SECOND);
     assertThat(proof.provenNanos()).isZero();
     assertThat(renewAt(5, ENSEMBLE_ZXID)).isEqualTo(4);
   }
 
   @Test
-  void activityBeforeASuspend_doesNotCount() {
+  void activityBeforeSuspend_provesNothing() {
     renewAt(1, ENSEMBLE_ZXID);
     suspendedMillis = 5_000;
     assertThat(renewAt(4, ENSEMBLE_ZXID)).isZero();

@@ -81,7 +81,7 @@ public enum ContestantKind {
   }
 
   /** The contestant whose JVMs this one runs in: a fair lock shares most of their warm code. */
-  public ContestantKind host() {
+  public ContestantKind jvmGroup() {
     return switch (this) {
       case HOLDFAST_FAIR -> HOLDFAST;
       case REDISSON_FAIR -> REDISSON;
@@ -105,7 +105,7 @@ public enum ContestantKind {
       case HOLDFAST -> HoldfastContestant.plain(uri);
       case HOLDFAST_FAIR -> HoldfastContestant.fair(uri);
       case HOLDFAST_PLAIN -> HoldfastContestant.plain(firstNodeAsPlain(uri));
-      case HOLDFAST_SESSIONS -> HoldfastContestant.sessions(uri);
+      case HOLDFAST_SESSIONS -> HoldfastContestant.clientPerLock(uri);
       case HOLDFAST_LEASE -> HoldfastContestant.lease(uri);
     };
   }

@@ -43,7 +43,7 @@ public final class HoldfastContestant implements Contestant {
   }
 
   /** Creates a separate client for each lock. */
-  static Contestant sessions(String uri) {
+  static Contestant clientPerLock(String uri) {
     return new HoldfastContestant(uri, true, JdkLockAdapter::new);
   }
 

@@ -15,17 +15,17 @@ import java.util.stream.Stream;
  */
 final class JitTime {
 
-  private static final List<Path> COMPILERS = compilerStatistics();
+  private static final List<Path> COMPILER_STAT_FILES = compilerStatistics();
 
   private JitTime() {}
 
   static long nanos() {
-    if (COMPILERS.isEmpty()) {
+    if (COMPILER_STAT_FILES.isEmpty()) {
       return TimeUnit.MILLISECONDS.toNanos(
           ManagementFactory.getCompilationMXBean().getTotalCompilationTime());
     }
     // The first two fields are the time on a CPU and the time waiting for one.
-    return COMPILERS.stream()
+    return COMPILER_STAT_FILES.stream()
         .flatMap(file -> read(file).stream())
         .flatMap(line -> Stream.of(line.split(" ", -1)).limit(2))
         .mapToLong(Long::parseLong)

@@ -84,9 +84,9 @@ final class SliceRunner {
     long allocated = 0;
     for (Map.Entry<Long, ThreadUsage> entry : after.entrySet()) {
       ThreadUsage now = entry.getValue();
-      ThreadUsage then = before.getOrDefault(entry.getKey(), new ThreadUsage(now.group(), 0, 0));
-      byGroup.merge(now.group(), now.cpuNanos() - then.cpuNanos(), Long::sum);
-      allocated += now.allocatedBytes() - then.allocatedBytes();
+      ThreadUsage earlier = before.getOrDefault(entry.getKey(), new ThreadUsage(now.group(), 0, 0));
+      byGroup.merge(now.group(), now.cpuNanos() - earlier.cpuNanos(), Long::sum);
+      allocated += now.allocatedBytes() - earlier.allocatedBytes();
     }
     for (Worker worker : workers) {
       byGroup.merge(WORKER_GROUP, worker.cpuNanos, Long::sum);

@@ -35,7 +35,7 @@ public final class Handoffs {
     while (!cursors.isEmpty()) {
       Cursor next = earliest(cursors);
       if (previous != null) {
-        count(previous, previousIndex, next);
+        recordTransition(previous, previousIndex, next);
       }
       previous = next;
       previousIndex = next.index++;
@@ -52,7 +52,7 @@ public final class Handoffs {
     overlaps += other.overlaps;
   }
 
-  private void count(Cursor previous, int previousIndex, Cursor next) {
+  private void recordTransition(Cursor previous, int previousIndex, Cursor next) {
     long begin = previous.holds.releaseBegin(previousIndex);
     long acquired = next.acquired();
     if (acquired - begin < 0) {

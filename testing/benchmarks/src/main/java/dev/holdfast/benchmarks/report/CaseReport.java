@@ -75,7 +75,7 @@ public final class CaseReport {
                     ratio.spread().text()
                         + ratio.verdict().map(text -> ", target " + text).orElse(""))
             .orElse("not measured");
-    return "%s / %s, cycles/s: %s".formatted(comparison.ours(), comparison.peer(), figure);
+    return "%s / %s, cycles/s: %s".formatted(comparison.holdfast(), comparison.peer(), figure);
   }
 
   private List<ContestantResult> succeeded() {
@@ -90,15 +90,15 @@ public final class CaseReport {
       double sent = result.sentPerCycle().values().stream().mapToDouble(Double::doubleValue).sum();
       List<String> row = new ArrayList<>();
       row.add(result.kind().id());
-      row.add(Numbers.text(total.clients().cyclesPerSecond()));
+      row.add(Numbers.format(total.clients().cyclesPerSecond()));
       row.add(spread(result.rounds()));
       addPercentiles(row, total.clients().acquire());
       addPercentiles(row, total.clients().release());
       addPercentiles(row, total.clients().cycle());
-      row.add(Numbers.text(total.serverMicrosPerCycle()));
-      row.add(Numbers.text(sent));
-      row.add(Numbers.text(total.clientMicrosPerCycle()));
-      row.add(Numbers.whole(total.clients().jitShare() * 100));
+      row.add(Numbers.format(total.serverMicrosPerCycle()));
+      row.add(Numbers.format(sent));
+      row.add(Numbers.format(total.clientMicrosPerCycle()));
+      row.add(Numbers.formatInteger(total.clients().jitShare() * 100));
       table.add(row);
     }
     return table;
@@ -113,7 +113,7 @@ public final class CaseReport {
       Histogram begin = handoffs.fromReleaseBegin();
       List<String> row = new ArrayList<>();
       row.add(result.kind().id());
-      row.add(Numbers.text(begin.getTotalCount() * 1e9 / total.clients().elapsedNanos()));
+      row.add(Numbers.format(begin.getTotalCount() * 1e9 / total.clients().elapsedNanos()));
       addPercentiles(row, begin);
       row.add(Numbers.micros(begin.getMean()));
       addPercentiles(row, handoffs.fromReleaseEnd());
@@ -126,7 +126,7 @@ public final class CaseReport {
   private static String spread(List<Round> rounds) {
     DoubleSummaryStatistics rates =
         rounds.stream().mapToDouble(round -> round.clients().cyclesPerSecond()).summaryStatistics();
-    return Numbers.text(rates.getMin()) + "-" + Numbers.text(rates.getMax());
+    return Numbers.format(rates.getMin()) + "-" + Numbers.format(rates.getMax());
   }
 
   private static void addPercentiles(List<String> row, Histogram histogram) {

@@ -37,12 +37,12 @@ final class CpuBreakdown {
       table.add(
           List.of(
               "  " + name,
-              Numbers.text(result.sentPerCycle().getOrDefault(name, 0.0)),
-              Numbers.text(usage.calls() / cycles),
-              Numbers.text((double) usage.micros() / usage.calls()),
-              Numbers.text(usage.micros() / cycles)));
+              Numbers.format(result.sentPerCycle().getOrDefault(name, 0.0)),
+              Numbers.format(usage.calls() / cycles),
+              Numbers.format((double) usage.micros() / usage.calls()),
+              Numbers.format(usage.micros() / cycles)));
     }
-    table.add(List.of("  CPU", "", "", "", Numbers.text(total.serverMicrosPerCycle())));
+    table.add(List.of("  CPU", "", "", "", Numbers.format(total.serverMicrosPerCycle())));
     return table;
   }
 
@@ -62,7 +62,7 @@ final class CpuBreakdown {
             "  compiler, collector",
             Numbers.micros((usage.cpuNanos() - javaThreadNanos) / cycles)));
     table.add(List.of("  all", Numbers.micros(usage.cpuNanos() / cycles)));
-    table.add(List.of("  allocated bytes/cycle", Numbers.text(usage.allocatedBytes() / cycles)));
+    table.add(List.of("  allocated bytes/cycle", Numbers.format(usage.allocatedBytes() / cycles)));
     return table;
   }
 }

@@ -28,7 +28,7 @@ import org.springframework.integration.redis.util.RedisLockRegistry;
  */
 public final class Environment {
 
-  private static final DateTimeFormatter MINUTES =
+  private static final DateTimeFormatter TIME_FORMAT =
       DateTimeFormatter.ofPattern("yyyy-MM-dd HH:mm 'UTC'");
 
   private static final Pattern JAR_VERSION = Pattern.compile("-([0-9][^/]*)\\.jar$");
@@ -44,7 +44,7 @@ public final class Environment {
   public static List<String> lines(String command, Settings settings) throws IOException {
     List<String> lines = new ArrayList<>();
     lines.add("command   " + command);
-    lines.add("date      " + ZonedDateTime.now(ZoneOffset.UTC).format(MINUTES));
+    lines.add("date      " + ZonedDateTime.now(ZoneOffset.UTC).format(TIME_FORMAT));
     lines.add("machine   " + cpuModel() + ", " + cores() + ", " + system());
     lines.add("load      " + load() + " before the start");
     lines.add(
@@ -59,7 +59,7 @@ public final class Environment {
         ("clients   Holdfast %s, Redisson %s, Lettuce %s, Spring Integration %s, jetcd %s, Curator %s,"
                 + " ZooKeeper %s (also the server)")
             .formatted(
-                holdfast(),
+                holdfastVersion(),
                 version(RedissonClient.class),
                 version(RedisClient.class),
                 version(RedisLockRegistry.class),
@@ -69,7 +69,8 @@ public final class Environment {
     lines.add(
         "JVMs      %s; with several JVMs also %s"
             .formatted(
-                String.join(" ", Testbed.COMMON_OPTIONS), String.join(" ", Testbed.EARLY_C1)));
+                String.join(" ", Testbed.COMMON_OPTIONS),
+                String.join(" ", Testbed.C1_ONLY_OPTIONS)));
     String warmUp =
         settings
             .warmUp()
@@ -82,7 +83,7 @@ public final class Environment {
   }
 
   private static String cpuModel() {
-    return line(Path.of("/proc/cpuinfo"), "model name")
+    return findLine(Path.of("/proc/cpuinfo"), "model name")
         .map(line -> line.substring(line.indexOf(':') + 1).strip())
         .orElse(System.getProperty("os.arch"));
   }
@@ -96,10 +97,10 @@ public final class Environment {
   }
 
   private static String load() {
-    return line(Path.of("/proc/loadavg"), "").orElse("unknown");
+    return findLine(Path.of("/proc/loadavg"), "").orElse("unknown");
   }
 
-  private static Optional<String> line(Path file, String start) {
+  private static Optional<String> findLine(Path file, String start) {
     try (var lines = Files.lines(file)) {
       return lines.filter(line -> line.startsWith(start)).findFirst();
     } catch (IOException e) {
@@ -124,7 +125,7 @@ public final class Environment {
   }
 
   /** The commit is passed in by {@code dev/bench}, because the classes do not record it. */
-  private static String holdfast() {
+  private static String holdfastVersion() {
     return Optional.ofNullable(System.getProperty("holdfast.commit"))
         .orElseGet(() -> version(LockClient.class));
   }

@@ -9,23 +9,23 @@ final class Numbers {
 
   private Numbers() {}
 
-  static String text(double value) {
-    double size = Math.abs(value);
-    String format = size >= 100 ? "%,.0f" : size >= 10 ? "%.1f" : "%.2f";
+  static String format(double value) {
+    double magnitude = Math.abs(value);
+    String format = magnitude >= 100 ? "%,.0f" : magnitude >= 10 ? "%.1f" : "%.2f";
     return String.format(Locale.ROOT, format, value);
   }
 
-  static String whole(double value) {
+  static String formatInteger(double value) {
     return String.format(Locale.ROOT, "%,.0f", value);
   }
 
   /** Without trailing zeros. */
-  static String exact(double value) {
+  static String formatExact(double value) {
     return BigDecimal.valueOf(value).stripTrailingZeros().toPlainString();
   }
 
   static String verdict(double target, boolean met) {
-    return exact(target) + (met ? ", met" : ", missed");
+    return formatExact(target) + (met ? ", met" : ", missed");
   }
 
   static double seconds(Duration time) {
@@ -33,6 +33,6 @@ final class Numbers {
   }
 
   static String micros(double nanos) {
-    return text(nanos / 1_000);
+    return format(nanos / 1_000);
   }
 }

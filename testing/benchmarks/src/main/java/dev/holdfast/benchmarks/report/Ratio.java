@@ -12,23 +12,26 @@ import java.util.stream.IntStream;
 /**
  * A measured comparison.
  *
- * @param ours Holdfast's median cycles per second
+ * @param holdfast Holdfast's median cycles per second
  * @param peer the peer's median cycles per second
  * @param spread the distribution of the per-round ratios, in which drift between rounds cancels out
  */
-record Ratio(BenchCase benchCase, Comparison comparison, double ours, double peer, Spread spread) {
+record Ratio(
+    BenchCase benchCase, Comparison comparison, double holdfast, double peer, Spread spread) {
 
   /** Empty if either contestant has no valid result. */
   static Optional<Ratio> of(
       BenchCase benchCase, Comparison comparison, List<ContestantResult> results) {
-    double[] ours = throughputs(comparison.ours(), results);
+    double[] holdfast = throughputs(comparison.holdfast(), results);
     double[] peer = throughputs(comparison.peer(), results);
-    if (ours.length == 0 || peer.length == 0) {
+    if (holdfast.length == 0 || peer.length == 0) {
       return Optional.empty();
     }
     Spread spread =
-        Spread.of(IntStream.range(0, ours.length).mapToDouble(round -> ours[round] / peer[round]));
-    return Optional.of(new Ratio(benchCase, comparison, median(ours), median(peer), spread));
+        Spread.of(
+            IntStream.range(0, holdfast.length)
+                .mapToDouble(round -> holdfast[round] / peer[round]));
+    return Optional.of(new Ratio(benchCase, comparison, median(holdfast), median(peer), spread));
   }
 
   private static double[] throughputs(ContestantKind kind, List<ContestantResult> results) {

@@ -14,11 +14,11 @@ final class RatioChart {
   private static final int PLOT_LEFT = 430;
   private static final int PLOT_WIDTH = 375;
   private static final int PLOT_TOP = 84;
-  private static final int ROW = 22;
-  private static final String INK = "#1f2328";
-  private static final String GRID = "#d8dee4";
-  private static final String FASTER = "#54aeff";
-  private static final String SLOWER = "#f0883e";
+  private static final int ROW_HEIGHT = 22;
+  private static final String TEXT_COLOR = "#1f2328";
+  private static final String GRID_COLOR = "#d8dee4";
+  private static final String FASTER_COLOR = "#54aeff";
+  private static final String SLOWER_COLOR = "#f0883e";
   private static final String TITLE = "Holdfast's cycles per second, relative to each peer";
 
   private final List<Ratio> ratios;
@@ -32,7 +32,7 @@ final class RatioChart {
   }
 
   String svg() {
-    int plotHeight = ratios.size() * ROW;
+    int plotHeight = ratios.size() * ROW_HEIGHT;
     int height = PLOT_TOP + plotHeight + MARGIN;
     StringBuilder svg = new StringBuilder();
     svg.append(
@@ -43,7 +43,7 @@ final class RatioChart {
         <rect width="%1$s" height="%2$s" rx="6" fill="#ffffff"/>
         <text x="%5$s" y="28" font-size="16" font-weight="bold">%4$s</text>
         """
-            .formatted(WIDTH, height, INK, TITLE, MARGIN));
+            .formatted(WIDTH, height, TEXT_COLOR, TITLE, MARGIN));
     svg.append(
         text(
             MARGIN,
@@ -52,8 +52,8 @@ final class RatioChart {
             "Median and range of the rounds, log scale. Left of 1, the peer is faster."));
     for (double tick : new double[] {0.1, 0.5, 1, 2, 5, 10, 30, 100, 1_000, 10_000}) {
       if (tick >= lowest && tick <= highest) {
-        svg.append(box(x(tick), PLOT_TOP, 1, plotHeight, tick == 1 ? INK : GRID));
-        svg.append(text(x(tick), PLOT_TOP - 8, "middle", Numbers.exact(tick)));
+        svg.append(box(x(tick), PLOT_TOP, 1, plotHeight, tick == 1 ? TEXT_COLOR : GRID_COLOR));
+        svg.append(text(x(tick), PLOT_TOP - 8, "middle", Numbers.formatExact(tick)));
       }
     }
     for (int row = 0; row < ratios.size(); row++) {
@@ -65,21 +65,22 @@ final class RatioChart {
   private void drawRow(StringBuilder svg, int row) {
     Ratio ratio = ratios.get(row);
     Spread spread = ratio.spread();
-    int top = PLOT_TOP + row * ROW;
+    int top = PLOT_TOP + row * ROW_HEIGHT;
     int baseline = top + 16;
     if (row == 0 || ratios.get(row - 1).benchCase() != ratio.benchCase()) {
-      svg.append(box(MARGIN, top, WIDTH - 2 * MARGIN, 1, GRID));
+      svg.append(box(MARGIN, top, WIDTH - 2 * MARGIN, 1, GRID_COLOR));
       svg.append(text(MARGIN, baseline, "start", ratio.benchCase().title()));
     }
     svg.append(text(PEER_LEFT, baseline, "start", ratio.comparison().peer().title()));
-    svg.append(bar(1, spread.median(), top + 5, 13, spread.median() < 1 ? SLOWER : FASTER));
-    svg.append(bar(spread.lowest(), spread.highest(), top + 11, 1, INK));
+    svg.append(
+        bar(1, spread.median(), top + 5, 13, spread.median() < 1 ? SLOWER_COLOR : FASTER_COLOR));
+    svg.append(bar(spread.lowest(), spread.highest(), top + 11, 1, TEXT_COLOR));
     svg.append(
         text(
             x(Math.max(1, spread.highest())) + 6,
             baseline,
             "start",
-            Numbers.text(spread.median()) + "×"));
+            Numbers.format(spread.median()) + "×"));
   }
 
   private int x(double ratio) {

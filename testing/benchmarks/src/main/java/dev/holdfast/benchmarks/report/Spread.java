@@ -13,6 +13,6 @@ record Spread(double median, double lowest, double highest) {
 
   String text() {
     return "%s (%s to %s)"
-        .formatted(Numbers.text(median), Numbers.text(lowest), Numbers.text(highest));
+        .formatted(Numbers.format(median), Numbers.format(lowest), Numbers.format(highest));
   }
 }

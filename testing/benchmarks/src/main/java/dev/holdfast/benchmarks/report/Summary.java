@@ -24,7 +24,7 @@ import org.HdrHistogram.Histogram;
 public final class Summary {
 
   private static final int BYTES_PER_LOCK_TARGET = 600;
-  private static final int FREE_SECONDS_TARGET = 1;
+  private static final int RELEASE_SECONDS_TARGET = 1;
   private static final String MISSING = "not measured";
 
   private enum Column {
@@ -60,19 +60,23 @@ public final class Summary {
               .map(Summary::peerRow)
               .orElse(row(benchCase.title(), "", comparison.peer().title(), "", MISSING, "")));
     }
-    Stream<Round> ours = ContestantResult.validRounds(ContestantKind.HOLDFAST, results).stream();
-    if (benchCase.scenario().equals(Scenario.Cycles.ownKey(1))) {
-      put(benchCase, Column.ACQUIRE, medianMicros(ours.map(round -> round.clients().acquire())));
+    Stream<Round> holdfastRounds =
+        ContestantResult.validRounds(ContestantKind.HOLDFAST, results).stream();
+    if (benchCase.scenario().equals(Scenario.Cycles.keyPerThread(1))) {
+      put(
+          benchCase,
+          Column.ACQUIRE,
+          medianMicros(holdfastRounds.map(round -> round.clients().acquire())));
     } else if (benchCase.scenario().equals(Scenario.Cycles.LOW_LOAD)) {
       put(
           benchCase,
           Column.HANDOFF,
-          medianMicros(ours.map(round -> round.handoffs().fromReleaseBegin())));
-    } else if (benchCase.scenario().equals(Scenario.Cycles.ownKey(64))) {
+          medianMicros(holdfastRounds.map(round -> round.handoffs().fromReleaseBegin())));
+    } else if (benchCase.scenario().equals(Scenario.Cycles.keyPerThread(64))) {
       put(
           benchCase,
           Column.THROUGHPUT,
-          ours.mapToDouble(round -> round.clients().cyclesPerSecond()));
+          holdfastRounds.mapToDouble(round -> round.clients().cyclesPerSecond()));
     }
   }
 
@@ -84,23 +88,25 @@ public final class Summary {
 
   /** Adds the many-locks case, and returns it as lines for the text report. */
   public List<String> addManyLocks(ManyLocksRun.Result result) {
-    String close = "`close()` with " + Numbers.whole(result.locks()) + " locks, ";
-    double free = Numbers.seconds(result.free());
+    String close = "`close()` with " + Numbers.formatInteger(result.locks()) + " locks, ";
+    double releaseSeconds = Numbers.seconds(result.timeToRelease());
     List<Figure> figures =
         List.of(
             new Figure(
                 "client heap per held lock",
-                Numbers.whole(result.bytesPerLock()) + " bytes",
+                Numbers.formatInteger(result.bytesPerLock()) + " bytes",
                 Numbers.verdict(
                     BYTES_PER_LOCK_TARGET, result.bytesPerLock() <= BYTES_PER_LOCK_TARGET)),
             new Figure(
                 close + "free for others",
-                seconds(result.free()),
-                Numbers.verdict(FREE_SECONDS_TARGET, free <= FREE_SECONDS_TARGET)),
-            new Figure(close + "returns", seconds(result.closed()), ""),
+                seconds(result.timeToRelease()),
+                Numbers.verdict(RELEASE_SECONDS_TARGET, releaseSeconds <= RELEASE_SECONDS_TARGET)),
+            new Figure(close + "returns", seconds(result.timeToClose()), ""),
             new Figure(
                 close + "keys left",
-                Numbers.whole((double) result.keysLeft()) + " after " + seconds(result.counted()),
+                Numbers.formatInteger((double) result.keysLeft())
+                    + " after "
+                    + seconds(result.timeToKeyCount()),
                 Numbers.verdict(0, result.keysLeft() == 0)));
     manyLocks.addAll(figures);
     return figures.stream().map(Figure::line).toList();
@@ -142,7 +148,7 @@ public final class Summary {
   }
 
   private String recoveryTitle() {
-    return "recovery at a " + Numbers.exact(Numbers.seconds(recoveryTtl)) + " s TTL, s";
+    return "recovery at a " + Numbers.formatExact(Numbers.seconds(recoveryTtl)) + " s TTL, s";
   }
 
   private static DoubleStream medianMicros(Stream<Histogram> rounds) {
@@ -152,15 +158,15 @@ public final class Summary {
   }
 
   private static String seconds(Duration time) {
-    return Numbers.text(Numbers.seconds(time)) + " s";
+    return Numbers.format(Numbers.seconds(time)) + " s";
   }
 
   private static String peerRow(Ratio ratio) {
     return row(
         ratio.benchCase().title(),
-        Numbers.whole(ratio.ours()) + "/s",
+        Numbers.formatInteger(ratio.holdfast()) + "/s",
         ratio.comparison().peer().title(),
-        Numbers.whole(ratio.peer()),
+        Numbers.formatInteger(ratio.peer()),
         ratio.spread().text(),
         ratio.verdict().orElse(""));
   }

@@ -81,16 +81,19 @@ final class ContestantRun {
    *
    * @return the result of each step
    */
-  List<SliceResult> warmUp(Optional<Duration> fixed) throws IOException, InterruptedException {
-    Duration left =
-        fixed.orElse(WARM_UP_STEP.multipliedBy(reused ? REUSED_JVM_STEPS_MAX : NEW_JVM_STEPS_MAX));
+  List<SliceResult> warmUp(Optional<Duration> fixedDuration)
+      throws IOException, InterruptedException {
+    Duration remaining =
+        fixedDuration.orElse(
+            WARM_UP_STEP.multipliedBy(reused ? REUSED_JVM_STEPS_MAX : NEW_JVM_STEPS_MAX));
     List<SliceResult> steps = new ArrayList<>();
-    int idle = 0;
-    while (left.toNanos() > 0 && (fixed.isPresent() || idle < IDLE_STEPS)) {
-      SliceResult step = runSlice("warm", Collections.min(List.of(left, WARM_UP_STEP))).clients();
+    int idleSteps = 0;
+    while (remaining.toNanos() > 0 && (fixedDuration.isPresent() || idleSteps < IDLE_STEPS)) {
+      SliceResult step =
+          runSlice("warm", Collections.min(List.of(remaining, WARM_UP_STEP))).clients();
       steps.add(step);
-      idle = step.jitShare() < IDLE_JIT_SHARE ? idle + 1 : 0;
-      left = left.minusNanos(step.elapsedNanos());
+      idleSteps = step.jitShare() < IDLE_JIT_SHARE ? idleSteps + 1 : 0;
+      remaining = remaining.minusNanos(step.elapsedNanos());
     }
     return steps;
   }

@@ -15,26 +15,26 @@ import java.util.stream.IntStream;
 public final class ManyLocksRun {
 
   private static final String PREFIX = "order:";
-  private static final int SAMPLE = 100;
+  private static final int SAMPLE_SIZE = 100;
   private static final Duration HOLD_WAIT_MAX = Duration.ofMinutes(4);
-  private static final Duration FREE_WAIT_MAX = Duration.ofSeconds(90);
-  private static final Duration POLL = Duration.ofMillis(100);
+  private static final Duration ACQUIRE_TIMEOUT = Duration.ofSeconds(90);
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
 
   /**
    * The figures. Times count from the call of {@code close()}.
    *
-   * @param free until another client had acquired an evenly spread sample of the locks
-   * @param closed until {@code close()} returned
+   * @param timeToRelease until another client had acquired an evenly spread sample of the locks
+   * @param timeToClose until {@code close()} returned
    * @param keysLeft how many more keys Redis had than before the locks were acquired
-   * @param counted until no keys were left, or the wait for that timed out
+   * @param timeToKeyCount until no keys were left, or the wait for that timed out
    */
   public record Result(
       int locks,
       double bytesPerLock,
-      Duration free,
-      Duration closed,
+      Duration timeToRelease,
+      Duration timeToClose,
       long keysLeft,
-      Duration counted) {}
+      Duration timeToKeyCount) {}
 
   private ManyLocksRun() {}
 
@@ -47,8 +47,8 @@ public final class ManyLocksRun {
         LockClient other = LockClient.connect(HoldfastContestant.address(server.uri()));
         DriverProcess holder = testbed.start(ContestantKind.HOLDFAST, List.of("-Xmx3g"))) {
       List<DistributedLock> sample =
-          IntStream.range(0, SAMPLE)
-              .mapToLong(index -> index * (locks - 1L) / (SAMPLE - 1))
+          IntStream.range(0, SAMPLE_SIZE)
+              .mapToLong(index -> index * (locks - 1L) / (SAMPLE_SIZE - 1))
               .distinct()
               .mapToObj(index -> other.lock(PREFIX + index))
               .toList();
@@ -64,20 +64,20 @@ public final class ManyLocksRun {
       long start = System.nanoTime();
       holder.send("close");
       List<Lease> acquired = acquireAll(sample);
-      Duration free = since(start);
+      Duration timeToRelease = since(start);
       acquired.forEach(Lease::close);
-      Duration closed = Duration.ofNanos(Long.parseLong(holder.await()));
+      Duration timeToClose = Duration.ofNanos(Long.parseLong(holder.await()));
       while (server.keys() > keysBefore && since(start).compareTo(sweepWait) < 0) {
-        Thread.sleep(POLL.toMillis());
+        Thread.sleep(POLL_INTERVAL.toMillis());
       }
       long keysLeft = Math.max(0, server.keys() - keysBefore);
-      return new Result(locks, bytes / locks, free, closed, keysLeft, since(start));
+      return new Result(locks, bytes / locks, timeToRelease, timeToClose, keysLeft, since(start));
     }
   }
 
   private static List<Lease> acquireAll(List<DistributedLock> locks) {
     List<CompletableFuture<Lease>> pending =
-        locks.stream().map(lock -> lock.acquireAsync(FREE_WAIT_MAX)).toList();
+        locks.stream().map(lock -> lock.acquireAsync(ACQUIRE_TIMEOUT)).toList();
     return pending.stream().map(CompletableFuture::join).toList();
   }
 

@@ -33,7 +33,7 @@ final class MonitorCommandCounter implements BenchServer.CommandCounter {
   private static final Set<String> IGNORED = Set.of("info", "ping");
 
   /** Counting stops at the first command that contains this text. */
-  private static final String END_MARKER = "end-of-the-counted-turn";
+  private static final String END_MARKER = "end-of-command-count";
 
   private static final Duration END_WAIT_MAX = Duration.ofSeconds(30);
 
@@ -47,7 +47,7 @@ final class MonitorCommandCounter implements BenchServer.CommandCounter {
   private MonitorCommandCounter(Socket socket, BufferedReader lines, RawRedis control) {
     this.socket = socket;
     this.control = control;
-    this.reader = new Thread(() -> read(lines), "command-tap");
+    this.reader = new Thread(() -> read(lines), "command-counter");
     this.reader.setDaemon(true);
   }
 

@@ -13,7 +13,7 @@ import java.util.concurrent.CompletableFuture;
 /** Measures the time from a holder's SIGKILL until a waiting client has its lock. */
 public final class RecoveryRun {
 
-  private static final Duration OVERDUE_MAX = Duration.ofSeconds(30);
+  private static final Duration TIMEOUT_AFTER_TTL = Duration.ofSeconds(30);
 
   private RecoveryRun() {}
 
@@ -30,12 +30,13 @@ public final class RecoveryRun {
     try (LockClient waiter = LockClient.connect(uri)) {
       waiter.lock("recovery").acquire().close();
       for (int round = 0; round < rounds; round++) {
-        try (DriverProcess holder = testbed.start(ContestantKind.HOLDFAST, Testbed.EARLY_C1)) {
+        try (DriverProcess holder =
+            testbed.start(ContestantKind.HOLDFAST, Testbed.C1_ONLY_OPTIONS)) {
           String prefix = "recovery:" + round + ":";
           holder.call("connect", uri + "&ttl=" + ttl.toMillis() + "ms");
           holder.call("hold", prefix, 1);
           CompletableFuture<Lease> pending =
-              waiter.lock(prefix + 0).acquireAsync(ttl.plus(OVERDUE_MAX));
+              waiter.lock(prefix + 0).acquireAsync(ttl.plus(TIMEOUT_AFTER_TTL));
           // Spreads the kills evenly over the renewal interval, which is a third of the TTL.
           Thread.sleep(ttl.toMillis() / 3 * (2L * round + 1) / (2L * rounds));
           if (pending.isDone()) {

@@ -25,12 +25,12 @@ public final class Testbed implements AutoCloseable {
    * Added in cases with several JVMs. Each of them gets so few cycles that C2 would compete with
    * the benchmark for many minutes, while C1 with low thresholds finishes in seconds.
    */
-  public static final List<String> EARLY_C1 =
+  public static final List<String> C1_ONLY_OPTIONS =
       List.of("-XX:TieredStopAtLevel=1", "-XX:CompileThresholdScaling=0.2");
 
-  private record Pool(ContestantKind host, boolean severalJvms) {
+  private record Pool(ContestantKind jvmGroup, boolean severalJvms) {
     static Pool of(ContestantKind kind, Scenario.Cycles cycles) {
-      return new Pool(kind.host(), cycles.hasHandoffs());
+      return new Pool(kind.jvmGroup(), cycles.hasHandoffs());
     }
   }
 
@@ -39,7 +39,7 @@ public final class Testbed implements AutoCloseable {
   private final Map<Pool, List<DriverProcess>> pools = new HashMap<>();
   private @Nullable BenchStore store;
   private @Nullable BenchServer server;
-  private int started;
+  private int startedCount;
 
   /** Creates an empty testbed, which writes logs and temporary files to the folder. */
   public Testbed(Settings settings, Path folder) {
@@ -56,11 +56,11 @@ public final class Testbed implements AutoCloseable {
   }
 
   /** Returns the store's server, after stopping everything that belongs to another store. */
-  BenchServer server(BenchStore wanted) {
-    if (server == null || store != wanted) {
+  BenchServer server(BenchStore requested) {
+    if (server == null || store != requested) {
       close();
-      server = BenchServer.start(wanted, settings);
-      store = wanted;
+      server = BenchServer.start(requested, settings);
+      store = requested;
     }
     return server;
   }
@@ -73,20 +73,20 @@ public final class Testbed implements AutoCloseable {
   List<DriverProcess> drivers(ContestantKind kind, Scenario.Cycles cycles) {
     List<String> options = new ArrayList<>(COMMON_OPTIONS);
     if (cycles.hasHandoffs()) {
-      options.addAll(EARLY_C1);
+      options.addAll(C1_ONLY_OPTIONS);
     }
     List<DriverProcess> pool =
         pools.computeIfAbsent(Pool.of(kind, cycles), key -> new ArrayList<>());
     int jvms = Math.min(cycles.jvms(), settings.jvmsMax());
     while (pool.size() < jvms) {
-      pool.add(start(kind.host(), options));
+      pool.add(start(kind.jvmGroup(), options));
     }
     return List.copyOf(pool.subList(0, jvms));
   }
 
   /** Starts a JVM that the caller closes. The user's options come last, so they override ours. */
   DriverProcess start(ContestantKind kind, List<String> defaults) {
-    String name = kind + "-" + ++started;
+    String name = kind + "-" + ++startedCount;
     List<String> options = new ArrayList<>(defaults);
     settings.jvmOptions().forEach(option -> options.add(option.replace("{name}", name)));
     return DriverProcess.start(name, options, folder);

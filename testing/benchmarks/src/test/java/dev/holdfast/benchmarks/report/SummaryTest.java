@@ -54,7 +54,7 @@ class SummaryTest {
   }
 
   @Test
-  void manyLocks_areJudgedAgainstUpperBounds() {
+  void manyLocks_targetsAreUpperBounds() {
     ManyLocksRun.Result result =
         new ManyLocksRun.Result(
             1_000, 601, Duration.ofMillis(200), Duration.ofSeconds(2), 7, Duration.ofSeconds(45));

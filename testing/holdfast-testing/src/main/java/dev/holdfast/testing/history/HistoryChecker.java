@@ -34,8 +34,8 @@ public final class HistoryChecker {
   private final List<Violation> violations = new ArrayList<>();
   private final Map<Outcome, Long> outcomes = new EnumMap<>(Outcome.class);
   private final List<ObservedLease> leases = new ArrayList<>();
-  private final List<ObservedLease> work = new ArrayList<>();
-  private final List<ObservedLease> coveredWork = new ArrayList<>();
+  private final List<ObservedLease> allWork = new ArrayList<>();
+  private final List<ObservedLease> workWithinValidity = new ArrayList<>();
   private long requests;
   private long exempt;
 
@@ -85,12 +85,12 @@ public final class HistoryChecker {
           .conflict()
           .ifPresentOrElse(
               rule -> report(rule, overlap.toString()),
-              () -> shared.merge(overlap.entering().spec().primitive(), 1L, Long::sum));
+              () -> shared.merge(overlap.later().spec().primitive(), 1L, Long::sum));
     }
-    conflicts(coveredWork).forEach(overlap -> report(Rule.WORK_OVERLAP, overlap.toString()));
+    conflicts(workWithinValidity).forEach(overlap -> report(Rule.WORK_OVERLAP, overlap.toString()));
     byName(leases)
         .forEach((lock, lockLeases) -> new TokenRules(lock, lockLeases, violations::add).check());
-    long workIntervals = coveredWork.stream().filter(ObservedLease::confirmed).count();
+    long workIntervals = workWithinValidity.stream().filter(ObservedLease::confirmed).count();
     return new HistoryReport(
         violations,
         requests,
@@ -99,7 +99,7 @@ public final class HistoryChecker {
         shared,
         exempt,
         workIntervals,
-        conflicts(work).count());
+        conflicts(allWork).count());
   }
 
   private static Map<String, List<ObservedLease>> byName(List<ObservedLease> intervals) {
@@ -174,18 +174,18 @@ public final class HistoryChecker {
       trace.finish(wasKilled);
       trace.outcome().ifPresent(outcome -> outcomes.merge(outcome, 1L, Long::sum));
       trace.lease().ifPresent(lease -> addLease(client, lease));
-      trace.work().ifPresent(work::add);
+      trace.work().ifPresent(allWork::add);
       trace
-          .coveredWork()
-          .flatMap(covered -> checkablePartOf(client, covered))
-          .ifPresent(coveredWork::add);
+          .workWithinValidity()
+          .flatMap(interval -> checkablePartOf(client, interval))
+          .ifPresent(workWithinValidity::add);
     }
   }
 
   private void addLease(String client, ObservedLease lease) {
     if (forcedEnds.stream()
         .anyMatch(end -> end.client().equals(client) && end.isDetectedTooLateBy(lease))) {
-      report(Rule.FORCE_KNOWN, client + ": still believes in " + lease);
+      report(Rule.FORCED_END_DETECTED, client + ": still believes in " + lease);
     }
     Optional<ObservedLease> checkable = checkablePartOf(client, lease);
     checkable.ifPresent(leases::add);

@@ -57,7 +57,7 @@ public record HistoryEvent(
   /** The result of a request. */
   public enum Outcome {
     GRANTED,
-    NOT_IN_TIME,
+    TIMED_OUT,
     INTERRUPTED,
     UNREACHABLE,
     TOO_FEW_REPLICAS,

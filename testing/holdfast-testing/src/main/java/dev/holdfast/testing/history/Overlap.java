@@ -9,40 +9,40 @@ import java.util.Optional;
  * An interval that began while others of the same name were open.
  *
  * @param open the earlier intervals; not empty
- * @param entering the interval that began
+ * @param later the interval that began
  */
-record Overlap(List<ObservedLease> open, ObservedLease entering) {
+record Overlap(List<ObservedLease> open, ObservedLease later) {
 
   /** Finds all overlaps, legal or not, among the confirmed intervals of one name. */
   static List<Overlap> findAll(List<ObservedLease> intervals) {
     List<Overlap> found = new ArrayList<>();
     List<ObservedLease> open = new ArrayList<>();
-    for (ObservedLease entering : ObservedLease.confirmedInOrder(intervals)) {
-      open.removeIf(other -> other.lastValidNanos() <= entering.enterNanos());
+    for (ObservedLease later : ObservedLease.confirmedInOrder(intervals)) {
+      open.removeIf(other -> other.lastValidNanos() <= later.enterNanos());
       if (!open.isEmpty()) {
-        found.add(new Overlap(List.copyOf(open), entering));
+        found.add(new Overlap(List.copyOf(open), later));
       }
-      open.add(entering);
+      open.add(later);
     }
     return found;
   }
 
   /** The rule that forbids this overlap; empty for readers, and for permits within capacity. */
   Optional<Rule> conflict() {
-    RequestSpec spec = entering.spec();
+    RequestSpec spec = later.spec();
     if (spec.primitive() == Primitive.SEMAPHORE) {
       int held = spec.permits() + open.stream().mapToInt(other -> other.spec().permits()).sum();
       return held > spec.capacity() ? Optional.of(Rule.PERMITS) : Optional.empty();
     }
     boolean writer = open.stream().anyMatch(ObservedLease::exclusive);
-    if (writer && entering.exclusive()) {
+    if (writer && later.exclusive()) {
       return Optional.of(Rule.EXCLUSION);
     }
-    return writer || entering.exclusive() ? Optional.of(Rule.READ_WRITE) : Optional.empty();
+    return writer || later.exclusive() ? Optional.of(Rule.READ_WRITE) : Optional.empty();
   }
 
   @Override
   public String toString() {
-    return "%s: %s overlaps %s".formatted(entering.lock(), entering, open);
+    return "%s: %s overlaps %s".formatted(later.lock(), later, open);
   }
 }

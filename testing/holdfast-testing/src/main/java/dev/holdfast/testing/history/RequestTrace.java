@@ -28,7 +28,7 @@ final class RequestTrace {
   private @Nullable HistoryEvent lost;
   private @Nullable HistoryEvent released;
   private @Nullable HistoryEvent worked;
-  private long coveredNanos = Long.MIN_VALUE;
+  private long validWorkEndNanos = Long.MIN_VALUE;
 
   /** Begins a trace with its first event, which must be the request itself. */
   RequestTrace(HistoryEvent first, Consumer<Violation> violations) {
@@ -83,7 +83,8 @@ final class RequestTrace {
   private void onWorked(HistoryEvent event) {
     requireEntered(event);
     worked = event;
-    coveredNanos = Math.max(coveredNanos, Math.min(event.nanos(), Long.parseLong(event.detail())));
+    validWorkEndNanos =
+        Math.max(validWorkEndNanos, Math.min(event.nanos(), Long.parseLong(event.detail())));
   }
 
   private void onLost(HistoryEvent event) {
@@ -138,8 +139,8 @@ final class RequestTrace {
   }
 
   /** The part of the work that was within the validity that the lease had reported. */
-  Optional<ObservedLease> coveredWork() {
-    return work().map(work -> work.truncatedAt(coveredNanos));
+  Optional<ObservedLease> workWithinValidity() {
+    return work().map(work -> work.truncatedAt(validWorkEndNanos));
   }
 
   private Optional<ObservedLease> intervalTo(@Nullable HistoryEvent end) {

@@ -89,7 +89,7 @@ final class TokenRules {
     void requireBelow(ObservedLease lease, String message) {
       ObservedLease highest = lease.exclusive() ? overall : exclusiveOnly;
       if (highest != null && lease.token() < highest.token()) {
-        report(Rule.TOKEN_RISING, message, highest, lease);
+        report(Rule.TOKEN_INCREASING, message, highest, lease);
       }
     }
   }

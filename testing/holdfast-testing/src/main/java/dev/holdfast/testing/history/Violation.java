@@ -45,10 +45,10 @@ public record Violation(Rule rule, String message) {
     TOKEN_UNIQUE,
 
     /** A later lease of a lock has a higher token, unless both are read leases. */
-    TOKEN_RISING,
+    TOKEN_INCREASING,
 
     /** A client whose session was terminated externally detects that before the deadline. */
-    FORCE_KNOWN
+    FORCED_END_DETECTED
   }
 
   @Override

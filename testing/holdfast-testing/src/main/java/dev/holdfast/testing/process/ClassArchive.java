@@ -30,7 +30,7 @@ public final class ClassArchive {
   private static final String FOLDER_VARIABLE = "HOLDFAST_TEST_CLASS_ARCHIVES";
 
   /** How many children have exited before each build. */
-  private static final List<Integer> BUILDS = List.of(1, 8, 30, 75);
+  private static final List<Integer> BUILD_THRESHOLDS = List.of(1, 8, 30, 75);
 
   private static final String LIST = "list-pid";
 
@@ -61,7 +61,7 @@ public final class ClassArchive {
       if (Files.exists(archive())) {
         options.add("-XX:SharedArchiveFile=" + archive());
       }
-      if (!Files.exists(merged(BUILDS.size() - 1))) {
+      if (!Files.exists(merged(BUILD_THRESHOLDS.size() - 1))) {
         options.add("-XX:DumpLoadedClassList=" + folder.resolve("list-%p"));
         buildIfDue(jars);
       }
@@ -87,7 +87,8 @@ public final class ClassArchive {
 
   private void buildIfDue(String jars) throws IOException {
     List<Path> lists = completeLists();
-    int build = (int) BUILDS.stream().filter(needed -> needed <= lists.size()).count() - 1;
+    int build =
+        (int) BUILD_THRESHOLDS.stream().filter(needed -> needed <= lists.size()).count() - 1;
     if (build < 0 || !merged(build).toFile().createNewFile()) {
       return;
     }

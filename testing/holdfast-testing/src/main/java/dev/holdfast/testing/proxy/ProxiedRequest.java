@@ -8,25 +8,25 @@ import java.util.Locale;
 /**
  * A Redis command that passes through the proxy.
  *
- * @param words the command name and arguments, decoded as UTF-8; not empty
+ * @param args the command name and arguments, decoded as UTF-8; not empty
  */
-public record ProxiedRequest(List<String> words) {
+public record ProxiedRequest(List<String> args) {
 
   public ProxiedRequest {
-    words = List.copyOf(words);
+    args = List.copyOf(args);
   }
 
   static ProxiedRequest of(RespFrame frame) {
-    List<String> words = new ArrayList<>();
+    List<String> args = new ArrayList<>();
     if (frame.value() instanceof List<?> elements) {
-      elements.forEach(element -> words.add(String.valueOf(element)));
+      elements.forEach(element -> args.add(String.valueOf(element)));
     }
-    return new ProxiedRequest(words.isEmpty() ? List.of("") : words);
+    return new ProxiedRequest(args.isEmpty() ? List.of("") : args);
   }
 
   /** The command name in upper case, such as {@code EVALSHA}. */
   public String name() {
-    return words.get(0).toUpperCase(Locale.ROOT);
+    return args.get(0).toUpperCase(Locale.ROOT);
   }
 
   /**
@@ -34,6 +34,6 @@ public record ProxiedRequest(List<String> words) {
    * id. Case-sensitive.
    */
   public boolean contains(String text) {
-    return words.stream().anyMatch(word -> word.contains(text));
+    return args.stream().anyMatch(arg -> arg.contains(text));
   }
 }

@@ -40,7 +40,7 @@ final class ReplyCorrelator {
     PendingRequest(ProxiedRequest request) {
       this.request = request;
       this.subscription = request.name().endsWith("SUBSCRIBE");
-      int channels = request.words().size() - 1;
+      int channels = request.args().size() - 1;
       this.confirmationsLeft = channels == 0 ? Integer.MAX_VALUE : channels;
     }
   }

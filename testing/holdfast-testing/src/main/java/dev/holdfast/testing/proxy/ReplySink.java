@@ -11,7 +11,7 @@ final class ReplySink implements PacketRelay.Sink {
   private final SocketWriter client;
 
   /** Set once a reply has been dropped; all later messages are dropped too. */
-  private boolean silent;
+  private boolean dropping;
 
   ReplySink(
       ProxyConnection connection, ProxyState state, ReplyCorrelator replies, SocketWriter client) {
@@ -34,7 +34,7 @@ final class ReplySink implements PacketRelay.Sink {
   private void forwardReply(Packet packet) {
     state.traffic().countReply();
     Optional<ProxiedRequest> request = replies.correlate(packet.frame());
-    if (silent || connection.isDiscarding()) {
+    if (dropping || connection.isDiscarding()) {
       return;
     }
     Optional<FaultTrap> trap = request.flatMap(state.traps()::onReply);
@@ -42,7 +42,7 @@ final class ReplySink implements PacketRelay.Sink {
       client.write(state.rewriteReply(packet.bytes()));
       return;
     }
-    silent = true;
+    dropping = true;
     if (trap.get().after() == AfterDrop.CUT) {
       connection.cut(false);
     }
@@ -52,7 +52,7 @@ final class ReplySink implements PacketRelay.Sink {
   /** Dropping a push does not desynchronize requests and replies, so the connection continues. */
   private void forwardPush(Packet packet) {
     state.traffic().countPush();
-    if (silent || connection.isDiscarding()) {
+    if (dropping || connection.isDiscarding()) {
       return;
     }
     Optional<FaultTrap> trap = state.traps().onPush();

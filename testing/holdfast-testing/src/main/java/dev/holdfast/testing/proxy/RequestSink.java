@@ -13,7 +13,7 @@ final class RequestSink implements PacketRelay.Sink {
   private final SocketWriter server;
 
   /** Set once a request has been dropped; all later requests are dropped too. */
-  private boolean silent;
+  private boolean dropping;
 
   RequestSink(
       ProxyConnection connection, ProxyState state, ReplyCorrelator replies, SocketWriter server) {
@@ -35,7 +35,7 @@ final class RequestSink implements PacketRelay.Sink {
   private void forwardRequest(Packet packet) throws InterruptedException {
     ProxiedRequest request = ProxiedRequest.of(packet.frame());
     state.traffic().countRequest(request);
-    if (silent || connection.isDiscarding()) {
+    if (dropping || connection.isDiscarding()) {
       return;
     }
     Optional<FaultTrap> trap = state.traps().onRequest(request);
@@ -59,7 +59,7 @@ final class RequestSink implements PacketRelay.Sink {
         trap.markTriggered();
       }
       default -> {
-        silent = true;
+        dropping = true;
         if (trap.after() == AfterDrop.CUT) {
           connection.cut(false);
         }
@@ -76,7 +76,7 @@ final class RequestSink implements PacketRelay.Sink {
     if (held.awaitRelease()) {
       send(request, packet);
     } else {
-      silent = true;
+      dropping = true;
     }
     connection.setHoldingRequest(false);
   }

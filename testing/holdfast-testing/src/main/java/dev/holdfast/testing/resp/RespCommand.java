@@ -9,11 +9,11 @@ public final class RespCommand {
   private RespCommand() {}
 
   /** Encodes a command name and its arguments as a RESP array of UTF-8 strings. */
-  public static byte[] encode(String... words) {
+  public static byte[] encode(String... args) {
     ByteArrayOutputStream out = new ByteArrayOutputStream();
-    out.writeBytes(ascii("*" + words.length + "\r\n"));
-    for (String word : words) {
-      byte[] bytes = word.getBytes(StandardCharsets.UTF_8);
+    out.writeBytes(ascii("*" + args.length + "\r\n"));
+    for (String arg : args) {
+      byte[] bytes = arg.getBytes(StandardCharsets.UTF_8);
       out.writeBytes(ascii("$" + bytes.length + "\r\n"));
       out.writeBytes(bytes);
       out.writeBytes(ascii("\r\n"));

@@ -160,7 +160,7 @@ public final class DatabaseServer implements AutoCloseable {
     if (process.child().isAlive()) {
       try {
         process.child().signal(program.stopSignal());
-      } catch (IllegalStateException gone) {
+      } catch (IllegalStateException alreadyExited) {
         // At JVM exit another shutdown hook may have killed it first; the wait below confirms that.
       }
       process.child().awaitExit(EXIT_TIMEOUT);

@@ -70,23 +70,23 @@ public final class RawRedis implements AutoCloseable {
   /**
    * Sends a command and waits up to 30 s for its reply.
    *
-   * @param words the command name and arguments
+   * @param args the command name and arguments
    * @return a String, Long, List, Map, Double, Boolean or null
    * @throws RedisErrorException if the server replies with an error
    * @throws UncheckedIOException if the connection fails
    */
-  public @Nullable Object command(String... words) {
-    send(words);
+  public @Nullable Object command(String... args) {
+    send(args);
     return receive();
   }
 
   /** Sends a command without waiting; {@link #receive} returns its reply. */
-  public void send(String... words) {
+  public void send(String... args) {
     try {
-      socket.getOutputStream().write(RespCommand.encode(words));
+      socket.getOutputStream().write(RespCommand.encode(args));
       socket.getOutputStream().flush();
     } catch (IOException e) {
-      throw new UncheckedIOException("Sending " + words[0] + " failed", e);
+      throw new UncheckedIOException("Sending " + args[0] + " failed", e);
     }
   }
 

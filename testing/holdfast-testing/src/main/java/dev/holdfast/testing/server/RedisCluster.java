@@ -127,11 +127,11 @@ public final class RedisCluster implements AutoCloseable {
   }
 
   private static void addSlots(RedisServer server, int index) {
-    List<String> words = new ArrayList<>(List.of("CLUSTER", "ADDSLOTS"));
+    List<String> args = new ArrayList<>(List.of("CLUSTER", "ADDSLOTS"));
     IntStream.range(SLOTS * index / PRIMARIES, SLOTS * (index + 1) / PRIMARIES)
         .mapToObj(Integer::toString)
-        .forEach(words::add);
-    run(server, words.toArray(String[]::new));
+        .forEach(args::add);
+    run(server, args.toArray(String[]::new));
     run(server, "CLUSTER", "SET-CONFIG-EPOCH", Integer.toString(index + 1));
   }
 
@@ -178,9 +178,9 @@ public final class RedisCluster implements AutoCloseable {
             .collect(Collectors.joining("\n"));
   }
 
-  static String run(RedisServer server, String... words) {
+  static String run(RedisServer server, String... args) {
     try (RawRedis raw = server.raw()) {
-      return String.valueOf(raw.command(words));
+      return String.valueOf(raw.command(args));
     }
   }
 

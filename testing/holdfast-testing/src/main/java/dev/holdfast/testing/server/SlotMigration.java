@@ -33,13 +33,13 @@ public final class SlotMigration {
 
   /** Migrates some keys of the slot. */
   public void migrateKeys(String... keys) {
-    List<String> words =
+    List<String> args =
         new ArrayList<>(
             List.of("MIGRATE", to.host(), Integer.toString(to.port()), "", "0", "5000"));
-    from.password().ifPresent(password -> words.addAll(List.of("AUTH", password)));
-    words.add("KEYS");
-    words.addAll(List.of(keys));
-    RedisCluster.run(from, words.toArray(String[]::new));
+    from.password().ifPresent(password -> args.addAll(List.of("AUTH", password)));
+    args.add("KEYS");
+    args.addAll(List.of(keys));
+    RedisCluster.run(from, args.toArray(String[]::new));
   }
 
   /** Migrates the remaining keys, and assigns the slot to the target on all primaries. */

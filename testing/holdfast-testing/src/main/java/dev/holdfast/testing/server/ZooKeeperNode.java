@@ -148,10 +148,10 @@ public final class ZooKeeperNode implements AutoCloseable {
   }
 
   /** Runs a four-letter command, such as {@code mntr}. */
-  public String command(String word) {
+  public String command(String fourLetterWord) {
     try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
       socket.setSoTimeout(3_000);
-      socket.getOutputStream().write(word.getBytes(StandardCharsets.UTF_8));
+      socket.getOutputStream().write(fourLetterWord.getBytes(StandardCharsets.UTF_8));
       return new String(socket.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
     } catch (IOException e) {
       throw new UncheckedIOException(e);

@@ -99,8 +99,8 @@ class HistoryCheckerTest {
     "READ_LOCK, WRITE_LOCK, 150, 51, READ_WRITE",
     "MULTI_LOCK, READ_LOCK, 150, 51, READ_WRITE",
     "MULTI_LOCK, WRITE_LOCK, 150, 51, EXCLUSION",
-    "READ_LOCK, LOCK, 250, 49, TOKEN_RISING",
-    "LOCK, READ_LOCK, 250, 49, TOKEN_RISING"
+    "READ_LOCK, LOCK, 250, 49, TOKEN_INCREASING",
+    "LOCK, READ_LOCK, 250, 49, TOKEN_INCREASING"
   })
   void conflictsBetweenPrimitives_areFound(
       String first, String second, long entered, long token, Rule rule) throws IOException {
@@ -175,7 +175,7 @@ class HistoryCheckerTest {
                     folder, Set.of(), List.of(new ForcedSessionEnd("a", 130, 149)), List.of())
                 .violations())
         .extracting(Violation::rule)
-        .containsExactly(Rule.FORCE_KNOWN);
+        .containsExactly(Rule.FORCED_END_DETECTED);
   }
 
   @Test
@@ -189,7 +189,7 @@ class HistoryCheckerTest {
     log("c", lease(1, 150, 151, 152, 1_023_000 * 1_024L), lease(2, 153, 154, 155, 1_024), END);
     assertThat(HistoryChecker.check(folder, Set.of(), List.of(), List.of(clockStep)).violations())
         .extracting(Violation::rule)
-        .contains(Rule.TOKEN_RISING);
+        .contains(Rule.TOKEN_INCREASING);
   }
 
   @ParameterizedTest
@@ -216,15 +216,15 @@ class HistoryCheckerTest {
     log("a", LEASE_OF_A, END);
     log("b", lease(1, 90, 200, 210, 49), END);
 
-    assertViolates(Rule.TOKEN_RISING, "entered later with a lower token", "a:3", "b:3");
+    assertViolates(Rule.TOKEN_INCREASING, "entered later with a lower token", "a:3", "b:3");
   }
 
   @Test
-  void tokenOfALaterRequestIsLower_isFound_evenUnconfirmed() throws IOException {
+  void laterRequestWithLowerToken_isFound_evenIfUnconfirmed() throws IOException {
     log("a", lease(1, 0, 10, 20, 50).replace("HELD", "LOST"), END);
     log("b", lease(1, 30, 40, 50, 49).replace("HELD", "LOST"), END);
 
-    assertViolates(Rule.TOKEN_RISING, "asked for later and has a lower token", "a:3", "b:3");
+    assertViolates(Rule.TOKEN_INCREASING, "asked for later and has a lower token", "a:3", "b:3");
   }
 
   @Test
@@ -251,7 +251,7 @@ class HistoryCheckerTest {
 
   @Test
   void twoOutcomes_areFound() throws IOException {
-    log("a", LEASE_OF_A, "160 OUTCOME main lock 1 50 NOT_IN_TIME .\n", END);
+    log("a", LEASE_OF_A, "160 OUTCOME main lock 1 50 TIMED_OUT .\n", END);
 
     assertViolates(Rule.ONE_OUTCOME, "a:5", "second outcome");
   }
@@ -331,7 +331,7 @@ class HistoryCheckerTest {
       long release = log.now();
       log.released(name, request, 5, release, HistoryEvent.ReleaseStatus.RELEASED);
       long refused = log.request(name);
-      log.outcome(name, refused, Outcome.NOT_IN_TIME);
+      log.outcome(name, refused, Outcome.TIMED_OUT);
     }
 
     HistoryReport report = check().assertClean();
@@ -339,7 +339,7 @@ class HistoryCheckerTest {
     assertThat(report.confirmedLeases()).isEqualTo(1);
     assertThat(report.outcomes())
         .containsEntry(Outcome.GRANTED, 1L)
-        .containsEntry(Outcome.NOT_IN_TIME, 1L);
+        .containsEntry(Outcome.TIMED_OUT, 1L);
 
     Files.writeString(folder.resolve("a.log"), "12 HEL", StandardOpenOption.APPEND);
     assertThat(check("a").assertClean().requests()).isEqualTo(2);

@@ -4,9 +4,9 @@ package dev.holdfast.verification.bank;
 final class Accounts {
 
   /** Ids below this are contended by all instances. */
-  static final int SHARED = 8;
+  static final int SHARED_COUNT = 8;
 
-  private static final int FIRST_PRIVATE = SHARED + 3 * BankOptions.MAX_STALLED;
+  private static final int FIRST_PRIVATE = SHARED_COUNT + 3 * BankOptions.MAX_STALLED;
 
   private Accounts() {}
 
@@ -14,19 +14,19 @@ final class Accounts {
    * The first of three accounts for a stalled transfer and its successor. No other traffic touches
    * them, so the result of a targeted fault does not depend on chance.
    */
-  static int stalled(int index) {
-    return SHARED + 3 * index;
+  static int firstForStalledTransfer(int index) {
+    return SHARED_COUNT + 3 * index;
   }
 
   /**
    * The first of two accounts that only one instance uses, so no fault of another instance may
    * block them.
    */
-  static int privateTo(int instance) {
+  static int firstPrivateTo(int instance) {
     return FIRST_PRIVATE + 2 * instance;
   }
 
   static int count(int instances) {
-    return privateTo(instances);
+    return firstPrivateTo(instances);
   }
 }

@@ -46,7 +46,7 @@ final class BankRun {
         instances.forEach(Instance::awaitReady);
         try (Load load = new Load(options, client, instances, random)) {
           injectFaults(load, database);
-          checkLeftovers(load, database);
+          checkForLeaks(load, database);
         }
       } finally {
         instances.forEach(Instance::close);
@@ -72,7 +72,7 @@ final class BankRun {
       Fault fault = round.get(count % round.size());
       if (fault == Fault.KILL) {
         // The kill would destroy the evidence of a leak.
-        checkLeftovers(load, database);
+        checkForLeaks(load, database);
         load.resume();
         injector.requireAllServing("after a check for leftovers");
       }
@@ -89,11 +89,11 @@ final class BankRun {
   }
 
   /** Suspends the load and checks that the running instances hold nothing in the database. */
-  private void checkLeftovers(Load load, Database database) {
+  private void checkForLeaks(Load load, Database database) {
     if (!load.suspend()) {
       violations.add("BLOCKED: requests did not end although no fault was active");
     }
-    violations.addAll(database.leftovers());
+    violations.addAll(database.findLeaks());
     for (Instance instance : instances) {
       if (!Poll.eventually(() -> client.hasIdlePool(instance))) {
         violations.add("LEFTOVER: " + instance + " has not returned all connections to its pool");
@@ -107,9 +107,9 @@ final class BankRun {
     database.summarize(outcomes).forEach(System.out::println);
     violations.addAll(database.auditBalances());
     violations.addAll(database.auditOutcomes(outcomes));
-    boolean overtaken =
+    boolean fencingExpected =
         injected.keySet().stream().anyMatch(fault -> fault.breakpoint == Breakpoint.BEFORE_FLUSH);
-    if (overtaken && !options.unfenced && !outcomes.containsValue(Outcome.FENCED)) {
+    if (fencingExpected && !options.unfenced && !outcomes.containsValue(Outcome.FENCED)) {
       violations.add("VACUOUS: no transfer ended in " + Outcome.FENCED);
     }
   }

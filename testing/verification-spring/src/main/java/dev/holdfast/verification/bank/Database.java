@@ -46,7 +46,7 @@ final class Database implements AutoCloseable {
   }
 
   /** The transactions and row locks that remain although no request is running. */
-  List<String> leftovers() {
+  List<String> findLeaks() {
     List<String> violations = new ArrayList<>();
     if (!Poll.eventually(() -> openTransactions().isEmpty())) {
       violations.add("LEFTOVER: open transactions " + openTransactions());

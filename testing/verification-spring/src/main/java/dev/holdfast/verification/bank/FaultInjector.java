@@ -58,13 +58,13 @@ final class FaultInjector {
     Instance victim = instances.get(random.nextInt(instances.size()));
     List<Instance> healthy = instances.stream().filter(other -> other != victim).toList();
     Instance successorInstance = healthy.get(random.nextInt(healthy.size()));
-    Duration expiry = options.ttl.multipliedBy(random.nextInt(110, 150)).dividedBy(100);
+    Duration expiryWait = options.ttl.multipliedBy(random.nextInt(110, 150)).dividedBy(100);
     String description = fault + " of " + victim;
 
     List<Call> stalled = stall(victim, fault.breakpoint, description);
     begin(fault, victim);
     long before = privateAcknowledged(healthy);
-    Poll.sleep(expiry);
+    Poll.sleep(expiryWait);
     List<Call> successors =
         runSuccessors(successorInstance, stalled.size(), expectation(fault), description);
     // Counted from here, when the successors hold all the locks and connections that they will use.
@@ -129,7 +129,7 @@ final class FaultInjector {
   }
 
   private Call stalledTransfer(Instance victim, int index, Breakpoint breakpoint) {
-    int payer = Accounts.stalled(index);
+    int payer = Accounts.firstForStalledTransfer(index);
     return client.transfer(victim, payer, payer + 1, 10, breakpoint);
   }
 
@@ -138,7 +138,7 @@ final class FaultInjector {
    * error.
    */
   private Call successor(Instance successorInstance, int index) {
-    int payer = Accounts.stalled(index);
+    int payer = Accounts.firstForStalledTransfer(index);
     return client.transfer(successorInstance, payer, payer + 2, 1, Breakpoint.NONE);
   }
 

@@ -81,7 +81,7 @@ final class Instance implements AutoCloseable {
   }
 
   boolean isAtBreakpoint(long transfer) {
-    return process.lines().contains(Breakpoint.reachedBy(transfer));
+    return process.lines().contains(Breakpoint.reachedLine(transfer));
   }
 
   /** Lets transfers leave their breakpoints. A paused process does so once it continues. */

@@ -27,9 +27,9 @@ final class Load implements AutoCloseable {
     this.privateAcknowledged = Stream.generate(AtomicLong::new).limit(instances.size()).toList();
     for (Instance instance : instances) {
       AtomicLong counter = privateAcknowledged.get(instance.index);
-      start(instance, Accounts.privateTo(instance.index), 2, counter, seeds.nextLong());
+      start(instance, Accounts.firstPrivateTo(instance.index), 2, counter, seeds.nextLong());
       for (int i = 0; i < options.threads; i++) {
-        start(instance, 0, Accounts.SHARED, sharedAcknowledged, seeds.nextLong());
+        start(instance, 0, Accounts.SHARED_COUNT, sharedAcknowledged, seeds.nextLong());
       }
     }
   }

@@ -46,13 +46,13 @@ public record ChaosOptions(
   /** Whether the run injects a fault, provided that it applies to the store. */
   boolean injects(FaultKind kind) {
     // Only another process can acquire the lock of a paused one.
-    if (kind == FaultKind.AIMED_PAUSE && processes == 1) {
+    if (kind == FaultKind.PAUSE_BEFORE_WRITE && processes == 1) {
       return false;
     }
     return switch (plantedBug) {
       case NONE -> true;
       case CLOSE_ON_TERM -> kind == FaultKind.TERM;
-      case UNFENCED -> kind == FaultKind.AIMED_PAUSE;
+      case UNFENCED -> kind == FaultKind.PAUSE_BEFORE_WRITE;
       default -> false;
     };
   }

@@ -74,7 +74,7 @@ record ChaosReport(
             missing.add(label(kind) + " fault was completed");
           }
         });
-    if (injected.containsKey(FaultKind.AIMED_PAUSE) && writes.rejected() == 0) {
+    if (injected.containsKey(FaultKind.PAUSE_BEFORE_WRITE) && writes.rejected() == 0) {
       missing.add("stale write was rejected");
     }
     return missing;

@@ -79,7 +79,9 @@ final class ChaosRun {
         slots.add(new WorkerSlot(i, options, folder, servers, counterServer.port()));
       }
       slots.forEach(WorkerSlot::awaitReady);
-      await("the first lease of every worker", () -> slots.stream().allMatch(WorkerSlot::isWarm));
+      await(
+          "the first lease of every worker",
+          () -> slots.stream().allMatch(WorkerSlot::hasCompletedLease));
       FaultScheduler scheduler = new FaultScheduler(slots, servers, counter, options);
       long startNanos = System.nanoTime();
       try {
@@ -135,13 +137,15 @@ final class ChaosRun {
       long nanos = System.nanoTime() - startNanos;
       long overtimeNanos = nanos - options.duration().toNanos();
       if (overtimeNanos > OVERTIME_MAX.toNanos()
-          || (overtimeNanos >= 0 && scheduler.missingRequired().isEmpty() && allHaveWorked())) {
+          || (overtimeNanos >= 0
+              && scheduler.missingRequired().isEmpty()
+              && allWorkersReachedMinimum())) {
         return;
       }
       if (nanos >= nextNanos) {
         if (overtimeNanos < 0) {
           scheduler.startNext();
-          nextNanos = nanos + quietNanos(random);
+          nextNanos = nanos + faultIntervalNanos(random);
         } else {
           scheduler.startMissing();
           nextNanos = nanos + options.ttl().toNanos() / 10;
@@ -156,7 +160,7 @@ final class ChaosRun {
     }
   }
 
-  private boolean allHaveWorked() {
+  private boolean allWorkersReachedMinimum() {
     int min = options.plantedBug() == PlantedBug.NONE ? LEASES_MIN : PLANTED_LEASES_MIN;
     return slots.stream()
         .map(WorkerSlot::stats)
@@ -184,7 +188,7 @@ final class ChaosRun {
   }
 
   /** Leaves the workers time to acquire locks between faults. */
-  private long quietNanos(Random random) {
+  private long faultIntervalNanos(Random random) {
     long ttlNanos = options.ttl().toNanos();
     return options.pace().toNanos() + ttlNanos / 20 + random.nextLong(ttlNanos / 2);
   }

@@ -47,9 +47,9 @@ final class ClusterServers implements StoreServers {
   @Override
   public Set<FaultKind> faults() {
     return FaultKind.messageFaultsAnd(
-        FaultKind.ONE_WAY,
+        FaultKind.ONE_SERVER_UNREACHABLE,
         FaultKind.CRASH_FAILOVER,
-        FaultKind.FREEZE_FAILOVER,
+        FaultKind.PAUSE_FAILOVER,
         FaultKind.MANUAL_FAILOVER,
         FaultKind.SLOT_MOVE);
   }
@@ -69,12 +69,13 @@ final class ClusterServers implements StoreServers {
 
   @Override
   public void plan(FaultParameters params, FaultSequence fault) {
-    ShardKeys shard = ShardKeys.inCluster("hf", ShardKeys.of(params.lock(), ShardKeys.count(true)));
+    ShardKeys shard =
+        ShardKeys.inCluster("hf", ShardKeys.shardOf(params.lock(), ShardKeys.shardCount(true)));
     RedisServer primary = cluster.primaryOf(shard.sessions()).orElseThrow();
     RedisServer replica = cluster.replicasOf(primary).get(0);
     BooleanSupplier promoted = () -> RedisServers.replication(replica, "role").equals("master");
     switch (params.kind()) {
-      case CRASH_FAILOVER, FREEZE_FAILOVER ->
+      case CRASH_FAILOVER, PAUSE_FAILOVER ->
           RedisServers.failOver(params, fault, primary, promoted);
       case MANUAL_FAILOVER ->
           fault

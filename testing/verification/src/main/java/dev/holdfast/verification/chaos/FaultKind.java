@@ -17,7 +17,7 @@ enum FaultKind {
   /**
    * A process is paused between its validity check and its write, until another holder has written.
    */
-  AIMED_PAUSE(6),
+  PAUSE_BEFORE_WRITE(6),
   /** A process is paused for longer than its TTL. */
   LONG_PAUSE(3),
   /** A process is paused for less than its TTL. */
@@ -27,17 +27,17 @@ enum FaultKind {
   /** The connections of a process are reset. */
   RESET(3),
   /** A process's connections are closed on the client side only. */
-  HALF_CUT(2),
+  CLIENT_SIDE_CUT(2),
   /** All traffic is held back, for up to two TTLs. */
   BLACK_HOLE(3),
   /** Requests are delivered, but replies and pushes are held back. */
-  DEAF_CLIENT(2),
+  BLACK_HOLE_REPLIES(2),
   /** Latency is added in both directions. */
   DELAY(2),
   /** Existing connections are closed and new ones are refused. */
   REFUSE(2),
   /** A process cannot reach one of several servers. */
-  ONE_WAY(3),
+  ONE_SERVER_UNREACHABLE(3),
   /** Pushes are delayed, so that replies overtake them. */
   LATE_PUSHES(2),
   /** A request is dropped and its connection closed. */
@@ -45,7 +45,7 @@ enum FaultKind {
   /** A reply is dropped and its connection closed. */
   DROP_REPLY(4),
   /** A reply is dropped, and its connection stays open but delivers nothing more. */
-  SILENCE(2),
+  DROP_REPLY_AND_HANG(2),
   /** A push is dropped. The connection continues, and is closed shortly afterwards. */
   DROP_PUSH(5),
   /** A server is paused briefly; in a cluster, usually the leader. */
@@ -55,7 +55,7 @@ enum FaultKind {
   /** A server is cut off from the other servers, but not from its clients. */
   SERVER_PARTITION(3),
   /** One of several servers is restarted without its data. */
-  SERVER_LOSS(2),
+  SERVER_DATA_LOSS(2),
   /** The clocks of one or more servers are stepped, and later restored. */
   CLOCK_STEP(3),
   /** Leadership is transferred to another member. */
@@ -67,7 +67,7 @@ enum FaultKind {
   /** A primary is killed, and restarted once a replica has been promoted. */
   CRASH_FAILOVER(4),
   /** A primary is paused, and resumed once a replica has been promoted. */
-  FREEZE_FAILOVER(3),
+  PAUSE_FAILOVER(3),
   /** The leader is cut off from the other servers until they have elected another. */
   PARTITION_FAILOVER(3),
   /** An operator promotes the replica of a healthy primary. */
@@ -81,9 +81,9 @@ enum FaultKind {
   }
 
   /** The faults of individual Redis messages, plus the given ones. */
-  static Set<FaultKind> messageFaultsAnd(FaultKind... more) {
+  static Set<FaultKind> messageFaultsAnd(FaultKind... additional) {
     Set<FaultKind> all = EnumSet.range(LATE_PUSHES, DROP_PUSH);
-    Collections.addAll(all, more);
+    Collections.addAll(all, additional);
     return all;
   }
 
@@ -102,7 +102,7 @@ enum FaultKind {
 
   /** Whether it makes a lock unavailable to all workers for about a TTL. */
   boolean isBlocking() {
-    return this == TERM || this == AIMED_PAUSE || changesTopology();
+    return this == TERM || this == PAUSE_BEFORE_WRITE || changesTopology();
   }
 
   /** Whether a run that could inject it fails unless it did. */

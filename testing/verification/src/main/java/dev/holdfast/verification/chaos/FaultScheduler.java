@@ -92,7 +92,7 @@ final class FaultScheduler {
     for (ActiveFault running : List.copyOf(active)) {
       if (running.fault().advance()) {
         active.remove(running);
-        recordEvent(running.fault().skipped() ? "missed" : "end", running.params());
+        recordEvent(running.fault().skipped() ? "skipped" : "end", running.params());
         completed.merge(running.params().kind(), running.fault().skipped() ? 0L : 1L, Long::sum);
         if (running.params().kind().isBlocking()) {
           cooldownUntilNanos =
@@ -123,10 +123,10 @@ final class FaultScheduler {
 
   /** Adds only the kinds that have run out, so that postponed kinds do not accumulate. */
   private void refill() {
-    List<FaultKind> more = new ArrayList<>(FaultKind.weighted(applicable));
-    more.removeAll(pending);
-    Collections.shuffle(more, random);
-    pending.addAll(more);
+    List<FaultKind> additional = new ArrayList<>(FaultKind.weighted(applicable));
+    additional.removeAll(pending);
+    Collections.shuffle(additional, random);
+    pending.addAll(additional);
   }
 
   private Optional<FaultKind> startFirstPossible(List<FaultKind> candidates) {
@@ -151,7 +151,7 @@ final class FaultScheduler {
   }
 
   private boolean isPossibleNow(FaultKind kind, WorkerSlot slot) {
-    if (kind.isBlocking() && !mayBlock()) {
+    if (kind.isBlocking() && !mayStartBlockingFault()) {
       return false;
     }
     if (kind.isServerFault()) {
@@ -161,9 +161,9 @@ final class FaultScheduler {
     return switch (kind) {
       // One JVM starts at a time, or a busy machine would do little else.
       case KILL ->
-          slots.stream().allMatch(WorkerSlot::isWarm)
+          slots.stream().allMatch(WorkerSlot::hasCompletedLease)
               && faultsOn(slot).noneMatch(ActiveFault::usesBreakpoint);
-      case TERM, AIMED_PAUSE -> maySetBreakpoint(slot);
+      case TERM, PAUSE_BEFORE_WRITE -> maySetBreakpoint(slot);
       default -> isUnaffected(slot);
     };
   }
@@ -179,10 +179,10 @@ final class FaultScheduler {
   }
 
   private boolean maySetBreakpoint(WorkerSlot slot) {
-    return isUnaffected(slot) && slot.isWarm();
+    return isUnaffected(slot) && slot.hasCompletedLease();
   }
 
-  private boolean mayBlock() {
+  private boolean mayStartBlockingFault() {
     return active.stream().noneMatch(running -> running.params().kind().isBlocking())
         && System.nanoTime() - cooldownUntilNanos >= 0
         && leases() >= cooldownUntilLeases;
@@ -199,10 +199,11 @@ final class FaultScheduler {
     FaultSequence fault = new FaultSequence();
     boolean usesBreakpoint =
         kind == FaultKind.TERM
-            || kind == FaultKind.AIMED_PAUSE
+            || kind == FaultKind.PAUSE_BEFORE_WRITE
             || (kind.changesTopology() && duringHeldLease);
     if (usesBreakpoint) {
-      Location location = kind == FaultKind.AIMED_PAUSE ? Location.BEFORE_WRITE : Location.WORKING;
+      Location location =
+          kind == FaultKind.PAUSE_BEFORE_WRITE ? Location.BEFORE_WRITE : Location.WORKING;
       fault
           .awaitOrSkip(ttl.multipliedBy(2), slot.setBreakpoint(location, params.lock(), kind))
           .cleanup(slot::clearBreakpoint);
@@ -210,7 +211,7 @@ final class FaultScheduler {
     switch (kind) {
       case KILL -> killed.add(slot.killAndReplace());
       case TERM -> terminate(params, fault);
-      case AIMED_PAUSE -> pauseUntilOvertaken(params, fault);
+      case PAUSE_BEFORE_WRITE -> pauseUntilNextHolderWrites(params, fault);
       case LONG_PAUSE ->
           fault.applyFor(ttl.plus(params.duration().multipliedBy(2)), slot::pause, slot::resume);
       case SHORT_PAUSE -> fault.applyFor(params.duration(), slot::pause, slot::resume);
@@ -240,7 +241,7 @@ final class FaultScheduler {
   }
 
   /** Once another holder has written, accepting the pending write would lose an update. */
-  private void pauseUntilOvertaken(FaultParameters params, FaultSequence fault) {
+  private void pauseUntilNextHolderWrites(FaultParameters params, FaultSequence fault) {
     AtomicLong before = new AtomicLong();
     fault
         .run(params.slot()::pause)

@@ -27,7 +27,7 @@ final class NetworkFaults {
     switch (params.kind()) {
       case CUT -> network.forEach(TcpProxy::cut);
       case RESET -> network.forEach(TcpProxy::reset);
-      case HALF_CUT -> {
+      case CLIENT_SIDE_CUT -> {
         network.forEach(TcpProxy::cutClientSide);
         fault.delay(upToTtl).run(() -> network.forEach(TcpProxy::cut));
       }
@@ -35,7 +35,7 @@ final class NetworkFaults {
         network.forEach(TcpProxy::blackHole);
         fault.delay(upToTwoTtls);
       }
-      case DEAF_CLIENT -> {
+      case BLACK_HOLE_REPLIES -> {
         network.forEach(proxy -> proxy.blackHole(Direction.TO_CLIENT));
         fault.delay(upToTwoTtls);
       }
@@ -61,11 +61,11 @@ final class NetworkFaults {
         MessageMatcher.command("EVALSHA").nth(1 + random.nextInt(TARGET_WINDOW_MESSAGES));
     Consumer<FaultTrap> await = trap -> fault.awaitOrSkip(TRAP_TIMEOUT, trap::isTriggered);
     switch (params.kind()) {
-      case ONE_WAY -> proxy.blackHole();
+      case ONE_SERVER_UNREACHABLE -> proxy.blackHole();
       case LATE_PUSHES -> proxy.delayPushes(Duration.ofMillis(random.nextInt(300)));
       case DROP_REQUEST -> await.accept(proxy.dropRequest(upcoming, AfterDrop.CUT));
       case DROP_REPLY -> await.accept(proxy.dropReply(upcoming, AfterDrop.CUT));
-      case SILENCE -> await.accept(proxy.dropReply(upcoming, AfterDrop.SILENCE));
+      case DROP_REPLY_AND_HANG -> await.accept(proxy.dropReply(upcoming, AfterDrop.SILENCE));
       case DROP_PUSH -> {
         await.accept(proxy.dropPush(1 + random.nextInt(3)));
         fault.cleanup(proxy::cut);

@@ -73,7 +73,7 @@ final class RedisServers implements StoreServers {
   /** Kills or pauses a primary until it has been replaced, and then restores it. */
   static void failOver(
       FaultParameters params, FaultSequence fault, RedisServer primary, BooleanSupplier replaced) {
-    if (params.kind() == FaultKind.FREEZE_FAILOVER) {
+    if (params.kind() == FaultKind.PAUSE_FAILOVER) {
       fault.run(primary::pause).await("a failover", replaced).run(primary::resume);
       return;
     }

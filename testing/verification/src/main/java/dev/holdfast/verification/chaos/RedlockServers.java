@@ -60,10 +60,10 @@ final class RedlockServers implements StoreServers {
   public Set<FaultKind> faults() {
     Set<FaultKind> possible =
         FaultKind.messageFaultsAnd(
-            FaultKind.ONE_WAY,
+            FaultKind.ONE_SERVER_UNREACHABLE,
             FaultKind.SERVER_PAUSE,
             FaultKind.SERVER_RESTART,
-            FaultKind.SERVER_LOSS);
+            FaultKind.SERVER_DATA_LOSS);
     if (canStepClocks) {
       possible.add(FaultKind.CLOCK_STEP);
     }
@@ -82,7 +82,7 @@ final class RedlockServers implements StoreServers {
       case SERVER_PAUSE -> fault.applyFor(params.duration(), node::pause, node::resume);
       // A paused server cannot shut down.
       case SERVER_RESTART -> fault.run(node::resume).run(node::restartWithData);
-      case SERVER_LOSS ->
+      case SERVER_DATA_LOSS ->
           fault.awaitOrSkip(Duration.ZERO, this::tryReserveDataLoss).run(node::restartWithoutData);
       case CLOCK_STEP -> stepClocks(params, fault);
       default -> throw params.unsupported();

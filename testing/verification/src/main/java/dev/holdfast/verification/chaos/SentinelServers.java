@@ -33,7 +33,7 @@ final class SentinelServers implements StoreServers {
   @Override
   public Set<FaultKind> faults() {
     return FaultKind.messageFaultsAnd(
-        FaultKind.SERVER_PAUSE, FaultKind.CRASH_FAILOVER, FaultKind.FREEZE_FAILOVER);
+        FaultKind.SERVER_PAUSE, FaultKind.CRASH_FAILOVER, FaultKind.PAUSE_FAILOVER);
   }
 
   @Override

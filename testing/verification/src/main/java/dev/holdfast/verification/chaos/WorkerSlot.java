@@ -101,7 +101,7 @@ final class WorkerSlot implements AutoCloseable {
   }
 
   /** Whether the current process has finished starting and has worked under a lease. */
-  boolean isWarm() {
+  boolean hasCompletedLease() {
     return currentProcessStats().leases() > 0;
   }
 
@@ -148,15 +148,15 @@ final class WorkerSlot implements AutoCloseable {
 
   /** Kills the process and starts a replacement; returns the name of the killed process. */
   String killAndReplace() {
-    String dead = name();
+    String killedName = name();
     if (hasExited()) {
-      problems.add(dead + " exited by itself");
+      problems.add(killedName + " exited by itself");
     }
     worker.close();
     paused = false;
     collectResults();
     relaunch();
-    return dead;
+    return killedName;
   }
 
   private void relaunch() {

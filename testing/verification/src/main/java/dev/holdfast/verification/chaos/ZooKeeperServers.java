@@ -33,12 +33,12 @@ final class ZooKeeperServers implements StoreServers {
   @Override
   public Set<FaultKind> faults() {
     return EnumSet.of(
-        FaultKind.ONE_WAY,
+        FaultKind.ONE_SERVER_UNREACHABLE,
         FaultKind.SERVER_PAUSE,
         FaultKind.SERVER_RESTART,
         FaultKind.SERVER_PARTITION,
         FaultKind.CRASH_FAILOVER,
-        FaultKind.FREEZE_FAILOVER,
+        FaultKind.PAUSE_FAILOVER,
         FaultKind.PARTITION_FAILOVER);
   }
 
@@ -56,7 +56,7 @@ final class ZooKeeperServers implements StoreServers {
   public void plan(FaultParameters params, FaultSequence fault) {
     ZooKeeperNode member = params.kind().isFailover() ? leader : params.pick(ensemble.members());
     switch (params.kind()) {
-      case SERVER_PAUSE, FREEZE_FAILOVER ->
+      case SERVER_PAUSE, PAUSE_FAILOVER ->
           outage(params, fault.run(member::pause), member).run(member::resume);
       case SERVER_RESTART, CRASH_FAILOVER ->
           outage(params, fault.run(member::kill), member).run(member::restart);

@@ -28,7 +28,7 @@ public final class MeasuredJvm implements AutoCloseable {
   public interface Handler {
 
     /** Returns the reply to a command. An exception ends the child. */
-    Counts execute(List<String> words) throws InterruptedException;
+    Counts execute(List<String> args) throws InterruptedException;
   }
 
   /**
@@ -72,8 +72,8 @@ public final class MeasuredJvm implements AutoCloseable {
   }
 
   /** Sends a command and waits for its reply. */
-  public Counts call(Object... words) {
-    process.send(String.join(" ", List.of(words).stream().map(String::valueOf).toList()));
+  public Counts call(Object... args) {
+    process.send(String.join(" ", List.of(args).stream().map(String::valueOf).toList()));
     return Counts.parse(process.await(REPLY, REPLY_TIMEOUT).substring(REPLY.length()));
   }
 

@@ -31,7 +31,7 @@ record SoakReport(LoadStore store, Duration elapsed, int outages, List<Sample> s
   // The tolerated rise per quarter.
   private static final long HEAP_BYTES_TOLERANCE = 100_000;
   private static final long INSTANCES_TOLERANCE = 100;
-  private static final long OWN_INSTANCES_TOLERANCE = 20;
+  private static final long HOLDFAST_INSTANCES_TOLERANCE = 20;
   private static final long THREADS_TOLERANCE = 1;
   private static final long KEYS_TOLERANCE = 5;
 
@@ -59,7 +59,7 @@ record SoakReport(LoadStore store, Duration elapsed, int outages, List<Sample> s
     types.removeAll(Set.of("java.lang.String", "[B"));
     for (String type : types) {
       long tolerance =
-          (type.startsWith("dev.holdfast.") ? OWN_INSTANCES_TOLERANCE : INSTANCES_TOLERANCE)
+          (type.startsWith("dev.holdfast.") ? HOLDFAST_INSTANCES_TOLERANCE : INSTANCES_TOLERANCE)
               + (CACHE_TYPES.matcher(type).matches() ? cached : 0);
       checkGrowth(
           "instances of " + type,

@@ -71,12 +71,12 @@ final class Workload {
     Runtime.getRuntime().halt(0);
   }
 
-  private Counts execute(List<String> words) throws InterruptedException {
-    if (words.contains(PAUSE)
+  private Counts execute(List<String> args) throws InterruptedException {
+    if (args.contains(PAUSE)
         && !running.tryAcquire(WORKERS, PAUSE_TIMEOUT.toNanos(), TimeUnit.NANOSECONDS)) {
       throw new IllegalStateException("An operation has not ended within " + PAUSE_TIMEOUT);
     }
-    if (words.contains(RESUME)) {
+    if (args.contains(RESUME)) {
       running.release(WORKERS);
     }
     return counters.counts();

@@ -97,7 +97,7 @@ enum ArchitectureRule {
       MemoryStoreStub.class),
 
   /** ArchUnit does not see {@code synchronized} blocks, so these can pass. */
-  STORE_HAS_NO_THREAD_AND_NO_LOCK(
+  STORES_USE_NO_THREADS_OR_LOCKS(
       noClasses()
           .that(
               resideInAnyPackage(Layer.concat(Layer.STORES, Layer.STORE_LAYER))

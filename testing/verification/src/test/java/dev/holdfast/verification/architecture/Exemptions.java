@@ -14,7 +14,7 @@ final class Exemptions {
           "The JVM's resolver blocks, and must not delay renewals on a network thread.",
           "dev.holdfast.zookeeper.connection.Connector",
           "Creating and closing the Apache client blocks, so it needs threads of its own.",
-          "dev.holdfast.zookeeper.connection.Handle",
+          "dev.holdfast.zookeeper.connection.SessionHandle",
           "It restores the interrupt flag after closing the Apache client.",
           "dev.holdfast.zookeeper.connection.ServerRotation",
           "It restores the interrupt flag after waiting for the Apache client's constructor.",

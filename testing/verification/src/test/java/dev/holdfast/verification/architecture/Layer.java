@@ -45,7 +45,7 @@ final class Layer {
         javaClass -> ENGINE_ENTRY_POINTS.contains(javaClass.getName()));
   }
 
-  static String[] concat(String[] first, String... more) {
-    return Stream.concat(Stream.of(first), Stream.of(more)).toArray(String[]::new);
+  static String[] concat(String[] first, String... additional) {
+    return Stream.concat(Stream.of(first), Stream.of(additional)).toArray(String[]::new);
   }
 }

@@ -25,7 +25,7 @@ class AbortedAcquireTest {
   private static final Duration WAIT = Duration.ofMillis(300);
 
   /** The last two store semaphore capacities, which remain until they are deleted. */
-  private static final Set<String> CONSTANT_KEYS =
+  private static final Set<String> PERMANENT_KEYS =
       Set.of("{hf:0}:s", "{hf:0}:i", "{hf:0}:v", "{hf:0}:m:free", "{hf:0}:m:held");
 
   private static final int CALLS = 4;
@@ -110,7 +110,7 @@ class AbortedAcquireTest {
       List<?> keys = (List<?>) snapshot.get(0);
       assertThat(keys).isNotEmpty();
       for (Object key : keys) {
-        if (!CONSTANT_KEYS.contains(key.toString())) {
+        if (!PERMANENT_KEYS.contains(key.toString())) {
           String record =
               key.toString().replaceFirst(":[qwh]:", ":l:").replaceFirst(":m[qwh]:", ":m:");
           assertThat((List<?>) snapshot.get(1)).map(String::valueOf).contains(record);

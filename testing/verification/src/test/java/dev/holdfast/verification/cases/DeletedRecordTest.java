@@ -36,7 +36,7 @@ class DeletedRecordTest {
 
       try (Lease leaseB = b.lock("k").acquire(Duration.ZERO)) {
         assertThat(leaseB.fencingToken()).isGreaterThan(leaseA.fencingToken());
-        NextRenewal.assertLoses(a, leaseA);
+        NextRenewal.assertDetectsLoss(a, leaseA);
         assertThat(leaseA.lossReason()).contains(LossReason.STORE_SAID);
         // Two more renewals must not reclaim the lock.
         RedisFixture.sleep(RENEWAL_PERIOD.multipliedBy(2));

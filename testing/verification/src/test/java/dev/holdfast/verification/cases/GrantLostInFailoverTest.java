@@ -47,7 +47,7 @@ class GrantLostInFailoverTest {
         raw.command("CLIENT", "KILL", "TYPE", "replica");
       }
       Lease unreplicated = a.lock("k").acquire(TestTimeouts.LONG);
-      Lease reading = a.readWriteLock("read").readLock().acquire(TestTimeouts.LONG);
+      Lease readLease = a.readWriteLock("read").readLock().acquire(TestTimeouts.LONG);
       Permits permit = a.semaphore("k").acquire(1, TestTimeouts.LONG);
       primary.kill();
       group.awaitNewPrimary(primary);
@@ -55,13 +55,13 @@ class GrantLostInFailoverTest {
       await().atMost(TestTimeouts.LONG).until(() -> !unreplicated.isHeld());
       assertThat(unreplicated.lossReason()).contains(LossReason.STORE_SAID);
       assertThatThrownBy(unreplicated::close).isInstanceOf(LockLostException.class);
-      await().atMost(TestTimeouts.LONG).until(() -> !reading.isHeld() && !permit.isHeld());
+      await().atMost(TestTimeouts.LONG).until(() -> !readLease.isHeld() && !permit.isHeld());
       assertThat(permit.lossReason()).contains(LossReason.STORE_SAID);
       try (Lease next = b.lock("k").acquire(TestTimeouts.LONG);
-          Lease writing = b.readWriteLock("read").writeLock().acquire(TestTimeouts.LONG);
+          Lease writeLease = b.readWriteLock("read").writeLock().acquire(TestTimeouts.LONG);
           Permits nextPermit = b.semaphore("k").acquire(1, TestTimeouts.LONG)) {
         assertThat(next.fencingToken()).isGreaterThan(unreplicated.fencingToken());
-        assertThat(writing.fencingToken()).isGreaterThan(reading.fencingToken());
+        assertThat(writeLease.fencingToken()).isGreaterThan(readLease.fencingToken());
         assertThat(nextPermit.isHeld()).isTrue();
       }
       assertThat(replicated.isHeld()).isTrue();

@@ -39,7 +39,7 @@ class OverwrittenRecordTest {
       String foreignRecord = String.valueOf(raw.command("GET", "{hf:0}:l:something"));
       raw.command("SET", RECORD, foreignRecord);
 
-      NextRenewal.assertLoses(a, lease);
+      NextRenewal.assertDetectsLoss(a, lease);
       // Two more renewals must not reclaim the lock.
       RedisFixture.sleep(RENEWAL_PERIOD.multipliedBy(2));
       assertThat(notifications).hasValue(1);

@@ -117,9 +117,9 @@ class PartlyMigratedSlotTest {
     }
   }
 
-  private void awaitAcquisitions(int more) {
+  private void awaitAcquisitions(int count) {
     int before = acquisitions.get();
-    await().atMost(TestTimeouts.LONG).until(() -> acquisitions.get() - before >= more);
+    await().atMost(TestTimeouts.LONG).until(() -> acquisitions.get() - before >= count);
   }
 
   private static void migrateKeyByKey(RedisCluster cluster, String name) {
@@ -127,11 +127,11 @@ class PartlyMigratedSlotTest {
     RedisServer from = cluster.primaryOf(keys.sessions()).orElseThrow();
     RedisServer to =
         cluster.primaries().stream().filter(server -> server != from).findFirst().orElseThrow();
-    SlotMigration move = cluster.slotMigration(keys.sessions(), from, to).begin();
+    SlotMigration migration = cluster.slotMigration(keys.sessions(), from, to).begin();
     for (String key : keys.lock(new ResourceId(ResourceKind.LOCK, name)).forRequests()) {
-      move.migrateKeys(key);
+      migration.migrateKeys(key);
     }
-    move.complete();
+    migration.complete();
   }
 
   private static List<String> leftovers(RedisCluster cluster) {

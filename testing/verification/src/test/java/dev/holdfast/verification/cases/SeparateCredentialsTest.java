@@ -104,7 +104,7 @@ class SeparateCredentialsTest {
   }
 
   @Test
-  void wrongPassword_failsOnConnect_andAChangedOneEndsTheLease() throws Exception {
+  void wrongPassword_failsOnConnect_andAPasswordChangeEndsTheLease() throws Exception {
     RedisVersion.DISTRIBUTION.assumeAvailable();
     try (RedisSentinel group = startSentinelGroup("another", "secret", false)) {
       String wrong = group.uri().replace(":secret@", ":guessed@") + options("another", false);
@@ -132,7 +132,8 @@ class SeparateCredentialsTest {
   }
 
   @Test
-  void clusterOverTls_survivesAFailoverAndASecondPassword_andReportsARemovedOne() throws Exception {
+  void clusterOverTls_survivesFailoverAndAnAddedPassword_butFailsWhenItsPasswordIsRemoved()
+      throws Exception {
     RedisVersion.DISTRIBUTION.assumeAvailable();
     String name = Shards.name("k", 0);
     // A manual failover can block writes for 10 s, and the TLS handshakes come after it.

@@ -38,7 +38,7 @@ class SlowRenewalTest {
   private static final List<Duration> DELAYS =
       List.of(Duration.ofMillis(1_500), TTL.multipliedBy(3).dividedBy(4));
 
-  private static final Duration SAMPLING = Duration.ofMillis(100);
+  private static final Duration SAMPLING_INTERVAL = Duration.ofMillis(100);
 
   private static final String RENEWAL_DIGEST =
       Script.ALL.stream()
@@ -78,7 +78,7 @@ class SlowRenewalTest {
   }
 
   private static boolean isRenewal(ProxiedRequest request) {
-    return request.name().equals("EVALSHA") && request.words().get(1).equals(RENEWAL_DIGEST);
+    return request.name().equals("EVALSHA") && request.args().get(1).equals(RENEWAL_DIGEST);
   }
 
   /** Samples the holder's remaining time in the store until the test stops. */
@@ -90,7 +90,7 @@ class SlowRenewalTest {
       assertThat(holders.get(0).fencingToken()).isEqualTo(held.fencingToken());
       Duration remaining = holders.get(0).remaining();
       minimum = remaining.compareTo(minimum) < 0 ? remaining : minimum;
-      RedisFixture.sleep(SAMPLING);
+      RedisFixture.sleep(SAMPLING_INTERVAL);
     }
     System.out.println("least remaining: " + minimum);
     return minimum;

@@ -26,7 +26,7 @@ class TerminatedOwnerTest {
       String warning =
           a.process()
               .awaitError(line -> line.contains("ended without unlocking"), TestTimeouts.LONG);
-      assertThat(warning).contains("careless", "'k'");
+      assertThat(warning).contains("abandoning-owner", "'k'");
       assertThat(b.lock("k").tryLock()).isFalse();
 
       a.call("t1", "closeClient", "-");

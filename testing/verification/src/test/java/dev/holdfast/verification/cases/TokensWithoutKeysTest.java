@@ -19,10 +19,10 @@ class TokensWithoutKeysTest {
   private static final int NAMES = 5_000;
 
   /** The session table, the client descriptions and the layout version. */
-  private static final long CONSTANT_KEYS = 3;
+  private static final long PERMANENT_KEY_COUNT = 3;
 
   @Test
-  void manyNames_leaveOnlyConstantKeys_andTokensIncrease() throws Exception {
+  void manyNames_leaveOnlyPermanentKeys_andTokensIncrease() throws Exception {
     try (RedisFixture fixture = RedisFixture.create()) {
       LockClient client = fixture.client(Duration.ofSeconds(60));
       RawRedis raw = fixture.raw();
@@ -34,7 +34,7 @@ class TokensWithoutKeysTest {
             assertThat(lease.fencingToken()).isGreaterThan(before == null ? 0 : before);
           }
         }
-        assertThat(raw.command("DBSIZE")).isEqualTo(CONSTANT_KEYS);
+        assertThat(raw.command("DBSIZE")).isEqualTo(PERMANENT_KEY_COUNT);
       }
     }
   }

@@ -56,8 +56,8 @@ final class CodeReferences {
     return javaFiles.stream().filter(name -> name.endsWith("/" + className + ".java")).toList();
   }
 
-  private static boolean anyMentions(List<String> files, String word) {
-    Pattern pattern = Pattern.compile("\\b" + Pattern.quote(word) + "\\b");
+  private static boolean anyMentions(List<String> files, String name) {
+    Pattern pattern = Pattern.compile("\\b" + Pattern.quote(name) + "\\b");
     return files.stream().anyMatch(file -> pattern.matcher(Repository.read(file)).find());
   }
 

@@ -79,7 +79,7 @@ class DocsChecksTest {
   }
 
   @Test
-  void aCommandThatFails_isFound() {
+  void failingCommand_isFound() {
     ShellRunner runner = new ShellRunner(folder);
 
     assertThat(runner.run("false; true").exitCode()).isEqualTo(1);
@@ -103,7 +103,7 @@ class DocsChecksTest {
   }
 
   @Test
-  void aLongLine_aTab_anUnknownLanguageAndDirective_areFound() {
+  void formatViolations_areFound() {
     MarkdownPage page = page("x".repeat(101), "\t", "<!-- test: maybe -->", "```", "```");
 
     assertThat(PageFormat.problems(page)).hasSize(4);
@@ -124,7 +124,7 @@ class DocsChecksTest {
   }
 
   @Test
-  void aWrongVersion_isFound() {
+  void wrongVersion_isFound() {
     MarkdownPage page =
         page(
             "```xml", "<artifactId>holdfast-redis</artifactId>", "<version>0.0.9</version>", "```");

@@ -161,11 +161,11 @@ record MarkdownPage(String name, List<String> lines, List<CodeBlock> blocks, Lis
         next++;
       }
       if (lines.get(0).text().startsWith(TEST_COMMENT)) {
-        String words = lines.get(0).text().substring(TEST_COMMENT.length());
+        String directiveText = lines.get(0).text().substring(TEST_COMMENT.length());
         directives =
-            Stream.of(words.split(";", -1))
+            Stream.of(directiveText.split(";", -1))
                 .map(String::strip)
-                .filter(word -> !word.isEmpty())
+                .filter(directive -> !directive.isEmpty())
                 .toList();
         hidden = List.copyOf(lines.subList(1, lines.size()));
       }

@@ -58,9 +58,11 @@ class RedisAclTest {
 
   /** Adds the Cluster permissions. As documented, Redis 6.2 does not support the last four. */
   private static List<String> documentedClusterAcl(RedisVersion version) {
-    List<String> more = documentedAcl(line -> line.startsWith("+cluster|slots"));
-    int unknown = version == RedisVersion.EMBEDDED_6_2 ? 4 : 0;
-    return Stream.concat(documentedAcl().stream(), more.stream().limit(more.size() - unknown))
+    List<String> clusterPermissions = documentedAcl(line -> line.startsWith("+cluster|slots"));
+    int unsupportedCount = version == RedisVersion.EMBEDDED_6_2 ? 4 : 0;
+    return Stream.concat(
+            documentedAcl().stream(),
+            clusterPermissions.stream().limit(clusterPermissions.size() - unsupportedCount))
         .toList();
   }
 
@@ -83,12 +85,12 @@ class RedisAclTest {
   void documentedAcl_allowsAllOperations(RedisVersion version) throws Exception {
     try (RedisServer server = RedisServer.start(version.assumeAvailable())) {
       grant(server, documentedAcl());
-      try (LockClient one = LockClient.connect(uri(server));
-          LockClient two = LockClient.connect(uri(server) + "?protocol=resp2")) {
-        exercise(one.lock("a"), two.lock("a"));
-        exercise(one.fairLock("b"), two.fairLock("b"));
-        exercise(one.countDownLatch("c"), two.countDownLatch("c"));
-        revokeInEveryMode(one, two);
+      try (LockClient firstClient = LockClient.connect(uri(server));
+          LockClient secondClient = LockClient.connect(uri(server) + "?protocol=resp2")) {
+        exercise(firstClient.lock("a"), secondClient.lock("a"));
+        exercise(firstClient.fairLock("b"), secondClient.fairLock("b"));
+        exercise(firstClient.countDownLatch("c"), secondClient.countDownLatch("c"));
+        revokeInEveryMode(firstClient, secondClient);
       }
     }
   }
@@ -136,10 +138,10 @@ class RedisAclTest {
             .start()) {
       cluster.servers().forEach(server -> grant(server, documentedClusterAcl(version)));
       String uri = cluster.uri().replace("://", "://holdfast:SECRET@");
-      try (LockClient one = LockClient.connect(uri);
-          LockClient two = LockClient.connect(uri)) {
+      try (LockClient firstClient = LockClient.connect(uri);
+          LockClient secondClient = LockClient.connect(uri)) {
         for (String name : List.of("a", "b", "c", "d")) {
-          exercise(one.lock(name), two.lock(name));
+          exercise(firstClient.lock(name), secondClient.lock(name));
         }
       }
     }
@@ -155,10 +157,10 @@ class RedisAclTest {
       String uri =
           group.uri().replace("://", "://holdfast:SECRET@")
               + "?sentinelUser=holdfast&sentinelPassword=SECRET";
-      try (LockClient one = LockClient.connect(uri);
-          LockClient two = LockClient.connect(uri)) {
-        exercise(one.lock("a"), two.lock("a"));
-        Lease held = one.lock("b").acquire();
+      try (LockClient firstClient = LockClient.connect(uri);
+          LockClient secondClient = LockClient.connect(uri)) {
+        exercise(firstClient.lock("a"), secondClient.lock("a"));
+        Lease held = firstClient.lock("b").acquire();
         try (RawRedis raw = group.primary().raw()) {
           raw.command("PING");
           raw.command("WAIT", "2", "10000");
@@ -167,9 +169,9 @@ class RedisAclTest {
         group.failOver();
         awaitClientsDisconnected(former);
         // An acquisition with a short timeout would be refused until the session has been verified.
-        two.lock("a").acquire().close();
-        assertThat(two.lock("b").isLocked()).isTrue();
-        exercise(one.lock("c"), two.lock("c"));
+        secondClient.lock("a").acquire().close();
+        assertThat(secondClient.lock("b").isLocked()).isTrue();
+        exercise(firstClient.lock("c"), secondClient.lock("c"));
         held.close();
       }
     }
@@ -231,9 +233,10 @@ class RedisAclTest {
   @ParameterizedTest
   @EnumSource(RedisVersion.class)
   void missingPermission_errorPointsToTheDocs(RedisVersion version) throws InterruptedException {
-    List<String> fewer = documentedAcl().stream().filter(word -> !word.equals("+zadd")).toList();
+    List<String> withoutZadd =
+        documentedAcl().stream().filter(permission -> !permission.equals("+zadd")).toList();
     try (RedisServer server = RedisServer.start(version.assumeAvailable())) {
-      grant(server, fewer);
+      grant(server, withoutZadd);
       try (LockClient client = LockClient.connect(uri(server));
           LockClient other = LockClient.connect(uri(server))) {
         Lease held = client.lock("a").acquire();

@@ -68,12 +68,12 @@ class FailoverUnderLoadTest {
   @Test
   void clusterFailovers_preserveExclusionAndTokenOrder() throws Exception {
     RedisVersion.DISTRIBUTION.assumeAvailable();
-    int shards = ShardKeys.count(true);
+    int shards = ShardKeys.shardCount(true);
     // All names map to one shard, so that all clients depend on the primary that is killed.
     List<String> names =
         IntStream.range(0, 10_000)
             .mapToObj(i -> "k" + i)
-            .filter(name -> ShardKeys.of(name, shards) == 0)
+            .filter(name -> ShardKeys.shardOf(name, shards) == 0)
             .limit(8)
             .toList();
     String sessionsKey = ShardKeys.inCluster("hf", 0).sessions();

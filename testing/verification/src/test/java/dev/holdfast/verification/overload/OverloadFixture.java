@@ -10,7 +10,7 @@ import dev.holdfast.verification.load.Counts;
 import dev.holdfast.verification.load.Deployment;
 import dev.holdfast.verification.load.LoadStore;
 import dev.holdfast.verification.load.MeasuredJvm;
-import dev.holdfast.verification.overload.Application.Command;
+import dev.holdfast.verification.overload.OverloadedApplication.Command;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -23,8 +23,8 @@ import java.util.function.ToLongFunction;
 import java.util.stream.Stream;
 
 /**
- * A store, the {@link Application} behind proxies, and a rival client with a direct connection.
- * Every command and wait checks the bystander lease. Not thread-safe.
+ * A store, the {@link OverloadedApplication} behind proxies, and a rival client with a direct
+ * connection. Every command and wait checks the bystander lease. Not thread-safe.
  */
 final class OverloadFixture implements AutoCloseable {
 
@@ -55,7 +55,8 @@ final class OverloadFixture implements AutoCloseable {
       cleanup.push(rival::close);
       ContendedPrimitive.prepare(store, rival);
       application =
-          new MeasuredJvm(Application.class, network.translate(store.address(servers.uri())));
+          new MeasuredJvm(
+              OverloadedApplication.class, network.translate(store.address(servers.uri())));
       cleanup.push(application::close);
       send(Command.STATUS);
       idleKeys = Set.copyOf(servers.keys().locks());
@@ -96,11 +97,13 @@ final class OverloadFixture implements AutoCloseable {
   /** Returns the application's counts after the command. */
   Counts send(Command command, Object... arguments) {
     status = application.call(Stream.concat(Stream.of(command), Stream.of(arguments)).toArray());
-    assertThat(status.get(Application.LOST)).as(() -> "lost leases; " + describe()).isZero();
-    assertThat(status.get(Application.BYSTANDER_MILLIS))
+    assertThat(status.get(OverloadedApplication.LOST))
+        .as(() -> "lost leases; " + describe())
+        .isZero();
+    assertThat(status.get(OverloadedApplication.BYSTANDER_MILLIS))
         .as(() -> "validity of the bystander lease; " + describe())
         .isPositive();
-    assertThat(status.get(Application.UNEXPECTED))
+    assertThat(status.get(OverloadedApplication.UNEXPECTED))
         .as(() -> "unexpected exceptions; " + describe())
         .isZero();
     if (System.nanoTime() - rivalTriedNanos > RIVAL_INTERVAL_NANOS) {
@@ -110,7 +113,7 @@ final class OverloadFixture implements AutoCloseable {
   }
 
   void assertRivalIsExcluded() {
-    assertThat(rival.lock(Application.BYSTANDER).tryLock())
+    assertThat(rival.lock(OverloadedApplication.BYSTANDER).tryLock())
         .as(() -> "the rival acquired the bystander's lock; " + describe())
         .isFalse();
     rivalTriedNanos = System.nanoTime();
@@ -128,20 +131,22 @@ final class OverloadFixture implements AutoCloseable {
   }
 
   void awaitOutcomes() {
-    await("every request to be served or refused", counts -> counts.get(Application.PENDING) == 0);
+    await(
+        "every request to be served or refused",
+        counts -> counts.get(OverloadedApplication.PENDING) == 0);
   }
 
   /** Waits until a new acquisition succeeds, which is after the earlier requests were sent. */
   void awaitNewAcquisition() {
-    long before = send(Command.STATUS).get(Application.PROBES_SERVED);
+    long before = send(Command.STATUS).get(OverloadedApplication.PROBES_SERVED);
     await(
         "a new acquisition",
         counts -> {
-          if (counts.get(Application.PROBES_PENDING) > 0) {
+          if (counts.get(OverloadedApplication.PROBES_PENDING) > 0) {
             return false;
           }
           // Read again, because a snapshot of the counts is not atomic.
-          if (send(Command.STATUS).get(Application.PROBES_SERVED) > before) {
+          if (send(Command.STATUS).get(OverloadedApplication.PROBES_SERVED) > before) {
             return true;
           }
           send(Command.PROBE);
@@ -151,7 +156,9 @@ final class OverloadFixture implements AutoCloseable {
 
   /** Waits until the bystander lease has enough validity to outlast an outage. */
   void awaitValidity(Duration validity) {
-    await("a renewal", counts -> counts.get(Application.BYSTANDER_MILLIS) >= validity.toMillis());
+    await(
+        "a renewal",
+        counts -> counts.get(OverloadedApplication.BYSTANDER_MILLIS) >= validity.toMillis());
   }
 
   void awaitEmptyStore() {

@@ -4,7 +4,7 @@ import dev.holdfast.testing.proxy.TcpProxy;
 import dev.holdfast.verification.load.Counts;
 import dev.holdfast.verification.load.LoadStore;
 import dev.holdfast.verification.load.MeasuredJvm.Heap;
-import dev.holdfast.verification.overload.Application.Command;
+import dev.holdfast.verification.overload.OverloadedApplication.Command;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
@@ -33,7 +33,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 class OverloadTest {
 
   /** The ratio of the sizes. Quadratic work multiplies the cost per request by this. */
-  private static final int FACTOR = 4;
+  private static final int SIZE_RATIO = 4;
 
   /** How much more a request may cost in the larger run. */
   private static final int COST_GROWTH_MAX = 2;
@@ -121,7 +121,7 @@ class OverloadTest {
     try {
       OverloadFixture current = fixtureFor(store);
       long connections = current.traffic(TcpProxy::connectionsOpen);
-      Cost small = run(current, store, scenario, store.burst() / FACTOR, null);
+      Cost small = run(current, store, scenario, store.burst() / SIZE_RATIO, null);
       Cost large = run(current, store, scenario, store.burst(), small.heap);
       compare(store, scenario, small, large, connections);
     } catch (Exception | AssertionError e) {
@@ -146,7 +146,10 @@ class OverloadTest {
     scenario.run(fixture, store, size);
     fixture.awaitOutcomes();
     Counts outcomes =
-        fixture.send(Command.STATUS).increaseOver(before, 0).without(Application.BYSTANDER_MILLIS);
+        fixture
+            .send(Command.STATUS)
+            .increaseOver(before, 0)
+            .without(OverloadedApplication.BYSTANDER_MILLIS);
     int tolerance = scenario.retainedMax(size);
     // Failed calls must not be retained until an outage ends.
     Heap duringOutage =
@@ -190,7 +193,7 @@ class OverloadTest {
     }
     return new Cost(
         size,
-        outcomes.get(Application.REQUESTS),
+        outcomes.get(OverloadedApplication.REQUESTS),
         baseline == null ? commands : commands - renewals * COMMANDS_PER_RENEWAL,
         baseline == null ? bytes : bytes - renewals * BYTES_PER_RENEWAL,
         connections,
@@ -222,16 +225,17 @@ class OverloadTest {
   /** The classes with many more instances than after the smaller run, which was the warm-up. */
   private static Map<String, Long> retained(
       LoadStore store, Heap baseline, Heap heap, int tolerance) {
-    Map<String, Long> more =
+    Map<String, Long> increases =
         new TreeMap<>(heap.instances().increaseOver(baseline.instances(), tolerance).values());
     if (store == LoadStore.ZOOKEEPER) {
-      more.entrySet()
+      increases
+          .entrySet()
           .removeIf(
               type ->
                   CACHE_TYPES.matcher(type.getKey()).matches()
                       && type.getValue() <= tolerance + CACHED_NAMES_MAX);
     }
-    return more;
+    return increases;
   }
 
   private static void compare(
@@ -242,11 +246,12 @@ class OverloadTest {
     softly
         .assertThat(large.commands)
         .as("%s: commands, after %d in the smaller run", name, small.commands)
-        .isLessThanOrEqualTo(FACTOR * COST_GROWTH_MAX * Math.max(small.commands, small.size));
+        .isLessThanOrEqualTo(SIZE_RATIO * COST_GROWTH_MAX * Math.max(small.commands, small.size));
     softly
         .assertThat(large.bytes)
         .as("%s: bytes, after %d in the smaller run", name, small.bytes)
-        .isLessThanOrEqualTo(FACTOR * COST_GROWTH_MAX * Math.max(small.bytes, 200L * small.size));
+        .isLessThanOrEqualTo(
+            SIZE_RATIO * COST_GROWTH_MAX * Math.max(small.bytes, 200L * small.size));
     for (Cost cost : List.of(small, large)) {
       softly
           .assertThat(cost.commands / cost.requests)

@@ -6,7 +6,7 @@ import dev.holdfast.testing.proxy.TcpProxy;
 import dev.holdfast.verification.load.Counts;
 import dev.holdfast.verification.load.LoadStore;
 import dev.holdfast.verification.load.LoadStore.Features;
-import dev.holdfast.verification.overload.Application.Command;
+import dev.holdfast.verification.overload.OverloadedApplication.Command;
 import java.time.Duration;
 
 /** The kinds of overload. Each makes a number of requests that is proportional to its size. */
@@ -23,7 +23,7 @@ enum Scenario {
   SEMAPHORE_WAITERS(Features.ALL) {
     @Override
     void run(OverloadFixture fixture, LoadStore store, int size) throws InterruptedException {
-      queueUp(fixture, ContendedPrimitive.SEMAPHORE, size).run();
+      enqueueWaiters(fixture, ContendedPrimitive.SEMAPHORE, size).run();
     }
   },
 
@@ -31,7 +31,7 @@ enum Scenario {
   LOCK_WAITERS {
     @Override
     void run(OverloadFixture fixture, LoadStore store, int size) throws InterruptedException {
-      queueUp(
+      enqueueWaiters(
               fixture,
               store.supports(Features.FAIR)
                   ? ContendedPrimitive.FAIR_LOCK
@@ -84,7 +84,8 @@ enum Scenario {
         fixture.send(Command.TRY, size);
         fixture.awaitOutcomes();
         // On a slow machine, the outage must still end before the bystander lease does.
-        if (wave >= 2 && fixture.send(Command.STATUS).get(Application.BYSTANDER_MILLIS) < 20_000) {
+        if (wave >= 2
+            && fixture.send(Command.STATUS).get(OverloadedApplication.BYSTANDER_MILLIS) < 20_000) {
           return;
         }
       }
@@ -100,7 +101,7 @@ enum Scenario {
 
     @Override
     void assertOutcomes(Counts outcomes, int size) {
-      assertThat(outcomes.get(Application.REFUSED))
+      assertThat(outcomes.get(OverloadedApplication.REFUSED))
           .as("refused of %s", outcomes)
           .isGreaterThanOrEqualTo(2L * size);
     }
@@ -111,9 +112,10 @@ enum Scenario {
     @Override
     void run(OverloadFixture fixture, LoadStore store, int size) throws InterruptedException {
       ContendedPrimitive primitive = ContendedPrimitive.heaviestOn(store);
-      Runnable unblock = queueUp(fixture, primitive, size / 2);
+      Runnable unblock = enqueueWaiters(fixture, primitive, size / 2);
       fixture.send(Command.WAIT_BRIEFLY, size / 2, primitive);
-      fixture.await("the timeouts", counts -> counts.get(Application.PENDING) <= size / 2);
+      fixture.await(
+          "the timeouts", counts -> counts.get(OverloadedApplication.PENDING) <= size / 2);
       fixture.send(Command.CANCEL);
       fixture.awaitOutcomes();
       unblock.run();
@@ -121,11 +123,13 @@ enum Scenario {
 
     @Override
     void assertOutcomes(Counts outcomes, int size) {
-      assertThat(outcomes.get(Application.CANCELLED))
+      assertThat(outcomes.get(OverloadedApplication.CANCELLED))
           .as("cancelled of %s", outcomes)
           .isGreaterThanOrEqualTo(size / 2);
       // A request whose wait ends before the store has seen it is refused instead.
-      assertThat(outcomes.get(Application.TIMED_OUT)).as("timed out of %s", outcomes).isPositive();
+      assertThat(outcomes.get(OverloadedApplication.TIMED_OUT))
+          .as("timed out of %s", outcomes)
+          .isPositive();
     }
   },
 
@@ -178,13 +182,13 @@ enum Scenario {
 
   /** The sizes are below every documented limit, so a caller who keeps waiting is served. */
   void assertOutcomes(Counts outcomes, int size) {
-    assertThat(outcomes.get(Application.SERVED))
+    assertThat(outcomes.get(OverloadedApplication.SERVED))
         .as("served of %s", outcomes)
-        .isEqualTo(outcomes.get(Application.REQUESTS));
+        .isEqualTo(outcomes.get(OverloadedApplication.REQUESTS));
   }
 
   /** Queues waiters behind the rival, and returns the action that makes the rival release. */
-  private static Runnable queueUp(
+  private static Runnable enqueueWaiters(
       OverloadFixture fixture, ContendedPrimitive primitive, int waiters)
       throws InterruptedException {
     Runnable unblock = fixture.block(primitive);

@@ -33,10 +33,10 @@ class CountDownRetryTest {
     REQUEST_LOST(0),
     REQUESTS_STALLED(0);
 
-    private final int arrived;
+    private final int executedBeforeRetry;
 
-    Fault(int arrived) {
-      this.arrived = arrived;
+    Fault(int executedBeforeRetry) {
+      this.executedBeforeRetry = executedBeforeRetry;
     }
 
     private FaultTrap inject(TcpProxy network) {
@@ -68,7 +68,7 @@ class CountDownRetryTest {
       // The proxy reports the fault slightly after the client notices it.
       trap.awaitTriggered(TestTimeouts.LONG);
       // The script first checks whether the count-down was already applied.
-      assertThat(raw.commandStats().get("sismember")).isEqualTo(fault.arrived + 1);
+      assertThat(raw.commandStats().get("sismember")).isEqualTo(fault.executedBeforeRetry + 1);
       assertThat(raw.commandStats().get("sadd")).isEqualTo(1);
       assertThat(direct.getCount()).isEqualTo(2);
     }

@@ -9,9 +9,9 @@ import java.time.Duration;
 /** A process that uses the locks {@code owned} and {@code handle} when its JVM shuts down. */
 public final class ExitingMain {
 
-  enum Program {
-    WORKS,
-    WAITS,
+  enum Scenario {
+    KEEPS_WORKING,
+    WAITS_FOR_LOCK,
     CALLS_EXIT,
     RETURNS,
     PASSES_HANDLE_AND_EXITS
@@ -19,28 +19,28 @@ public final class ExitingMain {
 
   private ExitingMain() {}
 
-  /** The arguments are the store's address, the TTL, the grace period and a {@link Program}. */
+  /** The arguments are the store's address, the TTL, the grace period and a {@link Scenario}. */
   public static void main(String[] arguments) throws InterruptedException {
     LockClient client =
         LockClient.builder(arguments[0])
             .sessionTtl(Duration.parse(arguments[1]))
             .shutdownGrace(Duration.parse(arguments[2]))
             .connect();
-    Program program = Program.valueOf(arguments[3]);
+    Scenario scenario = Scenario.valueOf(arguments[3]);
     Lease handle = client.lock("handle").acquire();
     handle.onLost(() -> System.out.println("lost"));
-    if (program == Program.WAITS) {
+    if (scenario == Scenario.WAITS_FOR_LOCK) {
       handle.close();
       System.out.println("ready");
     }
     client.lock("owned").lock();
     onExit(() -> System.out.println("exiting"));
-    if (program == Program.WORKS) {
+    if (scenario == Scenario.KEEPS_WORKING) {
       onExit(client::close);
     }
     System.out.println("ready");
-    switch (program) {
-      case WORKS -> {
+    switch (scenario) {
+      case KEEPS_WORKING -> {
         work(client, handle);
         client.lock("owned").unlock();
       }
@@ -49,7 +49,7 @@ public final class ExitingMain {
         System.exit(0);
       }
       case CALLS_EXIT -> System.exit(0);
-      case WAITS, RETURNS -> {}
+      case WAITS_FOR_LOCK, RETURNS -> {}
     }
   }
 

@@ -30,7 +30,7 @@ class JvmShutdownTest {
     fixture.close();
   }
 
-  private LineProcess start(ExitingMain.Program program, Duration ttl, Duration grace) {
+  private LineProcess start(ExitingMain.Scenario scenario, Duration ttl, Duration grace) {
     LineProcess process =
         fixture.add(
             ChildJvm.of(
@@ -38,7 +38,7 @@ class JvmShutdownTest {
                     fixture.server().uri(),
                     ttl.toString(),
                     grace.toString(),
-                    program.name())
+                    scenario.name())
                 .withClassArchive()
                 .start());
     process.await("ready", TestTimeouts.LONG);
@@ -48,7 +48,7 @@ class JvmShutdownTest {
   @Test
   void sigterm_renewsUntilTheHolderFinishes_althoughAnotherHookClosesTheClient() throws Exception {
     Duration ttl = Duration.ofSeconds(4);
-    LineProcess holder = start(ExitingMain.Program.WORKS, ttl, HOUR);
+    LineProcess holder = start(ExitingMain.Scenario.KEEPS_WORKING, ttl, HOUR);
     holder.child().signal("TERM");
     holder.await("exiting", TestTimeouts.LONG);
 
@@ -62,7 +62,7 @@ class JvmShutdownTest {
 
   @Test
   void sigterm_afterTheGracePeriod_reportsTheLoss_andReleasesNothing() {
-    LineProcess holder = start(ExitingMain.Program.WORKS, HOUR, Duration.ofMillis(100));
+    LineProcess holder = start(ExitingMain.Scenario.KEEPS_WORKING, HOUR, Duration.ofMillis(100));
     holder.child().signal("TERM");
 
     holder.await("lost", TestTimeouts.LONG);
@@ -75,7 +75,7 @@ class JvmShutdownTest {
   void sigterm_withoutHolders_exitsImmediately_andLeavesNothing() {
     DistributedLock busy = other.lock("owned");
     busy.lock();
-    LineProcess waiter = start(ExitingMain.Program.WAITS, HOUR, HOUR);
+    LineProcess waiter = start(ExitingMain.Scenario.WAITS_FOR_LOCK, HOUR, HOUR);
     RedisFixture.awaitQueue(busy, 1);
     waiter.terminate();
 
@@ -86,18 +86,18 @@ class JvmShutdownTest {
 
   @ParameterizedTest
   @EnumSource(names = {"CALLS_EXIT", "RETURNS"})
-  void exitInsideACriticalSection_doesNotHang(ExitingMain.Program program) {
-    assertThat(start(program, HOUR, HOUR).awaitExit(TestTimeouts.LONG)).isZero();
+  void exitInsideACriticalSection_doesNotHang(ExitingMain.Scenario scenario) {
+    assertThat(start(scenario, HOUR, HOUR).awaitExit(TestTimeouts.LONG)).isZero();
 
     assertThat(other.lock("owned").isLocked())
         .as("the caller of exit may have workers")
-        .isEqualTo(program == ExitingMain.Program.CALLS_EXIT);
+        .isEqualTo(scenario == ExitingMain.Scenario.CALLS_EXIT);
     assertThat(other.lock("handle").isLocked()).as("may be in use by another thread").isTrue();
   }
 
   @Test
   void exit_keepsAHandleThatAnotherHookUses() throws Exception {
-    LineProcess holder = start(ExitingMain.Program.PASSES_HANDLE_AND_EXITS, HOUR, HOUR);
+    LineProcess holder = start(ExitingMain.Scenario.PASSES_HANDLE_AND_EXITS, HOUR, HOUR);
     holder.await("exiting", TestTimeouts.LONG);
 
     assertThat(other.lock("handle").tryLock(Duration.ofMillis(300))).isFalse();

@@ -72,7 +72,7 @@ class LatchProcessTest {
   }
 
   @Test
-  void processKilledWhileAwaiting_blocksNoOther_andLeavesNothing() throws Exception {
+  void processKilledWhileAwaiting_doesNotBlockOtherWaiters_andIsUnregistered() throws Exception {
     try (RedisFixture fixture = RedisFixture.create()) {
       List<RemoteClient> all = fixture.processes(2, TTL);
       DistributedCountDownLatch latch = fixture.client(TTL).countDownLatch("n");

@@ -35,8 +35,8 @@ final class InstanceMain {
             });
     InstanceMain instance = new InstanceMain();
     for (String line = INPUT.readLine(); line != null; line = INPUT.readLine()) {
-      String[] words = line.split(" ", 2);
-      System.out.println("= " + instance.run(words[0], words[1]));
+      String[] fields = line.split(" ", 2);
+      System.out.println("= " + instance.run(fields[0], fields[1]));
     }
     System.exit(0);
   }

@@ -91,6 +91,6 @@ class RollingMigrationTest {
     return instance.process().lines().stream()
         .filter(line -> line.startsWith("wrote "))
         .map(line -> line.split(" ", 3))
-        .map(words -> new Update(Long.parseLong(words[1]), Long.parseLong(words[2])));
+        .map(fields -> new Update(Long.parseLong(fields[1]), Long.parseLong(fields[2])));
   }
 }

@@ -74,19 +74,21 @@ class DocumentedLimitsTest {
     "zookeeper, maxBuffer, 1024, 1023",
     "zookeeper, maxBuffer, 268435456, 268435457"
   })
-  void addressOption(String scheme, String option, String limit, String beyond) throws IOException {
-    assertBound(scheme, option, limit, beyond);
+  void addressOption(String scheme, String option, String boundaryValue, String invalidValue)
+      throws IOException {
+    assertBound(scheme, option, boundaryValue, invalidValue);
   }
 
-  private static void assertBound(String scheme, String option, String limit, String beyond)
-      throws IOException {
+  private static void assertBound(
+      String scheme, String option, String boundaryValue, String invalidValue) throws IOException {
     try (ServerSocket silent = new ServerSocket(0, 50, InetAddress.getLoopbackAddress())) {
       String uri =
           scheme + "://127.0.0.1:" + silent.getLocalPort() + "?timeout=100ms&" + option + "=";
 
-      LockClient.builder(uri + limit).lazyConnect(true).connect().close();
+      LockClient.builder(uri + boundaryValue).lazyConnect(true).connect().close();
       assertThatIllegalArgumentException()
-          .isThrownBy(() -> LockClient.builder(uri + beyond).lazyConnect(true).connect().close())
+          .isThrownBy(
+              () -> LockClient.builder(uri + invalidValue).lazyConnect(true).connect().close())
           .withMessageContaining(option);
     }
   }

@@ -29,7 +29,7 @@ class LatchCostTest {
   }
 
   @Test
-  void opening_isOneMessageToEachClient_howeverManyAwaitIt() throws Exception {
+  void reachingZero_sendsOneNotificationPerClient_regardlessOfWaiterCount() throws Exception {
     try (RedisFixture fixture = RedisFixture.create()) {
       RawRedis raw = fixture.raw();
       DistributedCountDownLatch latch = fixture.client(TTL).countDownLatch("n");
@@ -64,7 +64,7 @@ class LatchCostTest {
   }
 
   @Test
-  void awaiting_isOneCommand_andNoneWhileItWaits() throws Exception {
+  void await_sendsOneCommand_andNoneWhileWaiting() throws Exception {
     try (RedisFixture fixture = RedisFixture.create()) {
       RawRedis raw = fixture.raw();
       DistributedCountDownLatch counting = fixture.client(TTL).countDownLatch("n");

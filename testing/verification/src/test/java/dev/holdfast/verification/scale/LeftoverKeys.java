@@ -8,7 +8,7 @@ import java.util.TreeSet;
 /** Lists the keys of a Redis server, except for the documented constant ones. */
 final class LeftoverKeys {
 
-  private static final Set<String> CONSTANT_KEYS = Set.of("{hf:0}:s", "{hf:0}:i", "{hf:0}:v");
+  private static final Set<String> PERMANENT_KEYS = Set.of("{hf:0}:s", "{hf:0}:i", "{hf:0}:v");
 
   private LeftoverKeys() {}
 
@@ -20,7 +20,7 @@ final class LeftoverKeys {
       cursor = String.valueOf(page.get(0));
       ((List<?>) page.get(1)).forEach(key -> keys.add(String.valueOf(key)));
     } while (!cursor.equals("0"));
-    keys.removeAll(CONSTANT_KEYS);
+    keys.removeAll(PERMANENT_KEYS);
     return keys;
   }
 }

@@ -49,7 +49,7 @@ class OrphansTest {
   private final Queue<Throwable> unexpected = new ConcurrentLinkedQueue<>();
   private final Map<String, Integer> outcomes = new ConcurrentHashMap<>();
   private final AtomicInteger attempts = new AtomicInteger();
-  private final AtomicInteger held = new AtomicInteger();
+  private final AtomicInteger acquisitions = new AtomicInteger();
 
   @Test
   void attemptsEndedInEveryWay_leaveNothing() throws Exception {
@@ -76,7 +76,7 @@ class OrphansTest {
       stop.set(true);
       faults.join();
       assertThat(unexpected).isEmpty();
-      assertThat(held.get())
+      assertThat(acquisitions.get())
           .as("attempts that got the lock; others ended by %s", outcomes)
           .isGreaterThan(ATTEMPTS / 20);
       await()
@@ -116,20 +116,20 @@ class OrphansTest {
     switch (random.nextInt(4)) {
       case 0 -> {
         try (Lease lease = lock.acquire(wait)) {
-          held.incrementAndGet();
+          acquisitions.incrementAndGet();
           sleepBriefly(random);
         }
       }
       case 1 -> {
         if (lock.tryLock(wait)) {
-          held.incrementAndGet();
+          acquisitions.incrementAndGet();
           sleepBriefly(random);
           lock.unlock();
         }
       }
       case 2 -> {
         if (lock.tryLock()) {
-          held.incrementAndGet();
+          acquisitions.incrementAndGet();
           lock.unlock();
         }
       }
@@ -137,7 +137,7 @@ class OrphansTest {
         CompletableFuture<Lease> pending = lock.acquireAsync(wait);
         sleepBriefly(random);
         if (!pending.cancel(true) && !pending.isCompletedExceptionally()) {
-          held.incrementAndGet();
+          acquisitions.incrementAndGet();
           pending.join().close();
         }
       }

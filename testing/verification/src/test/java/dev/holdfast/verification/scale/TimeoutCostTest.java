@@ -28,8 +28,8 @@ import org.junit.jupiter.api.Test;
 @Tag("slow")
 class TimeoutCostTest {
 
-  private static final int SHORT = 50;
-  private static final int LONG = 250;
+  private static final int SHORT_QUEUE = 50;
+  private static final int LONG_QUEUE = 250;
   private static final Duration WAIT = Duration.ofMinutes(5);
 
   @Test
@@ -59,7 +59,7 @@ class TimeoutCostTest {
   }
 
   @Test
-  void massTimeoutsOnDistinctNames_skipTheDetail() throws InterruptedException {
+  void manyTimeoutsOnDistinctNames_omitHolderDetails() throws InterruptedException {
     int names = 1_000;
     try (LockClient holder = connect("memory://timeouts");
         LockClient caller = connect("memory://timeouts")) {
@@ -133,13 +133,16 @@ class TimeoutCostTest {
   }
 
   private static void assertConstant(String uri, LongSupplier counter) throws InterruptedException {
-    Map<String, Long> behindFew = costs(uri, SHORT, counter);
-    Map<String, Long> behindMany = costs(uri, LONG, counter);
+    Map<String, Long> shortQueueCosts = costs(uri, SHORT_QUEUE, counter);
+    Map<String, Long> longQueueCosts = costs(uri, LONG_QUEUE, counter);
 
-    assertThat(behindMany)
+    assertThat(longQueueCosts)
         .allSatisfy(
             (call, cost) ->
-                assertThat(cost).as(call).isPositive().isLessThan(behindFew.get(call) * 5 / 4));
+                assertThat(cost)
+                    .as(call)
+                    .isPositive()
+                    .isLessThan(shortQueueCosts.get(call) * 5 / 4));
   }
 
   private static Map<String, Long> costs(String uri, int waiters, LongSupplier counter)

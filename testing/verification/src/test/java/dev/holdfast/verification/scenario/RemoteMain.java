@@ -144,9 +144,9 @@ public final class RemoteMain {
       }
       case "abandon" -> {
         // A thread acquires the lock and ends without unlocking.
-        Thread careless = new Thread(() -> lock(fields).lock(), "careless");
-        careless.start();
-        careless.join();
+        Thread owner = new Thread(() -> lock(fields).lock(), "abandoning-owner");
+        owner.start();
+        owner.join();
         yield now();
       }
       case "countDown" -> {

@@ -6,7 +6,7 @@ import dev.holdfast.redis.layout.ShardKeys;
 public final class Shards {
 
   /** The number of shards. */
-  public static final int COUNT = ShardKeys.count(true);
+  public static final int COUNT = ShardKeys.shardCount(true);
 
   private Shards() {}
 
@@ -29,7 +29,7 @@ public final class Shards {
    */
   public static String name(String prefix, int shard) {
     for (int i = 0; ; i++) {
-      if (ShardKeys.of(prefix + "-" + i, COUNT) == shard) {
+      if (ShardKeys.shardOf(prefix + "-" + i, COUNT) == shard) {
         return prefix + "-" + i;
       }
     }

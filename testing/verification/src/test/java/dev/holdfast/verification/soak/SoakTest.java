@@ -59,7 +59,7 @@ class SoakTest {
   }
 
   @Test
-  void workThatStops_isVacuous() {
+  void stalledWorkload_isReportedAsVacuous() {
     assertThat(problems(sample -> 0, sample -> Math.min(sample, 9)))
         .contains("VACUOUS: no LATCH operation completed in the second half")
         .allMatch(problem -> problem.startsWith("VACUOUS"));

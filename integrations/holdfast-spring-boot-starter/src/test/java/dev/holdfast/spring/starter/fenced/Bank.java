@@ -67,7 +67,7 @@ final class Bank implements AutoCloseable {
     private final List<String> arguments = new ArrayList<>();
     private final List<Object> beans = new ArrayList<>();
     private String store = "memory:";
-    private boolean handWired;
+    private boolean manuallyWired;
     private UnaryOperator<DataSource> wrapper;
 
     Setup(String url, Access access) {
@@ -91,8 +91,8 @@ final class Bank implements AutoCloseable {
     }
 
     /** Neither the data source nor the JPA factory is a bean, so Holdfast cannot proxy them. */
-    Setup handWired(boolean enabled) {
-      handWired = enabled;
+    Setup manuallyWired(boolean enabled) {
+      manuallyWired = enabled;
       return this;
     }
 
@@ -126,14 +126,14 @@ final class Bank implements AutoCloseable {
   final SpyDataSource spy;
 
   /** Uses connections that are independent of the application. */
-  final JdbcTemplate outside;
+  final JdbcTemplate externalJdbc;
 
   final ConfigurableApplicationContext context;
   final JdbcTemplate jdbc;
   final AbstractPlatformTransactionManager manager;
   final Calls calls;
   HikariDataSource pool;
-  private final HikariDataSource outsidePool = new HikariDataSource();
+  private final HikariDataSource externalPool = new HikariDataSource();
   private final Access access;
   private final Mapper mapper;
   private EntityManagerFactory factory;
@@ -143,12 +143,12 @@ final class Bank implements AutoCloseable {
   private Bank(Setup setup) {
     access = setup.access;
     spy = new SpyDataSource(setup.url);
-    outsidePool.setJdbcUrl(setup.url);
-    outsidePool.setMinimumIdle(0);
-    outside = new JdbcTemplate(outsidePool);
-    outside.execute(TABLE);
+    externalPool.setJdbcUrl(setup.url);
+    externalPool.setMinimumIdle(0);
+    externalJdbc = new JdbcTemplate(externalPool);
+    externalJdbc.execute(TABLE);
     List<String> arguments = new ArrayList<>(setup.arguments);
-    if (access == Access.JPA && !setup.handWired) {
+    if (access == Access.JPA && !setup.manuallyWired) {
       arguments.add("--spring.autoconfigure.exclude=");
     }
     context =
@@ -164,7 +164,7 @@ final class Bank implements AutoCloseable {
                 "spring.datasource.hikari.minimum-idle=0")
             .initializers(app -> register((GenericApplicationContext) app, setup))
             .run(arguments.toArray(String[]::new));
-    if (!setup.handWired) {
+    if (!setup.manuallyWired) {
       source = context.getBean("dataSource", DataSource.class);
       factory = access == Access.JPA ? context.getBean(EntityManagerFactory.class) : null;
     }
@@ -184,7 +184,7 @@ final class Bank implements AutoCloseable {
   private void register(GenericApplicationContext app, Setup setup) {
     PersistenceManagedTypes types = PersistenceManagedTypes.of(Account.class.getName());
     app.registerBean(PersistenceManagedTypes.class, () -> types);
-    if (setup.handWired || setup.wrapper != null) {
+    if (setup.manuallyWired || setup.wrapper != null) {
       pool = new HikariDataSource();
       pool.setDataSource(spy);
       pool.setMinimumIdle(0);
@@ -193,7 +193,7 @@ final class Bank implements AutoCloseable {
               .getProperty("spring.datasource.hikari.maximum-pool-size", Integer.class, 10));
       source = setup.wrapper == null ? pool : setup.wrapper.apply(pool);
     }
-    if (setup.handWired) {
+    if (setup.manuallyWired) {
       if (access == Access.JPA) {
         var builder = new LocalContainerEntityManagerFactoryBean();
         builder.setDataSource(source);
@@ -248,13 +248,14 @@ final class Bank implements AutoCloseable {
   }
 
   String openAccount(String id) {
-    outside.update("INSERT INTO account VALUES (?, 0)", id);
+    externalJdbc.update("INSERT INTO account VALUES (?, 0)", id);
     return id;
   }
 
   /** The balance that another connection sees. */
   int committedBalance(String id) {
-    return outside.queryForObject("SELECT balance FROM account WHERE id = ?", Integer.class, id);
+    return externalJdbc.queryForObject(
+        "SELECT balance FROM account WHERE id = ?", Integer.class, id);
   }
 
   /** The balance that the application sees. */
@@ -307,7 +308,7 @@ final class Bank implements AutoCloseable {
   }
 
   /** Simulates open-in-view around a request whose controller has already loaded the account. */
-  void inView(String id, Runnable request) {
+  void withOpenInView(String id, Runnable request) {
     EntityManager shared = factory.createEntityManager();
     TransactionSynchronizationManager.bindResource(factory, new EntityManagerHolder(shared));
     try {
@@ -359,7 +360,7 @@ final class Bank implements AutoCloseable {
    * Simulates a later holder's write that the current holder is unaware of, as after a failover.
    */
   void recordHigherToken(String id) {
-    outside.execute(
+    externalJdbc.execute(
         (Connection connection) -> {
           connection.setAutoCommit(false);
           JdbcGuard.create().check(connection, id, Long.MAX_VALUE);
@@ -422,7 +423,7 @@ final class Bank implements AutoCloseable {
   public void close() {
     context.close();
     pool.close();
-    outsidePool.close();
+    externalPool.close();
     if (factory != null && factory.isOpen()) {
       factory.close();
     }

@@ -38,7 +38,7 @@ class Calls {
 
   @Locked(name = "#{#id}", fenced = true, onLost = Locked.OnLost.LOG)
   @Transactional
-  public void logging(String id, Runnable work) {
+  public void withOnLostLog(String id, Runnable work) {
     work.run();
   }
 
@@ -50,7 +50,7 @@ class Calls {
   }
 
   @Locked(name = "#{#id}", fenced = true, mode = Locked.Mode.READ)
-  public void reading(String id, Runnable work) {
+  public void sharedWithoutTransaction(String id, Runnable work) {
     work.run();
   }
 

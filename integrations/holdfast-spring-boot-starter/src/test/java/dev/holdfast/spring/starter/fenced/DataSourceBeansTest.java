@@ -103,12 +103,12 @@ class DataSourceBeansTest {
                     calls.transactional("k", write);
                     write.run();
                   });
-              Runnable overtaken =
+              Runnable writeThenRaiseToken =
                   () -> {
                     write.run();
                     jdbc.update("UPDATE holdfast_guard SET token = ?", Long.MAX_VALUE);
                   };
-              assertThatThrownBy(() -> calls.transactional("k", overtaken))
+              assertThatThrownBy(() -> calls.transactional("k", writeThenRaiseToken))
                   .isInstanceOf(FencedRollbackException.class);
               jdbc.update("UPDATE holdfast_guard SET token = ?", Long.MAX_VALUE);
               for (DataSource source : new DataSource[] {bean, original}) {

@@ -30,7 +30,7 @@ enum Database {
   private static final Map<Database, String> URLS = new EnumMap<>(Database.class);
 
   /** Skips the calling test if this is an optional server that was not provided. */
-  Database require() {
+  Database assumeAvailable() {
     assumeTrue(
         this == H2 || DatabaseProgram.valueOf(name()).isAvailable(), "Run by dev/test-servers");
     return this;
@@ -39,7 +39,7 @@ enum Database {
   /** The URL of a new, empty database or schema. */
   String create() {
     String name = "t" + UUID.randomUUID().toString().replace("-", "");
-    String server = server(require());
+    String server = server(assumeAvailable());
     if (this == H2) {
       return server + name + ";DB_CLOSE_DELAY=-1;LOCK_TIMEOUT=120000";
     }

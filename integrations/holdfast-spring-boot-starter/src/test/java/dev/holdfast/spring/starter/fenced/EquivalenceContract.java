@@ -65,14 +65,14 @@ abstract class EquivalenceContract {
 
   private final Database database;
   private final Access access;
-  private final boolean handWired;
+  private final boolean manuallyWired;
   private String url;
   private Bank bank;
 
-  EquivalenceContract(Database database, Access access, boolean handWired) {
+  EquivalenceContract(Database database, Access access, boolean manuallyWired) {
     this.database = database;
     this.access = access;
-    this.handWired = handWired;
+    this.manuallyWired = manuallyWired;
   }
 
   @BeforeAll
@@ -80,7 +80,7 @@ abstract class EquivalenceContract {
     url = database.create();
     bank =
         new Bank.Setup(url, access)
-            .handWired(handWired)
+            .manuallyWired(manuallyWired)
             .with("spring.datasource.hikari.maximum-pool-size=2", "logging.level.root=off")
             .start();
   }
@@ -147,13 +147,14 @@ abstract class EquivalenceContract {
               bank.spy.listener = SpyDataSource.NONE;
             }
           };
-      Throwable thrown = catchThrowable(inView ? () -> bank.inView(id, call) : call::run);
+      Throwable thrown = catchThrowable(inView ? () -> bank.withOpenInView(id, call) : call::run);
       bank.assertNothingLeaks();
       // NOWAIT fails if a row is still locked. After a dropped connection, wait for the server to
       // notice it.
       String lock = dropsConnection ? " FOR UPDATE" : " FOR UPDATE NOWAIT";
-      bank.outside.queryForList("SELECT balance FROM account WHERE id IN (?, ?)" + lock, id, audit);
-      bank.outside.queryForList("SELECT token FROM holdfast_guard" + lock);
+      bank.externalJdbc.queryForList(
+          "SELECT balance FROM account WHERE id IN (?, ?)" + lock, id, audit);
+      bank.externalJdbc.queryForList("SELECT token FROM holdfast_guard" + lock);
       return new Outcome(
           thrown == null ? null : thrown.getClass(),
           reads,
@@ -206,7 +207,7 @@ abstract class EquivalenceContract {
                         () -> bank.transaction(Propagation.REQUIRES_NEW, false, run::deposit))));
     for (Propagation inner : Propagation.values()) {
       // Without a proxy this is refused: see FencingContract.
-      if (handWired && inner == Propagation.NOT_SUPPORTED) {
+      if (manuallyWired && inner == Propagation.NOT_SUPPORTED) {
         continue;
       }
       Consumer<Run> audited =
@@ -226,13 +227,13 @@ abstract class EquivalenceContract {
     return bodies;
   }
 
-  private Outcome assertSame(boolean inView, Method method, Consumer<Run> body) {
+  private Outcome assertSameOutcome(boolean inView, Method method, Consumer<Run> body) {
     Outcome plain = new Run(false, inView).call(method, body);
     Outcome fenced = new Run(true, inView).call(method, body);
     assertThat(fenced).usingRecursiveComparison().ignoringFields("connections").isEqualTo(plain);
     // Without a proxy, fencing cannot wait to see whether a connection is needed at all.
     assertThat(fenced.connections())
-        .isLessThanOrEqualTo(Math.max(plain.connections(), handWired || inView ? 1 : 0));
+        .isLessThanOrEqualTo(Math.max(plain.connections(), manuallyWired || inView ? 1 : 0));
     return fenced;
   }
 
@@ -257,7 +258,9 @@ abstract class EquivalenceContract {
                                             (name, body) ->
                                                 withContext(
                                                     name,
-                                                    () -> assertSame(inView, method, body)))))));
+                                                    () ->
+                                                        assertSameOutcome(
+                                                            inView, method, body)))))));
     return tests.stream();
   }
 
@@ -277,25 +280,28 @@ abstract class EquivalenceContract {
             inView ->
                 dynamicTest(
                     title(inView),
-                    () -> assertThat(assertSame(inView, method, Run::deposit).balance()).isOne()));
+                    () ->
+                        assertThat(assertSameOutcome(inView, method, Run::deposit).balance())
+                            .isOne()));
   }
 
   @TestFactory
   @Tag("slow")
   Stream<DynamicTest> transactionTimeout_hasTheSameOutcome_andALostLockStillRollsBack() {
-    Consumer<Run> outlast =
+    Consumer<Run> exceedTimeout =
         run -> {
           run.deposit();
           bank.flush();
           await().pollDelay(Duration.ofMillis(1100)).until(() -> true);
         };
     return Stream.of(
-        dynamicTest("no later statement", () -> assertSame(false, Service::timed, outlast)),
+        dynamicTest(
+            "no later statement", () -> assertSameOutcome(false, Service::timed, exceedTimeout)),
         dynamicTest(
             "a later statement",
             () -> {
-              Consumer<Run> body = outlast.andThen(run -> bank.add(run.audit, 1));
-              Outcome outcome = assertSame(false, Service::timed, body);
+              Consumer<Run> body = exceedTimeout.andThen(run -> bank.add(run.audit, 1));
+              Outcome outcome = assertSameOutcome(false, Service::timed, body);
               assertThat(outcome.thrown()).isNotNull();
               assertThat(outcome.balance()).isZero();
             }),
@@ -304,7 +310,7 @@ abstract class EquivalenceContract {
             () -> {
               Outcome outcome =
                   new Run(true, false)
-                      .call(Service::timed, outlast.andThen(run -> bank.loseLock()));
+                      .call(Service::timed, exceedTimeout.andThen(run -> bank.loseLock()));
               assertThat(outcome.thrown()).isEqualTo(FencedRollbackException.class);
               assertThat(outcome.balance()).isZero();
             }));
@@ -346,7 +352,8 @@ abstract class EquivalenceContract {
           };
       calls.add(
           CompletableFuture.runAsync(
-              inView ? () -> bank.inView(id, call) : call, task -> new Thread(task).start()));
+              inView ? () -> bank.withOpenInView(id, call) : call,
+              task -> new Thread(task).start()));
     }
     calls.forEach(call -> assertThat(call).succeedsWithin(Duration.ofSeconds(25)));
   }
@@ -362,7 +369,7 @@ abstract class EquivalenceContract {
           Bank.beforeCommit(() -> run.step("before commit"));
           Bank.afterCommit(() -> run.step("after commit"));
         };
-    Map<String, Consumer<Run>> shapes =
+    Map<String, Consumer<Run>> scenarios =
         Map.of(
             "one transaction",
             deposit,
@@ -376,11 +383,12 @@ abstract class EquivalenceContract {
     List<DynamicTest> tests = new ArrayList<>();
     for (boolean inView : openInView().toList()) {
       for (Fault fault : Fault.values()) {
-        shapes.forEach(
-            (shape, body) ->
+        scenarios.forEach(
+            (scenario, body) ->
                 tests.add(
                     dynamicTest(
-                        title(inView, fault, shape), () -> injectAtEachStep(inView, fault, body))));
+                        title(inView, fault, scenario),
+                        () -> injectAtEachStep(inView, fault, body))));
       }
     }
     return tests.stream();

@@ -59,20 +59,20 @@ abstract class FencingContract {
 
   private final Database database;
   private final Access access;
-  private final boolean handWired;
+  private final boolean manuallyWired;
   private String url;
   private Bank bank;
   private Calls calls;
   private JdbcTemplate secondDatabase;
   private JdbcTemplate unmanaged;
   private PlatformTransactionManager secondManager;
-  private PlatformTransactionManager sameDatabase;
+  private PlatformTransactionManager sameDatabaseManager;
   private String id;
 
-  FencingContract(Database database, Access access, boolean handWired) {
+  FencingContract(Database database, Access access, boolean manuallyWired) {
     this.database = database;
     this.access = access;
-    this.handWired = handWired;
+    this.manuallyWired = manuallyWired;
   }
 
   @BeforeAll
@@ -83,12 +83,12 @@ abstract class FencingContract {
     unmanaged =
         new JdbcTemplate(new LazyConnectionDataSourceProxy(new DriverManagerDataSource(url)));
     secondManager = new DataSourceTransactionManager(secondDatabase.getDataSource());
-    sameDatabase = new DataSourceTransactionManager(new DriverManagerDataSource(url));
+    sameDatabaseManager = new DataSourceTransactionManager(new DriverManagerDataSource(url));
     bank =
         new Bank.Setup(url, access)
-            .handWired(handWired)
+            .manuallyWired(manuallyWired)
             .with("holdfast.fencing.max-wait=1s", "logging.level.root=off")
-            .beans(secondManager, sameDatabase, unmanaged.getDataSource())
+            .beans(secondManager, sameDatabaseManager, unmanaged.getDataSource())
             .start();
     calls = bank.calls;
   }
@@ -106,7 +106,7 @@ abstract class FencingContract {
   }
 
   @AfterEach
-  void nothingLeaks() {
+  void assertNothingLeaks() {
     bank.assertNothingLeaks();
   }
 
@@ -127,7 +127,7 @@ abstract class FencingContract {
   }
 
   private long acceptedToken() {
-    return Bank.acceptedToken(bank.outside, id);
+    return Bank.acceptedToken(bank.externalJdbc, id);
   }
 
   private void read() {
@@ -163,7 +163,7 @@ abstract class FencingContract {
           deposit();
           bank.flush();
           assertThat(acceptedToken()).isEqualTo(Bank.lease().fencingToken());
-          bank.outside.queryForList("SELECT token FROM holdfast_guard FOR UPDATE NOWAIT");
+          bank.externalJdbc.queryForList("SELECT token FROM holdfast_guard FOR UPDATE NOWAIT");
         });
     assertThat(bank.committedBalance(id)).isOne();
   }
@@ -173,7 +173,7 @@ abstract class FencingContract {
     recordHigherToken();
     Runnable body = this::readAndFail;
     assertRolledBack(() -> calls.transactional(id, body));
-    assertRolledBack(() -> calls.logging(id, body));
+    assertRolledBack(() -> calls.withOnLostLog(id, body));
     assertRolledBack(() -> calls.shared(id, body));
     assertRolledBack(() -> calls.readOnly(id, body));
     assertRolledBack(() -> calls.programmatic(id, () -> bank.transaction(body)));
@@ -183,7 +183,7 @@ abstract class FencingContract {
   @Test
   void leaseLostBeforeTheCommit_rollsBack_andARetryWritesOnce() {
     assertRolledBack(() -> calls.transactional(id, () -> bank.deposit(id, 1, this::loseLock)));
-    assertRolledBack(() -> calls.logging(id, () -> bank.deposit(id, 1, this::loseLock)));
+    assertRolledBack(() -> calls.withOnLostLog(id, () -> bank.deposit(id, 1, this::loseLock)));
     assertRolledBack(() -> calls.readOnly(id, this::loseLock));
     calls.transactional(id, this::deposit);
     assertThat(bank.committedBalance(id)).isOne();
@@ -217,7 +217,7 @@ abstract class FencingContract {
   }
 
   @Test
-  void holderOvertakenDuringItsWork_isRolledBack_atEveryIsolationLevel() {
+  void higherTokenRecordedDuringWork_rollsBack_atEveryIsolationLevel() {
     for (Isolation level : List.of(READ_COMMITTED, REPEATABLE_READ, SERIALIZABLE)) {
       id = bank.openAccount();
       Runnable work =
@@ -235,7 +235,7 @@ abstract class FencingContract {
   /** Simulates a fenced method of release 0.2, which also checks first and keeps the row locked. */
   @Test
   void guardRowLockedByAnotherTransaction_timesOutWithARetryableException() throws SQLException {
-    try (Connection paused = bank.outside.getDataSource().getConnection()) {
+    try (Connection paused = bank.externalJdbc.getDataSource().getConnection()) {
       paused.setAutoCommit(false);
       JdbcGuard.create().check(paused, id, 1);
       for (Runnable call :
@@ -253,7 +253,7 @@ abstract class FencingContract {
   }
 
   @Test
-  void earlierGuardUser_isRejectedOnceTheMethodHasRead() {
+  void manualGuardCheckWithLowerToken_isRejectedAfterMethodHasRead() {
     calls.readOnly(
         id,
         () -> {
@@ -261,7 +261,7 @@ abstract class FencingContract {
           long earlier = Bank.lease().fencingToken() - 1;
           assertThatThrownBy(
                   () ->
-                      bank.outside.execute(
+                      bank.externalJdbc.execute(
                           (Connection connection) -> {
                             connection.setAutoCommit(false);
                             JdbcGuard.create().check(connection, id, earlier);
@@ -351,7 +351,7 @@ abstract class FencingContract {
   }
 
   @Test
-  void methodCalledByASecondListener_commitsTheFirstOnesWriteToo() {
+  void methodCalledBySecondListener_alsoCommitsFirstListenersWrite() {
     bank.transaction(
         () -> {
           Bank.afterCommit(() -> bank.add(id, 1));
@@ -385,9 +385,9 @@ abstract class FencingContract {
           calls.requiresNew(id, () -> bank.add(other, 1));
           calls.requiresNew(other, () -> bank.add(other, 1));
           inTransaction(
-              sameDatabase,
+              sameDatabaseManager,
               () ->
-                  jdbcFor(sameDatabase)
+                  jdbcFor(sameDatabaseManager)
                       .update("UPDATE account SET balance = balance + 1 WHERE id = ?", other));
         });
     assertThat(bank.committedBalance(id)).isOne();
@@ -434,7 +434,7 @@ abstract class FencingContract {
   @Test
   void rollbackToASavepoint_keepsTheCheck() {
     TransactionTemplate nested =
-        new TransactionTemplate(access == Access.JPA ? sameDatabase : bank.manager);
+        new TransactionTemplate(access == Access.JPA ? sameDatabaseManager : bank.manager);
     nested.setPropagationBehavior(TransactionDefinition.PROPAGATION_NESTED);
     calls.programmatic(
         id,
@@ -563,7 +563,7 @@ abstract class FencingContract {
   }
 
   @Test
-  void readOnlyTransaction_runsAQueryThatLooksLikeAWrite() {
+  void readOnlyTransaction_runsQueryContainingWriteKeyword() {
     calls.readOnly(
         id, () -> bank.jdbc.queryForList("SELECT id FROM account -- as of the last update"));
     assertThat(acceptedToken()).isPositive();
@@ -576,7 +576,7 @@ abstract class FencingContract {
         false,
         () -> {
           read();
-          bank.outside.update("UPDATE account SET balance = 100 WHERE id = ?", id);
+          bank.externalJdbc.update("UPDATE account SET balance = 100 WHERE id = ?", id);
           calls.unfenced(id, () -> assertThat(bank.balance(id)).isEqualTo(100));
         });
   }
@@ -584,7 +584,7 @@ abstract class FencingContract {
   /** Lazy loading reaches the connection of a suspended transaction in this way. */
   @Test
   void suspendedTransactionOfTheCaller_canBeRead_andStaysOpen() {
-    assumeFalse(handWired);
+    assumeFalse(manuallyWired);
     Runnable caller =
         () -> {
           Connection callersConnection = DataSourceUtils.getConnection(bank.jdbc.getDataSource());
@@ -596,7 +596,7 @@ abstract class FencingContract {
               other,
               () -> {
                 suspended.queryForList("SELECT id FROM account");
-                assertThat(Bank.acceptedToken(bank.outside, other)).isPositive();
+                assertThat(Bank.acceptedToken(bank.externalJdbc, other)).isPositive();
               });
           assertRefused(
               "began before the lock",
@@ -627,7 +627,7 @@ abstract class FencingContract {
   }
 
   @Test
-  void listenersRejectedWrite_isReported() {
+  void rejectedWriteInListener_isReported() {
     assertThatThrownBy(
             () ->
                 calls.transactional(
@@ -661,7 +661,7 @@ abstract class FencingContract {
   void notSupportedInsideTheTransaction_isFenced_orRefusedWithoutAProxy() {
     Runnable suspended =
         () -> {
-          if (!handWired) {
+          if (!manuallyWired) {
             recordHigherToken();
             bank.add(id, 1);
           }
@@ -670,7 +670,7 @@ abstract class FencingContract {
         () ->
             calls.transactional(
                 id, () -> bank.transaction(Propagation.NOT_SUPPORTED, false, suspended));
-    if (handWired) {
+    if (manuallyWired) {
       assertRefused("NOT_SUPPORTED", call);
     } else {
       assertRolledBack(call);

@@ -91,7 +91,7 @@ class HungHolderTest {
                   bank.loseLock();
                 };
           };
-      bank.inView(
+      bank.withOpenInView(
           id,
           () -> {
             assertThatThrownBy(() -> bank.calls.transactional(id, killSession))
@@ -105,7 +105,7 @@ class HungHolderTest {
 
   @ParameterizedTest
   @EnumSource
-  void holderHungInItsCommit_timesOutTheSuccessor_whichLaterSeesItsWrite(Database database) {
+  void holderHungInCommit_successorTimesOut_andRetrySeesHoldersWrite(Database database) {
     try (Bank bank = new Bank.Setup(database.create(), Access.JDBC).start()) {
       String id = bank.openAccount();
       CompletableFuture<Void> holder =

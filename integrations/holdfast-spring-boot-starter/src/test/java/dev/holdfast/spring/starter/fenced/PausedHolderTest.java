@@ -37,7 +37,7 @@ class PausedHolderTest {
   private final List<Bank> banks = new ArrayList<>();
 
   @Test
-  void overtakenHolder_rollsBack_unlessItCommitsBeforeItsSuccessorReads() {
+  void pausedHolder_rollsBack_unlessItCommitsBeforeSuccessorReads() {
     try (RedisServer a = RedisServer.start();
         RedisServer b = RedisServer.start();
         RedisServer c = RedisServer.start();
@@ -60,7 +60,7 @@ class PausedHolderTest {
               "redlock://" + nodes + "?longestTtl=0s&nodeTimeout=2s",
               zookeeper.uri());
       try (LineProcess holder = start(stores)) {
-        overtake(holder);
+        pauseHolderAndRunSuccessors(holder);
       } finally {
         banks.forEach(Bank::close);
       }
@@ -90,7 +90,7 @@ class PausedHolderTest {
     return ChildJvm.of(PausedHolder.class, arguments.toArray(String[]::new)).start();
   }
 
-  private void overtake(LineProcess holder) {
+  private void pauseHolderAndRunSuccessors(LineProcess holder) {
     awaitAll(holder, "reached ");
     holder.pause();
     Set<String> acquired = ConcurrentHashMap.newKeySet();

@@ -33,7 +33,7 @@ class PostgresqlStatementsTest {
         new Bank.Setup(Database.POSTGRESQL.create(), Access.JDBC)
             .with("holdfast.fencing.idle-timeout=1m")
             .start();
-    bank.outside.execute(
+    bank.externalJdbc.execute(
         "CREATE FUNCTION deposit(text) RETURNS int LANGUAGE sql"
             + " AS 'UPDATE account SET balance = balance + 1 WHERE id = $1 RETURNING balance'");
   }
@@ -44,12 +44,12 @@ class PostgresqlStatementsTest {
   }
 
   @AfterEach
-  void nothingLeaks() {
+  void assertNothingLeaks() {
     bank.assertNothingLeaks();
   }
 
   @Test
-  void writingQuery_isFenced_andAReadingOneDoesNotCountAsACommit() {
+  void queryThatWrites_isFenced_andPureQueryDoesNotCountAsCommit() {
     bank.calls.programmatic(id, () -> bank.jdbc.queryForList("SELECT deposit(?)", id));
     assertThatThrownBy(
             () ->
@@ -69,7 +69,7 @@ class PostgresqlStatementsTest {
 
   @Test
   void procedureThatCommits_isRefused() {
-    bank.outside.execute(
+    bank.externalJdbc.execute(
         "CREATE PROCEDURE commits() LANGUAGE plpgsql"
             + " AS 'BEGIN UPDATE account SET balance = 5; COMMIT; END'");
     assertThatThrownBy(() -> bank.calls.programmatic(id, () -> bank.jdbc.execute("CALL commits()")))
@@ -91,13 +91,13 @@ class PostgresqlStatementsTest {
 
   @Test
   void deferredTrigger_seesTheApplicationsLockTimeout() {
-    bank.outside.execute(
+    bank.externalJdbc.execute(
         "CREATE TABLE seen (setting TEXT); CREATE FUNCTION note() RETURNS trigger LANGUAGE plpgsql"
             + " AS $$BEGIN UPDATE seen SET setting = current_setting('lock_timeout'); RETURN NULL;"
             + " END$$; CREATE CONSTRAINT TRIGGER note AFTER INSERT ON seen INITIALLY DEFERRED"
             + " FOR EACH ROW EXECUTE FUNCTION note()");
     bank.calls.transactional(id, () -> bank.jdbc.update("INSERT INTO seen VALUES ('')"));
-    assertThat(bank.outside.queryForObject("SELECT setting FROM seen", String.class))
+    assertThat(bank.externalJdbc.queryForObject("SELECT setting FROM seen", String.class))
         .isEqualTo("0");
   }
 
@@ -117,7 +117,9 @@ class PostgresqlStatementsTest {
           bank.jdbc.execute("VACUUM account");
           bank.jdbc.execute("CREATE INDEX CONCURRENTLY by_balance ON account (balance)");
         });
-    assertThat(bank.outside.queryForObject("SELECT to_regclass('by_balance')::text", String.class))
+    assertThat(
+            bank.externalJdbc.queryForObject(
+                "SELECT to_regclass('by_balance')::text", String.class))
         .isNotNull();
   }
 
@@ -140,7 +142,7 @@ class PostgresqlStatementsTest {
   @Test
   void serializableCallsUnderDifferentNames_doNotConflict() {
     String other = bank.openAccount();
-    bank.outside.execute("ANALYZE holdfast_guard");
+    bank.externalJdbc.execute("ANALYZE holdfast_guard");
     Runnable overlapping =
         () ->
             CompletableFuture.runAsync(
@@ -164,7 +166,7 @@ class PostgresqlStatementsTest {
   }
 
   @Test
-  void connectionWithWritesFromBeforeTheLock_isRefused_andKeepsThem() throws SQLException {
+  void connectionWithWritesFromBeforeLock_isRejected_withoutRollback() throws SQLException {
     try (Connection connection = bank.jdbc.getDataSource().getConnection()) {
       connection.setAutoCommit(false);
       write(connection);

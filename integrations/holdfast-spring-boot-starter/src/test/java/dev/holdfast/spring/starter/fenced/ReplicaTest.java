@@ -124,7 +124,8 @@ class ReplicaTest {
       try {
         for (Runnable call :
             List.<Runnable>of(
-                () -> bank.calls.programmatic(id, deposit), () -> bank.calls.reading(id, read))) {
+                () -> bank.calls.programmatic(id, deposit),
+                () -> bank.calls.sharedWithoutTransaction(id, read))) {
           assertThatThrownBy(call::run)
               .isInstanceOf(LockNotAcquiredException.class)
               .hasMessageContaining("replica has not caught up");
@@ -137,7 +138,7 @@ class ReplicaTest {
               }
             };
         bank.calls.programmatic(id, deposit);
-        bank.calls.reading(id, read);
+        bank.calls.sharedWithoutTransaction(id, read);
       } finally {
         replay("resume");
       }
@@ -176,7 +177,7 @@ class ReplicaTest {
             bank.calls.transactional(id, () -> bank.deposit(id, 1));
           };
       request.run();
-      bank.inView(id, request);
+      bank.withOpenInView(id, request);
       assertThat(bank.committedBalance(id)).isEqualTo(2);
     }
   }

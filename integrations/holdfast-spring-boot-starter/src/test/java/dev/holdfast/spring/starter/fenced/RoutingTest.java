@@ -49,7 +49,7 @@ class RoutingTest {
   }
 
   @AfterEach
-  void forgetTenant() {
+  void clearTenant() {
     TENANT.remove();
   }
 
@@ -67,9 +67,9 @@ class RoutingTest {
 
   @ParameterizedTest
   @CsvSource({"JDBC, false", "MYBATIS, false", "JPA, false", "JDBC, true"})
-  void keySetInsideTheTransaction_choosesTheDatabase_whichGetsTheTableAndTheToken(
-      Access access, boolean handWired) {
-    try (Bank bank = lazyRouter(access).handWired(handWired).start()) {
+  void routingKeySetInTransaction_tokenIsRecordedInSelectedDatabase(
+      Access access, boolean manuallyWired) {
+    try (Bank bank = lazyRouter(access).manuallyWired(manuallyWired).start()) {
       bank.openAccount("a");
       Runnable deposit =
           () -> {
@@ -81,7 +81,7 @@ class RoutingTest {
       assertThat(secondBalance()).isOne();
       assertThat(Bank.acceptedToken(second, "a")).isPositive();
       assertThat(bank.committedBalance("a")).isZero();
-      assertThat(Bank.acceptedToken(bank.outside, "a")).isZero();
+      assertThat(Bank.acceptedToken(bank.externalJdbc, "a")).isZero();
 
       second.update("UPDATE holdfast_guard SET token = ?", Long.MAX_VALUE);
       assertThatThrownBy(() -> bank.calls.transactional("a", deposit))
@@ -93,7 +93,7 @@ class RoutingTest {
 
   @Test
   void jpaOnALazyRouterThatCannotBeProxied_isRefused() {
-    try (Bank bank = lazyRouter(Access.JPA).handWired(true).start()) {
+    try (Bank bank = lazyRouter(Access.JPA).manuallyWired(true).start()) {
       assertThatThrownBy(() -> bank.calls.transactional("a", () -> bank.deposit("a", 1)))
           .isInstanceOf(LockedDeclarationException.class)
           .hasMessageContaining("as a bean");
@@ -102,7 +102,7 @@ class RoutingTest {
   }
 
   @Test
-  void databaseWithoutTheGuardTable_canBeRead_andAWriteReportsIt() {
+  void missingGuardTable_allowsReads_andRejectsWrites() {
     try (Bank bank =
         lazyRouter(Access.JDBC).with("holdfast.jdbc.initialize-schema=never").start()) {
       TENANT.set("second");
@@ -157,9 +157,9 @@ class RoutingTest {
     try (Bank tenant = new Bank.Setup(url, Access.JDBC).start();
         Bank bank = new Bank.Setup(Database.MARIADB.create(), Access.JDBC).start()) {
       String id = tenant.openAccount();
-      String home = bank.outside.queryForObject("SELECT DATABASE()", String.class);
-      String other = tenant.outside.queryForObject("SELECT DATABASE()", String.class);
-      Runnable overtaken =
+      String home = bank.externalJdbc.queryForObject("SELECT DATABASE()", String.class);
+      String other = tenant.externalJdbc.queryForObject("SELECT DATABASE()", String.class);
+      Runnable staleWrite =
           () -> {
             bank.jdbc.execute("USE " + other);
             bank.deposit(id, 1);
@@ -167,7 +167,7 @@ class RoutingTest {
             tenant.recordHigherToken(id);
             bank.jdbc.execute("USE " + home);
           };
-      assertThatThrownBy(() -> bank.calls.transactional(id, overtaken))
+      assertThatThrownBy(() -> bank.calls.transactional(id, staleWrite))
           .isInstanceOf(FencedRollbackException.class);
       assertThat(tenant.committedBalance(id)).isZero();
     }
@@ -179,9 +179,9 @@ class RoutingTest {
         new Bank.Setup(firstUrl, Access.JDBC).wrapped(LazyConnectionDataSourceProxy::new);
     try (Bank bank = setup.start()) {
       String id = bank.openAccount();
-      bank.outside.execute(
+      bank.externalJdbc.execute(
           "CREATE FUNCTION pay() RETURNS void LANGUAGE sql AS 'UPDATE account SET balance = 5'");
-      Runnable overtaken =
+      Runnable staleWrite =
           () -> {
             bank.balance(id);
             bank.recordHigherToken(id);
@@ -190,7 +190,7 @@ class RoutingTest {
       assertThatThrownBy(
               () ->
                   bank.calls.programmatic(
-                      id, () -> bank.transaction(Propagation.SUPPORTS, true, overtaken)))
+                      id, () -> bank.transaction(Propagation.SUPPORTS, true, staleWrite)))
           .isInstanceOf(FencedRollbackException.class);
       assertThat(bank.committedBalance(id)).isZero();
     }
@@ -203,11 +203,11 @@ class RoutingTest {
             .with(
                 "holdfast.jdbc.initialize-schema=never", "spring.datasource.hikari.read-only=true");
     try (Bank bank = setup.start()) {
-      bank.outside.execute(GUARD_TABLE);
+      bank.externalJdbc.execute(GUARD_TABLE);
       String id = bank.openAccount();
       assertThatThrownBy(() -> bank.calls.readOnly(id, () -> bank.balance(id)))
           .isInstanceOf(LockedDeclarationException.class);
-      assertThat(Bank.acceptedToken(bank.outside, id)).isZero();
+      assertThat(Bank.acceptedToken(bank.externalJdbc, id)).isZero();
     }
   }
 
@@ -249,7 +249,7 @@ class RoutingTest {
       bank.calls.transactional("a", deposit);
       assertThat(secondBalance()).isOne();
       assertThat(Bank.acceptedToken(second, "a")).isPositive();
-      assertThat(Bank.acceptedToken(bank.outside, "a")).isZero();
+      assertThat(Bank.acceptedToken(bank.externalJdbc, "a")).isZero();
     }
   }
 
@@ -268,13 +268,13 @@ class RoutingTest {
         Runnable write =
             () ->
                 new JdbcTemplate(wrapper).update("UPDATE account SET balance = 5 WHERE id = ?", id);
-        Runnable overtaken =
+        Runnable staleWrite =
             () -> {
               bank.balance(id);
               bank.recordHigherToken(id);
               write.run();
             };
-        assertThatThrownBy(() -> bank.calls.transactional(id, overtaken))
+        assertThatThrownBy(() -> bank.calls.transactional(id, staleWrite))
             .isInstanceOf(FencedRollbackException.class);
         assertThat(bank.committedBalance(id)).isZero();
         bank.calls.transactional(id + "-next", write);

@@ -173,7 +173,7 @@ class CollectionRefreshTest extends ShopFixture {
   }
 
   @Test
-  void childOfADeletedParent_staysManagedIfItWasMoved() {
+  void childMovedFromDeletedParent_staysManaged() {
     Line line = loadedWallet().lines.get(0);
     line.amount = 9;
     shop.execute(

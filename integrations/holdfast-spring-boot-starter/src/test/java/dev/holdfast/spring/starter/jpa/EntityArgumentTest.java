@@ -59,7 +59,7 @@ class EntityArgumentTest extends ShopFixture {
   }
 
   @Test
-  void detachedArgument_logsOneWarning_andAManagedOneNone() {
+  void detachedArgument_logsOneWarning_managedArgumentLogsNone() {
     Wallet wallet = wallet();
     List<String> warnings = new ArrayList<>();
     Logger logger = Logger.getLogger("dev.holdfast.spring.jpa.PersistenceContexts");

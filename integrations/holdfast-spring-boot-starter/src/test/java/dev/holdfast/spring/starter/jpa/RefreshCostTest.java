@@ -17,7 +17,7 @@ class RefreshCostTest extends ShopFixture {
   }
 
   @Test
-  void withoutLoadedEntities_takesNoQueryAndNoConnection() {
+  void withoutLoadedEntities_needsNoQueryOrConnection() {
     entities.getReference(Wallet.class, 1);
     assertThat(queriesOfACall()).isEmpty();
     assertThat(shop.pool.getHikariPoolMXBean().getActiveConnections()).isZero();
@@ -26,7 +26,7 @@ class RefreshCostTest extends ShopFixture {
   }
 
   @Test
-  void loopOverLoadedEntities_takesOneQueryForEachCall() {
+  void loopOverLoadedEntities_needsOneQueryPerCall() {
     shop.execute("INSERT INTO owner (id, name) SELECT x, '' FROM SYSTEM_RANGE(4, 50)");
     List<Owner> owners = entities.createQuery("from owner", Owner.class).getResultList();
     shop.execute("UPDATE owner SET name = 'theirs'");
@@ -39,7 +39,7 @@ class RefreshCostTest extends ShopFixture {
   }
 
   @Test
-  void entitiesWithAssociations_takeAQueryForEachTypeAndCollection() {
+  void entitiesWithAssociations_needOneQueryPerTypeAndCollection() {
     shop.execute(
         "INSERT INTO owner (id) SELECT x FROM SYSTEM_RANGE(4, 40)",
         "INSERT INTO wallet (id, balance, owner_id) SELECT x, 0, x FROM SYSTEM_RANGE(2, 40)",
@@ -55,7 +55,7 @@ class RefreshCostTest extends ShopFixture {
   }
 
   @Test
-  void manyEntities_takeAQueryForEachThousand() {
+  void manyEntities_needOneQueryPerThousand() {
     shop.execute("INSERT INTO owner (id) SELECT x FROM SYSTEM_RANGE(4, 2001)");
     List<Owner> owners = entities.createQuery("from owner", Owner.class).getResultList();
     shop.execute("UPDATE owner SET name = 'theirs'");
@@ -64,13 +64,13 @@ class RefreshCostTest extends ShopFixture {
   }
 
   @Test
-  void methodThatOptsOut_takesNoQuery() {
+  void methodThatOptsOut_needsNoQuery() {
     wallet();
     assertThat(shop.statementsOf(service::withoutRefresh)).isEmpty();
   }
 
   @Test
-  void reentrantCall_takesNoQuery_butAnotherLockDoes() {
+  void reentrantCall_needsNoQuery_butAnotherLockDoes() {
     service.locked(
         () -> {
           entities.find(Owner.class, 1);
@@ -80,7 +80,7 @@ class RefreshCostTest extends ShopFixture {
   }
 
   @Test
-  void methodThatSuspendsTheTransaction_takesNoQuery() {
+  void methodThatSuspendsTransaction_needsNoQuery() {
     shop.pool.setMaximumPoolSize(2);
     try {
       shop.transaction(

@@ -81,7 +81,7 @@ final class Shop implements AutoCloseable {
   final HikariDataSource pool = new HikariDataSource();
 
   /** Uses separate connections, to simulate the previous holder and to check results. */
-  final JdbcTemplate other;
+  final JdbcTemplate externalJdbc;
 
   /** The SQL statements that Hibernate has sent. */
   final List<String> statements = new CopyOnWriteArrayList<>();
@@ -109,7 +109,7 @@ final class Shop implements AutoCloseable {
     pool.setJdbcUrl(url);
     pool.setMaximumPoolSize(1);
     pool.setAutoCommit(autoCommit);
-    other = new JdbcTemplate(new DriverManagerDataSource(url));
+    externalJdbc = new JdbcTemplate(new DriverManagerDataSource(url));
     StatementInspector recorder =
         sql -> {
           statements.add(sql);
@@ -161,16 +161,16 @@ final class Shop implements AutoCloseable {
 
   void execute(String... sql) {
     for (String statement : sql) {
-      other.execute(statement);
+      externalJdbc.execute(statement);
     }
   }
 
   int queryInt(String query) {
-    return other.queryForObject(query, Integer.class);
+    return externalJdbc.queryForObject(query, Integer.class);
   }
 
   List<String> queryColumn(String query) {
-    return other.queryForList(query, String.class);
+    return externalJdbc.queryForList(query, String.class);
   }
 
   List<String> statementsOf(Runnable work) {

@@ -13,7 +13,7 @@ class Breakpoints {
   private long resumedUpTo = -1;
 
   synchronized void await(long transfer) {
-    System.out.println(Breakpoint.reachedBy(transfer));
+    System.out.println(Breakpoint.reachedLine(transfer));
     long deadline = System.nanoTime() + MAX_WAIT.toNanos();
     try {
       while (transfer > resumedUpTo) {

@@ -26,11 +26,11 @@ public final class Breakpoint {
 
   /** Parses {@code break ID PLACE LOCK FAULT}. */
   Breakpoint(String command) {
-    String[] words = command.split(" ", -1);
-    this.id = words[1];
-    this.location = Location.valueOf(words[2]);
-    this.lock = words[3];
-    this.fault = words[4];
+    String[] fields = command.split(" ", -1);
+    this.id = fields[1];
+    this.location = Location.valueOf(fields[2]);
+    this.lock = fields[3];
+    this.fault = fields[4];
   }
 
   /** Returns true for the first thread that reaches the location while it holds the lock. */

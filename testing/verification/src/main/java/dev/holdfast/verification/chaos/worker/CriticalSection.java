@@ -43,7 +43,7 @@ final class CriticalSection {
   }
 
   void run() {
-    request.granted(held);
+    request.logGrant(held);
     if (held.tokens().values().stream().anyMatch(token -> (token & HANDOFF_MASK) != 0)) {
       worker.stats().count(WorkerStats.HANDED_OFF);
     }
@@ -51,9 +51,9 @@ final class CriticalSection {
     // breakpoint.
     long shortMillis =
         Math.min(AcquireStyle.LEASE_MILLIS_MAX, worker.options().ttl().toMillis() / 2);
-    boolean renewed = held.remaining().get().toMillis() > shortMillis;
+    boolean longLived = held.remaining().get().toMillis() > shortMillis;
     Optional<Breakpoint> claimed =
-        renewed ? worker.tryClaimBreakpoint(Location.WORKING, request.names()) : Optional.empty();
+        longLived ? worker.tryClaimBreakpoint(Location.WORKING, request.names()) : Optional.empty();
     boolean valid = true;
     while (valid && claimed.isPresent() && !claimed.get().isCleared()) {
       // Long steps, so that work under a lease that is released early overlaps its successor's
@@ -77,11 +77,11 @@ final class CriticalSection {
   /** Returns false, without working, if the lease is lost. */
   private boolean runStep(Runnable work) {
     long deadlineNanos = worker.log().now() + held.remaining().get().toNanos();
-    if (!request.check(held, plantedBug.ignoresLoss() ? () -> true : held.isHeld())) {
+    if (!request.checkAndLogHeld(held, plantedBug.ignoresLoss() ? () -> true : held.isHeld())) {
       return false;
     }
     work.run();
-    request.worked(held, deadlineNanos);
+    request.logWork(held, deadlineNanos);
     return true;
   }
 
@@ -89,7 +89,7 @@ final class CriticalSection {
     if (request.spec().primitive().exclusive()) {
       held.tokens().forEach(this::increment);
     } else {
-      compute();
+      simulateWork();
     }
   }
 
@@ -97,7 +97,7 @@ final class CriticalSection {
   private void increment(String name, long token) {
     long value = counter.read(name, tokenForGuard(token));
     if (value >= 0) {
-      compute();
+      simulateWork();
       worker
           .tryClaimBreakpoint(Location.BEFORE_WRITE, List.of(name))
           .ifPresent(breakpoint -> waitAt(breakpoint, Long.MAX_VALUE));
@@ -106,7 +106,7 @@ final class CriticalSection {
   }
 
   /** An interrupt ends it early, and stays pending for the release. */
-  private void compute() {
+  private void simulateWork() {
     long usualNanos = SHORT_WORK_NANOS + worker.options().pace().toNanos() / STEPS_PER_PACE;
     long bound = random.nextInt(400) == 0 ? LONG_WORK_NANOS : usualNanos;
     LockSupport.parkNanos(plantedBug.ignoresLoss() ? UNCHECKED_WORK_NANOS : random.nextLong(bound));
@@ -142,7 +142,7 @@ final class CriticalSection {
       outcome = ReleaseStatus.UNKNOWN;
       worker.reportProblem("A release failed", e);
     }
-    request.released(held, releaseNanos, outcome);
+    request.logRelease(held, releaseNanos, outcome);
     return outcome;
   }
 }

@@ -60,10 +60,10 @@ public final class GuardedCounter implements AutoCloseable {
 
   private @Nullable Object evalAndCount(String script, List<String> keys, List<String> arguments) {
     String wrapped = "local function guard()\n" + script + "\nend\n" + SCRIPT;
-    List<String> words = new ArrayList<>(List.of("EVAL", wrapped, Integer.toString(keys.size())));
-    words.addAll(keys);
-    words.addAll(arguments);
-    return redis.command(words.toArray(String[]::new));
+    List<String> args = new ArrayList<>(List.of("EVAL", wrapped, Integer.toString(keys.size())));
+    args.addAll(keys);
+    args.addAll(arguments);
+    return redis.command(args.toArray(String[]::new));
   }
 
   /** Reads a lock's counter without the guard. */

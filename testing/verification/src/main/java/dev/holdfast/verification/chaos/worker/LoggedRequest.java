@@ -42,24 +42,24 @@ final class LoggedRequest {
     return names;
   }
 
-  void failed(Outcome outcome) {
+  void logFailure(Outcome outcome) {
     members.forEach(m -> log.outcome(m.name(), m.number(), outcome));
   }
 
-  void granted(HeldLease held) {
+  void logGrant(HeldLease held) {
     members.forEach(m -> log.granted(m.name(), m.number(), held.token(m.name())));
   }
 
-  boolean check(HeldLease held, BooleanSupplier isHeld) {
+  boolean checkAndLogHeld(HeldLease held, BooleanSupplier isHeld) {
     return members.stream()
         .allMatch(m -> log.isHeld(m.name(), m.number(), held.token(m.name()), isHeld));
   }
 
-  void worked(HeldLease held, long deadlineNanos) {
+  void logWork(HeldLease held, long deadlineNanos) {
     members.forEach(m -> log.worked(m.name(), m.number(), held.token(m.name()), deadlineNanos));
   }
 
-  void released(HeldLease held, long releaseNanos, ReleaseStatus outcome) {
+  void logRelease(HeldLease held, long releaseNanos, ReleaseStatus outcome) {
     members.forEach(
         m -> log.released(m.name(), m.number(), held.token(m.name()), releaseNanos, outcome));
   }

@@ -170,7 +170,7 @@ public final class Worker {
       WorkerThread task = new WorkerThread(this, counter, seeds.nextLong());
       Thread thread = new Thread(task, options.client() + "-" + i);
       thread.setUncaughtExceptionHandler(
-          (dead, failure) -> reportProblem("A worker died", failure));
+          (failedThread, failure) -> reportProblem("A worker died", failure));
       thread.start();
       threads.add(thread);
     }

@@ -47,9 +47,9 @@ public final class WorkerStats {
     /** Parses {@link #toString}. */
     public static Snapshot parse(String text) {
       Map<String, Long> counts = new HashMap<>();
-      String[] words = text.split(" ", -1);
-      for (int i = 0; i + 1 < words.length; i += 2) {
-        counts.put(words[i], Long.parseLong(words[i + 1]));
+      String[] fields = text.split(" ", -1);
+      for (int i = 0; i + 1 < fields.length; i += 2) {
+        counts.put(fields[i], Long.parseLong(fields[i + 1]));
       }
       return new Snapshot(counts);
     }

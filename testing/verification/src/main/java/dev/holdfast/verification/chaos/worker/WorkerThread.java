@@ -80,7 +80,7 @@ final class WorkerThread implements Runnable {
   }
 
   private Optional<HeldLease> acquire(LoggedRequest request) {
-    Outcome outcome = Outcome.NOT_IN_TIME;
+    Outcome outcome = Outcome.TIMED_OUT;
     try {
       Optional<HeldLease> held = tryAcquire(request);
       if (held.isPresent()) {
@@ -91,7 +91,7 @@ final class WorkerThread implements Runnable {
     } catch (RuntimeException | Error e) {
       outcome = outcomeOf(e);
     }
-    request.failed(outcome);
+    request.logFailure(outcome);
     shutDown = outcome == Outcome.SHUT_DOWN;
     if (outcome == Outcome.UNREACHABLE || outcome == Outcome.TOO_FEW_REPLICAS) {
       LockSupport.parkNanos(BACKOFF_NANOS);
@@ -104,7 +104,7 @@ final class WorkerThread implements Runnable {
       return Outcome.CANCELLED;
     }
     if (failure instanceof LockNotAcquiredException) {
-      return Outcome.NOT_IN_TIME;
+      return Outcome.TIMED_OUT;
     }
     if (failure instanceof StoreUnavailableException) {
       return Outcome.UNREACHABLE;

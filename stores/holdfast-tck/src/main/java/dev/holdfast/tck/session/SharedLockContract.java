@@ -26,14 +26,14 @@ import org.junit.jupiter.api.extension.ExtendWith;
 /** Readers and writers of one lock. A reader requests one unit, and a writer all of them. */
 @ExtendWith(ContractExtension.class)
 @Needs({Capability.UNITS, Capability.QUEUE, Capability.HANDOFF_MESSAGE})
-final class ShareContract {
+final class SharedLockContract {
 
-  private static final int READ = 1;
+  private static final int READ_UNITS = 1;
   private static final Duration SHORT = Duration.ofSeconds(1);
 
   private final ContractFixture fixture;
 
-  ShareContract(ContractFixture fixture) {
+  SharedLockContract(ContractFixture fixture) {
     this.fixture = fixture;
   }
 
@@ -44,19 +44,19 @@ final class ShareContract {
   @Test
   void readers_shareTheLock_withDistinctSequences() {
     TestSession session = fixture.session();
-    TestRequest first = session.request(READ);
-    TestRequest second = session.request(READ);
-    TestRequest third = fixture.session().request(READ);
+    TestRequest first = session.request(READ_UNITS);
+    TestRequest second = session.request(READ_UNITS);
+    TestRequest third = fixture.session().request(READ_UNITS);
     assertThat(first.assertGranted().sequence()).isLessThan(second.assertGranted().sequence());
     assertThat(second.assertGranted().sequence()).isLessThan(third.assertGranted().sequence());
-    assertThat(first.units()).isEqualTo(READ);
+    assertThat(first.units()).isEqualTo(READ_UNITS);
     assertThat(unitsHeld(session)).isEqualTo(3);
   }
 
   @Test
   void resentReadRequest_isIdempotent() {
     TestSession session = fixture.session();
-    TestRequest reader = session.request(READ);
+    TestRequest reader = session.request(READ_UNITS);
     assertThat(reader.assertGrantedOnResend().sequence())
         .isEqualTo(reader.assertGranted().sequence());
     assertThat(unitsHeld(session)).isEqualTo(1);
@@ -69,33 +69,33 @@ final class ShareContract {
   void writerAndReaders_excludeEachOther() {
     TestRequest writer = fixture.session().request();
     assertThat(writer.units()).isEqualTo(Request.ALL);
-    assertThat(fixture.session().requestNoWait(READ).answer()).isEqualTo(new Refused());
+    assertThat(fixture.session().requestNoWait(READ_UNITS).firstAnswer()).isEqualTo(new Refused());
     writer.release();
-    TestRequest reader = fixture.session().requestNoWait(READ);
-    assertThat(fixture.session().requestNoWait().answer()).isEqualTo(new Refused());
+    TestRequest reader = fixture.session().requestNoWait(READ_UNITS);
+    assertThat(fixture.session().requestNoWait().firstAnswer()).isEqualTo(new Refused());
     reader.release();
     fixture.session().requestNoWait().assertGranted();
   }
 
   @Test
   void writer_isGrantedWhenTheLastReaderLeaves() {
-    TestRequest first = fixture.session().request(READ);
-    TestRequest second = fixture.session().request(READ);
-    TestSession writing = fixture.session();
-    TestRequest writer = writing.request();
+    TestRequest first = fixture.session().request(READ_UNITS);
+    TestRequest second = fixture.session().request(READ_UNITS);
+    TestSession writerSession = fixture.session();
+    TestRequest writer = writerSession.request();
     writer.assertQueued();
     first.release();
-    assertThat(writing.log().grants()).isEmpty();
+    assertThat(writerSession.log().grants()).isEmpty();
     second.release();
     assertThat(writer.awaitGrant().sequence()).isGreaterThan(second.assertGranted().sequence());
   }
 
   @Test
   void waitingWriter_isNotOvertakenByLaterReaders() {
-    TestRequest reader = fixture.session().request(READ);
+    TestRequest reader = fixture.session().request(READ_UNITS);
     TestRequest writer = fixture.session().request();
-    TestRequest late = fixture.session().request(READ);
-    assertThat(fixture.session().requestNoWait(READ).answer()).isEqualTo(new Refused());
+    TestRequest late = fixture.session().request(READ_UNITS);
+    assertThat(fixture.session().requestNoWait(READ_UNITS).firstAnswer()).isEqualTo(new Refused());
     late.assertQueued();
     reader.release();
     writer.awaitGrant();
@@ -109,10 +109,10 @@ final class ShareContract {
     List<TestSession> sessions = List.of(fixture.session(), fixture.session());
     List<TestRequest> readers = new ArrayList<>();
     for (int round = 0; round < 2; round++) {
-      sessions.forEach(session -> readers.add(session.request(READ)));
+      sessions.forEach(session -> readers.add(session.request(READ_UNITS)));
     }
     TestRequest next = fixture.session().request();
-    TestRequest behind = fixture.session().request(READ);
+    TestRequest behind = fixture.session().request(READ_UNITS);
     writer.release();
     long sequence = writer.assertGranted().sequence();
     for (TestRequest reader : readers) {
@@ -130,22 +130,22 @@ final class ShareContract {
 
   @Test
   void cancelledWriter_unblocksTheReadersBehindIt() {
-    fixture.session().request(READ).assertGranted();
+    fixture.session().request(READ_UNITS).assertGranted();
     TestRequest writer = fixture.session().request();
-    TestRequest reader = fixture.session().request(READ);
+    TestRequest reader = fixture.session().request(READ_UNITS);
     TestSession noWait = fixture.session();
-    assertThat(noWait.requestNoWait(READ).answer()).isEqualTo(new Refused());
+    assertThat(noWait.requestNoWait(READ_UNITS).firstAnswer()).isEqualTo(new Refused());
     writer.release();
     reader.awaitGrant();
-    noWait.requestNoWait(READ).assertGranted();
+    noWait.requestNoWait(READ_UNITS).assertGranted();
   }
 
   @Test
   void everyReader_isNotifiedThatAWriterWaits() {
     TestSession one = fixture.session();
     TestSession other = fixture.session();
-    TestRequest first = one.request(READ);
-    TestRequest second = other.request(READ);
+    TestRequest first = one.request(READ_UNITS);
+    TestRequest second = other.request(READ_UNITS);
     TestRequest writer = fixture.session().request();
     await("the messages")
         .untilAsserted(
@@ -163,9 +163,9 @@ final class ShareContract {
   @Needs(Capability.END_SESSION)
   void deadReaders_areDetectedWhenTheWriterResends() {
     TestSession dead = fixture.session();
-    TestRequest first = dead.request(READ);
-    dead.request(READ).assertGranted();
-    TestRequest live = fixture.session().request(READ);
+    TestRequest first = dead.request(READ_UNITS);
+    dead.request(READ_UNITS).assertGranted();
+    TestRequest live = fixture.session().request(READ_UNITS);
     TestRequest writer = fixture.session().request();
     fixture.store().endSession(dead.storeSession().id());
     assertThat(writer.resend()).isNotInstanceOf(Granted.class);
@@ -178,7 +178,7 @@ final class ShareContract {
   @Needs(Capability.END_SESSION)
   void deadReader_isNotShown_andDoesNotStopANewcomer() {
     TestSession dead = fixture.session();
-    dead.request(READ).assertGranted();
+    dead.request(READ_UNITS).assertGranted();
     fixture.store().endSession(dead.storeSession().id());
     TestSession other = fixture.session();
     assertThat(other.inspect().holders()).isEmpty();
@@ -188,10 +188,10 @@ final class ShareContract {
   @Test
   @Needs(Capability.END_SESSION)
   void deadWriterInTheQueue_doesNotStopTheReadersBehindIt() {
-    TestRequest reader = fixture.session().request(READ);
+    TestRequest reader = fixture.session().request(READ_UNITS);
     TestSession dead = fixture.session();
     dead.request().assertQueued();
-    TestRequest late = fixture.session().request(READ);
+    TestRequest late = fixture.session().request(READ_UNITS);
     late.assertQueued();
     fixture.store().endSession(dead.storeSession().id());
     late.assertGrantedOnResend();
@@ -201,8 +201,8 @@ final class ShareContract {
   @Test
   void readers_haveIndependentLeaseTimes() {
     TestSession session = fixture.session();
-    TestRequest renewed = session.request(READ);
-    TestRequest bounded = fixture.session().requestWithLeaseTime(READ, SHORT);
+    TestRequest renewed = session.request(READ_UNITS);
+    TestRequest bounded = fixture.session().requestWithLeaseTime(READ_UNITS, SHORT);
     bounded.assertGranted();
     TestRequest writer = fixture.session().request();
     await("the bounded lease to end").until(() -> session.inspect().holders().size() == 1);
@@ -217,8 +217,8 @@ final class ShareContract {
   void queuedReader_startsItsLeaseTimeAtSettle() {
     TestRequest writer = fixture.session().request();
     TestSession session = fixture.session();
-    TestRequest reader = session.requestWithLeaseTime(READ, SHORT);
-    TestRequest other = session.request(READ);
+    TestRequest reader = session.requestWithLeaseTime(READ_UNITS, SHORT);
+    TestRequest other = session.request(READ_UNITS);
     writer.release();
     reader.awaitGrant();
     other.awaitGrant();
@@ -230,17 +230,17 @@ final class ShareContract {
 
   @Test
   void queue_showsTheUnitsOfEachRequest() {
-    fixture.session().request(READ).assertGranted();
+    fixture.session().request(READ_UNITS).assertGranted();
     TestRequest writer = fixture.session().request();
-    TestRequest reader = fixture.session().request(READ);
+    TestRequest reader = fixture.session().request(READ_UNITS);
     LockView view = fixture.session().inspect();
     assertThat(view.capacity()).isEqualTo(LockView.ALL_UNITS);
-    assertThat(view.holders()).extracting(LockView.Holder::units).containsExactly(READ);
+    assertThat(view.holders()).extracting(LockView.Holder::units).containsExactly(READ_UNITS);
     assertThat(view.queue())
         .extracting(LockView.Waiter::requestId)
         .containsExactly(writer.id().value(), reader.id().value());
     assertThat(view.queue())
         .extracting(LockView.Waiter::units)
-        .containsExactly(LockView.ALL_UNITS, READ);
+        .containsExactly(LockView.ALL_UNITS, READ_UNITS);
   }
 }

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 /** Requesting several locks in one call, with {@code requestTogether}. */
 @ExtendWith(ContractExtension.class)
 @Needs(Capability.TOGETHER)
-final class TogetherContract {
+final class BatchRequestContract {
 
   private static final boolean ALL_OR_NONE = true;
   private static final boolean ALLOW_PARTIAL = false;
@@ -33,7 +33,7 @@ final class TogetherContract {
   private final TestSession session;
   private final TestSession other;
 
-  TogetherContract(ContractFixture fixture) {
+  BatchRequestContract(ContractFixture fixture) {
     this.fixture = fixture;
     this.session = fixture.session();
     this.other = fixture.session();
@@ -176,7 +176,7 @@ final class TogetherContract {
 
   @Test
   @Needs(Capability.END_SESSION)
-  void endedSession_isGone() {
+  void endedSession_returnsGone() {
     fixture.store().endSession(session.storeSession().id());
     assertThat(requestBatch(session, requests(session), ALL_OR_NONE))
         .first()

@@ -12,12 +12,12 @@ import java.util.concurrent.TimeUnit;
  * Forwards the native session's events on the dispatcher. Grants and reconnects are adapted,
  * because the native session is unaware of the hashes.
  */
-final class NativeEvents extends ForwardingSessionListener {
+final class NativeSessionListener extends ForwardingSessionListener {
 
   private final RedissonSessionState state;
   private final long beforeOpeningNanos;
 
-  NativeEvents(RedissonSessionState state) {
+  NativeSessionListener(RedissonSessionState state) {
     super(state.events);
     this.state = state;
     this.beforeOpeningNanos = state.context.time().nanos() - TimeUnit.DAYS.toNanos(1);
@@ -38,9 +38,9 @@ final class NativeEvents extends ForwardingSessionListener {
   @Override
   public void onDetached() {
     state.events.forward(
-        engine -> {
-          state.disconnects++;
-          engine.onDetached();
+        listener -> {
+          state.disconnectCount++;
+          listener.onDetached();
         });
   }
 
@@ -48,8 +48,8 @@ final class NativeEvents extends ForwardingSessionListener {
   @Override
   public void onAttached(long sentNanos, boolean processChanged, Set<RequestId> missing) {
     state.events.forward(
-        engine -> {
-          engine.onAttached(beforeOpeningNanos, processChanged, missing);
+        listener -> {
+          listener.onAttached(beforeOpeningNanos, processChanged, missing);
           // The engine forgets these without releasing them.
           missing.stream()
               .map(state.requests::remove)

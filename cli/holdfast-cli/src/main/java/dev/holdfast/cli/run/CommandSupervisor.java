@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
  * handles the event, because the lease may have expired during a pause (SIGSTOP or a system
  * suspend).
  */
-final class Guarding {
+final class CommandSupervisor {
 
   /** Java, like a shell, reports death by signal N as this exit code plus N. */
   private static final int SIGNAL_BASE = 128;
@@ -43,9 +43,9 @@ final class Guarding {
   /** A TERM to our process group can end the command before our own handler has run. */
   private static final Duration SIGNAL_DELAY = Duration.ofMillis(200);
 
-  private static final Duration SURVIVOR_WARNING = Duration.ofSeconds(5);
-  private static final Duration SLOW_SCAN = Duration.ofSeconds(1);
-  private static final Duration FAST_SCAN = Duration.ofMillis(20);
+  private static final Duration SURVIVOR_WARNING_DELAY = Duration.ofSeconds(5);
+  private static final Duration SLOW_SCAN_INTERVAL = Duration.ofSeconds(1);
+  private static final Duration FAST_SCAN_INTERVAL = Duration.ofMillis(20);
 
   private final Lease lease;
   private final ChildCommand command;
@@ -63,7 +63,7 @@ final class Guarding {
   private RunEvent.@Nullable CommandEnded ended;
   private long endedNanos;
 
-  Guarding(
+  CommandSupervisor(
       Lease lease,
       ChildCommand command,
       LeaseMonitor monitor,
@@ -99,7 +99,7 @@ final class Guarding {
 
   private int supervise() throws InterruptedException {
     while (true) {
-      RunEvent event = next();
+      RunEvent event = nextEvent();
       enforceLease();
       if (event instanceof RunEvent.CommandEnded end) {
         ended = end;
@@ -108,17 +108,19 @@ final class Guarding {
         relay.add(s.signal(), System.nanoTime());
       }
       relay.deliver(System.nanoTime(), this::handleSignal);
-      if (ended != null && endedBySignal(ended.exitCode()) && hasPassed(SIGNAL_DELAY, endedNanos)) {
+      if (ended != null
+          && endedBySignal(ended.exitCode())
+          && hasElapsed(SIGNAL_DELAY, endedNanos)) {
         terminate(relay.scopeOf(Signal.TERM, endedNanos));
       }
       if (killed
           || (stopping
               && ended != null
-              && hasPassed(killAfter, endedNanos)
-              && hasPassed(killAfter, stoppingNanos))) {
+              && hasElapsed(killAfter, endedNanos)
+              && hasElapsed(killAfter, stoppingNanos))) {
         kill();
       }
-      command.track();
+      command.scanDescendants();
       if (ended != null && mayRelease(ended.exitCode())) {
         return ended.exitCode();
       }
@@ -140,7 +142,7 @@ final class Guarding {
     if (stopping || endedBySignal(exitCode) || relay.isPending(Signal.TERM)) {
       return command.treeHasEnded();
     }
-    return command.pids().isEmpty() || (hasPassed(SIGNAL_DELAY, endedNanos) && events.isEmpty());
+    return command.pids().isEmpty() || (hasElapsed(SIGNAL_DELAY, endedNanos) && events.isEmpty());
   }
 
   /** The loss callback. It blocks because a revoked lease is released as soon as it returns. */
@@ -153,9 +155,10 @@ final class Guarding {
     }
   }
 
-  private @Nullable RunEvent next() throws InterruptedException {
+  private @Nullable RunEvent nextEvent() throws InterruptedException {
     long nanos =
-        ((ended != null || killed) && !survivorsReported ? FAST_SCAN : SLOW_SCAN).toNanos();
+        ((ended != null || killed) && !survivorsReported ? FAST_SCAN_INTERVAL : SLOW_SCAN_INTERVAL)
+            .toNanos();
     nanos = Math.min(nanos, relay.nanosUntilNext(System.nanoTime()));
     if (!killed) {
       nanos = Math.min(nanos, monitor.nanosUntilNextCheck(System.nanoTime()));
@@ -181,7 +184,7 @@ final class Guarding {
 
   private void handleSignal(Signal signal, SignalScope scope) {
     if (signal == Signal.TERM) {
-      if (termForwarded || monitor.isLosing()) {
+      if (termForwarded || monitor.isTerminating()) {
         kill();
       } else {
         termForwarded = true;
@@ -205,7 +208,7 @@ final class Guarding {
     if (!killed) {
       killed = true;
       killedNanos = System.nanoTime();
-    } else if (!survivorsReported && hasPassed(SURVIVOR_WARNING, killedNanos)) {
+    } else if (!survivorsReported && hasElapsed(SURVIVOR_WARNING_DELAY, killedNanos)) {
       survivorsReported = true;
       notices.log(
           System.Logger.Level.WARNING,
@@ -213,12 +216,12 @@ final class Guarding {
     }
   }
 
-  private static boolean hasPassed(Duration time, long sinceNanos) {
+  private static boolean hasElapsed(Duration time, long sinceNanos) {
     return System.nanoTime() - sinceNanos >= time.toNanos();
   }
 
   private int release(int commandCode) {
-    boolean lost = monitor.isLosing();
+    boolean lost = monitor.isTerminating();
     try {
       lease.close();
       notices.released(lease.name());

@@ -3,48 +3,48 @@ package dev.holdfast.zookeeper.queue;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import dev.holdfast.spi.ResourceId;
-import dev.holdfast.store.ordered.QueueFront;
-import dev.holdfast.zookeeper.client.Calls;
+import dev.holdfast.store.ordered.QueuePrefix;
+import dev.holdfast.zookeeper.client.SessionCalls;
 import dev.holdfast.zookeeper.layout.EntryName;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /** Lists a queue and loads only its oldest nodes. The result must not decide a grant. */
-public final class FrontReader {
+public final class QueueHeadReader {
   private static final int ATTEMPTS = 5;
 
   private final QueueReader reader;
 
   /** Prepares one read. */
-  public FrontReader(Calls calls, ResourceId resource, long deadlineNanos) {
+  public QueueHeadReader(SessionCalls calls, ResourceId resource, long deadlineNanos) {
     this.reader = new QueueReader(calls, resource, deadlineNanos);
   }
 
   /** Loads the holders and the first waiters, up to a number of nodes. */
-  public CompletableFuture<QueueFront> read(int nodesMax) {
+  public CompletableFuture<QueuePrefix> read(int nodesMax) {
     return read(nodesMax, ATTEMPTS);
   }
 
-  private CompletableFuture<QueueFront> read(int nodesMax, int attempts) {
+  private CompletableFuture<QueuePrefix> read(int nodesMax, int attempts) {
     return reader
         .list()
         .thenCompose(
             listing ->
-                QueueFront.read(nodes -> load(listing, nodes), nodesMax)
+                QueuePrefix.read(nodes -> load(listing, nodes), nodesMax)
                     .thenCompose(
-                        front -> {
+                        head -> {
                           // A busy lock is not free just because the listed nodes are gone.
                           boolean outdated =
-                              front.queue().holders().isEmpty()
-                                  && front.queue().waiters().isEmpty()
+                              head.queue().holders().isEmpty()
+                                  && head.queue().waiters().isEmpty()
                                   && !listing.names().isEmpty();
                           return outdated && attempts > 1
                               ? read(nodesMax, attempts - 1)
-                              : completedFuture(front);
+                              : completedFuture(head);
                         }));
   }
 
-  private CompletableFuture<QueueFront> load(QueueListing listing, int nodes) {
+  private CompletableFuture<QueuePrefix> load(QueueListing listing, int nodes) {
     List<EntryName> names = listing.names();
     // After an overflow, the names do not give the order.
     int end = listing.overflowed() ? names.size() : Math.min(nodes, names.size());
@@ -60,6 +60,6 @@ public final class FrontReader {
             names.subList(0, end),
             listing.permits(),
             listing.markers());
-    return reader.loadAll(oldest).thenApply(queue -> new QueueFront(queue, unread));
+    return reader.loadAll(oldest).thenApply(queue -> new QueuePrefix(queue, unread));
   }
 }

@@ -14,7 +14,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** The command receives its arguments, streams and environment unchanged. */
 @Tag("slow")
-class CommandFidelityTest {
+class CommandPassThroughTest {
 
   @TempDir Path folder;
 
@@ -58,9 +58,9 @@ class CommandFidelityTest {
 
   @Test
   void standardOutputAndError_staySeparate() throws IOException {
-    CliProcess.Result ended = run("sh", "-c", "echo out; echo err >&2").run().expect(0);
-    assertThat(ended.out()).isEqualTo("out\n");
-    assertThat(ended.err()).isEqualTo("err\n");
+    CliProcess.Result result = run("sh", "-c", "echo out; echo err >&2").run().expect(0);
+    assertThat(result.out()).isEqualTo("out\n");
+    assertThat(result.err()).isEqualTo("err\n");
   }
 
   @Test
@@ -83,7 +83,7 @@ class CommandFidelityTest {
   @Test
   void nested_innermostLockWins() throws IOException {
     String java = ProcessHandle.current().info().command().orElseThrow();
-    CliProcess.Result ended =
+    CliProcess.Result result =
         CliProcess.command(
                 folder,
                 "run",
@@ -105,7 +105,7 @@ class CommandFidelityTest {
                 "echo $HOLDFAST_LOCK; echo $HOLDFAST_LOCKS; echo $HOLDFAST_TOKEN")
             .run()
             .expect(0);
-    List<String> lines = ended.out().lines().toList();
+    List<String> lines = result.out().lines().toList();
     assertThat(lines.get(0)).isEqualTo("inner");
     assertThat(lines.get(1)).matches("outer=[0-9]+ inner=" + lines.get(2));
   }
@@ -134,12 +134,12 @@ class CommandFidelityTest {
   void undecodableArgument_isRejected() throws IOException {
     // Without UTF-8, Java decodes all non-ASCII letters to U+FFFD, so different names would
     // collide.
-    CliProcess.Result ended =
+    CliProcess.Result result =
         CliProcess.command(folder, "run", "größe", "--url", "memory:", "--", "true")
             .environment("LC_ALL", "C")
             .run()
             .expect(64);
-    assertThat(ended.err()).contains("cannot be passed on unchanged");
+    assertThat(result.err()).contains("cannot be passed on unchanged");
   }
 
   @Test

@@ -12,16 +12,16 @@ import java.util.Set;
 /**
  * A live process in {@code /proc}.
  *
- * @param started clock ticks since boot; distinguishes processes that reuse a pid
+ * @param startTime clock ticks since boot; distinguishes processes that reuse a pid
  */
-record Proc(long pid, long started, long parent, long group) {
+record ProcessInfo(long pid, long startTime, long parent, long group) {
 
   // Fields of /proc/PID/stat, counted from the one after the program name.
   private static final int STATE = 0;
   private static final int PARENT = 1;
   private static final int GROUP = 2;
   private static final int THREADS = 17;
-  private static final int STARTED = 19;
+  private static final int START_TIME = 19;
 
   /** False without {@code /proc}, or if it shows another pid namespace than the one we signal. */
   private static final boolean AVAILABLE =
@@ -42,7 +42,7 @@ record Proc(long pid, long started, long parent, long group) {
   }
 
   /** Empty for a zombie too: in a container without an init process, orphans are never reaped. */
-  static Optional<Proc> of(long pid) {
+  static Optional<ProcessInfo> of(long pid) {
     String stat = AVAILABLE ? readFile("/proc/" + pid + "/stat") : "";
     if (stat.isEmpty()) {
       return Optional.empty();
@@ -53,16 +53,16 @@ record Proc(long pid, long started, long parent, long group) {
       return Optional.empty();
     }
     return Optional.of(
-        new Proc(
+        new ProcessInfo(
             pid,
-            Long.parseLong(fields[STARTED]),
+            Long.parseLong(fields[START_TIME]),
             Long.parseLong(fields[PARENT]),
             Long.parseLong(fields[GROUP])));
   }
 
   boolean isAlive() {
-    Optional<Proc> now = of(pid);
-    return now.isPresent() && now.get().started == started;
+    Optional<ProcessInfo> current = of(pid);
+    return current.isPresent() && current.get().startTime == startTime;
   }
 
   /** A handle for signals; empty if the process has ended, even if its pid is in use again. */
@@ -70,7 +70,7 @@ record Proc(long pid, long started, long parent, long group) {
     return ProcessHandle.of(pid).filter(handle -> isAlive());
   }
 
-  boolean has(String file) {
+  boolean hasFile(String file) {
     return new File("/proc/" + pid, file).exists();
   }
 

@@ -11,8 +11,8 @@ import dev.holdfast.store.ordered.EntryStore.Position;
 import dev.holdfast.store.ordered.QueueEntry;
 import dev.holdfast.store.ordered.QueueSnapshot;
 import dev.holdfast.zookeeper.client.CallException;
-import dev.holdfast.zookeeper.client.Calls;
 import dev.holdfast.zookeeper.client.Node;
+import dev.holdfast.zookeeper.client.SessionCalls;
 import dev.holdfast.zookeeper.client.WriteResult;
 import dev.holdfast.zookeeper.layout.EntryName;
 import dev.holdfast.zookeeper.layout.NodePaths;
@@ -32,13 +32,13 @@ import org.jspecify.annotations.Nullable;
  * Creates a request's node and finds its position. Behind another waiter of the session in a long
  * queue, that is left to the queue's watch. The steps run one after the other.
  */
-final class Enqueue {
+final class EnqueueOperation {
   // Twice a typical name, so that a full queue can still be listed.
   private static final int BYTES_PER_ENTRY = 128;
   // The permits and the marker.
   private static final int OTHER_SEMAPHORE_NODES = 2;
 
-  private final Calls calls;
+  private final SessionCalls calls;
   private final NodeBudget budget;
   private final QueueHistory history;
   private final ResourceId resource;
@@ -50,8 +50,8 @@ final class Enqueue {
   private final boolean needsListing;
   private final long deadlineNanos;
 
-  Enqueue(
-      Calls calls,
+  EnqueueOperation(
+      SessionCalls calls,
       NodeBudget budget,
       QueueHistory history,
       ResourceId resource,
@@ -76,7 +76,7 @@ final class Enqueue {
   /** Creates the node. If others are expected in the queue, the listing is pipelined behind it. */
   CompletableFuture<Position> create() {
     if (!budget.reserve(id, prefix)) {
-      return CompletableFuture.failedFuture(budget.exhausted());
+      return CompletableFuture.failedFuture(budget.exhaustedFailure());
     }
     if (resource.kind() == ResourceKind.SEMAPHORE) {
       return createPermit();
@@ -88,7 +88,7 @@ final class Enqueue {
     if (calls.paths().curator() || history.wasContended(resource)) {
       return createAndList();
     }
-    OnlyChild last = history.takeDeleted(resource);
+    OnlyChild last = history.removeIfDeleted(resource);
     return last != null && last.repeated() ? createAfter(last) : createAndCount(last);
   }
 
@@ -99,22 +99,24 @@ final class Enqueue {
         .thenCompose(node -> node.isPresent() ? locate(node.get()) : create());
   }
 
-  private CompletableFuture<Position> locate(Node own) {
+  private CompletableFuture<Position> locate(Node ownNode) {
     return needsListing
-        ? locate(own, reader().list())
+        ? locate(ownNode, reader().list())
         : calls
             .countChildren(parent, deadlineNanos)
-            .thenCombine(reader().capacity(), (children, queue) -> unlisted(own, children, queue));
+            .thenCombine(
+                reader().capacity(),
+                (children, queue) -> positionWithoutListing(ownNode, children, queue));
   }
 
-  private Position unlisted(Node own, int children, QueueSnapshot unread) {
+  private Position positionWithoutListing(Node ownNode, int children, QueueSnapshot unread) {
     boolean semaphore = resource.kind() == ResourceKind.SEMAPHORE;
-    checkLimits(own, semaphore ? children - OTHER_SEMAPHORE_NODES : children);
-    return new Position(Optional.of(entry(own)), unread);
+    checkLimits(ownNode, semaphore ? children - OTHER_SEMAPHORE_NODES : children);
+    return new Position(Optional.of(entry(ownNode)), unread);
   }
 
-  private QueueEntry entry(Node own) {
-    return new QueueEntry(id, own.path(), calls.session(), own.stat().getCzxid(), 0, text);
+  private QueueEntry entry(Node ownNode) {
+    return new QueueEntry(id, ownNode.path(), calls.session(), ownNode.stat().getCzxid(), 0, text);
   }
 
   /**
@@ -122,18 +124,20 @@ final class Enqueue {
    */
   private CompletableFuture<Position> createAndCount(@Nullable OnlyChild last) {
     return calls
-        .multiWithParents(List.of(creation(), Calls.touch(parent)), deadlineNanos)
+        .multiWithParents(List.of(createOp(), SessionCalls.touch(parent)), deadlineNanos)
         .thenCompose(
             result -> {
-              Node node = created(result);
+              Node node = createdNode(result);
               int children = result.lastStat().getNumChildren();
               checkLimits(node, children);
               if (children == 1) {
-                return onlyChild(node, last != null && last.isFollowedBy(node));
+                return grantAsOnlyChild(node, last != null && last.isFollowedBy(node));
               }
               return needsListing
                   ? locate(node)
-                  : reader().capacity().thenApply(queue -> unlisted(node, children, queue));
+                  : reader()
+                      .capacity()
+                      .thenApply(queue -> positionWithoutListing(node, children, queue));
             });
   }
 
@@ -148,15 +152,16 @@ final class Enqueue {
               }
               Node node = created.get();
               checkLimits(node, 1);
-              return last.isFollowedBy(node) ? onlyChild(node, true) : locate(node);
+              return last.isFollowedBy(node) ? grantAsOnlyChild(node, true) : locate(node);
             });
   }
 
-  private CompletableFuture<Position> onlyChild(Node node, boolean repeated) {
-    QueueEntry own = entry(node);
-    history.created(resource, new OnlyChild(node.path(), own.sequence(), repeated));
+  private CompletableFuture<Position> grantAsOnlyChild(Node node, boolean repeated) {
+    QueueEntry ownNode = entry(node);
+    history.recordCreated(resource, new OnlyChild(node.path(), ownNode.sequence(), repeated));
     return completedFuture(
-        new Position(Optional.of(own), QueueSnapshot.of(resource, Optional.empty(), List.of(own))));
+        new Position(
+            Optional.of(ownNode), QueueSnapshot.of(resource, Optional.empty(), List.of(ownNode))));
   }
 
   private CompletableFuture<Position> createAndList() {
@@ -167,25 +172,27 @@ final class Enqueue {
             node.isPresent()
                 ? locate(node.get(), listing)
                 : calls
-                    .multiWithParents(List.of(creation()), deadlineNanos)
+                    .multiWithParents(List.of(createOp()), deadlineNanos)
                     .thenCompose(result -> adopt(createdPath(result))));
   }
 
   /** The parent's version lets a concurrent change of permits detect this arrival. */
   private CompletableFuture<Position> createPermit() {
-    Op isSet = Op.check(calls.paths().permits(resource), Calls.ANY_VERSION);
+    Op isSet = Op.check(calls.paths().permits(resource), SessionCalls.ANY_VERSION);
     CompletableFuture<WriteResult> written =
-        calls.multi(List.of(creation(), isSet, Calls.touch(parent)), deadlineNanos);
+        calls.multi(List.of(createOp(), isSet, SessionCalls.touch(parent)), deadlineNanos);
     Function<WriteResult, CompletableFuture<Position>> position;
     if (needsListing) {
       CompletableFuture<QueueListing> listing = reader().list();
-      position = result -> locate(created(result), listing);
+      position = result -> locate(createdNode(result), listing);
     } else {
       CompletableFuture<QueueSnapshot> capacity = reader().capacity();
       position =
           result ->
               capacity.thenApply(
-                  queue -> unlisted(created(result), result.lastStat().getNumChildren(), queue));
+                  queue ->
+                      positionWithoutListing(
+                          createdNode(result), result.lastStat().getNumChildren(), queue));
     }
     return written.thenCompose(
         result ->
@@ -196,24 +203,24 @@ final class Enqueue {
                         Optional.empty(), QueueSnapshot.unread(resource, Optional.empty()))));
   }
 
-  private CompletableFuture<Position> locate(Node own, CompletableFuture<QueueListing> listed) {
+  private CompletableFuture<Position> locate(Node ownNode, CompletableFuture<QueueListing> listed) {
     return listed
         .thenCompose(
             listing -> {
-              checkLimits(own, listing.names().size());
+              checkLimits(ownNode, listing.names().size());
               if (calls.paths().curator() && listing.overflowed()) {
                 throw CallException.refused(
                     "the sequence counter of "
                         + parent
                         + " has overflowed, so Curator cannot order its children; delete that node while the lock is free");
               }
-              return reader().resolve(listing, Map.of(own.path(), own), id);
+              return reader().resolve(listing, Map.of(ownNode.path(), ownNode), id);
             })
         .thenApply(queue -> new Position(queue.find(id), queue));
   }
 
-  private void checkLimits(Node own, int children) {
-    long zxid = own.stat().getCzxid();
+  private void checkLimits(Node ownNode, int children) {
+    long zxid = ownNode.stat().getCzxid();
     if (zxid < 1 || zxid > Token.SEQUENCE_MAX) {
       throw CallException.refused(
           "its leader epoch %s does not fit into a fencing token (at most %s); use another ensemble"
@@ -231,7 +238,7 @@ final class Enqueue {
     return new QueueReader(calls, resource, deadlineNanos);
   }
 
-  private Op creation() {
+  private Op createOp() {
     return calls.create(prefix, data, CreateMode.EPHEMERAL_SEQUENTIAL);
   }
 
@@ -242,7 +249,7 @@ final class Enqueue {
         + NodePaths.name(((OpResult.CreateResult) result.results().get(0)).getPath());
   }
 
-  private Node created(WriteResult result) {
+  private Node createdNode(WriteResult result) {
     Stat stat = new Stat();
     stat.setCzxid(result.lastStat().getMzxid());
     stat.setEphemeralOwner(calls.session());

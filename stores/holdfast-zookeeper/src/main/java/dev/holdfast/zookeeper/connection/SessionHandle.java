@@ -22,9 +22,9 @@ import org.apache.zookeeper.data.ACL;
 import org.jspecify.annotations.Nullable;
 
 /** One ZooKeeper session and the Apache client that owns it. Thread-safe; no method blocks. */
-public final class Handle {
+public final class SessionHandle {
 
-  private static final System.Logger LOG = System.getLogger(Handle.class.getName());
+  private static final System.Logger LOG = System.getLogger(SessionHandle.class.getName());
 
   private static final class Client extends ZooKeeper {
     Client(String address, Duration ttl, Watcher watcher, HostProvider servers, ClientConfig config)
@@ -53,12 +53,12 @@ public final class Handle {
   private final CompletableFuture<Void> stopped = new CompletableFuture<>();
   private final AtomicBoolean stopping = new AtomicBoolean();
   private volatile @Nullable Watcher watcher;
-  private volatile Scheduler.@Nullable Timer refresh;
+  private volatile Scheduler.@Nullable Timer refreshTimer;
   private volatile Duration sessionTimeout = Duration.ZERO;
   private volatile boolean refreshRefused;
   private volatile boolean abandoned;
 
-  Handle(
+  SessionHandle(
       ZooKeeperOptions options,
       StoreContext context,
       ZooKeeperErrors errors,
@@ -99,7 +99,7 @@ public final class Handle {
   }
 
   /** Completes when the session is usable; {@code stateWatcher} receives the events after that. */
-  CompletableFuture<Handle> establish(Watcher stateWatcher) {
+  CompletableFuture<SessionHandle> establish(Watcher stateWatcher) {
     return connected
         .thenCompose(done -> checkAccess())
         .thenApply(
@@ -138,7 +138,7 @@ public final class Handle {
 
   private void scheduleRefresh() {
     if (access.canChange() && !stopping.get()) {
-      refresh = scheduler.schedule(this::refreshAccess, sessionTimeout.toNanos());
+      refreshTimer = scheduler.schedule(this::refreshAccess, sessionTimeout.toNanos());
     }
   }
 
@@ -222,7 +222,7 @@ public final class Handle {
   private CompletableFuture<Void> stop(boolean abandon) {
     if (stopping.compareAndSet(false, true)) {
       abandoned = abandon;
-      Scheduler.Timer timer = refresh;
+      Scheduler.Timer timer = refreshTimer;
       if (timer != null) {
         timer.cancel();
       }

@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
  * <p>The main thread executes the commands. Callback and worker threads access only {@code
  * counters} and {@code held}.
  */
-final class Application {
+final class OverloadedApplication {
 
   static final String BYSTANDER = "bystander";
 
@@ -90,7 +90,7 @@ final class Application {
       new ThreadPoolExecutor(WORKERS, WORKERS, 0, TimeUnit.SECONDS, new LinkedBlockingQueue<>());
   private long names;
 
-  private Application(LockClient client) throws InterruptedException {
+  private OverloadedApplication(LockClient client) throws InterruptedException {
     this.client = client;
     bystander = client.lock(BYSTANDER).acquire();
     bystander.onLost(() -> counters.add(LOST));
@@ -98,9 +98,9 @@ final class Application {
   }
 
   public static void main(String[] arguments) throws Exception {
-    Thread.currentThread().setUncaughtExceptionHandler(Application::crash);
+    Thread.currentThread().setUncaughtExceptionHandler(OverloadedApplication::crash);
     LockClient client = RetryingConnector.connect(arguments[0]);
-    MeasuredJvm.serve(new Application(client)::execute);
+    MeasuredJvm.serve(new OverloadedApplication(client)::execute);
     Runtime.getRuntime().halt(0);
   }
 
@@ -109,9 +109,9 @@ final class Application {
     Runtime.getRuntime().halt(1);
   }
 
-  private Counts execute(List<String> words) {
-    int count = words.size() > 1 ? Integer.parseInt(words.get(1)) : 0;
-    switch (Command.valueOf(words.get(0))) {
+  private Counts execute(List<String> args) {
+    int count = args.size() > 1 ? Integer.parseInt(args.get(1)) : 0;
+    switch (Command.valueOf(args.get(0))) {
       case STATUS -> waiters.removeIf(CompletableFuture::isDone);
       case BURST ->
           repeat(
@@ -121,9 +121,9 @@ final class Application {
       case HOLD -> hold(count);
       case RELEASE -> release();
       case TRY -> tryLocks(count);
-      case WAIT -> repeat(count, () -> waiters.push(await(words.get(2), LONG)));
+      case WAIT -> repeat(count, () -> waiters.push(await(args.get(2), LONG)));
       case WAIT_BRIEFLY ->
-          repeat(count, () -> waiters.push(await(words.get(2), Duration.ofSeconds(2))));
+          repeat(count, () -> waiters.push(await(args.get(2), Duration.ofSeconds(2))));
       case CANCEL -> waiters.forEach(waiter -> waiter.cancel(false));
       case PROBE -> probe();
     }
@@ -271,7 +271,7 @@ final class Application {
   }
 
   private static void log(Throwable failure) {
-    System.getLogger(Application.class.getName())
+    System.getLogger(OverloadedApplication.class.getName())
         .log(System.Logger.Level.ERROR, "Unexpected failure", failure);
   }
 }

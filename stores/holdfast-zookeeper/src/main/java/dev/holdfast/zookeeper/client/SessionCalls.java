@@ -9,7 +9,7 @@ import dev.holdfast.spi.StoreContext;
 import dev.holdfast.store.ordered.SharedReads;
 import dev.holdfast.store.support.CallLimiter;
 import dev.holdfast.store.support.Futures;
-import dev.holdfast.zookeeper.connection.Handle;
+import dev.holdfast.zookeeper.connection.SessionHandle;
 import dev.holdfast.zookeeper.connection.ZooKeeperErrors;
 import dev.holdfast.zookeeper.connection.ZooKeeperOptions;
 import dev.holdfast.zookeeper.layout.NodePaths;
@@ -42,12 +42,12 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Thread-safe. Futures complete on the client's event thread, or on the timer.
  */
-public final class Calls {
+public final class SessionCalls {
   /** Matches any version of a node. */
   public static final int ANY_VERSION = -1;
 
   private static final int PIPELINE_MAX = 128;
-  private static final Set<Code> RESULTS =
+  private static final Set<Code> NON_ERROR_CODES =
       EnumSet.of(Code.OK, Code.NONODE, Code.NODEEXISTS, Code.BADVERSION);
 
   /**
@@ -58,7 +58,7 @@ public final class Calls {
    */
   public record Children(List<String> names, Optional<Node> node) {}
 
-  private final Handle handle;
+  private final SessionHandle handle;
   private final ZooKeeper zk;
   private final ZooKeeperOptions options;
   private final NodePaths paths;
@@ -71,7 +71,8 @@ public final class Calls {
   private final CallLimiter background = new CallLimiter();
 
   /** Wraps a connected session. */
-  public Calls(Handle handle, ZooKeeperOptions options, NodePaths paths, StoreContext context) {
+  public SessionCalls(
+      SessionHandle handle, ZooKeeperOptions options, NodePaths paths, StoreContext context) {
     this.handle = handle;
     this.zk = handle.zk();
     this.options = options;
@@ -85,7 +86,7 @@ public final class Calls {
   }
 
   /** The connection. */
-  public Handle handle() {
+  public SessionHandle handle() {
     return handle;
   }
 
@@ -125,12 +126,13 @@ public final class Calls {
   }
 
   /** Records a watch event. Replies share its connection, and may be queued behind more of them. */
-  public void eventArrived() {
-    deadlines.received();
+  public void recordWatchEvent() {
+    deadlines.recordActivity();
   }
 
   /** Lets the connected server catch up with the leader, then reads. */
-  public <T> CompletableFuture<T> synced(long deadlineNanos, Supplier<CompletableFuture<T>> read) {
+  public <T> CompletableFuture<T> syncThenRead(
+      long deadlineNanos, Supplier<CompletableFuture<T>> read) {
     return this.<Boolean>send(
             "/",
             deadlineNanos,
@@ -174,8 +176,9 @@ public final class Calls {
    * Reads nodes in a pipeline of bounded length; returns those that exist, by path. Each refill has
    * a deadline of its own.
    */
-  public CompletableFuture<Map<String, Node>> getAll(Collection<String> all, long deadlineNanos) {
-    return getAll(List.copyOf(all), new ConcurrentHashMap<>(), deadlineNanos);
+  public CompletableFuture<Map<String, Node>> getAll(
+      Collection<String> nodePaths, long deadlineNanos) {
+    return getAll(List.copyOf(nodePaths), new ConcurrentHashMap<>(), deadlineNanos);
   }
 
   private CompletableFuture<Map<String, Node>> getAll(
@@ -194,11 +197,11 @@ public final class Calls {
   }
 
   /** Finds out atomically which of some childless nodes exist, and reads another node. */
-  public CompletableFuture<Children> existing(
-      List<String> leaves, Optional<String> other, long deadlineNanos) {
+  public CompletableFuture<Children> findExisting(
+      List<String> leaves, Optional<String> dataPath, long deadlineNanos) {
     // A transaction cannot contain exists(). An empty list of children is as small.
     List<Op> ops = new ArrayList<>(leaves.stream().map(Op::getChildren).toList());
-    other.ifPresent(path -> ops.add(Op.getData(path)));
+    dataPath.ifPresent(path -> ops.add(Op.getData(path)));
     return multi(ops, deadlineNanos)
         .thenApply(
             read -> {
@@ -210,7 +213,7 @@ public final class Calls {
                 }
               }
               return new Children(
-                  found, other.flatMap(path -> nodeOf(path, read.results().get(leaves.size()))));
+                  found, dataPath.flatMap(path -> nodeOf(path, read.results().get(leaves.size()))));
             });
   }
 
@@ -277,7 +280,7 @@ public final class Calls {
    */
   private <T> CompletableFuture<T> list(
       SharedReads<String, T> shared, String path, long deadlineNanos, Consumer<Reply<T>> request) {
-    Supplier<CompletableFuture<T>> unlimited =
+    Supplier<CompletableFuture<T>> withoutDeadline =
         () -> {
           Reply<T> reply = new Reply<>(path);
           request.accept(reply);
@@ -286,21 +289,23 @@ public final class Calls {
     return send(
         path,
         deadlineNanos,
-        reply -> reply.follow(shared.read(path, () -> listings.list(path, deadline(), unlimited))));
+        reply ->
+            reply.completeFrom(
+                shared.read(path, () -> listings.list(path, deadline(), withoutDeadline))));
   }
 
   /** The name of an ephemeral node of this session whose path starts with a prefix. */
   public CompletableFuture<Optional<String>> findEphemeral(String prefix, long deadlineNanos) {
     CompletableFuture<Optional<String>> absolute =
-        ephemeral(options.chroot() + prefix, deadlineNanos);
+        queryEphemeral(options.chroot() + prefix, deadlineNanos);
     // Unlike its other methods, the client's search does not add the chroot. That may change.
     return options.chroot().isEmpty()
         ? absolute
         : absolute.thenCombine(
-            ephemeral(prefix, deadlineNanos), (first, second) -> first.or(() -> second));
+            queryEphemeral(prefix, deadlineNanos), (first, second) -> first.or(() -> second));
   }
 
-  private CompletableFuture<Optional<String>> ephemeral(String prefix, long deadlineNanos) {
+  private CompletableFuture<Optional<String>> queryEphemeral(String prefix, long deadlineNanos) {
     return send(
         prefix,
         deadlineNanos,
@@ -453,14 +458,15 @@ public final class Calls {
       this.path = path;
     }
 
-    void follow(CompletableFuture<T> source) {
-      Futures.pass(() -> source.whenComplete((value, failure) -> deadlines.remove(future)), future);
+    void completeFrom(CompletableFuture<T> source) {
+      Futures.forward(
+          () -> source.whenComplete((value, failure) -> deadlines.remove(future)), future);
     }
 
     void accept(int rc, Supplier<T> value) {
       Code code = Code.get(rc);
-      if (RESULTS.contains(code)) {
-        deadlines.received();
+      if (NON_ERROR_CODES.contains(code)) {
+        deadlines.recordActivity();
         T result = value.get();
         // Before completing, since the caller may send its next request at once.
         deadlines.remove(future);

@@ -13,7 +13,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Each failure demo loses updates with the naive lock but not with Holdfast, and writes a picture.
  */
 @Tag("slow")
-class FailuresTest {
+class FailureDemosTest {
 
   @TempDir Path folder;
 
@@ -36,7 +36,7 @@ class FailuresTest {
         .contains(
             "LOST", "none lost", "OVER A", "passed with Holdfast", "pictures/" + name + ".svg");
     assertThat(demo.errors()).isEmpty();
-    assertThat(demo.leftovers()).isEmpty();
-    Pictures.check(folder.resolve("pictures").resolve(name + ".svg"), name);
+    assertThat(demo.leftoverFiles()).isEmpty();
+    Pictures.assertValid(folder.resolve("pictures").resolve(name + ".svg"), name);
   }
 }

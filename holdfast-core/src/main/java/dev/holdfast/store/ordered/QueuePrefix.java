@@ -13,33 +13,33 @@ import java.util.function.IntFunction;
  * @param queue the entries that were read
  * @param unread how many entries follow them
  */
-public record QueueFront(QueueSnapshot queue, int unread) {
-  private static final int FIRST_READ = 2 * QueueHead.LISTED_MAX;
-  private static final int GROWTH = 8;
+public record QueuePrefix(QueueSnapshot queue, int unread) {
+  private static final int INITIAL_PREFIX_LENGTH = 2 * QueueHead.LISTED_MAX;
+  private static final int GROWTH_FACTOR = 8;
 
   /** The most entries that are read for a {@link QueueHead}. */
-  public static final int HEAD_ENTRIES_MAX = FIRST_READ * GROWTH;
+  public static final int HEAD_ENTRIES_MAX = INITIAL_PREFIX_LENGTH * GROWTH_FACTOR;
 
   /**
    * Reads ever longer fronts until one contains every holder.
    *
-   * @param oldest reads the given number of entries
+   * @param readOldest reads the given number of entries
    * @param entriesMax the length at which to give up
    */
-  public static CompletableFuture<QueueFront> read(
-      IntFunction<CompletableFuture<QueueFront>> oldest, int entriesMax) {
-    return read(oldest, FIRST_READ, entriesMax);
+  public static CompletableFuture<QueuePrefix> read(
+      IntFunction<CompletableFuture<QueuePrefix>> readOldest, int entriesMax) {
+    return read(readOldest, INITIAL_PREFIX_LENGTH, entriesMax);
   }
 
-  private static CompletableFuture<QueueFront> read(
-      IntFunction<CompletableFuture<QueueFront>> oldest, int entries, int entriesMax) {
-    return oldest
+  private static CompletableFuture<QueuePrefix> read(
+      IntFunction<CompletableFuture<QueuePrefix>> readOldest, int entries, int entriesMax) {
+    return readOldest
         .apply(entries)
         .thenCompose(
-            front ->
-                front.hasAllHolders() || entries > entriesMax / GROWTH
-                    ? CompletableFuture.completedFuture(front)
-                    : read(oldest, entries * GROWTH, entriesMax));
+            prefix ->
+                prefix.hasAllHolders() || entries > entriesMax / GROWTH_FACTOR
+                    ? CompletableFuture.completedFuture(prefix)
+                    : read(readOldest, entries * GROWTH_FACTOR, entriesMax));
   }
 
   private boolean hasAllHolders() {

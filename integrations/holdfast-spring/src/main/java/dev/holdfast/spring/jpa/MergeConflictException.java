@@ -1,7 +1,7 @@
 package dev.holdfast.spring.jpa;
 
 /** An entity cannot be brought up to date without losing a change. */
-final class Conflict extends Exception {
+final class MergeConflictException extends Exception {
 
   private static final long serialVersionUID = 1L;
 
@@ -9,7 +9,7 @@ final class Conflict extends Exception {
   private final transient Object id;
 
   /** {@code problem} continues a sentence whose subject is the entity. */
-  Conflict(String entityName, Object id, String problem) {
+  MergeConflictException(String entityName, Object id, String problem) {
     super(entityName + " with id " + id + " " + problem, null, false, false);
     this.entityName = entityName;
     this.id = id;

@@ -22,27 +22,28 @@ import java.util.concurrent.CompletableFuture;
  * Lists locks in the shared layout, where an entry is any key that ends with its own lease id. The
  * locks found are read again, because other locks' keys may lie between theirs.
  */
-public final class SharedLayoutLister {
+public final class ConcurrencyLayoutLister {
 
   /** An etcd transaction has at most 128 operations by default. */
   private static final int KEYS_PER_PAGE = 128;
 
   private final Cluster cluster;
   private final NamePattern pattern;
-  private final KeyRange all;
+  private final KeyRange prefixRange;
 
   /** Prepares one query. */
-  public SharedLayoutLister(Cluster cluster, NamePattern pattern, String prefix) {
+  public ConcurrencyLayoutLister(Cluster cluster, NamePattern pattern, String prefix) {
     this.cluster = cluster;
     this.pattern = pattern;
-    this.all = KeyRange.startingWith(prefix);
+    this.prefixRange = KeyRange.startingWith(prefix);
   }
 
   /** Reads the page that starts at a cursor. */
   public CompletableFuture<ListPage> page(String cursor) {
-    KeyRange rest = new KeyRange(cursor.isEmpty() ? all.first() : cursor, all.end());
+    KeyRange remainingRange =
+        new KeyRange(cursor.isEmpty() ? prefixRange.first() : cursor, prefixRange.end());
     return cluster
-        .call(Rpcs.read(Op.inOrder(rest, KEYS_PER_PAGE)))
+        .call(Rpcs.read(Op.getRange(remainingRange, KEYS_PER_PAGE)))
         .thenCompose(response -> page(response.results().get(0)));
   }
 
@@ -54,7 +55,7 @@ public final class SharedLayoutLister {
             : Optional.empty();
     List<QueueLayout> locks =
         keys.stream()
-            .filter(SharedLayoutLister::isRequest)
+            .filter(ConcurrencyLayoutLister::isRequest)
             .map(cluster.keys()::lockOf)
             .distinct()
             .filter(lock -> !lock.name().isEmpty() && pattern.matches(lock.name()))
@@ -66,11 +67,11 @@ public final class SharedLayoutLister {
   }
 
   private CompletableFuture<ListPage> summarize(List<QueueLayout> locks, Optional<String> next) {
-    QueueInspector views = new QueueInspector(cluster, cluster.rpcClient().deadline());
+    QueueInspector inspector = new QueueInspector(cluster, cluster.rpcClient().deadline());
     return cluster
         .rpcClient()
         .readEach(
-            locks.stream().map(lock -> Op.oldest(lock.range(), 0)).toList(),
+            locks.stream().map(lock -> Op.getOldest(lock.range(), 0)).toList(),
             cluster.rpcClient().deadline())
         .thenCompose(
             response -> {
@@ -78,7 +79,7 @@ public final class SharedLayoutLister {
               for (QueueLayout lock : locks) {
                 queues.put(lock.resource(), lock.snapshot(response, queues.size()));
               }
-              return views.page(queues, next);
+              return inspector.page(queues, next);
             });
   }
 
