@@ -2,11 +2,11 @@ package dev.holdfast;
 
 /** The outcome of an acquisition. */
 public enum AcquireOutcome {
-  /** The store granted it. */
+  /** The store granted the request. */
   STORE,
   /** Another thread of this JVM handed the lock off. */
   LOCAL,
-  /** It was not granted within the wait. */
+  /** The request was not granted within the wait time. */
   NOT_ACQUIRED,
   /** The waiting thread was interrupted, or the caller cancelled. */
   CANCELLED,

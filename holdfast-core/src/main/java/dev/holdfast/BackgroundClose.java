@@ -2,13 +2,15 @@ package dev.holdfast;
 
 import java.util.concurrent.CompletableFuture;
 
-/** The default of {@code closeAsync()}, for implementations that have only a blocking close. */
+/**
+ * The default implementation of {@code closeAsync()}, for classes that have only a blocking close.
+ */
 final class BackgroundClose {
 
   private BackgroundClose() {}
 
   static CompletableFuture<Void> start(Runnable close) {
-    // A copy, because cancelling the original would skip a task that has not started.
+    // Return a copy, because cancelling the original future would skip a task that has not started.
     return CompletableFuture.runAsync(close, BackgroundClose::runOnNewThread).copy();
   }
 

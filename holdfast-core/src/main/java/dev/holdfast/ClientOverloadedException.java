@@ -4,7 +4,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The client has more work than it can send to the store. Either its {@linkplain
- * LockClientBuilder#maxBacklog backlog} is full, or the wait ended before the call's turn came.
+ * LockClientBuilder#maxBacklog backlog} is full, or the wait time ran out while the call was queued
+ * behind earlier calls.
  *
  * <p>The call was not sent and has no effect. Held leases are not affected, and the client accepts
  * calls again as soon as the load falls.

@@ -60,7 +60,7 @@ public record ClientStatus(List<Held> held, List<Waiting> waiting, List<Session>
       String note) {
 
     /**
-     * Escapes the texts as a store shows them.
+     * Escapes the thread name and the note for display, in the same way as the stores do.
      *
      * @param kind what is held
      * @param name its name
@@ -90,9 +90,9 @@ public record ClientStatus(List<Held> held, List<Waiting> waiting, List<Session>
    * One session.
    *
    * @param id its ID in the store
-   * @param attached whether there is a connection as far as is known
-   * @param suspect whether no renewal was confirmed for too long, so that nothing new is granted
-   *     until one is
+   * @param attached whether the session is connected to the store, as far as the client knows
+   * @param suspect whether renewal is overdue; no new leases are issued until a renewal is
+   *     confirmed
    * @param ttl its TTL
    * @param remaining how long it is valid without further renewal
    */

@@ -33,7 +33,10 @@ import java.util.concurrent.TimeUnit;
  */
 public interface DistributedCountDownLatch {
 
-  /** The highest count: 2^53 - 1, up to which every store counts exactly. */
+  /**
+   * The maximum count: 2^53 - 1, the largest value up to which all stores represent integers
+   * exactly.
+   */
   long COUNT_MAX = (1L << 53) - 1;
 
   /**

@@ -73,18 +73,19 @@ public interface DistributedLock extends Lock {
   DistributedLock leaseTime(Duration leaseTime);
 
   /**
-   * The same lock with a minimum hold time: after each acquisition through the view, the lock stays
-   * held for at least this long, even if it is released, the client is closed or the process
-   * crashes. For jobs that must run once per period.
+   * Returns a view with a minimum hold time: after each acquisition through the view, the lock
+   * stays held for at least this long, even if it is released, the client is closed or the process
+   * crashes. Use it for jobs that must run once per period.
    *
-   * <p>The minimum is in the store before the caller gets the lease, and a release does not wait
-   * for it. Longer work continues under the ordinary lease. Reentry ignores it, and a cancelled
-   * acquisition removes it. {@link LockClient#revoke} ends it early. With a third-party store that
-   * cannot enforce it, it lasts only while the client is open.
+   * <p>The minimum is written to the store before the caller gets the lease, and a release does not
+   * wait for it to elapse. Work that takes longer continues under the ordinary lease. Reentry
+   * ignores the minimum, a cancelled acquisition removes it, and {@link LockClient#revoke} ends it
+   * early. If a third-party store cannot enforce the minimum, it applies only while the client is
+   * open.
    *
-   * @param minimum counted from the acquisition; zero for none
+   * @param minimum the minimum hold time, counted from the acquisition; zero for none
    * @return a view with the option set
-   * @throws IllegalArgumentException if it is negative or longer than the lease time
+   * @throws IllegalArgumentException if the minimum is negative or longer than the lease time
    * @throws UnsupportedOperationException if a third-party implementation does not override this
    */
   default DistributedLock atLeast(Duration minimum) {
@@ -116,8 +117,8 @@ public interface DistributedLock extends Lock {
    * #isHeldByCurrentThread} or a {@link LockLostException}, or if its lease time has run out. An
    * {@link #unlock} of the lost hold still throws.
    *
-   * @throws LockLostException once, if the calling thread lost the lock and could not know: the
-   *     outer block is no longer protected
+   * @throws LockLostException once, if the calling thread lost the lock and has not observed the
+   *     loss: the enclosing critical section is no longer protected
    * @throws StoreUnavailableException after 30 seconds without contact with the store
    */
   @Override
@@ -262,8 +263,9 @@ public interface DistributedLock extends Lock {
    * Whether the calling thread owns the lock and its lease is valid now. Does not block, except
    * just after a jump of the wall clock, when it waits up to the command timeout for the store.
    *
-   * <p>False is final, so the thread may skip {@link #unlock} and lock again later. For that reason
-   * a multi-lock that has lost a member releases its other members when it returns false.
+   * <p>Once this returns false, the hold never becomes valid again, so the thread may skip {@link
+   * #unlock} and lock again later. For that reason, a multi-lock that has lost a member releases
+   * its other members when this method returns false.
    *
    * @return true while the hold is protected; false if there is none or it was lost
    */
@@ -272,7 +274,7 @@ public interface DistributedLock extends Lock {
   /**
    * How many times the calling thread has locked without unlocking. Never blocks.
    *
-   * @return the count; also that of a lost hold, until it is unlocked or the thread tries to
+   * @return the hold count; a lost hold keeps its count until it is unlocked or the thread tries to
    *     acquire a new lease
    */
   int getHoldCount();

@@ -106,11 +106,11 @@ public interface LockClient extends AutoCloseable {
    *       unsupported; inspect the members instead.
    * </ul>
    *
-   * @param members the locks with their options, at least one and at most 128: of this client or of
-   *     others, read locks and multi-locks among them. Duplicates are acquired once
+   * @param members 1 to 128 locks, each with its own options. They may belong to any client, and
+   *     may include read locks and other multi-locks. Duplicates are acquired once
    * @return the multi-lock; options set on it are set for all members
-   * @throws IllegalArgumentException if there are too few or too many, one is not a Holdfast lock,
-   *     or both the read and the write lock of one name are given
+   * @throws IllegalArgumentException if there are too few or too many members, a member is not a
+   *     Holdfast lock, or both the read and the write lock of one name are given
    */
   DistributedLock multiLock(Collection<? extends DistributedLock> members);
 
@@ -182,39 +182,41 @@ public interface LockClient extends AutoCloseable {
    * particular order. Pages are fetched lazily, so memory use is bounded; use {@link Stream#limit}
    * to stop early.
    *
-   * <p>Entries that appear or disappear during the listing may be missing. Those held throughout
-   * are included, without duplicates among the first 100,000 names. Temporarily unreadable entries,
-   * as in a migrating Cluster slot, are skipped and logged.
+   * <p>Entries that appear or disappear during the listing may be missing. Entries that exist
+   * throughout are included, and the first 100,000 names are never repeated. Temporarily unreadable
+   * entries, as in a migrating Cluster slot, are skipped and logged.
    *
    * @param pattern the names to list: {@code *} matches any string, {@code ?} one character, and
    *     {@code \} escapes the next character
    * @return a stream, to be used by one thread. Its operations block while the store is queried,
-   *     and throw {@link StoreUnavailableException} if that does not respond
+   *     and throw {@link StoreUnavailableException} if the store does not respond
    */
   Stream<LockSummary> list(String pattern);
 
   /**
-   * Revokes a lease held by any client. The holder sees it lost with {@link LossReason#REVOKED} or
-   * {@link LossReason#REVOKED_BY_FORCE}, and both clients log a warning. Intended for operators.
+   * Revokes a lease held by any client. The holder's lease is lost with reason {@link
+   * LossReason#REVOKED} or {@link LossReason#REVOKED_BY_FORCE}, and both clients log a warning.
+   * Intended for operators.
    *
-   * <p>Without force, the holder's client is notified before anyone else can acquire the lock. It
-   * releases the lease when its {@link Lease#onLost} actions have returned, or after half of its
-   * session TTL. If it does not respond, the notification repeats until its session ends, even
-   * after this method returns.
+   * <p>Without force, the holder's client is notified before anyone else can acquire the lock. That
+   * client releases the lease when the {@link Lease#onLost} actions have returned, or after half of
+   * its session TTL. If that client does not respond, the notification is repeated until its
+   * session ends, even after this method returns.
    *
    * @param name the lock's name
-   * @param fencingToken the lease's token, as {@link #inspect} shows it; no lease of another grant
-   *     is affected
-   * @param mode which lease is meant, and whether by force
+   * @param fencingToken the lease's token, as shown by {@link #inspect}; leases of other grants are
+   *     never affected
+   * @param mode whether to also revoke a lease that succeeded this one by local handoff, and
+   *     whether to use force
    * @param wait how long to wait for the release, not negative; zero means only to notify the
    *     holder's client. Ignored with force
    * @return the outcome
    * @throws InterruptedException if the thread was interrupted; the holder's client may be notified
    *     nevertheless
-   * @throws IllegalArgumentException if the name is not allowed, the token is not positive, or the
-   *     wait is negative
+   * @throws IllegalArgumentException if the name is invalid, the token is not positive, or the wait
+   *     is negative
    * @throws StoreUnavailableException if the store did not respond within its command timeout
-   * @throws StoreRefusedException if the store refuses
+   * @throws StoreRefusedException if the store returns an error
    */
   RevokeOutcome revoke(String name, long fencingToken, RevokeMode mode, Duration wait)
       throws InterruptedException;
@@ -239,8 +241,8 @@ public interface LockClient extends AutoCloseable {
 
   /**
    * Checks whether the store is safe for locks, as {@code holdfast doctor} does: inspects each
-   * server, and hands a scratch lock from one session to another. Blocks, within the store's
-   * timeouts. Too expensive for a periodic health check.
+   * server, and hands off a temporary lock from one session to another. Blocks for as long as the
+   * store's timeouts allow. Too expensive for a periodic health check.
    *
    * @return one finding per check and server, including the checks that passed
    */
@@ -300,10 +302,10 @@ public interface LockClient extends AutoCloseable {
 
   /**
    * Releases everything and disconnects: waiting calls fail with {@link ClientClosedException}, and
-   * the session is closed, so that no waiter elsewhere waits for its TTL. Leases that were held
-   * count as released, <b>even if their holders are still working</b>; {@link #shutdown} waits for
-   * them. Blocks at most about 3 seconds when the store does not respond; not interruptible. Later
-   * calls return at once.
+   * the session is closed, so that other clients need not wait for it to expire. Leases that were
+   * held count as released, <b>even if their holders are still working</b>; {@link #shutdown} waits
+   * for them. Blocks at most about 3 seconds when the store does not respond; not interruptible.
+   * Later calls return at once.
    *
    * <p>While the JVM is exiting, holders run concurrently with the shutdown hooks. Unless the
    * client's {@linkplain LockClientBuilder#shutdownHook own hook} is off, this method then releases

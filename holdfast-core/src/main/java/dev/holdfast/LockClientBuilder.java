@@ -217,9 +217,9 @@ public final class LockClientBuilder {
    * connects. Overrides {@code ?minReplicas=1&minReplicasTimeout=1s} in the address.
    *
    * @param replicas the required acknowledgements; 0 for none
-   * @param timeout how long they may take, in whole milliseconds
+   * @param timeout how long to wait for the acknowledgements, in whole milliseconds
    * @return this builder
-   * @throws IllegalArgumentException if one of them is negative
+   * @throws IllegalArgumentException if either argument is negative
    */
   public LockClientBuilder minReplicas(int replicas, Duration timeout) {
     requireNonNegative("Replica timeout", timeout);

@@ -6,6 +6,6 @@ public enum LockKind {
   LOCK,
   /** A semaphore. */
   SEMAPHORE,
-  /** A countdown latch, which nobody holds. */
+  /** A countdown latch. It has no holders. */
   LATCH
 }

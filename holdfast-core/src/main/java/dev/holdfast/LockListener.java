@@ -31,7 +31,8 @@ public interface LockListener {
    * @param kind what was held
    * @param name the name of the lock or semaphore
    * @param held how long it was held
-   * @param handedOn whether it passed to another thread of this JVM without the store
+   * @param handedOn whether the lock was handed off to another thread of this JVM without a store
+   *     call
    */
   default void onRelease(LockKind kind, String name, Duration held, boolean handedOn) {}
 

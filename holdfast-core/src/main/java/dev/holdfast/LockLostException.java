@@ -1,12 +1,12 @@
 package dev.holdfast;
 
 /**
- * The lease ended without being released; {@link #reason()} says why. A lost lease is never
- * restored.
+ * The lease ended without being released; {@link #reason()} returns the cause. A lost lease is
+ * never restored.
  *
  * <p>Treat work done since {@link Lease#isHeld()} was last true as unprotected. Thrown by every
  * {@code unlock()} of a lost hold until its count reaches zero, by the first {@code lock()} after a
- * loss that the thread could not know of, by {@link Lease#close()} and by {@link
+ * loss that the thread has not observed, by {@link Lease#close()} and by {@link
  * Lease#requireRemaining}.
  */
 public final class LockLostException extends IllegalMonitorStateException implements LockFailure {

@@ -10,7 +10,7 @@ public final class LockNotAcquiredException extends HoldfastException {
   private static final long serialVersionUID = 1L;
 
   private transient volatile @Nullable LockView view;
-  // Null once the view is final. Written after the view.
+  // Fetches the complete view; null if there is nothing more to fetch. Written after {@code view}.
   private transient volatile @Nullable Supplier<Optional<LockView>> fullViewReader;
 
   /**
@@ -34,7 +34,8 @@ public final class LockNotAcquiredException extends HoldfastException {
    * @param lockName the lock concerned
    * @param store the store's address without secrets
    * @param head the first holders and waiters
-   * @param wholeView reads all of them when {@link #view} is first called; empty if it cannot
+   * @param fullViewReader reads all holders and waiters when {@link #view} is first called; returns
+   *     empty on failure
    */
   public LockNotAcquiredException(
       String message,

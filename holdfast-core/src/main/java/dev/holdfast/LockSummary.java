@@ -11,13 +11,14 @@ import java.util.Optional;
  * @param kind the kind of primitive
  * @param capacity how many units it has, as in {@link LockView#capacity}
  * @param holder the oldest holder; empty if there is none
- * @param holders how many hold it
- * @param waiting how many wait; together with the holders counted up to {@link #COUNTED_MAX}
+ * @param holders the number of holders
+ * @param waiting the number of waiters; the sum of holders and waiters is capped at {@link
+ *     #COUNTED_MAX}
  */
 public record LockSummary(
     String name, LockKind kind, long capacity, Optional<Holder> holder, int holders, int waiting) {
 
-  /** The highest number of holders and waiters that are counted. */
+  /** The cap on the sum of the holder and waiter counts. */
   public static final int COUNTED_MAX = 500;
 
   /**
@@ -38,9 +39,9 @@ public record LockSummary(
   }
 
   /**
-   * Whether there may be more holders or waiters than were counted.
+   * Whether the counts reached {@link #COUNTED_MAX}, so that there may be more holders or waiters.
    *
-   * @return true if the numbers are lower bounds
+   * @return true if the counts are only lower bounds
    */
   public boolean more() {
     return holders + waiting >= COUNTED_MAX;

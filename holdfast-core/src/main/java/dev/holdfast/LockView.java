@@ -64,7 +64,7 @@ public record LockView(
   }
 
   /**
-   * Who made a request, as the client described itself.
+   * The identity of a holder or waiter, as reported by its client.
    *
    * @param client the client's name
    * @param host the host's name; empty when unknown
@@ -74,7 +74,7 @@ public record LockView(
    */
   public record Party(String client, String host, long pid, String thread, String note) {
 
-    /** A party that the store's format does not record. */
+    /** The placeholder for stores that do not record the requester. */
     public static final Party UNKNOWN = new Party("", "", 0, "", "");
 
     @Override
@@ -101,7 +101,8 @@ public record LockView(
   public record Holder(
       Party party, Instant since, Duration remaining, long fencingToken, int units) {
 
-    // Part of the note, because a new component would break record patterns.
+    // The minimum hold is encoded in the note, because adding a record component would break record
+    // patterns.
     private static final Pattern MINIMUM_HOLD =
         Pattern.compile("\\[(holder gone, )?minimum hold until (\\S+)]$");
 
@@ -118,11 +119,12 @@ public record LockView(
     }
 
     /**
-     * For stores: this holder with its minimum hold, which is appended to the party's note. The
-     * note must have been {@linkplain dev.holdfast.spi.DisplayText escaped}.
+     * Returns a copy of this holder with a minimum hold appended to the party's note. Intended for
+     * store implementations. The note must have been {@linkplain dev.holdfast.spi.DisplayText
+     * escaped}.
      *
      * @param now the current time
-     * @param left the rest of the minimum hold time
+     * @param left the remaining minimum hold time
      * @param holderGone whether the holder has released the lock or its session has ended
      * @return a holder whose remaining time includes the minimum
      */
@@ -143,7 +145,8 @@ public record LockView(
     }
 
     /**
-     * When the {@linkplain DistributedLock#atLeast minimum hold} ends, as the party's note says.
+     * When the {@linkplain DistributedLock#atLeast minimum hold} ends, parsed from the party's
+     * note.
      *
      * @return the time, in whole seconds; empty if there is no minimum hold
      */
@@ -157,7 +160,7 @@ public record LockView(
     }
 
     /**
-     * Whether only the minimum hold is left.
+     * Whether the lock stays held only because of the minimum hold time.
      *
      * @return true if the holder has released the lock or its session has ended
      */

@@ -1,15 +1,17 @@
 package dev.holdfast;
 
-/** Why a lease is no longer held although nobody released it. */
+/** The reason that a lease ended without being released. */
 public enum LossReason {
   /**
-   * Its validity ran out: no renewal was confirmed in time, or its own lease time ended. Also a
-   * lease that {@link LockClient#shutdown} left to expire.
+   * The lease's validity ran out: no renewal was confirmed in time, or its lease time ended. Also
+   * used for a lease that {@link LockClient#shutdown} left to expire.
    */
   EXPIRED,
-  /** The store reported that the session is gone, or that it has no record of the lease. */
+  /**
+   * The store reported that the session no longer exists, or that it has no record of the lease.
+   */
   STORE_SAID,
-  /** The store reported another holder. */
+  /** The store reported that the lock now has another holder. */
   TAKEN,
   /**
    * An operator revoked it with {@link LockClient#revoke}. Becomes {@link #REVOKED_BY_FORCE} if the

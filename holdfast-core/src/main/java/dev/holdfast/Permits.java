@@ -33,7 +33,7 @@ public interface Permits extends AutoCloseable {
   /**
    * How many permits were acquired and not released. Never blocks.
    *
-   * @return the number; also that of lost permits; zero once all were released
+   * @return the number, including lost permits; zero once all were released
    */
   int count();
 

@@ -3,15 +3,15 @@ package dev.holdfast;
 import java.util.List;
 
 /**
- * The first holders and waiters of a lock or semaphore, and the number of the others. The counts
+ * The first holders and waiters of a lock or semaphore, with counts of those omitted. The counts
  * may include requests of sessions that have ended.
  *
- * @param view at most {@link #LISTED_MAX} holders and as many waiters
+ * @param view at most {@link #LISTED_MAX} holders and at most {@link #LISTED_MAX} waiters
  * @param omittedHolders how many holders the view omits
- * @param omittedUnits the units that those hold
+ * @param omittedUnits the total units of the omitted holders
  * @param omittedWaiters how many waiters the view omits
- * @param holdersCounted false if there were too many holders to count; the rest of them are then
- *     counted as waiters
+ * @param holdersCounted false if there were too many holders to count; the uncounted holders are
+ *     then included in the waiter count
  */
 public record QueueHead(
     LockView view,
@@ -20,14 +20,14 @@ public record QueueHead(
     int omittedWaiters,
     boolean holdersCounted) {
 
-  /** The highest number of holders, and of waiters, that a head lists. */
+  /** The maximum length of the holder list, and of the waiter list. */
   public static final int LISTED_MAX = 16;
 
   /**
    * Truncates a view.
    *
-   * @param view holders and waiters, in any number
-   * @return the first of them, and the number of the others
+   * @param view a view with any number of holders and waiters
+   * @return the first holders and waiters, with counts of those omitted
    */
   public static QueueHead of(LockView view) {
     List<LockView.Holder> holders = first(view.holders());

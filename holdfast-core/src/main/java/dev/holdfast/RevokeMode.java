@@ -1,6 +1,6 @@
 package dev.holdfast;
 
-/** Which lease {@link LockClient#revoke} revokes, and how. */
+/** Selects the lease that {@link LockClient#revoke} revokes, and whether force is used. */
 public enum RevokeMode {
   /**
    * Only the lease with the token, with the cooperation of its holder's client. Nothing is revoked

@@ -4,9 +4,12 @@ package dev.holdfast;
 public enum RevokeOutcome {
   /** The lease was revoked and released. */
   RELEASED,
-  /** Nobody holds the lock with that token. Nothing was changed. */
+  /** The lock has no holder with that token. Nothing was changed. */
   NOT_HELD,
-  /** The lease had already ended by local handoff to another thread, which keeps the lock. */
+  /**
+   * Nothing was revoked: the holder had already handed the lock off to another thread of the same
+   * client, which keeps it.
+   */
   HANDED_ON,
   /**
    * The holder's client was notified but did not release within the wait. The notification repeats

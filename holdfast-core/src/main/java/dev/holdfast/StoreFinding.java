@@ -13,11 +13,14 @@ package dev.holdfast;
 public record StoreFinding(
     String check, String server, Status status, String detail, String consequence, String remedy) {
 
-  /** In ascending order of severity. */
+  /** The result of a check. The constants are in ascending order of severity. */
   public enum Status {
     /** The check passed. */
     OK,
-    /** The server forbids the check, or does not report what it needs. */
+    /**
+     * The server does not permit the check, or does not report the information that the check
+     * needs.
+     */
     UNKNOWN,
     /** Locks work, but may be slow, or be lost or granted twice after a server fault. */
     WARNING,

@@ -6,7 +6,7 @@ import org.jspecify.annotations.Nullable;
  * The store is unreachable or did not respond in time.
  *
  * <p>The operation may or may not have taken effect. The client cancels an abandoned request in the
- * background; failing that, it expires with the session.
+ * background; if that fails, the request expires with the session.
  */
 public sealed class StoreUnavailableException extends HoldfastException
     permits ClientOverloadedException {

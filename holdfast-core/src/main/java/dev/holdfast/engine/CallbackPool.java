@@ -23,15 +23,15 @@ import org.jspecify.annotations.Nullable;
  * tasks that block in one do not delay another.
  *
  * <p>A sub-pool runs {@link #PARALLELISM} tasks at a time. It adds a thread for each task that has
- * run for {@link #BLOCKED_NANOS}, and one per {@link #BACKLOG_NANOS} that the oldest task has
- * waited. There is no maximum, because tasks that wait for each other would deadlock on reaching
- * it.
+ * run for {@link #BLOCKED_NANOS}, and one more for every {@link #BACKLOG_NANOS} that the oldest
+ * task has waited. There is no maximum, because tasks that wait for each other would deadlock on
+ * reaching it.
  *
  * <p>Submitting only enqueues, because network threads submit. A supervisor thread starts the
  * workers, and the timer starts the supervisor. Workers and the supervisor exit when idle.
  *
- * <p>Mutable fields are guarded by the mutex, which is a leaf. The pool uses the system clock,
- * because an injected one may not advance.
+ * <p>Mutable fields are guarded by the mutex. No other lock is acquired while the mutex is held.
+ * The pool uses the system clock, because an injected clock may not advance.
  */
 final class CallbackPool {
 
@@ -104,7 +104,10 @@ final class CallbackPool {
     }
   }
 
-  /** Makes threads exit as soon as they are idle. Later tasks still run: a future may need them. */
+  /**
+   * Makes threads exit as soon as they are idle. Tasks submitted later still run, because they may
+   * have to complete a future.
+   */
   void close() {
     mutex.lock();
     try {
@@ -144,7 +147,10 @@ final class CallbackPool {
     }
   }
 
-  /** Without a timer, the next task retries. */
+  /**
+   * Schedules another attempt to start the supervisor. Without a timer, the next submitted task
+   * triggers the attempt.
+   */
   private void retrySupervisor() {
     Scheduler scheduler;
     mutex.lock();
@@ -222,7 +228,10 @@ final class CallbackPool {
     }
   }
 
-  /** Returns the time left. Interrupts are meant for tasks, so they only end the wait early. */
+  /**
+   * Waits on the condition and returns the remaining time. An interrupt is intended for a task, so
+   * here it only ends the wait early.
+   */
   @SuppressWarnings("WaitNotInLoop") // The callers loop.
   private static long await(Condition condition, long nanos) {
     try {
@@ -312,7 +321,7 @@ final class CallbackPool {
     @Override
     public void run() {
       for (boolean first = true; runNext(first); first = false) {
-        // One task's interrupt must not reach the next.
+        // Clear the interrupt status, so that it does not leak into the next task.
         boolean unused = Thread.interrupted();
       }
     }

@@ -59,7 +59,7 @@ final class ClientLifecycle {
   private final AtomicReference<@Nullable Drain> draining = new AtomicReference<>();
   private final AtomicBoolean closed = new AtomicBoolean();
   private final CompletableFuture<Boolean> terminated = new CompletableFuture<>();
-  // Written by the thread that set closed.
+  // The leases left to expire at shutdown. Written by the thread that set {@code closed}.
   private volatile Set<EngineLease> abandoned = Set.of();
 
   ClientLifecycle(
@@ -111,7 +111,8 @@ final class ClientLifecycle {
       List<CompletableFuture<?>> pending = new ArrayList<>(latches.close());
       sendQueuedCalls();
       await("removing minimum holds", releases.flushMinimumHolds(), limitNanos);
-      // Sessions are closed directly after the releases, which frees any lock that those missed.
+      // Close the sessions right after sending the releases, to free any lock that was not
+      // released.
       List<CompletableFuture<?>> sessions = releases.closeSessions();
       sessionManagers.forEach(sessionManager -> pending.add(sessionManager.close()));
       await("ending sessions", sessions, time.nanos() + CLOSE_TIMEOUT_NANOS);
@@ -125,7 +126,8 @@ final class ClientLifecycle {
     long deadlineNanos = time.nanos() + graceNanos;
     Drain drain = startDrain();
     if (!poll(() -> !drain.advance(), deadlineNanos - graceNanos / 2)) {
-      // A long-lived handle must not let new work begin just before the deadline.
+      // Half of the grace period has passed. Stop admitting acquisitions merely because a handle is
+      // open, or new work could start just before the deadline.
       drain.admitHoldersOnly();
     }
     boolean drainedInTime = poll(() -> !drain.advance(), deadlineNanos);
@@ -133,9 +135,9 @@ final class ClientLifecycle {
       finish(drain, deadlineNanos);
       return;
     }
-    // The remaining leases will probably never be released, so they must not delay the exit. They
-    // are renewed while other hooks keep the JVM alive, because those may be waiting for work under
-    // them.
+    // The remaining leases will probably never be released, so they must not delay the exit. Keep
+    // renewing them while other shutdown hooks run, because those hooks may be waiting for work
+    // that the leases protect.
     awaitReleases(drain, time.nanos() + CLOSE_TIMEOUT_NANOS);
     Thread drainThread =
         new Thread(
@@ -183,7 +185,10 @@ final class ClientLifecycle {
     poll(drain::allReleasesConfirmed, limitNanos);
   }
 
-  /** A release that is still queued when the client ends would leave its lock held for a TTL. */
+  /**
+   * Sends all queued calls now. A release that is still queued when the client closes would leave
+   * its lock held until the TTL expires.
+   */
   private void sendQueuedCalls() {
     sessionManagers.forEach(sessionManager -> sessionManager.flow().calls().removeLimit());
   }

@@ -24,8 +24,8 @@ final class Drain {
 
   private final Collection<LocalQueue> queues;
   // Written by any draining thread, but only to clear it. The handles that were open when the
-  // shutdown began. Later ones admit only their own thread: otherwise a client under load would
-  // never become idle.
+  // shutdown began. A handle acquired later admits acquisitions only from the thread that acquired
+  // it; otherwise a client under load would never become idle.
   private volatile List<EngineLease> initialHandles;
   private final boolean lastThreadEnded;
 
@@ -46,9 +46,10 @@ final class Drain {
   }
 
   /**
-   * Returns a filter for the acquisitions that may be nested in a critical section. It accepts any
-   * from a thread that has a lease. Since any thread may be working under a handle, it also accepts
-   * any whose name differs from that of an open handle. The filter takes no mutex.
+   * Returns a filter that accepts acquisitions which may be nested in a critical section. It
+   * accepts every acquisition from a thread that holds a lease. Because any thread may be working
+   * under a handle, it also accepts an acquisition if a handle is open on a different resource. The
+   * filter acquires no mutex.
    */
   BiPredicate<ResourceId, AcquireSpec> admission() {
     Set<EngineLease> activeLeases =
@@ -82,7 +83,8 @@ final class Drain {
       if (!stoppedThreads.computeIfAbsent(lease.spec().caller(), this::hasStopped)) {
         releaseExpected |= owner == null || (owner.isAlive() && owner != Thread.currentThread());
       } else if (owner != null && !owner.isAlive()) {
-        // Other threads may still work under a handle, or for an owner that called System.exit.
+        // Release only the locks of terminated threads. A handle, or a lock whose owner called
+        // System.exit, may still protect work on other threads.
         release(lease);
       }
     }

@@ -58,8 +58,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Assembles the features and provides their services. A queue exists only while its lock is in use,
- * so idle names cost nothing.
+ * The {@link LockClient} implementation. Creates locks, semaphores, latches and elections, and
+ * provides the services that they share. A local queue exists only while its lock is in use, so
+ * idle names use no memory.
  */
 final class HoldfastClient implements LockClient, QueueServices, LeaseServices {
 
@@ -255,7 +256,7 @@ final class HoldfastClient implements LockClient, QueueServices, LeaseServices {
       if (queue.addWaiter(waiter)) {
         return queue;
       }
-      // The queue has just retired, and the retiring thread may not have removed it yet.
+      // The queue has just been retired, but may not have been removed from the map yet.
       queues.remove(resource, queue);
     }
   }
@@ -287,7 +288,7 @@ final class HoldfastClient implements LockClient, QueueServices, LeaseServices {
 
   @Override
   public ShardFlow flow(ResourceId resource) {
-    // Hashing a name is not free, and most stores have one shard.
+    // Skip hashing the name if there is only one shard, as in most stores.
     return sessionManagers
         .get(sessionManagers.size() == 1 ? 0 : context.store().shardOf(resource))
         .flow();

@@ -8,8 +8,9 @@ import java.util.ServiceLoader;
 import java.util.stream.Stream;
 
 /**
- * The registered store providers, followed by the built-in ones, which may therefore appear twice.
- * In a merged jar, one module's service file often overwrites those of the others.
+ * Iterates over the store providers registered with {@link ServiceLoader}, then over the built-in
+ * providers, so a provider may appear twice. The built-in list is needed because, in a merged jar,
+ * one module's service file often overwrites the others.
  */
 final class InstalledProviders implements Iterable<LockStoreProvider> {
 

@@ -193,7 +193,7 @@ final class MemorySession implements StoreSession {
     return events;
   }
 
-  /** Raises the client's sequence floor. */
+  /** Records a sequence that this client has seen, so that later grants get higher sequences. */
   void observeSequence(long sequence) {
     store.observeSequence(sequence);
   }

@@ -18,9 +18,9 @@ import java.util.function.Function;
  * The state of one named in-memory store: a thread-safe wrapper around a {@link LockSpace}.
  *
  * <p><b>Locking.</b> Each command runs under one mutex. Commands take microseconds, never block,
- * and only post their messages to mailboxes, so the only foreign code under the mutex is the
- * scheduler's {@code schedule}. A single-threaded queue would also order commands, but would cost a
- * thread or two more hops per command.
+ * and only post their messages to mailboxes, so the only external code that runs under the mutex is
+ * the scheduler's {@code schedule}. A single-threaded executor would also order commands, but would
+ * cost an extra thread, or two extra thread switches per command.
  *
  * <p><b>Time.</b> The first client's clock serves as the server's clock. Other clients' clocks may
  * differ from it.

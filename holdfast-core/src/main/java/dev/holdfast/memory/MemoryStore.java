@@ -64,7 +64,7 @@ final class MemoryStore implements LockStore {
   /** The open sessions of this store. Accessed only inside commands. */
   private final Set<String> sessions = new HashSet<>();
 
-  /** The highest sequence that this client has seen, which is a floor for later ones. */
+  /** The highest sequence that this client has seen. Later grants get higher sequences. */
   private final AtomicLong highestSeen = new AtomicLong();
 
   MemoryStore(StoreAddress address, StoreContext context) {

@@ -70,12 +70,12 @@ public final class AddressOptions {
   }
 
   /**
-   * Points out quotes and invisible characters in a credential or a name. They are valid there, but
-   * usually come from a secret or an env file by mistake.
+   * Builds a hint about quotes and invisible characters in a credential or a name. Such characters
+   * are valid there, but are usually copied by mistake from a secret or an env file.
    *
-   * @param what what the message calls the value
-   * @param value the value, which the result does not repeat
-   * @return a clause that starts with a semicolon, or empty text
+   * @param what the name of the value in the message
+   * @param value the value to check; it is never included in the result
+   * @return a clause that starts with a semicolon, or an empty string
    */
   public static String strayCharacterHint(String what, String value) {
     int last = value.length() - 1;

@@ -26,7 +26,10 @@ final class AddressParser {
   private final String scheme;
   private final boolean redis;
 
-  /** Other stores define for themselves what their hosts, paths and options may contain. */
+  /**
+   * Whether to validate hosts, paths and options. False for schemes other than the Redis, etcd and
+   * ZooKeeper ones, whose stores define their own syntax.
+   */
   private final boolean strict;
 
   private final int end;
@@ -130,7 +133,8 @@ final class AddressParser {
       }
     }
     if (position == end && name.equals("prefix") && scheme.matches("redlocks?|rediss?-plain")) {
-      // Whitespace is valid in these keys. Dropping it would select other locks.
+      // Keep trailing whitespace: it is valid in these key prefixes, and dropping it would select
+      // different locks.
       value += text.substring(end);
     }
     put(redis && name.equals("database") ? "db" : name, decode(value));
@@ -208,7 +212,10 @@ final class AddressParser {
     }
   }
 
-  /** After a wrong separator, a password would be part of a value that messages print. */
+  /**
+   * Rejects a password option that follows a wrong separator. It would otherwise become part of
+   * another value, which messages may print.
+   */
   private void rejectMisplacedPassword(int from) {
     Matcher misplaced = MISPLACED_PASSWORD.matcher(text).region(from, position);
     if (strict && misplaced.find()) {

@@ -4,16 +4,16 @@ import dev.holdfast.LockView.Party;
 import java.util.regex.Pattern;
 
 /**
- * Keeps an application's text from imitating the suffix that {@link
+ * Escapes application text so that it cannot be mistaken for the suffix that {@link
  * dev.holdfast.LockView.Holder#withMinimumHold} appends to a note.
  *
- * <p>{@link Request} and {@link StoreContext} escape their texts. A store escapes what it reads,
- * because other clients may not.
+ * <p>{@link Request} and {@link StoreContext} escape their strings. A store must also escape the
+ * strings that it reads, because other clients may have written them unescaped.
  */
 public final class DisplayText {
 
-  // Matches anywhere, and control characters as spaces: a store may truncate a text or replace
-  // them.
+  // Matches anywhere in the text, and accepts control characters in place of spaces, because a
+  // store may truncate the text or turn those characters into spaces.
   private static final Pattern SUFFIX =
       Pattern.compile(
           "\\[((?:holder gone, )?minimum hold until )(?:([^\\[\\]]*)])?"
@@ -22,10 +22,10 @@ public final class DisplayText {
   private DisplayText() {}
 
   /**
-   * Replaces the brackets of an imitation with parentheses.
+   * Replaces the brackets of any text that resembles the suffix with parentheses.
    *
    * @param text a note, or the name of a client, host or thread
-   * @return a text of the same length, which escaping again does not change
+   * @return the escaped text, which has the same length; escaping is idempotent
    */
   public static String escape(String text) {
     return text.indexOf('[') < 0

@@ -57,8 +57,8 @@ public final class DurationText {
    * @param what the setting's name in messages, such as {@code ttl}
    * @param text the duration
    * @return the duration, which may be zero but not negative
-   * @throws IllegalArgumentException if the text is not a duration; the message names what, text
-   *     and the cause
+   * @throws IllegalArgumentException if the text is not a duration; the message includes the
+   *     setting's name, the text and the cause
    */
   public static Duration parse(String what, String text) {
     return parse(text, cause -> new IllegalArgumentException(what + "=" + text + " " + cause));
@@ -107,7 +107,7 @@ public final class DurationText {
         nanos = nanos.add(new BigDecimal(number).multiply(new BigDecimal(UNITS.get(i).nanos())));
       }
     }
-    // Rounded up, because zero often has a meaning of its own.
+    // Round up, so that a tiny duration does not become zero, which often has a special meaning.
     BigInteger[] parts =
         nanos.setScale(0, RoundingMode.UP).toBigInteger().divideAndRemainder(SECOND.nanos());
     Duration duration = Duration.ofSeconds(parts[0].longValueExact(), parts[1].longValue());
@@ -135,8 +135,8 @@ public final class DurationText {
   }
 
   /**
-   * Formats a duration in the largest unit, up to hours, that leaves a whole number. Fractions of a
-   * millisecond are dropped unless they are all there is.
+   * Formats a duration in the largest unit, up to hours, that gives a whole number. Fractions of a
+   * millisecond are dropped, unless the duration is shorter than a millisecond.
    *
    * @param duration any duration
    * @return for example {@code 90s}

@@ -11,7 +11,8 @@ public sealed interface LatchAnswer {
   record Applied(LatchState state) implements LatchAnswer {}
 
   /**
-   * Nothing changed: the request names an outdated round, or sets the count while a round is open.
+   * The latch is in a different round than the request expects, so nothing changed: the request
+   * names an outdated round, or sets the count while a round is open.
    *
    * @param state the current state
    */

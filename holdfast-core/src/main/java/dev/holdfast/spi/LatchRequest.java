@@ -25,7 +25,7 @@ public sealed interface LatchRequest {
   ResourceId latch();
 
   /**
-   * Reads the latch.
+   * Reads the latch's state without changing it or subscribing to it.
    *
    * @param id the unique request id
    * @param latch the latch

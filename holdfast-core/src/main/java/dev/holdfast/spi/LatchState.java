@@ -7,8 +7,9 @@ package dev.holdfast.spi;
  * name, even after deletion or data loss.
  *
  * @param round the latest round, open while the count is positive; 0 if the latch does not exist
- * @param unbrokenFrom the earliest round from which all rounds before the latest are known to have
- *     reached zero; 0 if the latch does not exist
+ * @param unbrokenFrom the first round since the latch was last created, for example after a
+ *     deletion or data loss. Every round from this one up to, but excluding, {@code round} is known
+ *     to have reached zero. 0 if the latch does not exist
  * @param count the remaining count
  */
 public record LatchState(long round, long unbrokenFrom, long count) {
@@ -16,13 +17,13 @@ public record LatchState(long round, long unbrokenFrom, long count) {
   /** The state of a latch that was never set, was deleted or has expired. */
   public static final LatchState NONE = new LatchState(0, 0, 0);
 
-  /** The status of a round. */
+  /** The status of a round: open, ended or lost. */
   public enum Standing {
-    /** Its count is not zero yet. */
+    /** The round's count is not zero yet. */
     OPEN,
-    /** It has reached zero. */
+    /** The round's count has reached zero. */
     ENDED,
-    /** The store does not know it: it was deleted, or the store has lost data. */
+    /** The store has no record of the round: the latch was deleted, or the store has lost data. */
     LOST
   }
 

@@ -91,8 +91,9 @@ public interface LockStore {
   Optional<Duration> recordTtl();
 
   /**
-   * Whether several requests can hold units of one resource at once. If not, the store supports
-   * only exclusive locks, and other calls fail with {@link dev.holdfast.StoreRefusedException}.
+   * Whether the store supports shared access, in which several requests hold units of one resource
+   * at once. If not, it supports only exclusive locks, and other calls fail with {@link
+   * dev.holdfast.StoreRefusedException}.
    *
    * @return whether shared locks, semaphores and latches are supported; constant
    */
@@ -109,7 +110,8 @@ public interface LockStore {
   }
 
   /**
-   * Suggests an alternative in messages about unsupported features.
+   * Returns advice on which store to use instead, to be appended to messages about features that
+   * this store does not support.
    *
    * @return a clause such as {@code use a redis:// address}; empty if there is none
    */
@@ -118,8 +120,8 @@ public interface LockStore {
   }
 
   /**
-   * Whether {@link StoreSession#requestTogether} is supported. If not, the engine acquires several
-   * locks one at a time.
+   * Whether the store can acquire several locks in one call, with {@link
+   * StoreSession#requestTogether}. If not, the engine acquires them one at a time.
    *
    * @return whether batch acquisition is supported; constant
    */
@@ -178,10 +180,12 @@ public interface LockStore {
   CompletionStage<Void> connect();
 
   /**
-   * Explains why the store is not usable yet. Called when the wait for {@link #connect} times out.
+   * Returns the reason that the store is not usable yet. Called when the wait for {@link #connect}
+   * times out.
    *
    * @param waited how long the caller waited
-   * @return the exception to report; empty if the store is usable nonetheless
+   * @return the exception to report; empty if the store is usable even though connecting has not
+   *     completed
    */
   default Optional<HoldfastException> missing(Duration waited) {
     return Optional.of(

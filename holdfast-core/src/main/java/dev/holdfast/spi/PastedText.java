@@ -3,7 +3,10 @@ package dev.holdfast.spi;
 import java.util.Locale;
 import java.util.Optional;
 
-/** Finds the characters that secrets, env files and copy and paste add to a value. */
+/**
+ * Detects stray quotes and invisible characters, which often get into a value through secrets, env
+ * files or copy and paste.
+ */
 final class PastedText {
 
   private static final String QUOTES = "\"'`‘’“”„";

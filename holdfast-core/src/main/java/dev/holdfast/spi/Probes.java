@@ -49,7 +49,7 @@ public final class Probes {
       TimeSource time,
       Duration ttl,
       Duration timeout) {
-    // Each stage happens before the next.
+    // The stages run sequentially, so the array needs no synchronization.
     long[] nanos = new long[SAMPLES];
     CompletionStage<Void> sampling = CompletableFuture.completedFuture(null);
     for (int i = 0; i < SAMPLES; i++) {

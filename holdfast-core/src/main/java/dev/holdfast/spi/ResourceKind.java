@@ -15,7 +15,7 @@ public enum ResourceKind {
   LATCH;
 
   /**
-   * Converts to the API's type.
+   * Converts to {@link LockKind}, the equivalent type of the public API.
    *
    * @return the constant of the same name
    */

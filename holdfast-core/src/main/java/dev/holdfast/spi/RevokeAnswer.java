@@ -4,11 +4,12 @@ package dev.holdfast.spi;
 public sealed interface RevokeAnswer {
 
   /**
-   * The revocation is recorded. The holder is notified until it acknowledges, and keeps the
-   * resource until it releases.
+   * The store has recorded the revocation. The holder is notified until it acknowledges, and keeps
+   * the resource until it releases.
    *
    * @param holder the holding request
-   * @param before whether the same revocation was already pending
+   * @param before whether the same revocation had already been recorded and was still
+   *     unacknowledged
    */
   record Noted(RequestId holder, boolean before) implements RevokeAnswer {}
 
@@ -16,8 +17,9 @@ public sealed interface RevokeAnswer {
   record NotHeld() implements RevokeAnswer {}
 
   /**
-   * Only the grant's minimum hold was left. It is removed, and waiters are served. A constant,
-   * because a new subtype would break exhaustive switches.
+   * The holder was already gone and only its minimum hold remained. The store has removed that hold
+   * and served the waiters. This is a constant because a new subtype would break exhaustive
+   * switches.
    */
   RevokeAnswer HOLD_ENDED = new Noted(new RequestId("minimum-hold"), false);
 }

@@ -13,7 +13,7 @@ final class Secrets {
   private static final Pattern SECRET_OPTION = Pattern.compile(SECRET_NAME_REGEX + "=");
   private static final Pattern LOGIN_START = Pattern.compile(":/{0,2}");
 
-  /** A colon that no port follows, as in a login whose '@' is missing. */
+  /** Matches a colon that is not followed by a port, as in a login whose '@' is missing. */
   private static final Pattern UNFINISHED_LOGIN =
       Pattern.compile("://[^/?\\[:\\s]*:(?!([0-9]{1,5}|PORT)([/?#,'\\s]|$))");
 
@@ -38,7 +38,8 @@ final class Secrets {
       return maskFrom(text, Math.min(optionValueStart, indexAfter(UNFINISHED_LOGIN, text)));
     }
     if (optionValueStart <= at) {
-      // The '@' may belong to an option's value, or the option's name to the login.
+      // Ambiguous: the '@' may be inside a password option's value, or the option's name may be
+      // inside the login. Mask both.
       return maskFrom(text, Math.min(login, optionValueStart));
     }
     return text.substring(0, login) + MASK + maskFrom(text, optionValueStart).substring(at);

@@ -80,8 +80,9 @@ public interface SessionListener {
   void onDetached();
 
   /**
-   * Returns the client's requests. Called after a failover or restart, when a surviving session
-   * does not prove that its grants survived. The store then releases the client's other requests.
+   * Returns the requests that the client currently holds or waits for. Called after a failover or
+   * restart, when a surviving session does not prove that its grants survived. The store then
+   * releases any of the client's requests that are not in this list.
    *
    * @return all requests that were sent, except those being released
    */
@@ -101,13 +102,14 @@ public interface SessionListener {
   void onGone();
 
   /**
-   * A request that the client is tracking.
+   * A request that the client holds or waits for, and that the store should therefore have a record
+   * of.
    *
-   * @param id its id
+   * @param id the request ID
    * @param resource the requested resource
-   * @param held whether it is held; otherwise it waits
-   * @param units the most units it may hold, lower than granted once a shrink was requested; {@link
-   *     Request#ALL} for no limit
+   * @param held true if the request is granted; false if it is waiting
+   * @param units the maximum units that the request may hold, which is lower than the granted
+   *     number once a shrink was requested; {@link Request#ALL} for no limit
    */
   record Known(RequestId id, ResourceId resource, boolean held, int units) {
 

@@ -157,19 +157,20 @@ public interface StoreSession {
   CompletionStage<SettleAnswer> settle(ResourceId resource, RequestId id, Duration leaseTime);
 
   /**
-   * Sets the minimum hold time of a request that holds a lock. Until it has passed, the request's
-   * units are granted to nobody else, even after {@link #release} or the end of the session. It
-   * never shortens the lease, and may end with the request's lease time.
+   * Sets the minimum hold time of a request that holds a lock. Until that time has passed, the
+   * request's units are not granted to any other request, even after {@link #release} or the end of
+   * the session. The minimum never shortens the lease, and the store may end it when the request's
+   * lease time ends.
    *
-   * <p>Each call replaces the previous minimum. A release answers as if there were none. {@link
-   * LockStore#inspect} shows it with {@link dev.holdfast.LockView.Holder#withMinimumHold}, and
-   * {@link LockStore#revoke} removes it. May be in flight together with other calls about the
-   * request, except its release.
+   * <p>Each call replaces the previous minimum. The result of a release is the same as without a
+   * minimum. {@link LockStore#inspect} shows the minimum with {@link
+   * dev.holdfast.LockView.Holder#withMinimumHold}, and {@link LockStore#revoke} removes it. This
+   * call may be in flight together with other calls about the request, except its release.
    *
    * @param resource the lock
    * @param id the request
    * @param minimum counted from the arrival of the call, at most 36,500 days; zero removes it
-   * @return whether it is stored, as durably as a grant
+   * @return whether the minimum is stored, as durably as a grant
    */
   default CompletionStage<HoldAnswer> holdAtLeast(
       ResourceId resource, RequestId id, Duration minimum) {

@@ -10,7 +10,10 @@ public final class Token {
   /** The maximum number of local handoffs per grant. */
   public static final int HANDOFFS_MAX = (1 << 10) - 1;
 
-  /** The highest sequence: exact as a double, and room for the handoffs in a long. */
+  /**
+   * The highest sequence. It is exactly representable as a double, and leaves 10 bits of a long for
+   * the handoff count.
+   */
   public static final long SEQUENCE_MAX = (1L << 53) - 1;
 
   private Token() {}

@@ -31,7 +31,10 @@ class CallbackThreadsTest {
    */
   private static final Duration TTL = Duration.ofSeconds(5);
 
-  /** Two, to show that the timer continues after reporting the first to a blocked listener. */
+  /**
+   * Two renewals show that the timer keeps running after it reports the first renewal to a blocked
+   * listener.
+   */
   private static final int RENEWALS = 2;
 
   private static final Duration TIMEOUT = Duration.ofSeconds(20);
@@ -136,7 +139,7 @@ class CallbackThreadsTest {
       assertThat(thread.get(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS))
           .startsWith("holdfast-callback-inline-future-");
       awaitRenewals(RENEWALS);
-      assertThat(otherClient.lock("a").tryLock()).as("held by the dependent").isFalse();
+      assertThat(otherClient.lock("a").tryLock()).as("held by the dependent action").isFalse();
       client.lock("b").acquire(TIMEOUT).close();
       testEnded.countDown();
       done.get(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
@@ -194,7 +197,7 @@ class CallbackThreadsTest {
                 .thenAccept(
                     lease -> {
                       threads.add(Thread.currentThread());
-                      // The round trip to a remote store.
+                      // Simulates the round trip to a remote store.
                       LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(10));
                       lease.close();
                     });

@@ -21,7 +21,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 /**
- * The test thread also delivers the store's responses, so a call that blocked could not succeed.
+ * Tests {@code closeAsync()}. The test thread also delivers the store's responses, so a test would
+ * fail if the call blocked.
  */
 class CloseAsyncTest {
 

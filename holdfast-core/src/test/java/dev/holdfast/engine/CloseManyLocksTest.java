@@ -13,7 +13,10 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Closing a client that holds enough locks to free them with its session. */
+/**
+ * Tests closing a client that holds so many locks that they are freed in bulk, by closing its
+ * session.
+ */
 class CloseManyLocksTest {
 
   private static final Duration ONE_MINUTE = Duration.ofMinutes(1);

@@ -22,7 +22,10 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** An interrupt can block. It must neither stall the client nor arrive after the unlock. */
+/**
+ * Tests {@code interruptOnLoss}. Interrupting a thread can block, but must neither stall the client
+ * nor take effect after the unlock.
+ */
 class InterruptOnLossTest {
 
   private static final Duration TIMEOUT = Duration.ofSeconds(20);

@@ -22,10 +22,16 @@ class InterruptedMultiLockTest {
       assertThat(holds).as("holds after %d steps", steps).isZero();
       holds = holdsAfterInterrupt(++steps);
     }
-    assertThat(steps).as("the grants and both minimum hold times").isGreaterThanOrEqualTo(3);
+    assertThat(steps)
+        .as("steps, including the grants and both minimum hold calls")
+        .isGreaterThanOrEqualTo(3);
   }
 
-  /** The store does not respond after the interrupt, so the thread cannot have waited for it. */
+  /**
+   * Interrupts an acquisition after some steps, and returns the thread's total hold count or {@link
+   * #ACQUIRED}. The store does not respond after the interrupt, so the rollback cannot depend on
+   * it.
+   */
   private static int holdsAfterInterrupt(int steps) throws Exception {
     SteppedTime time = new SteppedTime();
     LockClient client =

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** No timer outlives the lease or the wait that it belongs to. */
+/** Tests that no timer outlives the lease or the wait that it belongs to. */
 class LeaseTimersTest {
 
   private static final Duration HOUR = Duration.ofHours(1);
@@ -89,7 +89,8 @@ class LeaseTimersTest {
     assertThat(lease.lossReason()).contains(LossReason.EXPIRED);
     assertNoTimerIsLeft();
 
-    // The scheduled close counts as the first one, so this one does not report the loss.
+    // Once the scheduled close is due, the handle counts as closed, so a later close() does not
+    // report the loss.
     time.advance(HOUR);
     time.run(lease::close);
   }

@@ -87,7 +87,10 @@ final class SteppedTime implements TimeSource, Scheduler {
     advance(Duration.ZERO);
   }
 
-  /** The result of a future that needs no time to pass. */
+  /**
+   * Runs the due tasks and returns the future's result. Fails if the future needs the clock to
+   * advance.
+   */
   <T> T get(CompletableFuture<T> future) {
     runDueTasks();
     if (!future.isDone()) {
@@ -96,7 +99,10 @@ final class SteppedTime implements TimeSource, Scheduler {
     return future.join();
   }
 
-  /** Runs a blocking call on another thread, and the tasks that it waits for on this one. */
+  /**
+   * Runs a blocking call on another thread, while the calling thread runs the scheduled tasks that
+   * the call waits for.
+   */
   void run(Runnable call) {
     CompletableFuture<Void> done =
         CompletableFuture.runAsync(call, task -> new Thread(task).start());

@@ -17,7 +17,7 @@ import net.jqwik.api.Property;
 import net.jqwik.api.Provide;
 import net.jqwik.api.constraints.LongRange;
 
-/** Addresses and durations, with generated input. */
+/** Property-based tests of address and duration parsing. */
 class ParserPropertiesTest {
 
   @Property(seed = "1")

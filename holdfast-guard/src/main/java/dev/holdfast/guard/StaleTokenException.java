@@ -18,8 +18,8 @@ public final class StaleTokenException extends HoldfastException {
   /**
    * Creates the exception.
    *
-   * @param resource what is guarded
-   * @param guard where its highest token is kept, for the message
+   * @param resource the name of the guarded resource
+   * @param guard the place where the resource's highest token is stored, for the message
    * @param token the rejected token
    * @param acceptedToken the higher token that was accepted before
    */

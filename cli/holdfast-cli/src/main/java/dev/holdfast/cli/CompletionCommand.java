@@ -27,7 +27,7 @@ final class CompletionCommand implements Callable<Integer> {
   @SuppressWarnings("NullAway.Init") // Set by picocli.
   private CommandSpec spec;
 
-  // One script serves both: in zsh it switches on that shell's support of bash's completion.
+  // One script serves both shells: in zsh it enables bash completion compatibility.
   @Parameters(paramLabel = "SHELL", description = "${COMPLETION-CANDIDATES}")
   @SuppressWarnings("UnusedVariable")
   private @Nullable Shell shell;

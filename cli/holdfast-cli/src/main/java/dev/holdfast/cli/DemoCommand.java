@@ -61,7 +61,7 @@ import picocli.CommandLine.Spec;
 final class DemoCommand implements Callable<Integer> {
 
   @Spec
-  @SuppressWarnings("NullAway.Init") // Set by picocli, as the fields below are.
+  @SuppressWarnings("NullAway.Init") // Set by picocli, like the fields below.
   private CommandSpec spec;
 
   @Parameters(paramLabel = "NAME", description = "${COMPLETION-CANDIDATES}")

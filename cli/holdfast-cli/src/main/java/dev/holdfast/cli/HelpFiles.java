@@ -14,7 +14,7 @@ import picocli.CommandLine;
 /** Writes the man page and the shell completions when the packages are built. */
 public final class HelpFiles {
 
-  // zsh loads this at the first completion. The script then registers itself for later ones.
+  // zsh loads this script at the first completion. It then registers itself for later completions.
   private static final String ZSH_COMPLETION =
       """
       #compdef holdfast

@@ -43,7 +43,7 @@ final class ListCommand implements Callable<Integer> {
   private static final Duration INTERVAL_MIN = Duration.ofMillis(500);
 
   @Spec
-  @SuppressWarnings("NullAway.Init") // Set by picocli, as the fields below are.
+  @SuppressWarnings("NullAway.Init") // Set by picocli, like the fields below.
   private CommandSpec spec;
 
   @Parameters(

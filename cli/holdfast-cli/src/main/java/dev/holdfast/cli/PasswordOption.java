@@ -42,7 +42,10 @@ final class PasswordOption {
     }
   }
 
-  /** The URL with the file's current password, for the demos, whose clients take only a URL. */
+  /**
+   * Returns the URL with the file's password inserted. The demos need this because their clients
+   * accept only a URL.
+   */
   Optional<String> insertInto(Optional<String> url) {
     requireUrl(url);
     if (file == null) {

@@ -52,7 +52,7 @@ final class ReleaseCommand implements Callable<Integer> {
   private static final Duration DEFAULT_WAIT = Duration.ofSeconds(10);
 
   @Spec
-  @SuppressWarnings("NullAway.Init") // Set by picocli, as the fields below are.
+  @SuppressWarnings("NullAway.Init") // Set by picocli, like the fields below.
   private CommandSpec spec;
 
   @Parameters(paramLabel = "NAME", description = "The lock's name.")

@@ -58,7 +58,9 @@ record RunArguments(List<String> options, List<String> command, boolean hasSepar
             + suggestedLine(run.getCommandSpec()));
   }
 
-  /** A suggested line must not keep an unknown option, whose value may also be a password. */
+  /**
+   * Keeps unknown options out of the suggested command line, since their values may be passwords.
+   */
   private static void rejectUnknownOptions(CommandLine run, List<String> args) {
     for (String arg : args) {
       Matcher option = OPTION.matcher(arg);

@@ -79,7 +79,7 @@ import picocli.CommandLine.Spec;
 final class RunCommand implements Callable<Integer> {
 
   @Spec
-  @SuppressWarnings("NullAway.Init") // Set by picocli, as the fields below are.
+  @SuppressWarnings("NullAway.Init") // Set by picocli, like the fields below.
   private CommandSpec spec;
 
   @Parameters(paramLabel = "NAME", description = "The lock's name, 1 to 1,024 bytes.")

@@ -30,7 +30,7 @@ import picocli.CommandLine.Parameters;
 final class ShowCommand implements Callable<Integer> {
 
   @Parameters(paramLabel = "NAME", description = "The lock's name.")
-  @SuppressWarnings("NullAway.Init") // Set by picocli, as the field below is.
+  @SuppressWarnings("NullAway.Init") // Set by picocli, like the field below.
   private String name;
 
   @Mixin

@@ -16,10 +16,11 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
 /**
- * The write end of the named pipe by which the supervisor detects that the server still has users.
+ * The write end of a named pipe that each user of the server keeps open, so that the supervisor can
+ * detect when no users remain.
  *
- * <p>Opening it succeeds only while a supervisor has the read end open. It therefore also proves
- * that the supervisor is alive, which a pid file could not.
+ * <p>Opening the write end succeeds only while a supervisor has the read end open. Success
+ * therefore also proves that the supervisor is alive, which a pid file could not.
  */
 final class PresencePipe implements AutoCloseable {
 

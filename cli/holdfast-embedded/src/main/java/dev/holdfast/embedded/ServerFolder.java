@@ -125,7 +125,10 @@ final class ServerFolder {
     }
   }
 
-  /** May be called by any user, without the start lock. */
+  /**
+   * Records that the data must be kept until the deadline. Any user may call this without the start
+   * lock.
+   */
   void retainUntil(Instant deadline) throws IOException {
     Path deadlines = Files.createDirectories(folder.resolve("retain"));
     Files.write(deadlines.resolve(Long.toString(deadline.getEpochSecond() + 1)), new byte[0]);

@@ -32,7 +32,10 @@ final class ServerJoiner {
 
   private static final Duration START_LOCK_WAIT = Duration.ofSeconds(60);
 
-  /** Long, so that a pause of the machine does not make a live supervisor appear dead. */
+  /**
+   * How long to wait for the supervisor to have the pipe open. Generous, so that a pause of the
+   * machine does not make a live supervisor appear dead.
+   */
   private static final Duration READER_WAIT = Duration.ofSeconds(5);
 
   /** The timeout for a new supervisor, whose shell has to start first. */
@@ -41,8 +44,8 @@ final class ServerJoiner {
   private static final Duration SHUTDOWN_WAIT = Duration.ofSeconds(10);
 
   /**
-   * Also applies to a server that is in use, because moving it to another port would cost its users
-   * their locks.
+   * How long to wait for the server to respond. A server that is already in use gets as long,
+   * because moving it to another port would make its users lose their locks.
    */
   private static final Duration START_WAIT = Duration.ofSeconds(10);
 
@@ -160,9 +163,9 @@ final class ServerJoiner {
   }
 
   /**
-   * Waits for the server, which the supervisor restarts if it dies. If that fails, for example
-   * because another process has bound the port, the server is moved to a new port. Its data still
-   * protects the locks of users that cannot reach it there.
+   * Waits for the server, which the supervisor restarts if it dies. If the restart fails, for
+   * example because another process has bound the port, the server is moved to a new port. It keeps
+   * its data, so locks held by users of the old port are not granted to others.
    */
   private Endpoint awaitServer(PresencePipe presence) throws IOException, InterruptedException {
     Optional<Endpoint> current = folder.endpoint();

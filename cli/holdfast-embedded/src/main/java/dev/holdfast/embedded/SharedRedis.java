@@ -144,9 +144,10 @@ public final class SharedRedis implements AutoCloseable {
 
   /**
    * Keeps the server's data for at least this long, even if all users exit or crash. The server
-   * still ends with its last user; the next one, including {@link #joinIfUsed()}, resumes it.
+   * still stops when its last user exits. The next join, including {@link #joinIfUsed()}, restarts
+   * it with that data.
    *
-   * @param time counted from now
+   * @param time the retention time, counted from now
    * @throws EmbeddedRedisException if the state folder cannot be written
    */
   public void retainFor(Duration time) {

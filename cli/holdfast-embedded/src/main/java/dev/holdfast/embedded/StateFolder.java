@@ -15,11 +15,11 @@ import org.jspecify.annotations.Nullable;
 /**
  * Locates and prepares the state folder that all commands of one user on one machine share.
  *
- * <p>They must all resolve the same folder, or they would not exclude each other. It therefore
- * depends only on what is the same in terminals, cron jobs and services: the home directory in the
- * user database, and the host name. {@code XDG_RUNTIME_DIR} is not used, because it may be unset,
- * and is deleted at the last logout even if a command is still running. The host name is included
- * because a home directory may be mounted on several machines.
+ * <p>All commands must resolve the same folder, or they would not exclude each other. The path
+ * therefore depends only on values that are identical in terminals, cron jobs and services: the
+ * home directory in the user database, and the host name. {@code XDG_RUNTIME_DIR} is not used,
+ * because it may be unset, and is deleted at the last logout even if a command is still running.
+ * The host name is included because a home directory may be mounted on several machines.
  */
 final class StateFolder {
 

@@ -309,7 +309,7 @@ class SharedRedisTest {
     kill(restarter.parent().orElseThrow().pid());
     await().atMost(TIMEOUT).until(() -> processesIn(tempFolder), List::isEmpty);
     user.kill();
-    // No process was left to clean up, so the next user does.
+    // No process remains to clean up, so the next join has to.
     SharedRedis.join(stateFolder()).close();
   }
 

@@ -69,7 +69,7 @@ final class UserProcess implements AutoCloseable {
     try (SharedRedis redis = SharedRedis.join(Path.of(arguments[0]))) {
       System.out.println(redis.uriWithPassword());
       while (System.in.read() >= 0) {
-        // Until the parent closes our input or kills us.
+        // Blocks until the parent closes standard input or kills this process.
       }
     }
   }

@@ -118,7 +118,8 @@ class RollingRestartTest {
                 "--spring.data.redis.port=" + redis.port(),
                 "--spring.datasource.url=" + postgres.jdbcUrl(),
                 "--spring.datasource.hikari.maximum-pool-size=2",
-                // A lock that was left to expire would stop all sales, and fail the test.
+                // With a one-hour TTL, a lock that is not released at shutdown stops all sales and
+                // fails the test.
                 "--holdfast.session.ttl=1h",
                 "--shop.payments.url=" + bank.url())
             .options("-Xmx192m")
@@ -144,7 +145,10 @@ class RollingRestartTest {
     process.awaitExit(TIMEOUT);
   }
 
-  /** The shop charges inside its critical section, so two charges at once are two holders. */
+  /**
+   * The shop charges inside its critical section, so concurrent charges mean that two holders
+   * overlap.
+   */
   private void whileCharging(String instance) {
     charges.incrementAndGet();
     if (charging.incrementAndGet() > 1) {

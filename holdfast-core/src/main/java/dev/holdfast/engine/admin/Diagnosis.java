@@ -19,10 +19,15 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
-/** Runs the store's own checks, then a handoff in every shard. Blocks the calling thread. */
+/**
+ * Runs the store's own checks, then tests a lock handoff in every shard. Blocks the calling thread.
+ */
 public final class Diagnosis {
 
-  /** A backstop: every call to a store is bounded by its own timeouts. */
+  /**
+   * The limit for one step, in command timeouts. Only a safeguard, because every store call has its
+   * own timeout.
+   */
   private static final int COMMAND_TIMEOUTS_PER_STEP = 30;
 
   private static final StoreCheck HANDOFF = new StoreCheck("handoff", "");
@@ -76,7 +81,7 @@ public final class Diagnosis {
     }
     return HANDOFF.ok(
         "acquired, renewed, released and passed to a waiter"
-            + (store.shards() > 1 ? " in total " + store.shards() + " shards" : ""));
+            + (store.shards() > 1 ? " in all " + store.shards() + " shards" : ""));
   }
 
   private Collection<ResourceId> scratchLocks() {

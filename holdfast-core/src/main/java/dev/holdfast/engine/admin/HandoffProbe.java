@@ -73,7 +73,8 @@ final class HandoffProbe implements AutoCloseable {
     expect(renewal == RenewAnswer.RENEWED, "the session ended before its first renewal");
     diagnosis.await(holder.release(lock, held));
 
-    // Shorter than the TTL, after which a waiter may find the lock free without a notification.
+    // Wait less than the TTL, because after the TTL a waiter may find the lock free without being
+    // notified.
     Duration wait = Collections.min(List.of(store.commandTimeout(), holder.ttl().dividedBy(2)));
     expect(
         Blocking.await(notified, wait.toNanos(), client.context().time()),

@@ -66,7 +66,10 @@ public final class LockAdmin {
         Spliterators.spliteratorUnknownSize(listing, characteristics), false);
   }
 
-  /** Sequences are unique within a shard, so the token identifies the resource kind. */
+  /**
+   * Revokes the lease with the token. Tries each resource kind in turn: sequences are unique within
+   * a shard, so at most one kind matches.
+   */
   public RevokeOutcome revoke(String name, long token, RevokeMode mode, long waitNanos)
       throws InterruptedException {
     if (token <= 0) {
@@ -89,7 +92,7 @@ public final class LockAdmin {
       throws InterruptedException {
     CompletableFuture<RevokeOutcome> revocation =
         new RevokeOperation(client, resource, token, mode, waitNanos).start();
-    // A backstop for a store that never responds.
+    // A safety limit, in case the store never responds.
     long limitNanos = waitNanos + client.graceNanos();
     try {
       return revocation.get(limitNanos, TimeUnit.NANOSECONDS);

@@ -22,8 +22,9 @@ import org.jspecify.annotations.Nullable;
  * Revokes a lease: repeats the revocation until the holder releases or the wait ends. A forced
  * revocation releases on the holder's behalf.
  *
- * <p>An acknowledgement without a release means that the lease had already been handed off. It must
- * occur twice, because a holder that is changing sessions looks the same once.
+ * <p>If the holder's client acknowledges the revocation without releasing, it has already handed
+ * off the lease locally. Two such acknowledgements are required, because a holder that is switching
+ * sessions can cause a single one.
  *
  * <p>Mutable fields are confined to the one call in flight.
  */
@@ -54,7 +55,10 @@ final class RevokeOperation {
     this.deadlineNanos = context.time().nanos() + waitNanos;
   }
 
-  /** Completes on a thread of the store or the timer. Cancelling it ends the attempt. */
+  /**
+   * Starts the revocation. The result completes on a store or timer thread; cancelling it stops the
+   * retries.
+   */
   CompletableFuture<RevokeOutcome> start() {
     send();
     return result;
@@ -83,7 +87,10 @@ final class RevokeOperation {
     }
   }
 
-  /** A notified holder may still release while this client is disconnected. */
+  /**
+   * Retries if the revocation has been recorded, because the notified holder may still release
+   * while this client is disconnected.
+   */
   private void onFailure(@Nullable Throwable failure) {
     if (timesRecorded == 0) {
       result.completeExceptionally(
@@ -129,7 +136,10 @@ final class RevokeOperation {
     pauseNanos = Math.min(2 * pauseNanos, PAUSE_NANOS_MAX);
   }
 
-  /** Any session may release a request by its id, which affects only that holder. */
+  /**
+   * Releases the holder's request through this client's session. Any session may release a request
+   * by its ID, and no other holder is affected.
+   */
   private void release(RequestId holder) {
     var unused =
         client

@@ -43,7 +43,8 @@ final class Campaign {
       }
     }
     if (candidate.isCancelled(this)) {
-      // Cancelled before the request could be withdrawn.
+      // The cancellation arrived before the acquisition started, so it could not withdraw the
+      // request.
       acquisition.withdraw();
     }
   }

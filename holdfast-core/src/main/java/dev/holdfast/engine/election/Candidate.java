@@ -36,8 +36,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * A leader election candidate: a fair lock handle with at most one campaign and one term.
  *
- * <p>Winning and cancelling both take the mutex, so one always sees the other and an unwanted term
- * is released. The mutex is never held while calling out.
+ * <p>Winning and cancelling both acquire the mutex, so whichever comes second sees the other and
+ * releases the unwanted term. No external code is called while the mutex is held.
  */
 public final class Candidate implements LeaderElection {
 

@@ -36,7 +36,7 @@ final class LeaderPoller implements LeaderElection.Observation {
   // Written by any thread that closes the poller.
   private volatile boolean closed;
 
-  /** A leader's token, a vacancy, or unknown. */
+  /** The result of a poll: the leader's token, no leader (empty token), or unknown. */
   private record LeaderState(boolean determined, Optional<Long> token) {
 
     static final LeaderState UNKNOWN = new LeaderState(false, Optional.empty());

@@ -17,7 +17,7 @@ public final class Backlog {
     this.store = store;
   }
 
-  /** A limit that leaves most of the heap to the application. */
+  /** The default limit, which is sized to leave most of the heap to the application. */
   public static int defaultMax() {
     long heapBytes = Runtime.getRuntime().maxMemory();
     return (int) Math.min(Integer.MAX_VALUE / 2, heapBytes / HEAP_BYTES_PER_ENTRY);

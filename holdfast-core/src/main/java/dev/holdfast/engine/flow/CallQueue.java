@@ -26,19 +26,23 @@ import org.jspecify.annotations.Nullable;
  * Limits the calls in flight to one shard. Other calls wait here, by priority and then in FIFO
  * order. While they wait, no timeout runs and cancelling needs no store call.
  *
- * <p>A call is sent by the thread that submits it, or by the one that frees a slot. One thread at a
- * time drains the queue, which preserves the order. The mutex is a leaf.
+ * <p>A call is sent by the thread that submits it, or by the thread that frees a slot. One thread
+ * at a time drains the queue, which preserves the order. No other lock is acquired while the mutex
+ * is held.
  */
 public final class CallQueue {
 
   private static final Logger LOGGER = System.getLogger(CallQueue.class.getName());
 
-  /** Slots beyond the window, so that slow acquisitions cannot keep a release waiting. */
+  /**
+   * Extra slots reserved for {@link Priority#LEASE} calls, so that slow acquisitions cannot delay a
+   * release.
+   */
   static final int RESERVED_LEASE_SLOTS = 16;
 
   /**
-   * The most calls that one thread sends in a row, before the timer takes over. Calls that fail
-   * immediately also free their slots immediately.
+   * The maximum number of calls that one thread sends in a row before the timer takes over. Without
+   * a limit, calls that fail immediately would keep freeing slots and tie up the thread.
    */
   private static final int DRAIN_BATCH_MAX = 1024;
 
@@ -146,8 +150,8 @@ public final class CallQueue {
   }
 
   /**
-   * Sends all queued and future calls immediately. For a closing client, which has no lease left to
-   * protect.
+   * Sends all queued and future calls immediately. Used when the client closes, because there are
+   * no more renewals to protect from overload.
    */
   public void removeLimit() {
     mutex.lock();

@@ -4,8 +4,8 @@ import java.time.Duration;
 
 /**
  * The adaptive limit on calls in flight. A renewal waits behind those calls in the connection and
- * in the store, so the window keeps their latency well below the renewal's timeout. Guarded by its
- * queue.
+ * in the store, so the window keeps their latency well below the renewal's timeout. Guarded by the
+ * mutex of its {@link CallQueue}.
  */
 final class CallWindow {
 
@@ -31,11 +31,12 @@ final class CallWindow {
    */
   void adapt(int inFlight, long latencyNanos, boolean responded) {
     if (latencyNanos > targetNanos) {
-      // Little's law: this many calls would have taken the target time.
+      // By Little's law, this number of calls in flight would have met the target latency.
       double sizeAtTarget = (double) inFlight * targetNanos / latencyNanos;
       size = Math.max(SIZE_MIN, Math.min(size, sizeAtTarget));
     } else if (responded && 2 * inFlight >= size) {
-      // Doubles with each round trip, or grows by an eighth if that could overshoot the target.
+      // The window doubles per round trip, or grows by an eighth if doubling could overshoot the
+      // target latency.
       size = Math.min(SIZE_MAX, size + (latencyNanos <= targetNanos / 2 ? 1 : 0.125));
     }
   }

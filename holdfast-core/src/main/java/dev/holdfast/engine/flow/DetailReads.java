@@ -3,7 +3,7 @@ package dev.holdfast.engine.flow;
 import dev.holdfast.LockView;
 import dev.holdfast.QueueHead;
 
-/** A client's limits on the reads that only add detail to an exception. */
+/** A client's rate limiters for store reads whose only purpose is to add detail to an exception. */
 public record DetailReads(RateLimitedReads<QueueHead> heads, RateLimitedReads<LockView> views) {
 
   public DetailReads() {

@@ -25,10 +25,11 @@ public final class QueuedCall<T> {
   int inFlightWhenSent;
 
   /**
-   * Describes a call. Neither function runs under a mutex of the queue, and neither may block.
+   * Creates a call. Neither function runs under the queue's mutex, and neither may block.
    *
-   * @param usesSlot false for a step that only waits for its turn, and then queues the real call
-   * @param start sends it, given the monotonic time
+   * @param usesSlot false for a placeholder that only waits to reach the head of the queue, and
+   *     then queues the actual call
+   * @param start sends the call; its argument is the current monotonic time
    * @param completion receives the outcome, unless the call is cancelled
    */
   public QueuedCall(

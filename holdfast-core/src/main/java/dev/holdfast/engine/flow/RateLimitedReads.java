@@ -12,9 +12,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Limits the rate of optional reads. Callers share the read that is in flight for their key. A key
- * that has used up its reads for the current window gets the last result again, and other keys get
- * no result once the total is used up.
+ * Limits the rate of optional reads per time window. Callers with the same key share the read that
+ * is in flight. Once the per-key or total limit is reached, a key that was read in this window gets
+ * its last result, and any other key gets an empty result.
  *
  * <p>Called on any thread; a window ends on the timer thread. The fields are guarded by the mutex,
  * and no read starts or completes under it.
@@ -30,7 +30,8 @@ public final class RateLimitedReads<T> {
   private final int perKeyMax;
   private final int totalMax;
   private final Map<Object, Read<T>> reads = new HashMap<>();
-  // Reads that started in this window or were in flight at its start; 0 while none is open.
+  // The number of reads that started in this window or were in flight at its start; 0 while no
+  // window is open.
   private int total;
 
   RateLimitedReads(int perKeyMax, int totalMax) {

@@ -6,9 +6,9 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Counts a shard's requests that were sent and got no response. Each must be kept until the store
- * is reachable again, even if its caller has stopped waiting, so no new request is sent beyond a
- * limit. Thread-safe.
+ * Counts a shard's requests that were sent but got no response. Each must be kept until the store
+ * is reachable again, even if its caller has stopped waiting. To bound their number, new requests
+ * are rejected once {@link #MAX} is reached. Thread-safe.
  */
 public final class RequestsInDoubt {
 

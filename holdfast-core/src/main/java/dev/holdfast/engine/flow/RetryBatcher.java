@@ -11,7 +11,8 @@ import java.util.function.LongUnaryOperator;
 
 /**
  * Exponential backoff for the failed calls of a shard. Retries with the same delay share one timer
- * task, and run in the order in which they failed. The mutex is a leaf.
+ * task, and run in the order in which they failed. No other lock is acquired while the mutex is
+ * held.
  */
 public final class RetryBatcher {
 
@@ -21,7 +22,7 @@ public final class RetryBatcher {
   private final Scheduler scheduler;
   private final ReentrantLock mutex = new ReentrantLock();
 
-  // Guarded by mutex: by number of doublings.
+  // Guarded by mutex. Pending retries, keyed by how often their delay has been doubled.
   private final Map<Integer, List<Runnable>> batches = new HashMap<>();
 
   public RetryBatcher(Scheduler scheduler) {

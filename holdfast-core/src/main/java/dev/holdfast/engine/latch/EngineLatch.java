@@ -20,7 +20,10 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** The latch API, implemented with commands and awaiters. */
+/**
+ * Implements the latch API. Updates run as {@link LatchCommand}s, and waits as {@link
+ * LatchAwaiter}s.
+ */
 public final class EngineLatch implements DistributedCountDownLatch {
 
   private static final Duration CONFIRMATION_TIMEOUT = Duration.ofSeconds(30);

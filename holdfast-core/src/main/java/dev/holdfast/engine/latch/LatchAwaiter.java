@@ -7,8 +7,9 @@ import java.util.concurrent.CompletableFuture;
 /**
  * One caller that awaits a latch. Guarded by the mutex of its {@link LatchWatch}.
  *
- * <p>Unless it names a round, it awaits the one reported by the first request sent after it
- * arrived. An earlier response may describe a round that had already ended.
+ * <p>Unless a round is specified, the waiter awaits the round reported in response to the first
+ * request sent after it was added. Responses to earlier requests may describe a round that had
+ * already ended.
  */
 public final class LatchAwaiter {
 

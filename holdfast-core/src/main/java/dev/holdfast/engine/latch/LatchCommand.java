@@ -25,10 +25,10 @@ import java.util.concurrent.CompletableFuture;
  * sending --other round, on a retry-->           done
  * </pre>
  *
- * <p>If the first attempt finds another round, it was not applied. If a retry does, an earlier
- * attempt may have been applied before the round ended, so the operation must not be repeated on
- * the next round. Each command reads the round itself, which ensures that the round had not ended
- * before the command began.
+ * <p>If the first attempt finds a different round, the operation was not applied. If a retry finds
+ * a different round, an earlier attempt may have been applied before the round ended, so the
+ * operation must not be repeated on the next round. Each command reads the round itself, which
+ * ensures that the round had not ended before the command began.
  *
  * <p>Guarded by its driver's mutex.
  */
@@ -151,7 +151,8 @@ public final class LatchCommand implements LatchRequestDriver.Handler {
     boolean closed = client.closed() || failure instanceof ClientClosedException;
     boolean refused = failure instanceof StoreRefusedException;
     if (closed || refused) {
-      // A refused attempt changed nothing, but one without a response may have.
+      // A refused attempt changed nothing, but an attempt that got no response may have been
+      // applied.
       boolean outcomeUnknown =
           operation instanceof LatchOperation.CountDown && attempts > (refused ? 1 : 0);
       HoldfastException cause = refused ? failure : client.closedFailure(latch.name());

@@ -20,7 +20,10 @@ public final class LatchRegistry {
   private final ConcurrentHashMap<ResourceId, LatchWatch> watches = new ConcurrentHashMap<>();
   private final Set<LatchCommand> commands = ConcurrentHashMap.newKeySet();
 
-  /** Commands have a backlog of their own, so that waiters cannot crowd out their countdown. */
+  /**
+   * Creates the registry. Commands have a separate backlog, so that waiters cannot fill it and
+   * block the countdown that would release them.
+   */
   public LatchRegistry(SessionServices client, Backlog commandBacklog) {
     this.client = client;
     this.commandBacklog = commandBacklog;
@@ -52,7 +55,7 @@ public final class LatchRegistry {
       if (watch.addWaiter(awaiter)) {
         return watch;
       }
-      // The watch has just retired, and the retiring thread may not have removed it yet.
+      // The watch has just been retired, but may not have been removed from the map yet.
       watches.remove(latch, watch);
     }
   }

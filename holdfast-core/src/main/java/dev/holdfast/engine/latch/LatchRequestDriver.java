@@ -40,7 +40,10 @@ final class LatchRequestDriver extends RequestDriver implements SessionMember {
     /** The result of {@link #nextRequest} is being sent. */
     void onSending();
 
-    /** The store responded with {@code Applied} or {@code Other}. */
+    /**
+     * The store responded with {@link LatchAnswer.Applied}, or with {@link LatchAnswer.Other}
+     * because the latch is in a different round.
+     */
     void onAnswer(LatchAnswer answer, Effects effects);
 
     /** A call failed. It is retried unless the handler ends the driver. */

@@ -32,9 +32,10 @@ final class LatchWatch implements LatchRequestDriver.Handler {
   private final LatchRequestDriver driver;
   private final Set<LatchAwaiter> waiters = new LinkedHashSet<>();
 
-  // The waiters to which no response has applied yet.
+  // The waiters that have not yet received a response to a request sent after they were added.
   private final Set<LatchAwaiter> waitersWithoutResponse = new LinkedHashSet<>();
-  // The round that was open in the last response, which the other waiters await; 0 for none.
+  // The round that was open in the last response, and that all waiters with a response await; 0 for
+  // none.
   private long openRound;
   private boolean retired;
   private boolean requestNeeded;
@@ -202,7 +203,8 @@ final class LatchWatch implements LatchRequestDriver.Handler {
     if (subscribedRound == 0) {
       driver.clearSubscription();
     }
-    // Each arrival causes a response, which must not cost a pass over all earlier waiters.
+    // Every new waiter triggers a response. If the round is unchanged, evaluate only the new
+    // waiters, to avoid quadratic cost.
     boolean unchanged = subscribedRound != 0 && subscribedRound == openRound;
     openRound = subscribedRound;
     for (LatchAwaiter awaiter : List.copyOf(unchanged ? waitersWithoutResponse : waiters)) {

@@ -27,7 +27,10 @@ import org.jspecify.annotations.Nullable;
  */
 public abstract class Acquisition {
 
-  /** The phase that the current deadline ends. The last two form the grace period. */
+  /**
+   * The phases of an attempt, each with its own deadline. SENDING and RESPONDING together form the
+   * grace period.
+   */
   private enum Phase {
     WAITING,
     SENDING,

@@ -45,7 +45,8 @@ public final class AsyncAcquisition<T> {
   public CompletableFuture<T> start() {
     CompletableFuture<Waiter> completion = acquisition.start();
     if (completion.isDone() && completion.join().failure() instanceof ClientOverloadedException) {
-      // Nothing depends on the result yet, and refusals must not queue up for the executor.
+      // Fail on this thread: the result has no dependent actions yet, and overload rejections must
+      // not pile up in the executor.
       onNotGranted(completion.join());
       return result;
     }

@@ -86,7 +86,10 @@ public final class LeaseHandle implements Lease, StoreLease {
     return !hasEnded() && setDeadline(nanos);
   }
 
-  /** Replaces the deadline; false if the handle is already closed or due. */
+  /**
+   * Replaces the deadline; returns false if the handle is closed or its previous deadline has
+   * passed.
+   */
   private boolean setDeadline(long delayNanos) {
     CloseDeadline next = new CloseDeadline(client.nanos() + delayNanos);
     CloseDeadline previous;
@@ -121,7 +124,8 @@ public final class LeaseHandle implements Lease, StoreLease {
     if (previous != null) {
       previous.cancel();
     }
-    // A loss cancels the timer, but a scheduled close that is due still counts as the first one.
+    // A loss cancels the timer. If the deadline has passed by now, treat the handle as already
+    // closed, as if the timer had fired.
     return lease.lossReason() == null
         ? previous != CloseDeadline.CLOSED
         : CloseDeadline.remainingNanos(previous, client.nanos()) > 0;
@@ -173,7 +177,10 @@ public final class LeaseHandle implements Lease, StoreLease {
     return client.minimumHolds().replace(lease, minimum);
   }
 
-  /** Starts the release. The result awaits it and throws what {@link #close} would. */
+  /**
+   * Starts the release. Returns a task that awaits the release and throws what {@link #close}
+   * would.
+   */
   public Runnable beginClose() {
     if (!markClosed()) {
       return () -> {};
@@ -184,7 +191,7 @@ public final class LeaseHandle implements Lease, StoreLease {
     return () -> LeaseRelease.await(client, lease, release, untilNanos - time.nanos());
   }
 
-  /** Whether the lease has ended, ignoring any suspected suspension. */
+  /** Whether the lease has ended. Unlike {@link #isHeld}, ignores a suspected system suspend. */
   public boolean hasEnded() {
     return lease.remainingNanos(client.nanos()) == 0;
   }

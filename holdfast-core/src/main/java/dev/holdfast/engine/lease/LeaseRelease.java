@@ -31,15 +31,16 @@ public final class LeaseRelease {
   private LeaseRelease() {}
 
   /**
-   * The timeout of a release, computed before it starts. A null lease stands for joining a release
-   * in progress.
+   * Computes the timeout of a release; call it before starting the release. Pass a null lease when
+   * joining a release that is already in progress.
    */
   public static long limitNanos(@Nullable EngineLease lease, TimeSource time) {
     if (lease == null) {
       return LIMIT_NANOS;
     }
     long remaining = lease.remainingNanos(time.nanos());
-    // Zero may mean that the closing client is releasing it, which is worth awaiting.
+    // Zero validity may mean that the closing client is already releasing the lease, so allow the
+    // full timeout.
     return remaining == 0
         ? LIMIT_NANOS
         : Math.max(LIMIT_NANOS_MIN, Math.min(LIMIT_NANOS, remaining));
@@ -100,7 +101,10 @@ public final class LeaseRelease {
     return finished;
   }
 
-  /** A closing client still awaits the store's responses, but its timer may stop first. */
+  /**
+   * Enforces the time limit on a pool thread. A closing client still awaits the store's responses,
+   * but its timer may stop before they arrive.
+   */
   private static void completeWithoutTimer(
       LeaseServices client, CompletableFuture<Boolean> finished, long limitNanos) {
     TimeSource time = new SystemTime();

@@ -8,7 +8,10 @@ import dev.holdfast.spi.ResourceId;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
-/** What a feature needs to acquire and release leases. Thread-safe; no method blocks. */
+/**
+ * The client services that locks, semaphores and elections use to acquire and release leases.
+ * Thread-safe; no method blocks.
+ */
 public interface LeaseServices extends SessionServices {
 
   /** Adds a waiter to the resource's local queue, and returns that queue. */

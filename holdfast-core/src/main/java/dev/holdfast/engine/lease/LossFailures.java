@@ -25,7 +25,10 @@ public final class LossFailures {
 
   private LossFailures() {}
 
-  /** For a failed release. Queries the store briefly for a new holder. */
+  /**
+   * Builds the exception for releasing a lost lease. Blocks briefly to query the store for a new
+   * holder.
+   */
   public static LockLostException ofRelease(
       LeaseServices client, EngineLease lease, LossReason knownReason) {
     ResourceId resource = lease.queue().resource();
@@ -36,7 +39,7 @@ public final class LossFailures {
     return ofRelease(client, lease, knownReason, view);
   }
 
-  /** The same without blocking. Completes on an engine thread. */
+  /** Like {@link #ofRelease}, without blocking. Completes on an engine thread. */
   static CompletableFuture<LockLostException> ofReleaseAsync(
       LeaseServices client, EngineLease lease, LossReason knownReason) {
     if (!mayHaveNewHolder(client, lease, knownReason)) {
@@ -101,7 +104,10 @@ public final class LossFailures {
     };
   }
 
-  /** A store may end a lease a little later than its client, and show it as held until then. */
+  /**
+   * Finds a holder other than this lease. The store may expire a lease slightly later than the
+   * client does, and list it as a holder until then.
+   */
   private static Optional<LockView.Holder> findOtherHolder(EngineLease lease, LockView view) {
     long ownSequence = Token.sequence(lease.token());
     return view.holders().stream()
@@ -109,7 +115,7 @@ public final class LossFailures {
         .findFirst();
   }
 
-  /** The failure of a call that needs a hold which was lost. */
+  /** Builds the exception for a call that requires a hold which has been lost. */
   public static LockLostException ofHold(
       LeaseServices client, ResourceId resource, LossReason reason) {
     return new LockLostException(

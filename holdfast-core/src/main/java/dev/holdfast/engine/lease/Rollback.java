@@ -25,7 +25,10 @@ public final class Rollback {
    */
   public static final long WITHDRAWAL_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-  /** A step does not wait for the store, so it takes this long only if its thread is stuck. */
+  /**
+   * The timeout of {@link #awaitLocal}. An acquisition step never waits for the store, so this is
+   * reached only if its thread is stuck.
+   */
   private static final long STEP_NANOS_MAX = TimeUnit.SECONDS.toNanos(30);
 
   private final Map<PendingAcquisition, CompletableFuture<?>> inFlight = new ConcurrentHashMap<>();

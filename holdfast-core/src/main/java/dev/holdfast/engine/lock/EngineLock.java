@@ -192,7 +192,10 @@ public final class EngineLock extends AbstractLock {
     return FailureDetails.head(client, resource);
   }
 
-  /** A writer counts as a holder of the read lock, but not the reverse. */
+  /**
+   * For the read lock, both readers and writers count as holders. For the write lock, only writers
+   * count.
+   */
   private boolean countsAsHolder(LockView.Holder holder) {
     return mode == LockMode.READ || holder.units() == LockView.ALL_UNITS;
   }

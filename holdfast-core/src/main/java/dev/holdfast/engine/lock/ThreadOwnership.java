@@ -64,7 +64,10 @@ public final class ThreadOwnership {
     return lease != null && lease.held(client.nanos()) ? lease : null;
   }
 
-  /** Whether the calling thread holds the lock. False is final: the thread may skip its unlock. */
+  /**
+   * Whether the calling thread holds the lock. Once this returns false, the hold never becomes
+   * valid again, so the thread may skip its unlock.
+   */
   public boolean observeHeld() {
     LocalQueue queue = client.queue(resource);
     ThreadHold hold = queue == null ? null : queue.hold(Thread.currentThread(), mode);
@@ -75,7 +78,8 @@ public final class ThreadOwnership {
       return true;
     }
     if (!hasEnded(hold)) {
-      // If the lease were confirmed later, the thread might never unlock it.
+      // Expire the lease now. If the store confirmed it later, it would stay held by a thread that
+      // may never unlock it.
       hold.lease().queue().expire(hold.lease());
     }
     observeLoss(hold);
@@ -100,7 +104,8 @@ public final class ThreadOwnership {
   }
 
   /**
-   * Records that the thread has observed a loss; returns whether it could have known of it before.
+   * Records that the thread has observed a loss. Returns true if the thread had observed it before,
+   * or if the lease time has run out.
    */
   public boolean observeLoss(ThreadHold hold) {
     client.context().callbacks().interrupts().flush();
@@ -206,7 +211,10 @@ public final class ThreadOwnership {
     }
   }
 
-  /** Warns if the thread's own handle blocks an unlimited wait. Another thread may close it. */
+  /**
+   * Warns if an untimed wait is blocked by a handle that the same thread acquired. This is not an
+   * error, because another thread may close the handle.
+   */
   public void warnBeforeWait(AcquireSpec spec) {
     if (spec.unlimited()) {
       warnIfOwnHandle(spec);
@@ -245,7 +253,9 @@ public final class ThreadOwnership {
     finishUnlock(queue, unlock, limit);
   }
 
-  /** Starts an unlock. The result awaits it and throws what {@link #unlock} would. */
+  /**
+   * Starts an unlock. Returns a task that awaits the release and throws what {@link #unlock} would.
+   */
   public Runnable beginUnlock() {
     LocalQueue queue = client.queue(resource);
     long untilNanos = client.nanos() + limitNanos(queue);

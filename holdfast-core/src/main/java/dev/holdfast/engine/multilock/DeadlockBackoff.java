@@ -6,8 +6,8 @@ import dev.holdfast.engine.session.Jitter;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Timeouts and pauses for members without a global order. Both are jittered, so that two deadlocked
- * callers do not retry in lockstep.
+ * Timeouts and pauses for multi-locks whose members have no global acquisition order. Both are
+ * jittered, so that two deadlocked callers do not retry in lockstep.
  */
 final class DeadlockBackoff {
 

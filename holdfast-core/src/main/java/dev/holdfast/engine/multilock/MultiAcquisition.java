@@ -78,9 +78,10 @@ final class MultiAcquisition {
   private final List<PendingAcquisition> acquired = new ArrayList<>();
   private int startIndex;
   private int rounds;
-  // How many of the grants need no further call for their minimum hold time.
+  // The number of leading grants whose minimum hold time is zero or has been sent to the store.
   private int minimumsStored;
-  // Whether the next member is requested on its own, because a batch stopped at it.
+  // Whether to request the next member individually, because a batch request stopped at that
+  // member.
   private boolean requestNextAlone;
   // Cancels the request in progress; null between requests.
   private @Nullable Runnable withdrawAction;
@@ -237,7 +238,7 @@ final class MultiAcquisition {
       return;
     }
     if (isCancelled()) {
-      // Cancelled before the request could be withdrawn.
+      // The cancellation arrived before the attempt started, so it could not withdraw the request.
       attempt.withdraw();
     }
   }
@@ -323,7 +324,8 @@ final class MultiAcquisition {
     if (unwanted) {
       finishCancelled();
     } else if (client.closed()) {
-      // The timer has stopped, and the closing task may have run too early.
+      // The client closed meanwhile: its timer has stopped, and the closing task may have run
+      // before the pause began.
       resume();
     }
   }

@@ -112,7 +112,8 @@ public final class MultiLock extends AbstractLock {
         ownership.onLocked();
       } else {
         reentered.forEach(member -> member.ownership().undoReentry());
-        // Another thread may have rolled back a member that was lost.
+        // Receive any pending loss interrupt now, because another thread may have rolled back a
+        // lost member.
         members.forEach(member -> member.client().context().callbacks().interrupts().flush());
       }
     }
@@ -271,7 +272,10 @@ public final class MultiLock extends AbstractLock {
     return new MemberRequest(member, member.spec(waitNanos, options, owned), effectiveLeaseTime);
   }
 
-  /** Shows operators why a member is held while another is awaited. */
+  /**
+   * Builds a note that names the other members, so that operators can see why a member is held
+   * while the multi-lock is still waiting.
+   */
   private String noteFor(EngineLock member) {
     String others =
         members.stream()

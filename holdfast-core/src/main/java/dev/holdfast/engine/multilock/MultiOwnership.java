@@ -12,9 +12,9 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The calling thread's ownership of a multi-lock. A thread that has observed the loss of a member
- * may skip its unlock, which would leave the other members held indefinitely, so they are released
- * when the loss is observed. Immutable: the state is in the members' holds.
+ * The calling thread's ownership of a multi-lock. When the thread observes the loss of one member,
+ * the other members are released: the thread may then skip its unlock, which would otherwise leave
+ * them held indefinitely. Immutable: the state is in the members' holds.
  */
 final class MultiOwnership {
 
@@ -86,7 +86,10 @@ final class MultiOwnership {
     return false;
   }
 
-  /** Returns the first loss that the thread could not know of; null if there is none. */
+  /**
+   * Marks all losses as observed. Returns the first lost member whose loss was unexpected (not
+   * observed before, and not due to its lease time), or null.
+   */
   private static @Nullable MemberHold observeLosses(List<MemberHold> holds) {
     MemberHold unobservedLoss = null;
     for (MemberHold held : holds) {

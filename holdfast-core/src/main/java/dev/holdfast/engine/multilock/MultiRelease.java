@@ -14,7 +14,10 @@ final class MultiRelease {
 
   private MultiRelease() {}
 
-  /** Awaits all, then throws a loss or else the first failure, with the others suppressed. */
+  /**
+   * Awaits all releases. Throws the first {@link LockLostException}, or else the first failure of
+   * any kind, with the other failures suppressed.
+   */
   static void report(List<Runnable> outcomes) {
     List<RuntimeException> failures = new ArrayList<>();
     for (Runnable outcome : outcomes) {

@@ -61,9 +61,9 @@ public record AcquireSpec(
   }
 
   /**
-   * Whether a reader may share a grant. Every option needs a store entry of its own; a multi-lock
-   * member whose lease time starts later has a note. A caller that does not wait must never
-   * overtake a writer.
+   * Whether this reader may share another reader's grant. A request with any option needs its own
+   * store entry; that includes a multi-lock member with a deferred lease time, because it has a
+   * note. A caller that does not wait is excluded, so that it never overtakes a writer.
    */
   boolean mayShareGrant() {
     return mayWait() && options.equals(LockOptions.NONE);

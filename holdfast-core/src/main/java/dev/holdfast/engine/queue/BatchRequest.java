@@ -13,8 +13,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Requests of one shard that share their first call. It is sent once all are submitted; if one
- * leaves instead, the others are refused and nothing is sent. The mutex is a leaf.
+ * Requests of one shard whose first calls are combined into one store call. The batch is sent once
+ * all parts are submitted. If a part leaves the batch instead, the others are refused and nothing
+ * is sent. No other lock is acquired while the mutex is held.
  */
 public final class BatchRequest {
 
@@ -38,7 +39,10 @@ public final class BatchRequest {
 
     private Part() {}
 
-    /** Adds the request to the batch, or sends it alone if it has left. */
+    /**
+     * Adds the request to the batch, or sends it individually if this part has already left the
+     * batch.
+     */
     CompletionStage<RequestAnswer> submit(ClientSession session, Request request) {
       return decide(session, request)
           ? response

@@ -11,8 +11,9 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Releases everything that a closing client holds. With many locks, the uncontended ones end with
- * their session: first locally, then in the store, which can free them in one step.
+ * Releases everything that a closing client holds. If there are many locks, the uncontended ones
+ * are not released individually: their leases end locally, and closing the session frees them in
+ * the store in one step.
  *
  * <p>Confined to the closing thread, which calls the public methods in order.
  */
@@ -29,11 +30,15 @@ public final class ClosingReleases {
   private final Map<ClientSession, List<StoreRequest>> deferred = new HashMap<>();
   private final Map<ClientSession, CompletableFuture<Boolean>> sessionCloses = new HashMap<>();
 
-  /** Fails all waiters and ends or claims all leases, in one pass over the queues. */
+  /**
+   * Fails all waiters, and releases each lease or defers its release to the session close, in one
+   * pass over the queues.
+   */
   public ClosingReleases(Collection<LocalQueue> queues, long nowNanos) {
     bulk = queues.size() > INDIVIDUAL_RELEASES_MAX;
     for (LocalQueue queue : queues) {
-      // A transition touches a dozen objects, which would take a second for a million locks.
+      // Claiming avoids a full transition, which touches a dozen objects and would take a second
+      // for a million locks.
       StoreRequest claimed = bulk ? queue.claim(nowNanos) : null;
       if (claimed == null) {
         queue.close(this);
@@ -88,9 +93,10 @@ public final class ClosingReleases {
   }
 
   /**
-   * Completes the deferred releases, which would take too long on a network thread.
+   * Completes the deferred releases on the closing thread, because doing so on a network thread
+   * would block it for too long.
    *
-   * @return the other releases
+   * @return the calls that the closing client must still await
    */
   public List<CompletableFuture<?>> finish() {
     sessionCloses.forEach(

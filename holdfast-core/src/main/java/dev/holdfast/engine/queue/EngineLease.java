@@ -59,7 +59,8 @@ public final class EngineLease {
   private boolean leftRequest;
   // Written by the acquisition; read by a shutdown.
   private volatile boolean partial;
-  // Confined to the owning thread. Not in its hold, because a read and a write hold can share it.
+  // Confined to the owning thread. Kept here rather than in ThreadHold, because a read hold and a
+  // write hold can share one lease.
   private boolean lossObserved;
 
   // Guarded by the queue.
@@ -77,8 +78,9 @@ public final class EngineLease {
   }
 
   /**
-   * Creates a lease for a granted request. Its lease time, if any, counts from the earliest moment
-   * at which the store could have received it. For a request that was queued, it is sent now.
+   * Creates a lease for a granted request. A lease time counts from the earliest moment at which
+   * the store could have received it. If the request was queued, the lease time is sent to the
+   * store now.
    */
   static EngineLease create(
       StoreRequest request, AcquireSpec spec, int handoffs, long nowNanos, Effects effects) {
@@ -127,8 +129,8 @@ public final class EngineLease {
   }
 
   /**
-   * Whether it belongs to a multi-lock that still waits for other members, and so is not in use
-   * yet.
+   * Whether the lease belongs to a multi-lock that is still waiting for other members, and so is
+   * not in use yet.
    */
   public boolean partial() {
     return partial;
@@ -141,8 +143,7 @@ public final class EngineLease {
   /**
    * Records that the owning thread has observed the end of the lease.
    *
-   * @return whether the thread could have known already, from an earlier call or from its lease
-   *     time
+   * @return true if the thread had observed it before, or if the lease time has run out
    */
   public boolean observeLoss(long nowNanos) {
     boolean alreadyKnown = lossObserved || untilDeadlineNanos(nowNanos) <= 0;
@@ -326,7 +327,10 @@ public final class EngineLease {
     request.modeState().remove(this);
   }
 
-  /** Stops using the grant; true if no other lease does. Idempotent; needs the queue's mutex. */
+  /**
+   * Stops counting this lease as a user of the grant; returns true if no other lease uses the
+   * grant. Idempotent. Called under the queue's mutex.
+   */
   boolean leaveRequest() {
     if (!leftRequest) {
       leftRequest = true;

@@ -80,8 +80,8 @@ final class ExclusiveState extends ModeState {
   }
 
   /**
-   * Limits local handoffs, because a local waiter with a dedicated request counts like a waiter of
-   * another client.
+   * Limits local handoffs, because a local waiter with a dedicated request must be treated like a
+   * waiter of another client.
    */
   void markContended() {
     EngineLease lease = current;
@@ -222,7 +222,8 @@ final class ExclusiveState extends ModeState {
         return;
       }
     }
-    // No waiter is left, or the grant has the lease time of a waiter that has left.
+    // Release the grant: either no waiter remains, or the grant carries the lease time of a waiter
+    // that has since withdrawn.
     request.withdraw(effects);
     serveWaiters(effects);
   }

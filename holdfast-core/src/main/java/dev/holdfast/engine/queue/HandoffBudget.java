@@ -7,9 +7,9 @@ import java.util.concurrent.TimeUnit;
 /**
  * Limits the local handoffs of one grant. Guarded by the queue.
  *
- * <p>While another client waits or may wait: at most 16 handoffs, and none later than 20 ms after
- * that became known or after the grant, whichever is later. Otherwise: as many as the token can
- * number, and none later than a third of the TTL after the grant.
+ * <p>While another client waits or may be waiting, at most 16 handoffs are allowed, within 20 ms of
+ * the grant or of detecting the contention, whichever is later. Otherwise, up to {@link
+ * Token#HANDOFFS_MAX} handoffs are allowed, within a third of the TTL after the grant.
  */
 final class HandoffBudget {
 
@@ -18,21 +18,22 @@ final class HandoffBudget {
 
   // Constant once granted, so leases read it without the mutex.
   private long sequence;
-  // When the current limit began: at the grant, or when others began to wait.
+  // When the current time limit started: at the grant, or when contention was detected.
   private long sinceNanos;
   private boolean contended;
   private boolean waiterReported;
   private short contendedHandoffs;
 
   /**
-   * Starts the budget at a grant. The grant's contention flag replaces what was assumed while
-   * waiting.
+   * Starts the budget at a grant. The grant's contention flag replaces any contention that was
+   * assumed because of a disconnect.
    */
   void begin(Grant grant, long nowNanos) {
     sequence = grant.sequence();
     sinceNanos = nowNanos;
     contended = false;
-    // A notification can overtake the grant, and is not repeated before the waiter polls.
+    // A waiter notification can arrive before the grant, and is not repeated until that waiter
+    // polls, so keep it.
     if (grant.othersWait() || waiterReported) {
       onWaiterReported(nowNanos);
     }
@@ -42,7 +43,7 @@ final class HandoffBudget {
     return sequence;
   }
 
-  /** Whether others wait or may wait. */
+  /** Whether other clients are waiting or may be waiting. */
   boolean contended() {
     return contended;
   }
@@ -57,7 +58,10 @@ final class HandoffBudget {
     onPossibleContention(nowNanos);
   }
 
-  /** Starts the contended limit, because others wait or their notification may have been lost. */
+  /**
+   * Switches to the contended limit, because other clients are waiting or a notification about them
+   * may have been lost.
+   */
   void onPossibleContention(long nowNanos) {
     if (!contended) {
       contended = true;

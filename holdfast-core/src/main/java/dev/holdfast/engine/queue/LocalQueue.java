@@ -46,11 +46,12 @@ public final class LocalQueue {
   private final ResourceId resource;
 
   private final ReentrantLock mutex;
-  // Guarded by mutex. A held lock often has no state but its lease, and then drops its LockState to
-  // save memory. References to that state must therefore not be used after the mutex is released.
+  // Guarded by mutex. If a held lock has no state other than its lease, which is common, the
+  // LockState is dropped to save memory. A reference to it must therefore not be used after the
+  // mutex is released.
   private @Nullable LockState lockState;
   private @Nullable EngineLease soleLease;
-  // Guarded by mutex: requests that the store may know of.
+  // Guarded by mutex: the number of requests that may exist in the store.
   private int openRequests;
   // Guarded by mutex: the minimum holds of open requests.
   private Set<MinimumHold> minimumHolds = Set.of();
@@ -62,7 +63,8 @@ public final class LocalQueue {
   // Guarded by mutex: whether the last transition set claimable.
   private boolean claimOffered;
 
-  // A hint that needs no lock: the previous holder is still waking the current one.
+  // A hint that needs no lock: true while the previous holder is still waking the current holder
+  // after a handoff.
   volatile boolean handingOff;
 
   public LocalQueue(QueueServices client, ResourceId resource) {
@@ -120,7 +122,7 @@ public final class LocalQueue {
   /** Called under the mutex. */
   void onRequestStarted() {
     if (openRequests == 0) {
-      // No request was open, so an earlier outage says nothing about the store now.
+      // No request was open, so any recorded outage is out of date.
       outage().reset();
     }
     openRequests++;
@@ -177,8 +179,9 @@ public final class LocalQueue {
   }
 
   /**
-   * Claims the request of a valid, uncontended exclusive lease without the mutex, or returns null.
-   * The lease ends with its session or before the next transition, whichever comes first.
+   * Lets a closing client take over the release of a valid, uncontended exclusive lease without
+   * acquiring the mutex. Returns the lease's request, or null if there is no such lease. The lease
+   * ends with its session or before the next transition, whichever comes first.
    */
   @Nullable StoreRequest claim(long nowNanos) {
     StoreRequest request = claimable;
@@ -260,7 +263,9 @@ public final class LocalQueue {
         .orElse(null);
   }
 
-  /** Sets aside the holds of an ended lease, so that their thread can lock again. */
+  /**
+   * Moves the holds of an ended lease to the superseded set, so that their thread can lock again.
+   */
   public void supersede(EngineLease lease) {
     expire(lease);
     transition(effects -> lockState().supersede(lease, effects));
@@ -369,8 +374,9 @@ public final class LocalQueue {
   }
 
   /**
-   * For an application thread that is about to release. A woken thread often preempts the one that
-   * handed off to it, which then cannot queue again in time for the next local handoff.
+   * Yields the CPU if the previous holder is still completing its handoff. Called by an application
+   * thread that is about to release. A woken thread often preempts the previous holder, which then
+   * cannot rejoin the queue in time for the next local handoff.
    */
   @SuppressWarnings("ThreadPriorityCheck") // Only throughput depends on it.
   public void yieldToPreviousHolder() {
@@ -409,7 +415,7 @@ public final class LocalQueue {
             return Optional.empty();
           }
           lease.disableHandoff();
-          // Waiters that counted on a local handoff must queue in the store.
+          // Waiters that expected a local handoff must now queue in the store.
           lease.request().modeState().serveWaiters(effects);
           return Optional.of(lease.request().toOwnRequest());
         });
@@ -448,7 +454,10 @@ public final class LocalQueue {
     return read(() -> lockState().leases());
   }
 
-  /** Whether the store may have more than {@link #leases}: a waiter, or a release in flight. */
+  /**
+   * Whether the store may have requests besides those of {@link #leases}: a waiter, or a release in
+   * flight.
+   */
   public boolean hasPendingRequests() {
     return read(
         () ->
@@ -475,8 +484,8 @@ public final class LocalQueue {
   /**
    * Sends the releases that were delayed for a minimum hold time.
    *
-   * @return those releases, and the ones that must first remove a minimum hold, which needs an open
-   *     session
+   * @return the releases that need an open session: the delayed releases, and those that must first
+   *     remove a minimum hold
    */
   public List<CompletableFuture<ReleaseOutcome>> flushMinimumHolds() {
     return transitionAndGet(

@@ -121,7 +121,7 @@ final class LockState {
     return leaked;
   }
 
-  /** Sets the holds of a lost lease aside, so that their thread can lock again. */
+  /** Moves the holds of a lost lease to the superseded set, so that their thread can lock again. */
   void supersede(EngineLease lease, Effects effects) {
     for (ThreadHold hold : holdsOf(lease)) {
       ThreadHolds holds = holds(hold.mode());
@@ -196,7 +196,7 @@ final class LockState {
     }
   }
 
-  /** Ends all waits, and then all leases, so that none is handed off. */
+  /** Fails all waiters before releasing the leases, so that no lease is handed off. */
   void close(ClosingReleases releases, Effects effects) {
     exclusive.failAllWaiters(releases, effects);
     EngineLease writer = exclusive.current();

@@ -14,9 +14,9 @@ import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The minimum hold time of one request. It is provisional until the acquisition has succeeded: a
- * release before that removes it from the store first. If the store cannot enforce it, the release
- * is delayed instead.
+ * The minimum hold time of one request. It is provisional until the acquisition succeeds; a release
+ * before then first removes the minimum from the store. If the store cannot enforce the minimum,
+ * the client delays the release instead.
  *
  * <p>Guarded by the queue. Calls to the store are chained, so they cannot overtake each other.
  */
@@ -26,12 +26,13 @@ public final class MinimumHold {
   private final StoreRequest request;
   private CompletableFuture<?> lastCall = CompletableFuture.completedFuture(true);
 
-  // When the minimum of each lease ends. Readers that share a grant get the latest.
+  // When each lease's minimum hold ends. If readers share the grant, the latest end applies.
   private final Map<EngineLease, Long> endNanos = new HashMap<>(2);
 
   private boolean committed;
   private boolean discarded;
-  // In the past unless the store cannot enforce the minimum.
+  // The earliest time at which the release may be sent. In the future only if the store cannot
+  // enforce the minimum.
   private long releaseNanos;
   private @Nullable Timer delayedRelease;
 
@@ -41,7 +42,7 @@ public final class MinimumHold {
     this.releaseNanos = queue.context().time().nanos();
   }
 
-  /** Sets or replaces the minimum of a lease. Takes the mutex. */
+  /** Sets or replaces the minimum of a lease. Acquires the mutex. */
   public static CompletableFuture<HoldAnswer> store(EngineLease lease, Duration minimum) {
     return lease
         .queue()
@@ -51,13 +52,16 @@ public final class MinimumHold {
                 return CompletableFuture.completedFuture(HoldAnswer.NOT_HOLDING);
               }
               lease.disableHandoff();
-              // Threads that counted on a local handoff must queue in the store.
+              // Threads that expected a local handoff must now queue in the store.
               lease.request().modeState().serveWaiters(effects);
               return lease.request().pendingRelease().minimum().replace(lease, minimum, effects);
             });
   }
 
-  /** Lets the minimum outlive the lease; false if the lease has ended. Takes the mutex. */
+  /**
+   * Makes the minimum final, so that it stays in force after the release; returns false if the
+   * lease has ended. Acquires the mutex.
+   */
   public static boolean commit(EngineLease lease) {
     return lease
         .queue()
@@ -70,7 +74,7 @@ public final class MinimumHold {
             });
   }
 
-  /** Makes the lease's release remove the minimum. Takes the mutex. */
+  /** Marks the minimum for removal when the lease is released. Acquires the mutex. */
   public static void discard(EngineLease lease) {
     lease.queue().transition(effects -> lease.request().pendingRelease().discardMinimumOf(lease));
   }
@@ -125,7 +129,8 @@ public final class MinimumHold {
     if (isCommitted()) {
       return lastCall;
     }
-    // A refusal would recur on every retry, and must not keep the lock held forever.
+    // Ignore a refusal to remove the minimum: it would recur on every retry and block the release
+    // forever.
     return send(Duration.ZERO, effects)
         .exceptionallyCompose(
             failure ->

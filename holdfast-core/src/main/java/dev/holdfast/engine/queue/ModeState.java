@@ -79,7 +79,8 @@ abstract class ModeState {
       waiters.keepTimedOut(waiter);
       return false;
     }
-    // A grant that waits for the session's confirmation does not mean that the lock is busy.
+    // A grant that is withheld until the session is confirmed counts as a store failure, not as a
+    // busy lock.
     boolean failing =
         request != null && (request.failing() || request.state() == RequestState.AWAITING_RENEWAL);
     remove(waiter, effects);

@@ -91,8 +91,9 @@ final class PendingRelease {
   }
 
   /**
-   * Prepares one attempt to release, which is started outside the mutex. After a minimum hold, it
-   * queues the release only once that call has ended, so that it never holds a slot while waiting.
+   * Prepares one release attempt, to be started outside the mutex. If a minimum hold call is in
+   * flight, the release is queued only after that call completes, so that it does not occupy a call
+   * slot while waiting.
    */
   Supplier<CompletionStage<ReleaseAnswer>> nextCall(Effects effects) {
     attempts++;

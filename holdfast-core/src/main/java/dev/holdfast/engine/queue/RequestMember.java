@@ -12,8 +12,8 @@ import java.util.Optional;
 
 /**
  * Adapts a {@link StoreRequest} to its session, and runs the session's events under the queue's
- * mutex. Events that go to every member first check the request's state without the mutex, so that
- * a hundred thousand held locks cost one volatile read each.
+ * mutex. Events that are broadcast to all members first check the request's state without the
+ * mutex, so that they cost only one volatile read per held lock.
  */
 record RequestMember(StoreRequest request) implements SessionMember {
 
@@ -111,7 +111,7 @@ record RequestMember(StoreRequest request) implements SessionMember {
 
   @Override
   public boolean holdsExclusively() {
-    // In this order: the units are written before the state.
+    // Read the state first, because the units are written before the state.
     return request.state() == RequestState.GRANTED && request.units() == Request.ALL;
   }
 

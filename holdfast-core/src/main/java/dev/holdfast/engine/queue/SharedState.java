@@ -34,7 +34,8 @@ final class SharedState extends ModeState {
   private @Nullable StoreRequest joinable;
   private int joins;
 
-  // The handles by acquiring thread. Null until the first lookup by a writer.
+  // Leases acquired as handles, indexed by acquiring thread. Null until the first lookup by a
+  // writer.
   private @Nullable IdentityHashMap<Thread, Set<EngineLease>> handles;
 
   SharedState(LocalQueue queue, LockState lockState) {
@@ -86,8 +87,8 @@ final class SharedState extends ModeState {
   }
 
   /**
-   * Called when a writer waits or may wait: no reader may overtake it by sharing an earlier
-   * request.
+   * Stops sharing grants and requests. Called when a writer is or may be waiting, so that no reader
+   * overtakes it by sharing an earlier request.
    */
   void stopSharing(Effects effects) {
     joinable = null;

@@ -28,10 +28,11 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The state machine of one lock or semaphore request, until the store has no trace of it.
+ * The state machine of one lock or semaphore request, from its creation until it is removed from
+ * the store.
  *
  * <p>Mutable fields are guarded by the queue's mutex. Lease checks and session events read the
- * volatile ones without it.
+ * volatile fields without it.
  */
 final class StoreRequest extends RequestDriver {
 
@@ -270,7 +271,8 @@ final class StoreRequest extends RequestDriver {
       return;
     }
     if (state == RequestState.QUEUED && !(answer instanceof RequestAnswer.Queued)) {
-      // No notification came first, so the next waiter may have missed one too.
+      // The outcome came from a poll, not a notification, so the next waiter may have missed its
+      // notification too.
       ClientSession session = session();
       effects.add(() -> session.pollOldest(resource()));
     }
@@ -327,7 +329,8 @@ final class StoreRequest extends RequestDriver {
       budget.begin(grant, nowNanos);
       everGranted = true;
       stopPolling();
-      // Set first, so that a concurrent renewal sees it and delivers the grant.
+      // Set the state before checking the session, so that a concurrent renewal sees it and
+      // delivers the grant.
       state = RequestState.AWAITING_RENEWAL;
       if (!session().suspect(nowNanos)) {
         onSessionConfirmed(false, effects);
@@ -340,9 +343,13 @@ final class StoreRequest extends RequestDriver {
     }
   }
 
-  /** The session is known to be alive: delivers a held-back grant, and refreshes an old record. */
+  /**
+   * Called when the session is known to be alive. Delivers a withheld grant, and refreshes the
+   * store's record if that is due.
+   */
   void onSessionConfirmed(boolean recordDue, Effects effects) {
-    // The renewal may count from before a suspension.
+    // The renewal may have been sent before a system suspend, in which case it does not prove that
+    // the session is alive.
     if (state == RequestState.AWAITING_RENEWAL && !session().mayHaveBeenSuspended()) {
       state = RequestState.GRANTED;
       modeState().onGranted(this, effects);
@@ -350,7 +357,8 @@ final class StoreRequest extends RequestDriver {
     if (state == RequestState.GRANTED && recordDue && idle()) {
       sendRequest(Call.REFRESH, effects);
     } else if (state == RequestState.QUEUED && recordDue) {
-      // Most waiters are not polled, and a grant is only as valid as its record.
+      // Refresh the record: most waiters are never polled, and a later grant is valid only as long
+      // as its record.
       advance(effects);
     }
   }
@@ -403,8 +411,8 @@ final class StoreRequest extends RequestDriver {
 
   /** Whether the release may be left to the end of the session. */
   boolean deferrable() {
-    // Stores do not report a semaphore's waiters. A minimum hold or downgrade has set
-    // pendingRelease.
+    // Semaphores are excluded because stores do not report their waiters. A non-null pendingRelease
+    // indicates a minimum hold or a downgrade.
     return state == RequestState.GRANTED
         && idle()
         && leaseCount <= 1

@@ -53,7 +53,7 @@ final class ThreadHolds {
   }
 
   /**
-   * Sets a lost hold aside.
+   * Moves a lost hold to the superseded set.
    *
    * @return the older superseded hold that was merged into it; null if there was none
    */

@@ -120,8 +120,8 @@ public final class Waiter {
   }
 
   /**
-   * What to await before reporting "not acquired": the store may have granted a request that was
-   * withdrawn. Null if there is nothing to await.
+   * The withdrawal to await before reporting "not acquired", because the store may have granted the
+   * withdrawn request. Null if there is none.
    */
   public @Nullable CompletableFuture<?> pendingWithdrawal() {
     return state == State.NOT_ACQUIRED && withdrawal != null && !withdrawal.isDone()

@@ -31,12 +31,12 @@ public final class FailureDetails {
     return await(client, headAsync(client, resource), HEAD_TIMEOUT);
   }
 
-  /** Like {@link #head}, but never older than this call. */
+  /** Like {@link #head}, but never returns a result that was read before this call. */
   public static Optional<QueueHead> freshHead(SessionServices client, ResourceId resource) {
     return await(client, freshHeadAsync(client, resource), HEAD_TIMEOUT);
   }
 
-  /** Like {@link #headAsync}, but never older than this call. */
+  /** Like {@link #headAsync}, but never returns a result that was read before this call. */
   public static CompletableFuture<Optional<QueueHead>> freshHeadAsync(
       SessionServices client, ResourceId resource) {
     return readHead(client, resource, new Object());

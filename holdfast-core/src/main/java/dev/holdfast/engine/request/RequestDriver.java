@@ -41,13 +41,13 @@ public abstract class RequestDriver {
     NONE(Priority.REQUEST),
     OPEN_SESSION(Priority.REQUEST),
     REQUEST(Priority.REQUEST),
-    /** Changes a latch. Like a release, it lets others proceed. */
+    /** Updates a latch. Has priority over requests because, like a release, it unblocks waiters. */
     COMMAND(Priority.BACKGROUND),
     /** Repeats a granted request to extend its record. */
     REFRESH(Priority.BACKGROUND),
     SHRINK(Priority.LEASE),
     RELEASE(Priority.LEASE),
-    /** Releases a request that no caller was granted. */
+    /** Withdraws a request whose grant, if any, was never delivered to a caller. */
     CANCEL(Priority.BACKGROUND);
 
     private final Priority priority;
@@ -119,17 +119,20 @@ public abstract class RequestDriver {
     return failures > 0 || (joined() && !session().attached());
   }
 
-  /** Whether a call that has ended may have left a trace in the store. */
+  /** Whether any completed call may have created state in the store. */
   protected final boolean reachedStore() {
     return delivery != Delivery.NOT_SENT;
   }
 
-  /** Whether the store refuses even to release a request that it never accepted. */
+  /**
+   * Whether the store has refused every call for this request, including repeated attempts to
+   * release it.
+   */
   protected final boolean alwaysRefused() {
     return delivery == Delivery.REFUSED && failures >= REFUSALS_MAX;
   }
 
-  /** Whether its call is still waiting behind others, although the store responds. */
+  /** Whether the call is still waiting in the call queue even though the store is responsive. */
   public final boolean backlogged() {
     return queued != null && !failing() && flow().calls().isQueued(queued);
   }
@@ -194,8 +197,8 @@ public abstract class RequestDriver {
   }
 
   /**
-   * Fails the first call without sending it during an outage, so that the request needs no release
-   * when its caller times out.
+   * Starts the first call. During an outage it fails without being sent, so that the request needs
+   * no release when its caller times out.
    */
   private <T> CompletionStage<T> startFirstCall(
       ShardFlow flow, StoreSession store, LongFunction<CompletionStage<T>> start, long sentNanos) {
@@ -250,7 +253,7 @@ public abstract class RequestDriver {
     onResponse.accept(response, effects);
   }
 
-  /** Records what a failed call may have done. */
+  /** Records whether a failed call may have reached the store, and returns its exception. */
   private HoldfastException recordFailure(Call call, @Nullable Throwable thrown) {
     if (thrown instanceof NotSentException) {
       return Failures.of(thrown.getCause(), client.store());

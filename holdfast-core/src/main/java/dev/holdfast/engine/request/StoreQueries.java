@@ -73,7 +73,8 @@ public final class StoreQueries {
   /** Like {@link #anyHolder}; completes on a store or timer thread. */
   public static CompletableFuture<LockView> anyHolderAsync(
       SessionServices client, ResourceId resource) {
-    // The holders that were examined may all have expired.
+    // Fall back to a full read if the head lists no holder but omits some, because those it
+    // examined may all have expired.
     return headOrAll(
         client, resource, head -> head.listsAllHolders() || !head.view().holders().isEmpty());
   }

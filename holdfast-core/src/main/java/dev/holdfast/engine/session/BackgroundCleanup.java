@@ -89,7 +89,10 @@ final class BackgroundCleanup {
     return closeAfterReleases(() -> store.closeHolding(unreleased));
   }
 
-  /** The queued releases go first, so that their waiters are notified. */
+  /**
+   * Queues the close behind the pending releases, so that those are sent first and their waiters
+   * are notified.
+   */
   private CompletableFuture<Boolean> closeAfterReleases(Supplier<CompletionStage<Void>> close) {
     return toSuccessFlag(calls.submit(Priority.BACKGROUND, close));
   }

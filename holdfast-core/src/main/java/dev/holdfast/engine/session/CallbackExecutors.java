@@ -8,7 +8,8 @@ import java.util.concurrent.Executor;
  * @param results completes the futures of acquisitions and latches
  * @param releases completes the futures of releases, which a callback in {@code results} may await
  * @param events runs loss callbacks and listeners
- * @param interrupts interrupts threads and fetches credentials, whatever the application's executor
+ * @param interrupts interrupts threads and fetches credentials; used even if the application
+ *     supplies an executor
  * @param dispatch submits tasks to the application's executor, in order
  */
 public record CallbackExecutors(

@@ -54,7 +54,10 @@ public final class CallbackFutures {
     return refused ? Runnable::run : client::deliver;
   }
 
-  /** The future of a release, which cannot be cancelled. It is complete if the release is. */
+  /**
+   * Returns the application's future for a release. Cancelling it does not cancel the release. It
+   * is already complete if the release is.
+   */
   public static CompletableFuture<Void> ofRelease(
       CompletableFuture<Void> release, Callbacks callbacks) {
     CompletableFuture<Void> result = new CompletableFuture<>();

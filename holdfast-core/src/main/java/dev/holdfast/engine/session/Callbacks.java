@@ -123,8 +123,8 @@ public final class Callbacks {
     try {
       executor.execute(submitted);
     } catch (RuntimeException | Error rejection) {
-      // An executor that is shut down or has no thread must neither drop the completion of a future
-      // nor abort the transition that requested it.
+      // Fall back to the client's pool. A rejection must neither leave a future incomplete nor
+      // abort the transition that submitted the task.
       if (rejectionWarned.compareAndSet(false, true)) {
         LOGGER.log(
             Level.WARNING,

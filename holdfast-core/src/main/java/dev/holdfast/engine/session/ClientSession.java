@@ -223,7 +223,8 @@ public final class ClientSession implements SessionListener {
   public boolean join(SessionMember member) {
     members.add(member);
     if (finalState.get() != null) {
-      // The thread that removes the member reports the end: through onSessionLost, or this result.
+      // The thread that removes the member reports that the session ended: another thread through
+      // onSessionLost, or this thread by returning false.
       return members.remove(member.id()) == null;
     }
     return true;
@@ -240,7 +241,7 @@ public final class ClientSession implements SessionListener {
     poller.add(member, checkAgainIn);
   }
 
-  /** Polls the longest waiter for a resource now, if there is one. */
+  /** Immediately polls the oldest waiter for a resource, if there is one. */
   public void pollOldest(ResourceId resource) {
     SessionMember oldest = poller.oldest(resource);
     if (oldest != null) {
@@ -338,7 +339,7 @@ public final class ClientSession implements SessionListener {
       return false;
     }
     if (clock.remainingNanos(context.time().nanos()) <= 0) {
-      // The application may already have seen the session expire.
+      // Do not revive the session, because the application may already have seen it expire.
       lose(LossReason.EXPIRED);
       return false;
     }
@@ -404,8 +405,8 @@ public final class ClientSession implements SessionListener {
   }
 
   /**
-   * Lets members fail untimed waits. Nothing is sent while disconnected, so no failed call would do
-   * that.
+   * Periodically notifies members of the ongoing disconnect, so that they can fail untimed waits.
+   * No calls are sent while disconnected, so no call failure would trigger that.
    */
   private void notifyStillDetached() {
     if (!attached) {
@@ -427,7 +428,8 @@ public final class ClientSession implements SessionListener {
     // The wall-clock time of sending, assuming that the clock was not stepped since.
     long sinceMillis = (context.time().nanos() - sentNanos) / 1_000_000;
     long sentWallMillis = context.time().wallMillis() - sinceMillis;
-    // The attach may have been sent before a suspension, so only a renewal resolves one.
+    // The reattach request may have been sent before a system suspend, so after a suspend only a
+    // new renewal confirms the session.
     boolean extended = !clock.mayHaveBeenSuspended() && confirm(sentNanos, sentWallMillis);
     List<SessionMember> oldestFirst = members.oldestFirst();
     for (Phase phase : Phase.values()) {

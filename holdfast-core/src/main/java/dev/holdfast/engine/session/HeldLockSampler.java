@@ -13,7 +13,8 @@ import java.util.concurrent.locks.ReentrantLock;
  * otherwise a rotating subset, so that the cost of a renewal does not grow with the number of
  * locks.
  *
- * <p>Thread-safe. Members that join or leave during a round may be verified only in the next one.
+ * <p>Thread-safe. A round is one pass over all members. A member that joins during a round may not
+ * be verified until the next round.
  */
 final class HeldLockSampler {
 

@@ -9,8 +9,9 @@ import java.util.concurrent.locks.ReentrantLock;
  * Interrupts the owners of lost locks from a pool thread. {@link Thread#interrupt} can block: it
  * closes the channel that its target is reading, and subclasses can override it.
  *
- * <p>An owner calls {@link #flush} whenever it unlocks or learns of a loss, so that no interrupt
- * arrives after that. Mutable fields are guarded by the mutex, which is a leaf.
+ * <p>An owner calls {@link #flush} whenever it unlocks or observes a loss, so that no interrupt
+ * arrives afterwards. Mutable fields are guarded by the mutex. No other lock is acquired while the
+ * mutex is held.
  */
 public final class Interrupts {
 
@@ -83,8 +84,9 @@ public final class Interrupts {
   }
 
   /**
-   * Returns once the calling thread has received its pending interrupt. It delivers that itself
-   * unless a pool thread has begun to. That wait has no limit, but ends when the interrupt does.
+   * Returns once the calling thread has received its pending interrupt, if any. The thread
+   * interrupts itself, unless a pool thread is already delivering the interrupt; in that case it
+   * waits, without a timeout, for that delivery to finish.
    */
   public void flush() {
     if (anyPending && claimPending(Thread.currentThread())) {

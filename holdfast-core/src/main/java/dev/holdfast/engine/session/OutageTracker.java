@@ -11,8 +11,8 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks how long a resource has been unreachable or migrating. Only unreachability ends waits that
- * have no limit. Guarded by its owner's mutex.
+ * Tracks how long a resource has been unreachable or migrating. Untimed waits fail after a long
+ * outage, but not during a migration. Guarded by its owner's mutex.
  */
 public final class OutageTracker {
 

@@ -56,16 +56,24 @@ public interface SessionMember {
     return false;
   }
 
-  /** What the store should have for this request; empty if there is nothing to verify. */
+  /**
+   * The request as the store should have recorded it, for verification; empty if there is nothing
+   * to verify.
+   */
   default Optional<Known> trackedRequest() {
     return Optional.empty();
   }
 
   /** How a missing request was detected. */
   enum DetectedBy {
-    /** By a reconnect, after which earlier calls have no effect. */
+    /**
+     * Detected after a reconnect, when calls from the earlier connection can no longer take effect.
+     */
     RECONNECT,
-    /** On a live connection, where a call in flight may recreate the request. */
+    /**
+     * Detected by a check on a live connection, where a call in flight may still recreate the
+     * request.
+     */
     CHECK
   }
 

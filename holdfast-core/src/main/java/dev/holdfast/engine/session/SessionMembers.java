@@ -38,7 +38,10 @@ final class SessionMembers {
     return members.values();
   }
 
-  /** A snapshot in the order of creation: a client's request ids differ only in a counter. */
+  /**
+   * A snapshot in creation order. Sorting by ID gives that order, because a client's request IDs
+   * differ only in a counter.
+   */
   List<SessionMember> oldestFirst() {
     Comparator<String> numeric =
         Comparator.comparingInt(String::length).thenComparing(Comparator.naturalOrder());

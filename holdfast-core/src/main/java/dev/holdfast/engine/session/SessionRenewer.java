@@ -52,7 +52,8 @@ final class SessionRenewer {
   private int inFlight;
   // Guarded by mutex: whether the last completed attempt failed.
   private boolean failed;
-  // Guarded by mutex: both clocks at the start and at each attempt, as far back as still needed.
+  // Guarded by mutex: readings of both clocks, taken at the start and at each attempt. Readings
+  // that are no longer needed are dropped.
   private final Deque<ClockReading> readings = new ArrayDeque<>();
 
   private record ClockReading(long nanos, long wallMillis) {}
@@ -164,7 +165,8 @@ final class SessionRenewer {
     } else if (renewed) {
       timer.schedule(this::attempt, periodNanos - tookNanos);
       long fromNanos = session.renewedFrom(sent.nanos());
-      // Counting back from the send time would hide a suspend in between from the lease clock.
+      // Derive the wall-clock time from an earlier reading. Counting back from the send time would
+      // hide any suspend in between from the lease clock.
       ClockReading base = lastReadingUpTo(fromNanos, sent);
       listener.onRenewed(fromNanos, base.wallMillis() + (fromNanos - base.nanos()) / 1_000_000);
     } else {
@@ -173,8 +175,8 @@ final class SessionRenewer {
   }
 
   /**
-   * Returns the last reading up to a time, and drops older ones: a renewal that counts from earlier
-   * extends nothing.
+   * Returns the last reading taken at or before the given time. Older readings are dropped, because
+   * a renewal that counts from an earlier time would not extend the session.
    */
   private ClockReading lastReadingUpTo(long nanos, ClockReading sent) {
     mutex.lock();

@@ -11,7 +11,10 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
-/** What a feature needs to call the store. Thread-safe; no method blocks. */
+/**
+ * The client services that locks, semaphores and latches use to call the store. Thread-safe; no
+ * method blocks.
+ */
 public interface SessionServices {
 
   /** The store, clocks, timer and callback executor. */
@@ -48,8 +51,8 @@ public interface SessionServices {
   }
 
   /**
-   * How long a first response is awaited past a deadline. It allows for two calls: opening the
-   * session, and the request.
+   * The grace period: how long to await the store's first response after a caller's deadline. It
+   * allows for two calls, one to open the session and one for the request.
    */
   default long graceNanos() {
     return context().store().commandTimeout().toNanos() * 2 + TimeUnit.MILLISECONDS.toNanos(500);

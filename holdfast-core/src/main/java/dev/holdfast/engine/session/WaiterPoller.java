@@ -15,13 +15,14 @@ import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Polls the queues in which a session waits, because a notification can be lost and a dead holder
- * is only detected by the next request.
+ * Polls the store queues in which a session has waiters, because a notification can be lost and a
+ * dead holder is only detected by the next request.
  *
- * <p>The cost does not grow with the number of waiters: a poll repeats the oldest request, and one
- * of the others in turn, because after a retry the store may have them in another order. A queue is
- * due when the first holder could expire, or after a third of the TTL less up to 20 % jitter.
- * Queues due within a thirtieth of the TTL are polled together, on one timer. Thread-safe.
+ * <p>The cost does not grow with the number of waiters. Each poll repeats the oldest request and
+ * one other request, chosen round robin, because retries may have changed their order in the store.
+ * A queue is polled when its first holder could expire, or after a third of the TTL minus up to 20%
+ * jitter. Queues that are due within a thirtieth of the TTL of each other are polled together, by
+ * one timer task. Thread-safe.
  */
 final class WaiterPoller {
 
@@ -41,7 +42,7 @@ final class WaiterPoller {
   private boolean armed;
   private long timerNanos;
 
-  /** A waiter, in a ring with the others of its queue. Guarded by the poller's mutex. */
+  /** A node in the circular list of a queue's waiters. Guarded by the poller's mutex. */
   private static final class Entry {
     final SessionMember member;
     Entry previous = this;
@@ -58,7 +59,8 @@ final class WaiterPoller {
     Entry oldest;
     Entry lastPolled;
     long dueNanos;
-    // Whether the due time only covers a poll that gets no response.
+    // Whether the due time is only a fallback in case the poll gets no response. The next response
+    // replaces it.
     boolean provisional = true;
 
     PolledQueue(long number, Entry first) {
@@ -87,7 +89,8 @@ final class WaiterPoller {
     long interval = Math.max(INTERVAL_NANOS_MIN, Math.min(intervalNanosMax, suggestedNanos));
     long nowNanos = context.time().nanos();
     if (interval == intervalNanosMax) {
-      // A holder's expiry is polled at its exact time; only the default interval gets jitter.
+      // Add jitter only to the default interval, so that a holder's expiry is polled at its exact
+      // time.
       interval -= Jitter.below(interval / 5 + 1, nowNanos, member.id());
     }
     long dueNanos = nowNanos + interval;
@@ -147,7 +150,10 @@ final class WaiterPoller {
     }
   }
 
-  /** The waiter to poll after another one has learned of its outcome by a poll. */
+  /**
+   * The oldest waiter for a resource, or null. It is polled after another waiter turns out to have
+   * missed a notification.
+   */
   @Nullable SessionMember oldest(ResourceId resource) {
     mutex.lock();
     try {

@@ -4,7 +4,10 @@ import dev.holdfast.spi.Scheduler;
 import dev.holdfast.spi.Scheduler.Timer;
 import java.util.concurrent.locks.ReentrantLock;
 
-/** Holds at most one scheduled task, and none once closed. Thread-safe; its mutex is a leaf. */
+/**
+ * Holds at most one scheduled task, and none once closed. Thread-safe; its mutex is innermost in
+ * the engine's lock order.
+ */
 public final class TimerSlot {
 
   private final Scheduler scheduler;

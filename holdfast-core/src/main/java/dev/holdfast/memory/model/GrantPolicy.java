@@ -82,7 +82,7 @@ final class GrantPolicy {
     return lastSequence;
   }
 
-  /** The clock is a floor, so that sequences increase even after all state was lost. */
+  /** The wall clock is a lower bound, so that sequences increase even after all state was lost. */
   private long nextSequence(Moment now, long highestSeen) {
     return Math.max(Math.max(lastSequence, highestSeen) + 1, now.wallMicros());
   }

@@ -37,15 +37,15 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The commands of the reference model that stores are compared with. Each checks its session in the
+ * The reference model that other stores are compared with. Each command checks its session in the
  * {@link SessionTable}, then acts on the {@link LockTable} or {@link LatchTable}.
  *
- * <p>Not thread-safe. A command executes atomically at the given moment, and moments never go back.
- * All commands except {@link #open} and {@link #close} are idempotent.
+ * <p>Not thread-safe. A command executes atomically at the given {@link Moment}, and time never
+ * runs backwards. All commands except {@link #open} and {@link #close} are idempotent.
  *
  * <p>The model has no clock or timer. Any command removes expired sessions, but their locks are
- * handed off only by a command on that lock, usually a waiter's poll. Unlike a shared server, it
- * does not bound the work of one command.
+ * handed off only by a command on that lock, usually a waiter's poll. Unlike a shared server, the
+ * model does not limit the work of one command.
  */
 public final class LockSpace {
 

@@ -28,7 +28,7 @@ final class LockTable {
   private final SessionNotifier notifier;
   private final GrantPolicy policy;
   private final Map<ResourceId, LockRecord> locks = new HashMap<>();
-  // Locks that a minimum hold has kept after their holder left.
+  // Locks that stay held only because of a minimum hold, after their holder released or expired.
   private final Set<ResourceId> heldByMinimumOnly = new HashSet<>();
   private int sweepAtSize;
 
@@ -114,7 +114,10 @@ final class LockTable {
     return request.units() > lock.capacity() ? new RequestAnswer.TooLarge(lock.capacity()) : null;
   }
 
-  /** Repeated whenever the first waiter polls, because a notification can be lost. */
+  /**
+   * Notifies the holders that another session is waiting. Repeated whenever the first waiter polls,
+   * because a notification can be lost.
+   */
   private void notifyHolders(LockRecord lock, RequestRecord waiter) {
     if (lock.resource.kind() == ResourceKind.SEMAPHORE) {
       return;
@@ -160,7 +163,7 @@ final class LockTable {
   private void removeOrKeepMinimum(Moment now, LockRecord lock, RequestRecord request) {
     if (request.endLease(now)) {
       heldByMinimumOnly.add(lock.resource);
-      // Waiters repeat their request, and so learn when the minimum hold ends.
+      // Prompt the waiters to repeat their requests, so that they learn when the minimum hold ends.
       lock.waiters()
           .forEach(waiter -> notifier.retryNeeded(waiter.session.id, waiter.request.id()));
     } else {
@@ -176,7 +179,10 @@ final class LockTable {
     return HoldAnswer.STORED;
   }
 
-  /** Nothing else would remove the hold of a name that is never used again. */
+  /**
+   * Removes expired minimum holds, which would otherwise stay forever if their lock is never used
+   * again.
+   */
   private void dropEndedMinimums(Moment now) {
     for (ResourceId resource : List.copyOf(heldByMinimumOnly)) {
       LockRecord lock = locks.get(resource);

@@ -24,7 +24,8 @@ final class RequestRecord {
   private boolean hasLeaseTime;
   private long deadlineNanos;
   private long minimumEndNanos;
-  // Released, or its session has ended: only the minimum hold keeps it.
+  // Whether the request was released or its session has ended, so that only its minimum hold
+  // remains.
   private boolean leaseEnded;
 
   RequestRecord(Request request, SessionRecord session, Moment now) {

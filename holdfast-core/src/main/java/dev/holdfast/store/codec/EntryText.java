@@ -31,9 +31,10 @@ public record EntryText(
   /**
    * A minimum hold.
    *
-   * @param sequence the grant that it belongs to
+   * @param sequence the sequence of the grant that the hold belongs to
    * @param owner the holder's session; 0 if only the minimum hold remains
-   * @param endsMillis its end: enforced on ZooKeeper's leader clock, only displayed on etcd
+   * @param endsMillis when the hold ends. ZooKeeper enforces this time on its leader's clock; on
+   *     etcd it is only for display
    */
   public record StoredMinimumHold(long sequence, long owner, long endsMillis) {}
 
@@ -69,8 +70,8 @@ public record EntryText(
   }
 
   /**
-   * An entry for the minimum hold alone. It has another id, so that a repeated release does not
-   * find it.
+   * Returns an entry that represents only the minimum hold. It has a different ID, so that a
+   * retried release does not delete it.
    */
   public EntryText minimumHoldOnly(long sequence, long untilMillis) {
     return new EntryText(

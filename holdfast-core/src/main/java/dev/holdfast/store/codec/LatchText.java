@@ -6,10 +6,12 @@ import java.util.Map;
 /**
  * A stored round of a latch, open or completed.
  *
- * @param round its number; 0 while it is open, when the record's creation sequence is the number
- * @param earliestKnownRound the first round of the unbroken series; 0 if this one is the first
+ * @param round the round number; 0 while the round is open, in which case the record's creation
+ *     sequence is the number
+ * @param earliestKnownRound the first round since the latch was last created; 0 if that is this
+ *     round
  * @param count the initial count
- * @param startedBy the request that started it
+ * @param startedBy the request that started the round
  */
 public record LatchText(long round, long earliestKnownRound, long count, RequestId startedBy) {
 

@@ -9,11 +9,11 @@ import java.util.List;
  * The stored capacity of a semaphore.
  *
  * @param permits the capacity
- * @param grantedUpTo entries up to this sequence hold regardless of the capacity, because they held
- *     when it was last changed
- * @param changes the ids of recent changes, newest first, which make retries idempotent
- * @param uncertainUpTo entries up to this sequence may hold although they appear to wait, so only
- *     their own clients may remove them; 0 if there are none
+ * @param grantedUpTo entries up to this sequence are holders regardless of the capacity, because
+ *     they were holders when it was last changed
+ * @param changes the IDs of recent changes, newest first, which make retries idempotent
+ * @param uncertainUpTo entries up to this sequence may have been granted although they appear to be
+ *     waiting, so only their own clients may remove them; 0 if there are none
  * @param deleted whether this is a tombstone, which blocks waiters until they are removed
  */
 public record PermitsText(
@@ -24,7 +24,10 @@ public record PermitsText(
     this(permits, grantedUpTo, changes, 0, false);
   }
 
-  /** A copy in which the entries up to a revision may hold although they appear to wait. */
+  /**
+   * A copy in which entries up to the given revision may have been granted although they appear to
+   * be waiting.
+   */
   public PermitsText withUncertainUpTo(long revision) {
     return new PermitsText(permits, grantedUpTo, changes, revision, deleted);
   }
@@ -64,7 +67,7 @@ public record PermitsText(
     return text.toString();
   }
 
-  /** Parses a value; a foreign one has no permits. */
+  /** Parses a value. A value in an unknown format yields zero permits. */
   public static PermitsText parse(String text) {
     int permits = 0;
     long grantedUpTo = 0;

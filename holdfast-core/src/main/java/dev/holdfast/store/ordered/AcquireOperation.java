@@ -14,9 +14,9 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * One call of {@link StoreSession#request}. The first call enqueues an entry; later ones only read.
- * A request for some units that may not wait reads first, and is enqueued only if it fits. The
- * steps run one after the other, on the store's threads.
+ * One call of {@link StoreSession#request}. The first call for a request enqueues an entry; later
+ * calls only read it. A non-waiting request for shared units or permits reads the queue first, and
+ * is enqueued only if enough units are free. The steps run sequentially, on the store's threads.
  */
 final class AcquireOperation {
   // Polling intervals, in case a watch misses a change.

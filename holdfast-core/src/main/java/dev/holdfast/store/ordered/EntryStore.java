@@ -16,24 +16,24 @@ import java.util.concurrent.CompletableFuture;
  * not take effect after a later enqueue, read or delete has completed.
  *
  * <p>Snapshots may contain {@linkplain QueueEntry#unloaded unloaded} entries, provided that keys
- * are never reused and no grant is delayed by it.
+ * are never reused and the missing values do not delay any grant.
  */
 public interface EntryStore {
-  /** The condition of an entry that may wait. */
+  /** The {@link #enqueue} condition that always appends, for a request that may wait. */
   long ALWAYS = -1;
 
-  /** The condition that the resource has no entries. */
+  /** The {@link #enqueue} condition that appends only if the resource has no entries. */
   long IF_EMPTY = 0;
 
   /**
    * A request's entry and its queue.
    *
-   * @param own the loaded entry, if it exists
+   * @param own the request's loaded entry, if it exists
    * @param queue the queue, which may be partial
-   * @param holds whether the entry is known to hold
+   * @param holds whether the entry is known to be a holder
    */
   record Position(Optional<QueueEntry> own, QueueSnapshot queue, boolean holds) {
-    /** Derives from the queue whether the entry holds. */
+    /** Derives from the queue whether the entry is a holder. */
     public Position(Optional<QueueEntry> own, QueueSnapshot queue) {
       this(own, queue, own.isPresent() && queue.holds(own.get().id()));
     }
@@ -42,8 +42,8 @@ public interface EntryStore {
   /** Receives the changes of one resource's queue, on any thread. */
   interface Observer {
     /**
-     * Reports a state that the queue has had. Watched entries that hold in it are granted, and the
-     * lease times of its loaded holders are enforced.
+     * Reports a current or past state of the queue. Watched entries that are holders in this
+     * snapshot are granted, and the lease times of its loaded holders are enforced.
      *
      * @param current true for the result of a read; false for a cache that may lag without bound
      */
@@ -63,9 +63,9 @@ public interface EntryStore {
    * Appends an entry, unless the request already has one or the semaphore's permits are not set,
    * and reads the queue.
    *
-   * @param condition {@link #ALWAYS}, {@link #IF_EMPTY}, or the {@link QueueSnapshot#revision}
-   *     since which nothing may have been written. A store may ignore it: the caller then deletes
-   *     an entry that neither holds nor may wait.
+   * @param condition {@link #ALWAYS}, {@link #IF_EMPTY}, or a {@link QueueSnapshot#revision} to
+   *     append only if the queue has not changed since. A store may ignore the condition; the
+   *     caller then deletes the entry if it is not a holder and may not wait.
    */
   CompletableFuture<Position> enqueue(
       ResourceId resource, EntryText text, long condition, long deadlineNanos);
@@ -74,8 +74,8 @@ public interface EntryStore {
   CompletableFuture<QueueSnapshot> read(ResourceId resource, RequestId id, long deadlineNanos);
 
   /**
-   * Reads a known entry again. One of the session's waiters in each queue does so periodically. If
-   * the result omits the queue, the following {@link #watch} must check the other waiters.
+   * Rereads an existing entry. Called periodically for one of the session's waiters in each queue.
+   * If the result omits the queue, the following {@link #watch} must check the other waiters.
    */
   default CompletableFuture<Position> refresh(
       ResourceId resource, QueueEntry entry, long deadlineNanos) {
@@ -83,7 +83,7 @@ public interface EntryStore {
         .thenApply(queue -> new Position(queue.find(entry.id()), queue));
   }
 
-  /** Returns those of at most 100 entries that no longer exist. */
+  /** Checks up to 100 entries, and returns those that no longer exist. */
   CompletableFuture<List<QueueEntry>> missing(List<QueueEntry> entries, long deadlineNanos);
 
   /** Replaces an entry's value in place; false if the entry has changed or is gone. */
@@ -121,16 +121,16 @@ public interface EntryStore {
   CompletableFuture<Boolean> deleteIfUnchanged(QueueEntry entry, long deadlineNanos);
 
   /**
-   * Reports, until {@link #unwatch}, every change since {@code seen} that may let a waiter hold,
-   * and the lease times of the holders that block it. Called again after each refresh. Calls of
-   * this method and {@code unwatch} never overlap.
+   * Watches a queue until {@link #unwatch}. Reports every change since {@code seen} that may make
+   * the waiter a holder, and the lease times of the holders that block it. Called again after each
+   * refresh. Calls of this method and {@code unwatch} never overlap.
    */
   void watch(ResourceId resource, QueueEntry waiter, QueueSnapshot seen, Observer observer);
 
   /** Stops watching for an entry that no longer waits. */
   void unwatch(ResourceId resource, QueueEntry waiter);
 
-  /** Whether holders learn of new waiters. If not, every grant reports that others wait. */
+  /** Whether holders are notified of new waiters. If not, every grant is reported as contended. */
   boolean notifiesHolders();
 
   /** Causes {@link OrderedSession#reportContention} in the holder's session. Best effort. */

@@ -18,26 +18,30 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Grants a session's waiting requests, in queue order, when the store reports that they hold.
+ * Grants a session's waiting requests, in queue order, when the store reports that they have become
+ * holders.
  *
- * <p>A cached queue may not show yet that the waiter's own entry was deleted. A grant from a cache
- * therefore needs a read of the entry, unless a call sent within {@link #FRESH_NANOS} has seen it:
- * the response to that read could be just as old.
+ * <p>A cached queue may not yet show that the waiter's own entry was deleted. Before granting from
+ * a cache, the entry is therefore read again. That read is skipped if a call sent within the last
+ * {@link #FRESH_NANOS} saw the entry, because the response to a new read could be equally stale by
+ * the time it arrives.
  *
- * <p>The engine polls about one waiter per queue, so each poll checks them all.
+ * <p>The engine polls only about one waiter per queue, so each poll checks all of the queue's
+ * waiters.
  *
  * <p>Thread-safe. All state is confined to tasks of the {@link Serial}.
  */
 final class GrantTracker {
   private static final long FRESH_NANOS = Duration.ofMillis(100).toNanos();
   private static final long RETRY_NANOS = Duration.ofMillis(50).toNanos();
-  // A deleted waiter usually means that its session has ended, which is reported within this time.
+  // The delay before retrying a waiter whose entry was deleted. The usual cause is that its session
+  // has ended, which is reported within this time.
   private static final long DELETED_WAITER_RETRY_NANOS = Duration.ofSeconds(1).toNanos();
   private static final int CONFIRM_BATCH = 100;
 
   /**
-   * A call that was sent at or after {@code seenNanos} saw the entry, and completed by {@code
-   * addedNanos}.
+   * A waiting entry. It was last seen by a call that was sent at or after {@code seenNanos} and
+   * completed by {@code addedNanos}.
    */
   private record Waiter(QueueEntry entry, long seenNanos, long addedNanos) {}
 
@@ -49,7 +53,8 @@ final class GrantTracker {
   private final Serial serial = new Serial();
   private final Map<ResourceId, WaitQueue> queues = new HashMap<>();
 
-  // Per waiter: whether a notification of a later waiter has overtaken its grant.
+  // For each waiter: whether a contention notification from a later waiter arrived before its
+  // grant.
   private final Map<RequestId, Boolean> contentionReported = new HashMap<>();
 
   GrantTracker(
@@ -99,7 +104,7 @@ final class GrantTracker {
         });
   }
 
-  /** The waiters for one resource. Discarded with the last of them. */
+  /** The session's waiters for one resource. Discarded when the last waiter is removed. */
   private final class WaitQueue implements EntryStore.Observer {
     private final ResourceId resource;
     private final Map<RequestId, Waiter> waiters = new LinkedHashMap<>();
@@ -176,7 +181,10 @@ final class GrantTracker {
       }
     }
 
-    /** The first waiter of another session notifies a lock's holder, and so does each poll. */
+    /**
+     * Notifies a lock's holders of contention. The first waiter from a session other than the
+     * holder's sends the notification when it is added, and again on each poll.
+     */
     void notifyHolders(QueueSnapshot queue, QueueEntry added, boolean polled) {
       if (resource.kind() == ResourceKind.LOCK && store.notifiesHolders()) {
         for (QueueEntry holder : queue.holders()) {

@@ -15,8 +15,9 @@ import java.util.function.Supplier;
 
 /**
  * Deletes entries whose lease time has passed, which the store itself cannot do. The holder's
- * client deletes its own entry; waiters do so in case it is paused. Both start counting after the
- * holder's lease clock, so the lease is invalid before the entry disappears. Thread-safe.
+ * client deletes its own entry, and waiters delete it in case the holder is paused. Both timers
+ * start later than the holder's lease clock, so the lease is invalid before the entry disappears.
+ * Thread-safe.
  */
 final class LeaseExpiry {
   private static final Duration LEASE_TIME_MAX = Duration.ofDays(36_500);
@@ -45,7 +46,10 @@ final class LeaseExpiry {
                 entry, nanos(leaseTime), () -> store.delete(resource, entry, store.deadline())));
   }
 
-  /** Tracks the current holders of one resource on behalf of its waiters. */
+  /**
+   * Schedules the deletion of the current holders that have a lease time, and cancels it for
+   * entries that are no longer holders.
+   */
   void expireHolders(List<QueueEntry> holders) {
     Set<RequestId> stale = new HashSet<>(deletions.keySet());
     for (QueueEntry holder : holders) {

@@ -26,8 +26,8 @@ public final class LockViews {
   /**
    * The view of a lock or semaphore.
    *
-   * @param remaining the time to live of a holder's session or owner; empty if it has ended, and
-   *     for 0
+   * @param remaining maps a session ID to its remaining TTL; returns empty if the session has ended
+   *     or the ID is 0
    */
   public static LockView of(
       ResourceId resource,
@@ -37,7 +37,7 @@ public final class LockViews {
     List<LockView.Holder> holders = new ArrayList<>();
     for (QueueEntry entry : queue.holders()) {
       boolean holderGone = remaining.apply(entry.owner()).isEmpty();
-      // Only a sole holder can have its minimum hold in a second entry.
+      // Only an exclusive holder can have its minimum hold in a separate entry.
       QueueEntry minimumHoldEntry =
           entry.units() == Request.ALL ? queue.minimumHold(sequence(entry)).orElse(entry) : entry;
       remaining

@@ -39,7 +39,7 @@ import org.jspecify.annotations.Nullable;
  * latches. Thread-safe.
  */
 public abstract class OrderedSession implements StoreSession {
-  /** Attempts of an operation that conflicts with concurrent changes. */
+  /** The maximum number of attempts for an operation that conflicts with concurrent changes. */
   static final int ATTEMPTS_MAX = 20;
 
   final EntryStore store;
@@ -97,7 +97,7 @@ public abstract class OrderedSession implements StoreSession {
     return new EntryText(request.id(), units, context.time().wallMillis(), party);
   }
 
-  /** Records that an entry holds, and applies the request's lease time. */
+  /** Records that an entry is a holder, and applies the request's lease time. */
   public final CompletableFuture<RequestAnswer> grant(
       Request request, QueueEntry entry, boolean contended) {
     table.putHolder(entry);
@@ -213,7 +213,7 @@ public abstract class OrderedSession implements StoreSession {
     return table.held(id);
   }
 
-  /** Reads the entry of a request; empty unless it holds. */
+  /** Reads the entry of a request; empty unless it is a holder. */
   public final CompletableFuture<Optional<QueueEntry>> readHeld(
       ResourceId resource, RequestId id, long deadlineNanos) {
     return store
@@ -253,7 +253,7 @@ public abstract class OrderedSession implements StoreSession {
     waiters.reportContention(id);
   }
 
-  /** Reports waiters for everything held, because notifications may have been lost. */
+  /** Reports contention for every held request, because notifications may have been lost. */
   public final void reportPossibleContention() {
     table.ids().stream().filter(id -> held(id).isPresent()).forEach(this::reportContention);
   }

@@ -8,7 +8,7 @@ import java.util.function.Predicate;
 
 /**
  * A client's releases in flight. Calls may execute in any order, so a non-waiting request or a
- * query waits for these; otherwise it could find a lock that was just released still held.
+ * query first waits for these releases; otherwise it could see a just-released lock as still held.
  * Thread-safe.
  */
 public final class PendingReleases {
@@ -25,7 +25,7 @@ public final class PendingReleases {
     return response.whenComplete((value, failure) -> pending.remove(release));
   }
 
-  /** Completes when the current releases of some resources have succeeded or failed. */
+  /** Completes when the pending releases of the matching resources have succeeded or failed. */
   public CompletableFuture<Void> whenCompleted(Predicate<ResourceId> filter) {
     return CompletableFuture.allOf(
             pending.stream()

@@ -10,10 +10,11 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The effect of a change of permits. The store must write it atomically with respect to the queue.
+ * Computes the effect of a change to a semaphore's permits. The store must write the result
+ * atomically with respect to the queue.
  *
  * @param change the change
- * @param queue the whole queue before it, with loaded entries
+ * @param queue the whole queue before the change, with loaded entries
  */
 public record PermitsUpdate(PermitsChange change, QueueSnapshot queue) {
   /** The result, if the change needs no write. */

@@ -18,7 +18,10 @@ public record QueueEntry(
     RequestId id, String key, long session, long sequence, long version, EntryText text) {
   private static final Party UNKNOWN = new Party("", "", 0, "", "");
 
-  /** An entry known by name only. Overstating its units delays grants, but is safe. */
+  /**
+   * Creates an entry whose key is known but whose value has not been read. Overstating its units is
+   * safe, but delays grants.
+   */
   public static QueueEntry unloaded(RequestId id, String key, long session, int units) {
     return new QueueEntry(id, key, session, 0, 0, new EntryText(id, units, 0, UNKNOWN));
   }
@@ -39,7 +42,10 @@ public record QueueEntry(
     return text.units();
   }
 
-  /** The session of its client, whatever keeps it alive; 0 if it is only a minimum hold. */
+  /**
+   * The session of the client that owns the entry, which may differ from the session or lease that
+   * keeps it alive; 0 if only a minimum hold remains.
+   */
   public long owner() {
     return text.minimum().map(EntryText.StoredMinimumHold::owner).orElse(session);
   }

@@ -7,8 +7,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.IntFunction;
 
 /**
- * The oldest entries of a queue. Because entries hold in FIFO order, a front that contains a waiter
- * contains every holder.
+ * The oldest entries of a queue. Because entries are granted in FIFO order, a prefix that contains
+ * a waiter also contains every holder.
  *
  * @param queue the entries that were read
  * @param unread how many entries follow them
@@ -21,10 +21,10 @@ public record QueuePrefix(QueueSnapshot queue, int unread) {
   public static final int HEAD_ENTRIES_MAX = INITIAL_PREFIX_LENGTH * GROWTH_FACTOR;
 
   /**
-   * Reads ever longer fronts until one contains every holder.
+   * Reads increasingly long prefixes until one contains every holder.
    *
-   * @param readOldest reads the given number of entries
-   * @param entriesMax the length at which to give up
+   * @param readOldest reads the given number of oldest entries
+   * @param entriesMax the maximum prefix length to read
    */
   public static CompletableFuture<QueuePrefix> read(
       IntFunction<CompletableFuture<QueuePrefix>> readOldest, int entriesMax) {
@@ -46,7 +46,10 @@ public record QueuePrefix(QueueSnapshot queue, int unread) {
     return unread == 0 || !queue.waiters().isEmpty();
   }
 
-  /** The queue without the holders that a head omits, whose sessions need not be looked up. */
+  /**
+   * The queue with its holders truncated to {@link QueueHead#LISTED_MAX}, so that the sessions of
+   * the omitted holders need not be read.
+   */
   public QueueSnapshot listed() {
     return new QueueSnapshot(
         queue.capacity(),
@@ -58,7 +61,10 @@ public record QueuePrefix(QueueSnapshot queue, int unread) {
         queue.revision());
   }
 
-  /** Completes the view of {@link #listed} with the counts. */
+  /**
+   * Builds a {@link QueueHead} from the view of {@link #listed} and the counts of the omitted
+   * entries.
+   */
   public QueueHead head(LockView listed) {
     List<QueueEntry> omitted = queue.holders().subList(listedHolders(), queue.holders().size());
     QueueHead head = QueueHead.of(listed);

@@ -12,16 +12,16 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The queue of a resource at one moment, and the rule that derives its holders: entries hold in
- * FIFO order, up to the first for which too few units are left. Reducing a semaphore's permits
- * displaces no holder: see {@link PermitsText#grantedUpTo}. An entry that holds therefore does so
- * until it is deleted.
+ * A snapshot of a resource's queue, split into holders and waiters. Entries are holders in FIFO
+ * order, up to the first entry for which too few units are left. Reducing a semaphore's permits
+ * does not displace holders (see {@link PermitsText#grantedUpTo}), so a holder remains one until
+ * its entry is deleted.
  *
  * @param capacity the total number of units; 0 if no permits are set
  * @param permits the stored capacity of a semaphore
  * @param holders the holders, oldest first
  * @param waiters the waiters, oldest first
- * @param free the units that nobody holds; negative after a reduction
+ * @param free the units that are not held; negative after a reduction
  * @param partial whether entries at the tail, possibly all, are omitted
  * @param revision the store's revision, for {@link EntryStore#enqueue}; 0 if it has none
  */
@@ -35,7 +35,7 @@ public record QueueSnapshot(
     long revision) {
   private static final int PREFIX_WAITERS_MAX = 32;
 
-  /** Applies the rule to a whole queue, given oldest first. */
+  /** Creates a snapshot of a whole queue, whose entries are given oldest first. */
   public static QueueSnapshot of(
       ResourceId resource, Optional<PermitsText> permits, Iterable<QueueEntry> inOrder) {
     return derive(resource, permits, inOrder, Integer.MAX_VALUE);
@@ -65,7 +65,7 @@ public record QueueSnapshot(
       Iterable<QueueEntry> inOrder,
       int maxWaiters) {
     int capacity = capacityOf(resource, permits);
-    // Deleting a semaphore removes its waiters, so the remaining entries all hold.
+    // Deleting a semaphore removes its waiters, so all remaining entries are holders.
     boolean deleted = capacity == 0 && permits.isEmpty();
     long granted = permits.map(PermitsText::grantedUpTo).orElse(0L);
     long free = capacity;
@@ -137,7 +137,7 @@ public record QueueSnapshot(
     return Stream.concat(holders.stream(), waiters.stream());
   }
 
-  /** Whether a request holds. */
+  /** Whether a request is a holder. */
   public boolean holds(RequestId id) {
     return indexOf(holders, id) >= 0;
   }

@@ -7,8 +7,8 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * The entries of one session's requests, as last seen. A granted entry stays granted, whatever a
- * slower read suggests. Thread-safe.
+ * The entries of one session's requests, as last seen. A granted entry stays granted, even if a
+ * delayed read still shows it as waiting. Thread-safe.
  */
 final class RequestTable {
   private record Row(QueueEntry entry, boolean holds) {}

@@ -8,13 +8,13 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps one read per key in flight. Callers that arrive meanwhile share the next one, so every
- * caller gets a read that was sent after its call, and observes its own earlier writes. They also
- * share a failure of the read in flight, which keeps their wait within about one timeout.
+ * Keeps at most one read per key in flight. Callers that arrive meanwhile share the next read, so
+ * every caller gets a read that was sent after its call, and observes its own earlier writes. If
+ * the read in flight fails, those callers fail too, which limits their wait to about one timeout.
  *
  * <p>Thread-safe. The monitor guards the map, and is not held while calling out.
  *
- * @param <K> what is read
+ * @param <K> the key that identifies what is read
  * @param <V> the result, which must be immutable
  */
 public final class SharedReads<K, V> {
@@ -52,7 +52,8 @@ public final class SharedReads<K, V> {
                 }
                 return;
               }
-              // Completed first, so that callers that read again share the next read.
+              // Complete the result first, so that callers that immediately read again share the
+              // next read.
               result.complete(value);
               CompletableFuture<V> next = removeNext(key, true);
               if (next != null) {

@@ -1,6 +1,6 @@
 /**
- * Locks and semaphores for stores in which the holders follow from an ordered list of entries.
- * Internal to Holdfast.
+ * Locks and semaphores for stores that keep an ordered list of entries per resource, from which the
+ * holders are derived. Internal to Holdfast.
  */
 @NullMarked
 package dev.holdfast.store.ordered;

@@ -35,7 +35,10 @@ public final class Futures {
         });
   }
 
-  /** Bounds the wait for a future, which itself keeps running. A timeout fails on the timer. */
+  /**
+   * Returns a copy of a future that fails after a timeout, on the timer thread. The original future
+   * is not cancelled.
+   */
   public static <T> CompletableFuture<T> within(
       CompletableFuture<T> future, Scheduler scheduler, long nanos, Supplier<Throwable> onTimeout) {
     if (future.isDone()) {

@@ -38,7 +38,7 @@ public final class SessionEventDispatcher extends ForwardingSessionListener impl
     this.executor = executor;
   }
 
-  /** Queues an event. Use it directly to check a condition at the time of delivery. */
+  /** Queues an event. Call this directly if the event must check a condition at delivery time. */
   @Override
   public void forward(Consumer<SessionListener> event) {
     if (!hasEnded()) {
@@ -59,7 +59,9 @@ public final class SessionEventDispatcher extends ForwardingSessionListener impl
     }
   }
 
-  /** Calls {@link #known} in order with the events; empty once delivery has stopped. */
+  /**
+   * Calls {@link #known} in order with the events. The result is empty once delivery has stopped.
+   */
   public CompletableFuture<List<Known>> trackedRequestsInOrder() {
     return CompletableFuture.supplyAsync(() -> stopped ? List.of() : List.copyOf(known()), this);
   }
@@ -75,7 +77,10 @@ public final class SessionEventDispatcher extends ForwardingSessionListener impl
     return ended.compareAndSet(false, true);
   }
 
-  /** Unless the session has already ended: ends it, runs the cleanup, then queues onGone. */
+  /**
+   * Ends the session, runs the cleanup, then queues onGone. Does nothing if the session has already
+   * ended.
+   */
   public void expire(Runnable cleanup) {
     if (!ended.compareAndSet(false, true)) {
       return;

@@ -33,10 +33,10 @@ public final class StaggeredRace<C, T> {
   private @Nullable Throwable failureToReport;
 
   /**
-   * Starts nothing yet.
+   * Creates the race without starting it.
    *
-   * @param candidates at least one
-   * @param attempt must complete within a bounded time
+   * @param candidates the candidates in order of preference; must not be empty
+   * @param attempt tries one candidate, and must complete within a bounded time
    * @param discard closes a result that lost the race
    * @param isFatal whether a failure rules out the candidates that have not started
    */
@@ -55,7 +55,10 @@ public final class StaggeredRace<C, T> {
     this.delay = delay;
   }
 
-  /** Completes with the first success; otherwise with a conclusive failure, or the first one. */
+  /**
+   * Starts the race. Completes with the first success. If all attempts fail, reports a fatal
+   * failure if there was one, and otherwise the first failure.
+   */
   public CompletionStage<T> start() {
     serial.run(this::startNext);
     return result;
@@ -66,7 +69,7 @@ public final class StaggeredRace<C, T> {
       return;
     }
     runningAttempts++;
-    // Composed, so that an attempt that throws counts as failed.
+    // thenCompose turns an exception thrown by the attempt into a failed stage.
     CompletionStage<T> started =
         CompletableFuture.completedFuture(remaining.remove()).thenCompose(attempt);
     Scheduler.Timer staggerTimer =

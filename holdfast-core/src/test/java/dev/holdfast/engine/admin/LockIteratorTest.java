@@ -22,7 +22,7 @@ class LockIteratorTest {
 
   @Test
   void duplicatesAreDropped_forTheFirstHundredThousandNames() {
-    // No server repeats a name on demand.
+    // A stubbed page, because a real store cannot be made to repeat a name on demand.
     ListPage page =
         new ListPage(
             IntStream.concat(IntStream.rangeClosed(1, 100_001), IntStream.of(100_000, 100_001))

@@ -59,12 +59,12 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The transitions of a request, against a store whose responses the test controls. */
+/** Tests the state transitions of a request, against a store whose responses the test controls. */
 class StoreRequestTest {
 
   private static final Duration TTL = Duration.ofMillis(600);
 
-  /** Short, so that each renewal refreshes. */
+  /** Short enough that each session renewal also refreshes the record. */
   private static final Duration RECORD_TTL = Duration.ofMillis(700);
 
   private static final RequestAnswer GRANT = new RequestAnswer.Granted(new Grant(7, false));
@@ -300,7 +300,7 @@ class StoreRequestTest {
           ok queued poll poll fail            | QUEUED     | request request
           ok queued push                      | GRANTED    | request
           ok push queued                      | GRANTED    | request
-          ok suspend ok                       | HELD_BACK  | request
+          ok suspend ok                       | AWAITING_RENEWAL | request
           ok suspend ok renew                 | GRANTED    | request
           ok suspend ok cancel renew          | RELEASING  | request release
           ok cancel push                      | RELEASING  | request

@@ -5,7 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
-/** The monotonic clock of these tests wraps around on purpose: it starts just below the maximum. */
+/**
+ * Tests session validity. The monotonic clock deliberately starts just below its maximum, so that
+ * it wraps around.
+ */
 class LeaseClockTest {
 
   private static final Duration TTL = Duration.ofSeconds(30);

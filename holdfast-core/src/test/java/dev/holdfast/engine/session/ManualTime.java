@@ -8,7 +8,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 
-/** Clocks and a timer that advance only when the test says so. Not thread-safe. */
+/** Clocks and a timer that the test advances manually. Not thread-safe. */
 public final class ManualTime implements TimeSource, Scheduler {
 
   private record Task(Runnable action, long atNanos, long number) {}

@@ -17,7 +17,7 @@ import net.jqwik.api.Provide;
 import net.jqwik.api.constraints.IntRange;
 import net.jqwik.api.constraints.LongRange;
 
-/** The values stored in etcd, with generated input. */
+/** Property-based tests of the stored value formats. */
 class StoredValuePropertiesTest {
 
   private static final RequestId ID = new RequestId("r1");

@@ -78,7 +78,8 @@ final class AtomicFile {
     try {
       view.setGroup(original.group());
     } catch (IOException notAMember) {
-      // Only a member can assign a file to a group; it keeps the writer's group, as documented.
+      // Only a group member can assign a file to that group. The file keeps the writer's group, as
+      // documented.
     }
     view.setPermissions(original.permissions());
   }

@@ -35,7 +35,7 @@ import java.util.function.UnaryOperator;
  */
 public final class FileGuard {
 
-  /** The number of symbolic links that Linux follows. */
+  /** The maximum number of symbolic links that Linux follows in one path. */
   private static final int MAX_LINKS = 40;
 
   private final Path file;

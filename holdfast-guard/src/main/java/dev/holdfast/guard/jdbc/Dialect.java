@@ -28,7 +28,7 @@ enum Dialect {
     }
   },
 
-  /** Like PostgreSQL, but only one transaction writes at a time, so rows need no locks. */
+  /** Uses PostgreSQL's upsert. Only one transaction writes at a time, so rows need no locks. */
   SQLITE("sqlite", "") {
     @Override
     long raiseToken(GuardRow row) throws SQLException {
@@ -60,7 +60,10 @@ enum Dialect {
     }
   },
 
-  /** Has no upsert that is safe for concurrent inserts, so the primary key decides between them. */
+  /**
+   * H2 has no upsert that is safe for concurrent inserts, so the primary key rejects the second
+   * insert.
+   */
   H2("h2", " FOR UPDATE") {
     @Override
     long raiseToken(GuardRow row) throws SQLException {
@@ -114,9 +117,10 @@ enum Dialect {
   }
 
   /**
-   * Locks the row, creating it if necessary, and raises its token unless that is higher.
+   * Locks the row, creating it if necessary, and raises the stored token to the checked token if it
+   * is lower.
    *
-   * @return the row's token afterwards: the given one, or the higher one
+   * @return the stored token afterwards, which exceeds the checked token if that is stale
    */
   abstract long raiseToken(GuardRow row) throws SQLException;
 
@@ -163,7 +167,10 @@ enum Dialect {
     return changed == 1 ? row.token() : row.read().orElseThrow(Dialect::rowVanished);
   }
 
-  /** Gives MariaDB's snapshot conflict the SQLState that callers retry on; other errors pass. */
+  /**
+   * Maps MariaDB's snapshot conflict to SQLState 40001, which callers retry. Returns other errors
+   * unchanged.
+   */
   static SQLException translate(SQLException error) {
     if (error.getErrorCode() == MARIADB_RECORD_CHANGED && "HY000".equals(error.getSQLState())) {
       return new SQLTransactionRollbackException(
@@ -172,7 +179,10 @@ enum Dialect {
     return error;
   }
 
-  /** Happens only to a transaction whose snapshot hides a concurrent commit. */
+  /**
+   * The error for a row that should exist but cannot be read, because the transaction's snapshot
+   * hides a concurrent commit.
+   */
   private static SQLTransactionRollbackException rowVanished() {
     return new SQLTransactionRollbackException(
         "Another transaction has changed the guard's row; run this transaction again",

@@ -54,11 +54,11 @@ public final class FencedTable {
   /**
    * Returns a guard for a table. All three names are embedded in SQL.
    *
-   * @param table unquoted name, optionally schema-qualified
+   * @param table the table's unquoted name, optionally schema-qualified
    * @param keyColumn a unique key column
    * @param fenceColumn the column that holds the highest token
    * @return the table
-   * @throws IllegalArgumentException if one is not a valid unquoted name
+   * @throws IllegalArgumentException if any argument is not a valid unquoted name
    */
   public static FencedTable of(String table, String keyColumn, String fenceColumn) {
     return new FencedTable(
@@ -66,21 +66,22 @@ public final class FencedTable {
   }
 
   /**
-   * Writes columns of a row, and its fence, unless a higher token has written it.
+   * Writes columns of a row, and its fence, unless a higher token has written the row.
    *
-   * @param connection with auto-commit on or off
+   * @param connection a connection with auto-commit on or off
    * @param key the row's key
    * @param token the fencing token of the writer's lease
    * @param set the SET clause, such as {@code "body = ?, size = size + ?"}; embedded in SQL, so
    *     never build it from user input
-   * @param values one per parameter, in order; each may be null
-   * @return true if it was written; false if there is no such row
+   * @param values one value per placeholder, in order; each may be null
+   * @return true if the row was written; false if there is no such row
    * @throws StaleTokenException if a higher token has written the row
    * @throws SQLException if a database error occurs, or the write is suppressed, for example by a
    *     trigger
-   * @throws IllegalStateException if the key is not unique or the row's fence is null; roll back
-   * @throws IllegalArgumentException if the token is not positive, or there are more or fewer
-   *     values than parameters
+   * @throws IllegalStateException if the key is not unique or the row's fence is null; the caller
+   *     must roll back
+   * @throws IllegalArgumentException if the token is not positive, or the number of values differs
+   *     from the number of placeholders
    */
   public boolean update(
       Connection connection,
@@ -100,7 +101,7 @@ public final class FencedTable {
    * Raises a row's fence and locks the row until the transaction ends. Call it before reading a row
    * that the transaction will write.
    *
-   * @param connection with auto-commit off
+   * @param connection a connection with auto-commit off
    * @param key the row's key
    * @param token the fencing token of the lease
    * @return true if the row exists; false if there is none
@@ -120,16 +121,17 @@ public final class FencedTable {
   }
 
   /**
-   * Deletes a row and its fence, unless a higher token has written it.
+   * Deletes a row and its fence, unless a higher token has written the row.
    *
-   * @param connection with auto-commit on or off
+   * @param connection a connection with auto-commit on or off
    * @param key the row's key
    * @param token the fencing token of the lease
-   * @return true if it was deleted; false if there is no such row
+   * @return true if the row was deleted; false if there is no such row
    * @throws StaleTokenException if a higher token has written the row
    * @throws SQLException if a database error occurs, or the deletion is suppressed, for example by
    *     a trigger
-   * @throws IllegalStateException if the key is not unique or the row's fence is null; roll back
+   * @throws IllegalStateException if the key is not unique or the row's fence is null; the caller
+   *     must roll back
    * @throws IllegalArgumentException if the token is not positive
    */
   public boolean delete(Connection connection, Object key, long token) throws SQLException {

@@ -93,8 +93,8 @@ public final class JdbcGuard {
   /**
    * Creates the table if it does not exist. To use a migration instead, see {@code docs/guards.md}.
    *
-   * @param connection with auto-commit on, because some databases commit before DDL
-   * @throws SQLException if the database refuses it
+   * @param connection a connection with auto-commit on, because some databases commit before DDL
+   * @throws SQLException if the table cannot be created
    * @throws IllegalStateException if auto-commit is off
    */
   public void createTable(Connection connection) throws SQLException {
@@ -135,14 +135,14 @@ public final class JdbcGuard {
    * <p>Waits for any open transaction that has checked the same resource, then locks the resource's
    * row until this transaction ends.
    *
-   * @param connection with auto-commit off; neither committed nor closed here
-   * @param resource what is to be written, by any name on which all writers agree; usually the
-   *     lock's name. At most 1,024 bytes in UTF-8; PostgreSQL refuses the character NUL
+   * @param connection a connection with auto-commit off; this method neither commits nor closes it
+   * @param resource the resource's name, which all writers must agree on; usually the lock's name.
+   *     At most 1,024 bytes in UTF-8; PostgreSQL refuses the character NUL
    * @param token the fencing token of the writer's lease
    * @throws StaleTokenException if a higher token was accepted before. The transaction can still be
-   *     used, but should be rolled back: this caller does not hold the lock any more
-   * @throws SQLException if a database error occurs; nothing is known about the token
-   * @throws IllegalStateException if auto-commit is on: the check would end with its own statement
+   *     used, but should be rolled back: the caller no longer holds the lock
+   * @throws SQLException if a database error occurs; it is then unknown whether the token is stale
+   * @throws IllegalStateException if auto-commit is on: the row lock would be released immediately
    *     and protect nothing
    * @throws IllegalArgumentException if the token is not positive, or the name is empty, too long
    *     or not valid Unicode
@@ -170,14 +170,14 @@ public final class JdbcGuard {
   }
 
   /**
-   * Accepts a reader's token unless a writer's higher token was accepted. It is not recorded,
-   * because concurrent readers' tokens are unordered.
+   * Accepts a reader's token unless a writer's higher token was accepted. The reader's token is not
+   * recorded, because concurrent readers' tokens are unordered.
    *
    * <p>Locks the resource's row until the transaction ends, like {@link #check(Connection, String,
    * long)}, so checked readers are serialized too.
    *
-   * @param connection with auto-commit off
-   * @param resource the name under which the writers check
+   * @param connection a connection with auto-commit off
+   * @param resource the resource name that the writers use
    * @param token the fencing token of the read lease
    * @throws StaleTokenException if a writer's higher token was accepted before
    * @throws SQLException if a database error occurs
@@ -194,8 +194,8 @@ public final class JdbcGuard {
    * members of a multi-lock are checked in order, to avoid deadlocks. For a read lock, use {@link
    * #checkReader}.
    *
-   * @param connection with auto-commit off
-   * @param lease of the lock that protects what is to be written
+   * @param connection a connection with auto-commit off
+   * @param lease a lease of the lock that protects the data
    * @throws StaleTokenException if a higher token was accepted before
    * @throws SQLException if a database error occurs
    * @throws IllegalStateException if auto-commit is on
@@ -208,10 +208,10 @@ public final class JdbcGuard {
 
   /**
    * Returns the highest accepted token visible to this transaction, for diagnostics and tests. It
-   * takes no lock, so the result may be stale.
+   * does not lock the row, so the result may be stale.
    *
-   * @param connection with auto-commit on or off
-   * @param resource its name
+   * @param connection a connection with auto-commit on or off
+   * @param resource the resource's name
    * @return the token; empty if none was accepted
    * @throws SQLException if a database error occurs
    */

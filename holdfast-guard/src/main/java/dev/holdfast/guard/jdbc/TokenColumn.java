@@ -11,8 +11,9 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Refuses tokens that a column cannot store exactly, because a clamped or rounded token lets stale
- * ones pass. MySQL and MariaDB clamp silently outside strict mode; floating point rounds anywhere.
+ * Rejects tokens that a column cannot store exactly, because a clamped or rounded token would let
+ * stale tokens pass. MySQL and MariaDB clamp silently outside strict mode, and floating-point
+ * columns round in every database.
  */
 final class TokenColumn {
 
@@ -36,10 +37,10 @@ final class TokenColumn {
 
   /** Call before writing: with auto-commit a write cannot be undone. */
   void requireFits(Connection connection, long token) throws SQLException {
-    // On MariaDB and MySQL, which clamp, one URL can serve several databases.
+    // Include the catalog: on MariaDB and MySQL, one URL can serve several databases.
     String database = connection.getMetaData().getURL() + " " + connection.getCatalog();
     Capacity capacity = cached;
-    // A refusal is never cached, so widening the column needs no restart.
+    // Query again before rejecting a token, so that widening the column needs no restart.
     if (capacity == null || !capacity.database().equals(database) || token > capacity.max()) {
       capacity = queryCapacity(connection, database);
       cached = capacity;
@@ -56,7 +57,8 @@ final class TokenColumn {
     String sql = "SELECT " + column + " FROM " + table + " WHERE 1 = 0";
     try (PreparedStatement statement = connection.prepareStatement(sql)) {
       if ("SQLite".equals(connection.getMetaData().getDatabaseProductName())) {
-        // Not executed: after a read, SQLite fails a transaction instead of waiting for a writer.
+        // Do not execute the query: once a transaction has read, SQLite fails it instead of waiting
+        // for another writer.
         String type = typeName(statement.getMetaData());
         return new Capacity(database, type, maxInSqlite(type));
       }
@@ -71,7 +73,7 @@ final class TokenColumn {
     return columns.getColumnTypeName(1).toUpperCase(Locale.ROOT);
   }
 
-  /** All of SQLite's integers have 64 bits, and all of its floating-point numbers too. */
+  /** In SQLite, all integer and floating-point types have 64 bits. */
   private static long maxInSqlite(String type) {
     if (isText(type)) {
       return 0;

@@ -46,7 +46,7 @@ public final class RedisGuard {
   /**
    * Returns a guard that uses the application's Redis client.
    *
-   * @param redis runs a script
+   * @param redis the adapter that runs scripts on that client
    * @return a guard
    */
   public static RedisGuard over(RedisEval redis) {
@@ -58,7 +58,7 @@ public final class RedisGuard {
    *
    * @param key the value's key
    * @param token the fencing token of the writer's lease
-   * @param value what to write
+   * @param value the value to write
    * @throws StaleTokenException if a higher token was accepted before; nothing was written
    * @throws IllegalArgumentException if the token is not positive
    */
@@ -71,10 +71,10 @@ public final class RedisGuard {
    *
    * @param key the value's key
    * @param token the fencing token of the writer's lease
-   * @param value what to write
+   * @param value the value to write
    * @param ttl the value's TTL, at least 1 millisecond
    * @throws StaleTokenException if a higher token was accepted before; nothing was written
-   * @throws IllegalArgumentException if the token is not positive, or the time too short
+   * @throws IllegalArgumentException if the token is not positive, or the TTL is too short
    */
   public void set(String key, long token, String value, Duration ttl) {
     long millis = ttl.toMillis();

@@ -40,7 +40,7 @@ public final class JdbcTemplateGuard {
   }
 
   /**
-   * Uses a guard with a table of its own.
+   * Uses the given guard, and therefore that guard's table.
    *
    * @param jdbc a {@code JdbcTemplate} for the data source of the guarded transactions
    * @param guard the guard to delegate to
@@ -53,7 +53,7 @@ public final class JdbcTemplateGuard {
   /**
    * Like {@link JdbcGuard#check(Connection, String, long)}.
    *
-   * @param resource what is to be written
+   * @param resource the name of the resource to write
    * @param token the fencing token of the writer's lease
    * @throws StaleTokenException if a higher token was accepted before
    * @throws org.springframework.dao.DataAccessException if a database error occurs
@@ -68,7 +68,7 @@ public final class JdbcTemplateGuard {
   /**
    * Like {@link JdbcGuard#check(Connection, Lease)}.
    *
-   * @param lease of the lock that protects what is to be written
+   * @param lease a lease of the lock that protects the data
    * @throws StaleTokenException if a higher token was accepted before
    * @throws org.springframework.dao.DataAccessException if a database error occurs
    * @throws IllegalStateException if there is no transaction

@@ -89,9 +89,7 @@ class FileGuardTest {
     assertThatThrownBy(() -> guard.read(TOKEN)).isInstanceOf(StaleTokenException.class);
   }
 
-  /**
-   * A crash between writing the token and the content leaves the only visible intermediate state.
-   */
+  /** The only intermediate state that a crash can expose is a new token with the old content. */
   @Test
   void crashBetweenTokenAndContent_isHarmless() throws IOException {
     guard.write(TOKEN, bytes("old"));
@@ -275,7 +273,7 @@ class FileGuardTest {
     assertThat(folder.resolve(".report.holdfast-new")).doesNotExist();
   }
 
-  /** Like two web applications that each bundle the library. */
+  /** Simulates two web applications that each bundle the library. */
   @Test
   void writesFromTwoClassLoaders_areSerialized() throws Exception {
     URL[] classes = {

@@ -57,7 +57,7 @@ public final class CounterWriter {
     }
   }
 
-  /** Writes {@code read + 1} and appends it to the history. Does not commit. */
+  /** Writes {@code previousValue + 1} and appends it to the history. Does not commit. */
   public void write(Connection connection, long token, long previousValue) throws SQLException {
     try (PreparedStatement update =
             connection.prepareStatement("UPDATE counter SET n = ? WHERE resource = ?");

@@ -64,7 +64,10 @@ class FencedTableTest {
     }
   }
 
-  /** Some drivers would write another row. */
+  /**
+   * Some drivers would bind the remaining parameters to the wrong positions, and update the wrong
+   * row.
+   */
   @ParameterizedTest
   @EachDatabase
   void wrongNumberOfValues_isRejected(TestDatabase database) throws SQLException {

@@ -15,7 +15,10 @@ import org.springframework.dao.ConcurrencyFailureException;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.SingleConnectionDataSource;
 
-/** MariaDB with {@code innodb_snapshot_isolation}, its default from 11.6.2. */
+/**
+ * Tests snapshot conflicts on MariaDB with {@code innodb_snapshot_isolation}, which is on by
+ * default since 11.6.2.
+ */
 class SnapshotConflictTest {
 
   private static final TestDatabase DATABASE = TestDatabase.MARIADB;

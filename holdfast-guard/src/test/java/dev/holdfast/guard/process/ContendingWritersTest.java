@@ -88,8 +88,8 @@ class ContendingWritersTest {
   }
 
   /**
-   * Runs for at least {@code duration}, and on a busy machine until {@code hasEnoughWrites} is
-   * true.
+   * Runs for at least {@code duration}, and then until {@code hasEnoughWrites} is true, which can
+   * take longer on a busy machine.
    */
   private void run(
       TestDatabase database,

@@ -6,8 +6,8 @@ import java.nio.file.Path;
 
 /**
  * A child process that writes a guarded file. Arguments: the file, a token, and how many times to
- * increment the number in the file. With zero, it writes until it is killed, each time with a
- * higher token, repeated on every line.
+ * increment the number in the file. If that count is zero, the process writes until it is killed.
+ * Each write then uses a higher token, and fills every line of the file with that token.
  */
 public final class FileWriterMain {
 

@@ -56,8 +56,9 @@ public final class LockMetrics {
    *
    * @param registry the meter registry
    * @param store the value of the tag {@code store}
-   * @param groups maps a lock's name to its group. Each value is a time series of its own for every
-   *     meter, so there must be few; where names are few it may return the name itself
+   * @param groups maps a lock's name to its group. Each group adds a time series to every meter, so
+   *     keep the number of groups small. If there are few lock names, the function may return the
+   *     name itself
    */
   public LockMetrics(MeterRegistry registry, String store, Function<String, String> groups) {
     this.registry = Objects.requireNonNull(registry, "registry");

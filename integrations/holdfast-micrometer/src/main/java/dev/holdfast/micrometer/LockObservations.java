@@ -27,7 +27,7 @@ public final class LockObservations {
   private final LockWaitConvention convention;
 
   /**
-   * Observes with the default names.
+   * Creates an instance with the default convention.
    *
    * @param registry the observation registry
    * @param store the store's label
@@ -37,7 +37,7 @@ public final class LockObservations {
   }
 
   /**
-   * Observes with other names.
+   * Creates an instance with a custom convention.
    *
    * @param registry the observation registry
    * @param store the store's label
@@ -77,10 +77,11 @@ public final class LockObservations {
   /**
    * Observes an asynchronous acquisition until it completes.
    *
-   * @param lockName the name of the lock that is waited for
+   * @param lockName the name of the requested lock
    * @param asked the future from {@link DistributedLock#acquireAsync}; cancelling it ends the wait
-   * @param parent the observation that the wait belongs to; null for the thread's current one
-   * @return completes as {@code asked} does, when the observation has ended
+   * @param parent the parent observation; null for the thread's current observation
+   * @return a future that completes with the result of {@code asked}, after the observation has
+   *     stopped
    */
   public CompletableFuture<Lease> observe(
       String lockName, CompletableFuture<Lease> asked, @Nullable Observation parent) {

@@ -35,9 +35,9 @@ public final class LockWaitContext extends Observation.Context {
   }
 
   /**
-   * The lock that is waited for.
+   * The requested lock.
    *
-   * @return its name
+   * @return the lock's name
    */
   public String lockName() {
     return lockName;
@@ -73,7 +73,7 @@ public final class LockWaitContext extends Observation.Context {
   /**
    * Records that the lock was acquired.
    *
-   * @param token the lease's token; 0 if it has none of its own
+   * @param token the lease's token; 0 for a multi-lock lease, which has no single token
    */
   public void acquired(long token) {
     outcome = Outcome.ACQUIRED;

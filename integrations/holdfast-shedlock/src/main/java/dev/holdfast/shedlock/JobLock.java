@@ -42,7 +42,10 @@ final class JobLock extends AbstractSimpleLock {
         : Optional.empty();
   }
 
-  /** What is left of {@code lockAtLeastFor}, which counts from the configuration's creation. */
+  /**
+   * Returns the remainder of {@code lockAtLeastFor}, which counts from the configuration's
+   * creation.
+   */
   static Duration remainingMinimum(LockConfiguration configuration) {
     Duration left = Duration.between(ClockProvider.now(), configuration.getLockAtLeastUntil());
     return left.isNegative() || configuration.getLockAtLeastFor().isZero() ? Duration.ZERO : left;
@@ -51,7 +54,7 @@ final class JobLock extends AbstractSimpleLock {
   @Override
   protected Optional<SimpleLock> doExtend(LockConfiguration newConfiguration) {
     Duration minimum = remainingMinimum(newConfiguration);
-    // First, so that the old lockAtMostFor cannot pass during the round trip.
+    // Restart the timer first, so that the old lockAtMostFor cannot expire during the round trip.
     Optional<SimpleLock> extended = begin(newConfiguration, lease, true);
     if (extended.isEmpty()
         || (minimum.isZero() && lockConfiguration.getLockAtLeastFor().isZero())) {

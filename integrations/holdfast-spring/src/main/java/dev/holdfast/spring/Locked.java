@@ -43,7 +43,7 @@ public @interface Locked {
     EXCLUSIVE,
     /** Excludes writers; readers run concurrently. */
     READ,
-    /** The same as {@link #EXCLUSIVE}, for the side that writes. */
+    /** An alias for {@link #EXCLUSIVE}, for methods whose counterparts use {@link #READ}. */
     WRITE
   }
 
@@ -64,7 +64,7 @@ public @interface Locked {
   enum OnLost {
     /** The method continues, and the call then throws {@link LockLostException}. */
     REPORT,
-    /** Like {@link #REPORT}, and its thread is interrupted at once. */
+    /** Like {@link #REPORT}, but also interrupts the method's thread immediately. */
     INTERRUPT,
     /** The loss is only logged. For methods whose writes are all checked by a guard. */
     LOG
@@ -81,9 +81,9 @@ public @interface Locked {
   /**
    * The name of the lock: text with expressions <code>#{…}</code> of the Spring Expression Language
    * and placeholders <code>${…}</code>. Parameters are variables: <code>#{#orderId}</code>, or
-   * <code>#{#p0}</code> for the first one; a bean has an {@code @} before its name; the object and
-   * the method are <code>#{target}</code> and <code>#{method}</code>. A part that is null or empty
-   * is refused.
+   * <code>#{#p0}</code> for the first one. Refer to a bean by prefixing its name with {@code @}.
+   * The target object and the method are <code>#{target}</code> and <code>#{method}</code>. An
+   * expression that evaluates to null or an empty string is rejected.
    *
    * @return the template
    */
@@ -92,7 +92,7 @@ public @interface Locked {
 
   /**
    * How long a call waits for the lock: a duration such as {@code 500ms}, {@code 5s} or {@code
-   * PT5S}, or a placeholder of one. {@code 0} does not wait.
+   * PT5S}, or a property placeholder. With {@code 0}, the call does not wait.
    *
    * @return the wait; empty for the default, which is 0 on methods that are {@code @Scheduled}
    */
@@ -163,14 +163,14 @@ public @interface Locked {
 
   /**
    * Whether the database rejects this method's writes once the lock is lost. The fencing token is
-   * recorded before the first JDBC statement on the method's thread, and checked with the lease
-   * before every commit.
+   * recorded before the first JDBC statement on the method's thread. Both the token and the lease
+   * are checked before every commit.
    *
    * <p>A rejected call throws {@link FencedRollbackException} if it has committed nothing, and
-   * {@link PartialCommitException} otherwise, whatever {@link #onLost} says. A call that loses the
-   * lock after its last commit returns normally, and the loss is logged. A wait for the guard row
-   * that exceeds {@link FencingTimeouts#maxWait} ends as a busy lock does, with {@link
-   * LockNotAcquiredException}. A combination that cannot be fenced throws {@link
+   * {@link PartialCommitException} otherwise, regardless of {@link #onLost}. A call that loses the
+   * lock after its last commit returns normally, and the loss is logged. If the wait for the guard
+   * row exceeds {@link FencingTimeouts#maxWait}, the call throws {@link LockNotAcquiredException},
+   * as it would for a busy lock. A configuration that cannot be fenced causes a {@link
    * LockedDeclarationException}, at startup where possible.
    *
    * @return true to fence the method's transactions
@@ -178,11 +178,11 @@ public @interface Locked {
   boolean fenced() default false;
 
   /**
-   * Whether entities that Hibernate or MyBatis has cached on this thread are read again once the
-   * lock is acquired. Turn it off only for a method that uses none of them: with open-in-view, it
-   * could otherwise overwrite what the previous holder wrote.
+   * Whether entities that Hibernate or MyBatis has cached on this thread are reloaded once the lock
+   * is acquired. Disable this only for a method that uses none of those entities: with
+   * open-in-view, a stale entity can overwrite what the previous holder wrote.
    *
-   * @return false to save rereading a large persistence context at every call
+   * @return false to avoid reloading a large persistence context at every call
    */
   boolean refreshEntities() default true;
 

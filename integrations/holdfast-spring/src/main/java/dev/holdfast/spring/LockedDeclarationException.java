@@ -11,7 +11,7 @@ public final class LockedDeclarationException extends IllegalStateException {
   /**
    * Creates the exception.
    *
-   * @param message which method, what is wrong, and what to write instead
+   * @param message a description of the method, the problem and the fix
    */
   public LockedDeclarationException(String message) {
     super(message);

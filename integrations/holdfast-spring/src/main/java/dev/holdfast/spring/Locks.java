@@ -10,8 +10,9 @@ public final class Locks {
   private Locks() {}
 
   /**
-   * The lease of the innermost {@link Locked} method that the calling thread is in. Only that
-   * thread sees it: not other threads that the method starts, nor the stages of what it returns.
+   * Returns the lease of the calling thread's innermost {@link Locked} method. The lease is visible
+   * only to that thread, not to threads that the method starts or to asynchronous stages of its
+   * result.
    *
    * @return the lease; empty outside of such methods
    */

@@ -4,9 +4,8 @@ import dev.holdfast.HoldfastException;
 import dev.holdfast.LockNotAcquiredException;
 
 /**
- * A {@linkplain Locked#fenced fenced} call lost its lock, or could not acquire a further one, after
- * one of its transactions had reached its commit. Retrying the call would repeat the earlier
- * writes.
+ * A {@linkplain Locked#fenced fenced} call lost its lock, or could not acquire another lock, after
+ * one of its transactions had started to commit. Retrying the call would repeat the earlier writes.
  */
 public final class PartialCommitException extends HoldfastException {
 

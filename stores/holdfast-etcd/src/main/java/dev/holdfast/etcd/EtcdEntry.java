@@ -39,7 +39,8 @@ public record EtcdEntry(String key, long createRevision) {
     Objects.requireNonNull(lease, "lease");
     if (!(lease instanceof StoreLease storeLease)) {
       throw new IllegalArgumentException(
-          lease + " is not one of a single lock: ask for the entry of each of its members()");
+          lease
+              + " is not the lease of a single lock: call EtcdEntry.of for each of its members()");
     }
     Optional<OwnRequest> ownRequest = storeLease.ownRequest();
     if (ownRequest.isEmpty()) {
@@ -48,7 +49,7 @@ public record EtcdEntry(String key, long createRevision) {
     }
     OwnRequest request = ownRequest.orElseThrow();
     if (!(request.session() instanceof EntrySession session)) {
-      throw new IllegalArgumentException(lease + " is not one of a lock in etcd");
+      throw new IllegalArgumentException(lease + " is not the lease of an etcd lock");
     }
     return new EtcdEntry(session.keyOf(request.resource(), request.id()), request.sequence());
   }

@@ -65,7 +65,7 @@ final class EtcdStore implements LockStore {
 
   @Override
   public Duration commandTimeout() {
-    // In the shared layout a call may have to wait for the one before it.
+    // In the concurrency layout, a call may have to wait for the previous call on the same lock.
     return options.concurrencyLayout() ? options.timeout().multipliedBy(2) : options.timeout();
   }
 

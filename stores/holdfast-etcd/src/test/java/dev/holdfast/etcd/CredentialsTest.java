@@ -24,7 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Passwords, tokens and permissions change under a running client. */
+/** Tests changes of passwords, tokens and permissions while a client is running. */
 class CredentialsTest {
 
   private static final Duration WAIT = Duration.ofSeconds(30);

@@ -98,7 +98,7 @@ class DelayedMessagesTest {
     }
   }
 
-  /** A session of another program has one key for all its requests. */
+  /** Another program reuses one key for all lock requests of its session. */
   @Test
   void repeatedForcedRelease_keepsTheNextLockOfAnotherProgram() {
     server.raw().call("lease/grant", "{\"TTL\":60,\"ID\":4711}");

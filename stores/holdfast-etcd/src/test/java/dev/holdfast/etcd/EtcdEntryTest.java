@@ -31,7 +31,7 @@ class EtcdEntryTest {
 
   private static final Duration WAIT = Duration.ofSeconds(20);
 
-  /** On a busy machine a new JVM is slow. */
+  /** A new JVM starts slowly on a busy machine. */
   private static final Duration JVM_START_TIMEOUT = Duration.ofSeconds(60);
 
   private static EtcdServer server;
@@ -158,7 +158,7 @@ class EtcdEntryTest {
         Lease lease = client.lock("n").acquire(WAIT)) {
       assertThatThrownBy(() -> EtcdEntry.of(lease))
           .isInstanceOf(IllegalArgumentException.class)
-          .hasMessageContaining("not one of a lock in etcd");
+          .hasMessageContaining("not the lease of an etcd lock");
     }
   }
 

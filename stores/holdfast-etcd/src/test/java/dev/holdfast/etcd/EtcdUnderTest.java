@@ -63,7 +63,7 @@ public abstract sealed class EtcdUnderTest implements StoreUnderTest {
     }
   }
 
-  /** Dozens of clients connect while other suites start their servers. */
+  /** A long timeout, because dozens of clients connect while other suites start their servers. */
   private static final String CONNECT_TIMEOUT = "?connectTimeout=1m";
 
   /** A running server or cluster. */

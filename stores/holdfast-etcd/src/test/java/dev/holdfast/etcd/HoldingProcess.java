@@ -15,7 +15,7 @@ public final class HoldingProcess {
   private HoldingProcess() {}
 
   /**
-   * Prints {@code ready} once it holds or waits.
+   * Prints {@code ready} once it holds or waits for the lock.
    *
    * @param arguments the store's address, a name, and a mode: {@code lock} holds the lock, {@code
    *     bounded} holds it with a lease time, {@code permit} also holds the semaphore's only permit,

@@ -19,7 +19,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A host name has several addresses, and they change. Needs a JVM with its own hosts file. */
+/**
+ * Tests a host name with several addresses that change over time. Runs in a child JVM with its own
+ * hosts file.
+ */
 @Tag("slow")
 class HostNamesTest {
 

@@ -94,7 +94,10 @@ class PermitsReductionTest {
   private record Race(
       List<Permits> holders, Permits promoted, CompletableFuture<Integer> lowered) {}
 
-  /** Promotes a waiter after a reduction to 1 has read the queue, and holds that reply back. */
+  /**
+   * Promotes a waiter after a reduction to 1 has read the queue, while the response to that read is
+   * withheld.
+   */
   private Race promoteDuringReduction(int holders) throws Exception {
     holderClient.semaphore("p").trySetPermits(holders);
     List<Permits> held = new ArrayList<>();

@@ -52,7 +52,9 @@ class QuotaTest {
     return raw.keys("hf/lock/").stream().filter(stored -> stored.key().contains(name)).toList();
   }
 
-  /** Waits until the lease is valid for longer than any renewal before this call could make it. */
+  /**
+   * Waits for a renewal that was sent after this call, and asserts that the lease is still held.
+   */
   private static void awaitRenewal(Lease lease) {
     long beforeNanos = System.nanoTime() + TTL.toNanos();
     await()

@@ -39,10 +39,16 @@ import org.jspecify.annotations.Nullable;
 /** Stores locks in Redis: on a single server, under Sentinel, or in a Cluster. */
 final class RedisStore implements LockStore {
 
-  /** The TTL that older clients may put on our records; refreshing a record removes it. */
+  /**
+   * The TTL that older clients may set on this client's records. Refreshing a record removes that
+   * TTL.
+   */
   private static final Duration RECORD_TTL = Duration.ofDays(1);
 
-  /** Each attempt uses a distant shard, and so another primary if the Cluster has three or more. */
+  /**
+   * Successive attempts use shards that are far apart in the slot range, so each reaches a
+   * different primary if the Cluster has three or more.
+   */
   private static final int CONNECT_ATTEMPTS = 3;
 
   private final ShardCharset charset = ShardCharset.ofThisJvm();
@@ -74,7 +80,10 @@ final class RedisStore implements LockStore {
             : null;
   }
 
-  /** The shards of a server share its memory, so any of them may hold the dead locks. */
+  /**
+   * Sweeps every shard on the server: they share its memory, so any of them may hold the keys of
+   * dead sessions.
+   */
   private CompletionStage<Void> reclaimMemory(String server) {
     return CompletableFuture.allOf(
         shards.stream()
@@ -161,8 +170,8 @@ final class RedisStore implements LockStore {
   }
 
   /**
-   * Connects one shard. In a Cluster, an unreachable primary affects only its own shards, so others
-   * are tried; a refusal applies to all of them.
+   * Connects one shard. In a Cluster, an unreachable primary affects only its own shards, so other
+   * shards are tried next. A refusal applies to all shards and is not retried.
    */
   @Override
   public CompletionStage<Void> connect() {

@@ -58,7 +58,7 @@ class BatchingTest {
   void pendingCalls_areSentInBoundedBatches() throws Exception {
     assertGranted(peer.callOnNetworkThread(raw, () -> acquire(peer, 640)));
     assertThat(raw.commandStats())
-        .as("ten batches and the call before them")
+        .as("ten batches plus the initial blocking call")
         .containsEntry("evalsha", 11L);
   }
 

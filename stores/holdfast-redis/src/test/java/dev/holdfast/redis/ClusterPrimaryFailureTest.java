@@ -45,7 +45,9 @@ class ClusterPrimaryFailureTest {
 
   private LockClient client;
 
-  /** Without replicas and with a long node timeout, so that no failover happens. */
+  /**
+   * Starts a cluster without replicas and with a long node timeout, so that no failover happens.
+   */
   @BeforeAll
   static void start() {
     RedisVersion.DISTRIBUTION.assumeAvailable();

@@ -247,7 +247,8 @@ class ClusterTest {
     RedisServer to = otherPrimary(from);
     SlotMigration migration = cluster.slotMigration(SESSION_TABLE, from, to).begin();
     try (RawRedis raw = from.raw()) {
-      // Blocks the network thread, so that the keys move after its last reply and before the batch.
+      // The callback blocks the network thread, so the keys migrate between the previous reply and
+      // the batch.
       List<CompletionStage<RequestAnswer>> replies =
           b.callOnNetworkThread(
               raw,
@@ -270,7 +271,7 @@ class ClusterTest {
       }
       if (migrated != MigratedKeys.ALL) {
         assertThat(raw.info("commandstats").get("cmdstat_evalsha"))
-            .as("the batch, then each call")
+            .as("the batch and its eight individually retried calls are rejected")
             .contains("rejected_calls=9,");
       }
     } finally {
@@ -339,7 +340,7 @@ class ClusterTest {
     RedisServer to = otherPrimary(from);
     SlotMigration migration = cluster.slotMigration(SESSION_TABLE, from, to).begin();
     migration.migrateKeys(KEYS.lock(lock(name)).forRequests());
-    // For a key that exists on neither node, Redis cannot rule out that the other one has it.
+    // Some of the keys do not exist, but neither node can rule out that the other node has them.
     assertThatThrownBy(() -> a.release("r1", name))
         .isInstanceOf(StoreUnavailableException.class)
         .hasMessageContaining("TRYAGAIN");

@@ -126,7 +126,9 @@ class CommandCountTest {
                 "evalsha", 1L, "time", 1L, "hmget", 1L, "get", 100L, "persist", 99L, "hdel", 1L,
                 "hset", 1L));
     assertThat(a.log.events()).containsExactly(new Event.Missing(Set.of(new RequestId("r42"))));
-    assertThat(raw.command("PTTL", "{hf:0}:l:n7")).as("TTL of an older client").isEqualTo(-1L);
+    assertThat(raw.command("PTTL", "{hf:0}:l:n7"))
+        .as("a TTL set by an older client is removed")
+        .isEqualTo(-1L);
   }
 
   @Test

@@ -13,7 +13,7 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** A Redis that also serves as a cache, and is full, evicts no state of any primitive. */
+/** A full Redis server that is also used as a cache must not evict the state of any primitive. */
 class EvictionTest {
 
   @ParameterizedTest

@@ -32,10 +32,16 @@ class FullServerRecoveryTest {
   private static final int LOCKS = 2_000;
   private static final String PADDING = "x".repeat(200);
 
-  /** Less than the locks use, and more than the variation in connection buffers. */
+  /**
+   * How far the memory limit is set below current usage. This is less than the locks use, and more
+   * than the variation in connection buffers.
+   */
   private static final long EXCESS_BYTES = 600_000;
 
-  /** The session table, the descriptions and the layout version. */
+  /**
+   * The number of keys that remain without locks: the session table, the client descriptions and
+   * the layout version.
+   */
   private static final long PERMANENT_KEYS = 3;
 
   @ParameterizedTest
@@ -84,7 +90,8 @@ class FullServerRecoveryTest {
         RawRedis raw = server.raw();
         LockClient client = lenientBuilder(server.uri()).connect()) {
       client.lock("held").lock();
-      // One step of the sweep frees this lock's large key, however slow the machine is.
+      // Give one dead lock a large key, so that a single sweep step frees enough memory even on a
+      // slow machine.
       try (Peer peer = Peer.connect(server.uri() + Peer.LONG_TIMEOUT, "killed")) {
         peer.request(Peer.tryOnceRequest("r", "dead"));
         raw.command("SETRANGE", "{hf:0}:h:dead", Long.toString(4 * EXCESS_BYTES), "x");
@@ -144,7 +151,10 @@ class FullServerRecoveryTest {
     }
   }
 
-  /** A call waits for the sweep only briefly, which may not be enough on a busy machine. */
+  /**
+   * Retries the attempt, because one call waits only briefly for the sweep, which may take longer
+   * on a busy machine.
+   */
   private static void awaitAcquired(Callable<Boolean> attempt) {
     await().atMost(WAIT_TIMEOUT).ignoreException(StoreRefusedException.class).until(attempt);
   }

@@ -34,7 +34,7 @@ class FullServerTest {
   private static final String LIMIT = "maxmemory 8mb";
   private static final Duration TTL = Duration.ofSeconds(12);
 
-  /** In shard 9 of a Cluster. */
+  /** A lock name that maps to shard 9 in a Cluster. */
   private static final String NAME = "orders";
 
   private static final String CLUSTER_TAG = "{hf:9.42}";
@@ -110,7 +110,7 @@ class FullServerTest {
   @ParameterizedTest
   @ValueSource(ints = {0, 1})
   void sentinelFailover_renewsAndReleases(int minReplicas) throws Exception {
-    // Sentinels must not start another failover of their own.
+    // A long timeout keeps the Sentinels from starting a second failover.
     RedisSentinel.Builder builder = RedisSentinel.builder().downAfter(Duration.ofMinutes(1));
     try (RedisSentinel group = builder.servers(s -> s.config(LIMIT)).start();
         LockClient client = connect(group.uri() + "?minReplicas=" + minReplicas)) {
@@ -174,7 +174,8 @@ class FullServerTest {
 
   @Test
   void queuedWaiters_acquireAfterAReconnect_whileTheServerStaysFull() throws Exception {
-    // Longer than the test's timeout, so that periodic polls cannot serve the waiters.
+    // The TTL exceeds the test's timeout, so that the waiters cannot acquire through periodic
+    // polling.
     String ttl = "?ttl=10m";
     try (RedisServer server = start();
         RawRedis raw = server.raw();

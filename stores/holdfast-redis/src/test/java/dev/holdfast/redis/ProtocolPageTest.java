@@ -88,7 +88,7 @@ class ProtocolPageTest {
             });
   }
 
-  /** Creates a latch of 3 with one count-down and one waiter. */
+  /** Creates a latch with a count of 3, counts it down once, and adds one waiter. */
   private static void prepareLatch(Peer billing, Peer reports) throws Exception {
     ResourceId latch = new ResourceId(ResourceKind.LATCH, "parts");
     RequestId setter = new RequestId("Ab3dE6gH.10");

@@ -64,7 +64,7 @@ class QueryRetryTest {
     queries.put("isLocked", client -> client.lock(name).isLocked());
     queries.put("remaining", client -> !client.lock(name).remaining().isZero());
     queries.put("inspect", client -> client.lock(name).inspect().inUse());
-    queries.put("inspect of the client", client -> !client.inspect(name).isEmpty());
+    queries.put("LockClient.inspect", client -> !client.inspect(name).isEmpty());
     queries.put("leader", client -> client.election(name).leader().isPresent());
     return queries;
   }

@@ -46,10 +46,13 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("slow")
 class ReconnectTest {
 
-  /** Tolerates a loaded machine; tests of timeouts set their own. */
+  /**
+   * The default command timeout, long enough for a loaded machine. Tests of timeouts use a shorter
+   * value.
+   */
   private static final String LONG_TIMEOUT = "20s";
 
-  /** A renewal times out after a sixth of the TTL. */
+  /** A renewal times out after a sixth of the TTL, which is 2 s for this value. */
   private static final Duration SHORT_TTL = Duration.ofSeconds(12);
 
   @Parameter String protocol;
@@ -289,7 +292,7 @@ class ReconnectTest {
   @Test
   void attachWithALostReply_isRetried() throws Exception {
     peer.request(waitingRequest("r1", "n"));
-    // The first request that names the session subscribes, the second one attaches.
+    // The first request that contains the session id is the subscription; the second is the attach.
     FaultTrap lost =
         proxy.dropReply(MessageMatcher.containing(peer.session().id()).nth(2), AfterDrop.CUT);
     proxy.cut();

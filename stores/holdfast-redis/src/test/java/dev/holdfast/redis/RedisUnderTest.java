@@ -129,7 +129,10 @@ public abstract sealed class RedisUnderTest implements StoreUnderTest {
     }
   }
 
-  /** Includes a semaphore's permit count, which stays until it is deleted. */
+  /**
+   * Matches the keys that outlive all locks, including a semaphore's permit count, which remains
+   * until it is deleted.
+   */
   private static final Pattern PERMANENT_KEY =
       Pattern.compile("\\{hf:[\\d.]+}:([sivr]|m:.*)", Pattern.DOTALL);
 
@@ -172,8 +175,8 @@ public abstract sealed class RedisUnderTest implements StoreUnderTest {
   }
 
   /**
-   * Omits the records of dead sessions if the sweep index lists them. They have no effect, and are
-   * documented to stay until the next request or the sweep removes them.
+   * Omits the records of dead sessions that are listed in the sweep index. Such records have no
+   * effect, and are documented to remain until the next request or the sweep removes them.
    */
   @Override
   public List<String> leftovers() {

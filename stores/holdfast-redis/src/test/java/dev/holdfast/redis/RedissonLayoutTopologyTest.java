@@ -16,7 +16,7 @@ import java.time.Duration;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** The hash of {@code layout=redisson} through failovers and slot migrations. */
+/** With {@code layout=redisson}, the lock's hash survives failovers and slot migrations. */
 @Tag("slow")
 class RedissonLayoutTopologyTest {
 

@@ -32,8 +32,8 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Servers that refuse commands or are unavailable: the error reported, and whether the client
- * retries.
+ * Checks which error is reported, and whether the client retries, when a server refuses commands or
+ * is unavailable.
  */
 @ParameterizedClass
 @EnumSource(RedisVersion.class)

@@ -36,7 +36,10 @@ import org.junit.jupiter.params.provider.EnumSource;
 @Tag("slow")
 class ReplicasTest {
 
-  /** A call that waits this long fails the test by its timeout. */
+  /**
+   * A replica timeout longer than the test's own timeout, so that a call that waits for it fails
+   * the test.
+   */
   private static final String LONGER_THAN_THE_TEST = "4m";
 
   private static final Duration TIMEOUT = Duration.ofSeconds(20);
@@ -101,7 +104,7 @@ class ReplicasTest {
     return Duration.ofNanos(System.nanoTime() - startNanos);
   }
 
-  /** Returns one second after the time at which the lease expires unless it is renewed. */
+  /** Returns the lease's current expiry time plus one second of slack. */
   private static long deadlineNanos(Lease lease) {
     Duration left = lease.remaining();
     return System.nanoTime() + left.plusSeconds(1).toNanos();
@@ -173,7 +176,10 @@ class ReplicasTest {
     assertThat(client.lock("other").tryLock()).isTrue();
   }
 
-  /** A pushed grant and the waiter's periodic check make two such calls. */
+  /**
+   * Two concurrent calls for one request occur when a grant message coincides with the waiter's
+   * periodic poll.
+   */
   @Test
   void grantReleasedForLackOfReplicas_isNotConfirmedByAConcurrentCall() throws Exception {
     Peer peer = register(Peer.connect(primary.uri() + "?minReplicas=1&minReplicasTimeout=3s", "a"));

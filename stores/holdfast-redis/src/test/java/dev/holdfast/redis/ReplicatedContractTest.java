@@ -7,8 +7,9 @@ import org.junit.platform.suite.api.ConfigurationParameter;
 import org.junit.platform.suite.api.ExcludeClassNamePatterns;
 
 /**
- * Excludes the model comparison, which expects an immediate notification of every grant. Here a
- * grant that is released before replicas confirm it is never delivered.
+ * Runs the contracts with {@code minReplicas=1}. The model comparison is excluded because it
+ * expects an immediate notification of every grant, whereas here a grant that is released before
+ * the replicas confirm it is never delivered.
  */
 @SessionContracts
 @ConcurrentContracts

@@ -114,7 +114,8 @@ class RestrictedServerTest {
         peer.request(Peer.waitingRequest(name, name));
         peer.log.setKnown(new Known(new RequestId(name), Peer.lock(name), true));
       }
-      // What a failover to a lagging replica looks like behind a proxy.
+      // Imitates a failover to a lagging replica behind a proxy: a key is lost and the connection
+      // drops.
       command(server, "DEL", "{hf:0}:l:lost");
       command(server, "CLIENT", "KILL", "USER", "default");
       peer.awaitEvents(Event.Attached.class, 1);

@@ -23,7 +23,10 @@ final class RewritingProxy implements AutoCloseable {
     var unused = threads.submit(() -> accept(server, edit));
   }
 
-  /** Renames fields of INFO, which keeps the length of the reply. */
+  /**
+   * Starts a proxy that hides an INFO field. The field is renamed rather than removed, so that the
+   * reply keeps its length.
+   */
   static RewritingProxy hiding(RedisServer server, String field) throws IOException {
     return new RewritingProxy(
         server, reply -> reply.replace("\n" + field + ":", "\n_" + field.substring(1) + ":"));
@@ -60,7 +63,7 @@ final class RewritingProxy implements AutoCloseable {
     }
   }
 
-  /** Open connections end with their client or server. */
+  /** Stops accepting connections. An open connection ends when its client or server disconnects. */
   @Override
   public void close() throws IOException {
     listener.close();

@@ -35,7 +35,8 @@ class SentinelTest {
   @BeforeAll
   static void start() {
     RedisVersion.DISTRIBUTION.assumeAvailable();
-    // Longer than both the pauses of a loaded machine and the command timeout.
+    // The failure detection timeout must exceed both the pauses of a loaded machine and the command
+    // timeout.
     group =
         RedisSentinel.builder()
             .sentinelPassword("s3ntinel")

@@ -5,7 +5,9 @@ import dev.holdfast.spi.TimeSource;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** The system's clocks, which a test can advance instead of waiting. Timers are unaffected. */
+/**
+ * System clocks with an offset that a test can increase instead of waiting. Timers are unaffected.
+ */
 public final class SkippingTime implements TimeSource {
 
   private final TimeSource system = new SystemTime();

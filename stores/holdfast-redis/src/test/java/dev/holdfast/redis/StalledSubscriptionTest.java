@@ -18,8 +18,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * With RESP2, pub/sub has its own connection. If only that one stalls, commands still work but
- * grant messages are lost.
+ * With RESP2, pub/sub has its own connection. If only the pub/sub connection stalls, commands still
+ * work but grant messages are lost.
  */
 class StalledSubscriptionTest {
 

@@ -26,13 +26,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Clients remove the keys of dead sessions without using their names. */
+/** Clients remove the keys of dead sessions, even for lock names that they never use. */
 class SweepTest {
 
   private static final String SESSION_TABLE = "{hf:0}:s";
   private static final Duration TIMEOUT = Duration.ofMinutes(1);
 
-  /** A permit count and an open round. */
+  /** The keys that a sweep must keep: an open latch round and a semaphore's permit count. */
   private static final List<String> PERMANENT = List.of("d:open", "m:permits");
 
   @ParameterizedTest

@@ -21,7 +21,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The error messages for an address at which no Redis responds: readable, and in one format. */
+/**
+ * When no Redis responds at an address, the error message is readable and has a consistent format.
+ */
 class UnreachableServerTest {
 
   private static final InetAddress LOOPBACK = InetAddress.getLoopbackAddress();

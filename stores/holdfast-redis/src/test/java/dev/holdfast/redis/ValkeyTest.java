@@ -17,7 +17,10 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Valkey reports its mode in another field of INFO than Redis does. */
+/**
+ * Cluster and Sentinel detection on Valkey, which reports its mode in a different INFO field than
+ * Redis.
+ */
 @Tag("slow")
 class ValkeyTest {
 

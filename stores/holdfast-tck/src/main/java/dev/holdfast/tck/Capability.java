@@ -5,8 +5,8 @@ public enum Capability {
   /** Waiters queue in the store in FIFO order. */
   QUEUE,
   /**
-   * Each request has its own queue position, even within one session, and holders are notified when
-   * a waiter arrives.
+   * Each request has its own place (position) in the store's queue, even within one session, and
+   * holders are notified when a waiter arrives.
    */
   PLACES,
   /** A release notifies the next waiter, without polling. */
@@ -20,18 +20,26 @@ public enum Capability {
   /** When a session ends, the store grants its locks to the next waiters without polling. */
   SERVES_AT_END,
   /**
-   * A lock's record can be deleted without its holder's knowledge: {@link StoreUnderTest#forget}.
+   * Tests can make the store forget a lock, by deleting its record without notifying the holder:
+   * {@link StoreUnderTest#forget}.
    */
   FORGET,
-  /** Several locks can be requested in one step: {@code StoreSession.requestTogether}. */
+  /**
+   * Several locks can be requested together, in a single store call: {@code
+   * StoreSession.requestTogether}.
+   */
   TOGETHER,
-  /** A resource can have concurrent holders: read locks and semaphores. */
+  /**
+   * A resource's capacity is divided into units that several holders can hold concurrently, as read
+   * locks and semaphores require.
+   */
   UNITS,
   /** The store supports countdown latches. */
   LATCHES,
   /**
-   * A release reports exactly whether another request holds even when it succeeds, and the grant
-   * that follows reports exactly whether others wait.
+   * The store's contention flags are exact, not conservative: a successful release reports whether
+   * another request holds the resource, and the next grant reports whether other requests are
+   * waiting.
    */
   EXACT_RELEASE
 }

@@ -8,8 +8,8 @@ import org.junit.platform.suite.api.ConfigurationParameter;
 
 /**
  * Runs four tests of a {@link StoreContracts} or {@link SessionContracts} suite at a time, so that
- * their waits for expiry overlap. Each running test has a {@link StoreUnderTest} to itself, so
- * instances of that class must not share a server or a key prefix.
+ * their waits for expiry overlap. Each running test gets its own {@link StoreUnderTest}, so the
+ * instances must not share a server or a key prefix.
  */
 @Target(ElementType.TYPE)
 @Retention(RetentionPolicy.RUNTIME)

@@ -9,9 +9,9 @@ import org.junit.platform.suite.api.SelectPackages;
 import org.junit.platform.suite.api.Suite;
 
 /**
- * Runs only the session contracts, for a variant of a store that already passes {@link
- * StoreContracts} and differs only below the engine. The annotated class is empty and names the
- * store in the same way.
+ * Runs only the session contracts. Use it for a variant of a store that already passes {@link
+ * StoreContracts}, if the variant differs only behind the SPI. As with {@link StoreContracts}, the
+ * annotated class is empty and names the store in a configuration parameter.
  */
 @Target(ElementType.TYPE)
 @Retention(RetentionPolicy.RUNTIME)

@@ -59,7 +59,8 @@ public interface StoreUnderTest extends AutoCloseable {
   void forget(ResourceId resource);
 
   /**
-   * Counts the clients that wait for a lock. Required of stores without a queue.
+   * Counts the clients that wait for a lock. Stores without {@link Capability#QUEUE} must implement
+   * this method.
    *
    * @param lock the lock
    * @return the number of waiting clients

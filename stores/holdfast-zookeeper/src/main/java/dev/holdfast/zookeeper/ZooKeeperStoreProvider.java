@@ -15,7 +15,7 @@ import java.util.Set;
  * InterProcessMutex}.
  */
 public final class ZooKeeperStoreProvider implements LockStoreProvider {
-  /** For {@link java.util.ServiceLoader}. */
+  /** Creates the provider. Called by {@link java.util.ServiceLoader}. */
   public ZooKeeperStoreProvider() {}
 
   @Override

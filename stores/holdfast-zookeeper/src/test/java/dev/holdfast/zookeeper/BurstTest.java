@@ -15,7 +15,7 @@ import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Many locks at once, with the default timeouts. */
+/** Tests thousands of concurrent locks with the default timeouts. */
 @Tag("slow")
 class BurstTest extends ServerFixture {
   private static final Duration LONG = Duration.ofMinutes(2);

@@ -11,7 +11,7 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** A round that ends just before or after the transaction that registers a waiter. */
+/** Tests a latch round that ends just before or after the transaction that registers a waiter. */
 final class LatchRaceTest extends ServerFixture {
   private final DistributedCountDownLatch other = client().countDownLatch("l");
   private CompletableFuture<Void> awaited;
@@ -21,7 +21,7 @@ final class LatchRaceTest extends ServerFixture {
   void delayTheRegistration() {
     other.trySetCount(1);
     DistributedCountDownLatch latch = client().countDownLatch("l");
-    // Opens the session, which has transactions of its own.
+    // Opens the session first, so that its own transactions are not the ones delayed.
     assertThat(latch.trySetCount(1)).isFalse();
     CompletableFuture<Runnable> write = server.delayNextTransaction();
     awaited = latch.awaitAsync();

@@ -67,7 +67,10 @@ class LongQueueTest extends ServerFixture {
     assertThat(large.bytes()).isLessThan(6 * small.bytes()).isLessThan(1000 * 8_000);
   }
 
-  /** Two clients take turns to queue behind a third. */
+  /**
+   * Measures the cost of a queue in which two clients alternately add waiters behind a third
+   * client.
+   */
   private Cost cost(Kind kind, WaitOutcome outcome, int count) throws Exception {
     String name = "q" + count;
     AtomicLong bytes = new AtomicLong();

@@ -54,7 +54,7 @@ class ReleaseSignalTest extends ServerFixture {
     assertThat(third.get().fencingToken()).isGreaterThan(lease.fencingToken());
     List<Integer> requests = allRequests.stream().skip(before).toList();
     assertThat(requests).contains(OpCode.multi).doesNotContain(OpCode.delete);
-    // A periodic check, should one fall into this moment, is a sync and two listings.
+    // If a periodic poll happens to run now, it adds one sync and two listings.
     assertThat(frequency(requests, OpCode.getChildren))
         .isLessThanOrEqualTo(2 * frequency(allRequests, OpCode.sync));
     assertThat(children(path("k"))).hasSize(1);

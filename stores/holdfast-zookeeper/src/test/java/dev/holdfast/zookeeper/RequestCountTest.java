@@ -45,13 +45,14 @@ class RequestCountTest extends ServerFixture {
       assertThat(watchers().get(path("k") + "/" + queue.get(i - 1).name()))
           .containsExactly(queue.get(i).session());
     }
-    // Also two release signals, and each session's own two nodes. This includes child watches.
+    // Three predecessors, two release signals, and two nodes for each of the four sessions. The
+    // count would include any child watches.
     await(() -> server.tree().getWatchCount() == 3 + 2 + 4 * 2);
 
     List<Integer> requests = recordRequests();
     holder.close();
     assertThat(waiters.get(0)).succeedsWithin(WAIT);
-    // A periodic check, should one fall into this moment, is a sync and two listings.
+    // If a periodic poll happens to run now, it adds one sync and two listings.
     assertThat(Collections.frequency(requests, OpCode.getChildren))
         .isBetween(1, 1 + 2 * Collections.frequency(requests, OpCode.sync));
   }
@@ -63,7 +64,10 @@ class RequestCountTest extends ServerFixture {
     return all;
   }
 
-  /** Otherwise the write could overtake the ping response whose delivery it is meant to prove. */
+  /**
+   * Without the sync, the write could reach the leader before the follower's ping response; see
+   * {@code LivenessProof}.
+   */
   @Test
   void renewalInAnEnsemble_syncsBeforeItWrites() throws Exception {
     server.setZxid(1L << 32);

@@ -60,8 +60,8 @@ public abstract class ServerFixture {
   }
 
   /**
-   * Returns lock "k" of the server's only client, whose next acquisition is a plain create. That
-   * takes two acquisitions with no other transaction between them.
+   * Acquires and releases lock "k" twice with no other transaction in between, and returns it. Its
+   * next acquisition then uses a plain create. The client must be the server's only client.
    */
   protected final DistributedLock lockAcquiredTwice(LockClient client) throws InterruptedException {
     client.lock("other").acquire(WAIT).close();
@@ -156,7 +156,7 @@ public abstract class ServerFixture {
     return lost;
   }
 
-  /** Records the types of all further requests, apart from session upkeep. */
+  /** Records the types of all further requests, except pings and session closes. */
   protected final List<Integer> recordRequests() {
     List<Integer> types = new CopyOnWriteArrayList<>();
     server.observe(

@@ -35,8 +35,8 @@ class ServerLimitsTest extends ServerFixture {
       awaitChildren(path("k"), i + 2);
     }
     assertThat(children(path("k"))).filteredOn(name -> name.endsWith("2147483647")).hasSize(4);
-    // The counter that the server assigns to a create that is prepared while another is
-    // outstanding.
+    // After an overflow, the server assigns this negative counter to a create that arrives while
+    // another create is in flight.
     raw()
         .create(
             path("k") + "/lock--2147483648",

@@ -15,7 +15,10 @@ import org.apache.zookeeper.ZooDefs.OpCode;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Failures of the lone create and delete that a lock's only user sends. */
+/**
+ * Tests failures of the plain create and delete requests that are used while a lock has a single
+ * client.
+ */
 class WriteFailureTest extends ServerFixture {
   private final TcpProxy proxy = proxy();
   private final LockClient client = client(proxy.port(), LONG_TTL);

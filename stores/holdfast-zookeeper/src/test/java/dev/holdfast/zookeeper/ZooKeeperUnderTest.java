@@ -118,7 +118,10 @@ public abstract sealed class ZooKeeperUnderTest implements StoreUnderTest {
     return EnumSet.complementOf(EnumSet.of(Capability.TOGETHER, Capability.EXACT_RELEASE));
   }
 
-  /** Empty containers, permits and a latch's last round are documented to stay. */
+  /**
+   * Ignores empty containers, permits nodes and a latch's last round, which are documented to
+   * remain.
+   */
   @Override
   public List<String> leftovers() {
     List<String> leftovers = new ArrayList<>();
@@ -183,8 +186,8 @@ public abstract sealed class ZooKeeperUnderTest implements StoreUnderTest {
   }
 
   /**
-   * Commits the transaction of an expiry, and waits until the client has learned of it by
-   * reconnecting.
+   * Expires the session on the server, and waits until the client has reconnected and detected the
+   * expiry.
    */
   @Override
   public void endSession(String sessionId) {
@@ -207,7 +210,10 @@ public abstract sealed class ZooKeeperUnderTest implements StoreUnderTest {
     }
   }
 
-  /** The owner may reconnect in between and take the session back. */
+  /**
+   * Connects with the session's ID and closes it. Repeats until the session has expired, because
+   * its owner may reconnect in between.
+   */
   private static boolean takeOverAndClose(ZooKeeperEnsemble cluster, ClientCnxn owner)
       throws Exception {
     long id = owner.getSessionId();

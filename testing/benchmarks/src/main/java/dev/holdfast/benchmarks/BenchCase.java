@@ -28,10 +28,10 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The cases and their targets, in running order. Consecutive cases on one store reuse its server
- * and client JVMs; each store starts with the case that warms them up fastest.
+ * The benchmark cases and their target ratios, in running order. Consecutive cases on one store
+ * reuse its server and client JVMs, so each store starts with the case that warms them up fastest.
  */
-@SuppressWarnings("ImmutableEnumChecker") // Records and an unmodifiable list.
+@SuppressWarnings("ImmutableEnumChecker") // The fields are records and an unmodifiable list.
 public enum BenchCase {
   OWN_KEY_64(REDIS, keyPerThread(64), versus(RAW, 1.2), versus(SPRING, 1.4), versus(REDISSON, 3.5)),
   OWN_KEY_1(REDIS, keyPerThread(1), versus(RAW, 0.9), versus(SPRING), versus(REDISSON)),
@@ -72,7 +72,9 @@ public enum BenchCase {
   ZOOKEEPER_HANDOFF_CALM(ZOOKEEPER, LOW_LOAD),
   ZOOKEEPER_RECOVERY(ZOOKEEPER, new Scenario.Recovery()),
 
-  /** Last, because its long wait for the sweep does not need an idle machine. */
+  /**
+   * Runs last, because its long wait for Redis keys to be deleted does not need an idle machine.
+   */
   MANY_LOCKS(REDIS, new Scenario.ManyLocks());
 
   private final BenchStore store;
@@ -91,7 +93,7 @@ public enum BenchCase {
     return Arrays.stream(values()).filter(benchCase -> !diagnostic.contains(benchCase)).toList();
   }
 
-  /** Its name on the command line. */
+  /** The case's name on the command line. */
   public String id() {
     return name().toLowerCase(Locale.ROOT).replace('_', '-');
   }
@@ -112,7 +114,7 @@ public enum BenchCase {
     return comparisons;
   }
 
-  /** The default contestants: Holdfast and those of the comparisons. */
+  /** The default contestants: Holdfast and every contestant in this case's comparisons. */
   public List<ContestantKind> contestants() {
     Stream<ContestantKind> compared =
         comparisons.stream().flatMap(pair -> Stream.of(pair.holdfast(), pair.peer()));

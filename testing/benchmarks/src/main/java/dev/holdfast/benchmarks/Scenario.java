@@ -11,8 +11,8 @@ public sealed interface Scenario {
   /**
    * Threads acquire and release in a loop.
    *
-   * @param threads per JVM
-   * @param contended whether all threads use one name, rather than one each
+   * @param threads the number of threads per JVM
+   * @param contended whether all threads use the same lock, rather than one lock each
    * @param pauseMillis the time between a release and the thread's next acquire
    */
   record Cycles(
@@ -24,7 +24,7 @@ public sealed interface Scenario {
       int pauseMillis)
       implements Scenario {
 
-    /** Leaves the CPUs mostly idle, so that a handoff does not wait for one. */
+    /** Leaves the CPUs mostly idle, so that handoff latency does not include waiting for a CPU. */
     public static final Cycles LOW_LOAD = sharedKey(4, 2).withDelays(1, 2);
 
     /** Each thread of one JVM has its own lock. */

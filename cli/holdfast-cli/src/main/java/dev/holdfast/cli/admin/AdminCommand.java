@@ -117,7 +117,10 @@ public final class AdminCommand {
     return out.checkError();
   }
 
-  /** A reader such as {@code head} may exit early, which is no error. Some shells use sockets. */
+  /**
+   * Whether standard output is a pipe, or a socket as in some shells. A reader such as {@code head}
+   * may close it early, which is not an error.
+   */
   private static boolean isOutputAPipe() {
     try {
       int type = (int) Files.getAttribute(Path.of("/dev/stdout"), "unix:mode") & S_IFMT;

@@ -49,7 +49,7 @@ final class Columns {
     return WIDE.matcher(character).matches() ? 2 : 1;
   }
 
-  /** A text that does not fit ends in {@code ~}. */
+  /** Truncates the text to the given width. Truncated text ends in {@code ~}. */
   static String truncate(String text, int cells) {
     if (width(text) <= cells) {
       return text;

@@ -26,7 +26,10 @@ enum LockColumn {
 
   private static final String NONE = "-";
 
-  /** A header and a row per lock. {@link #MIN_HOLD} appears only if some lock has one. */
+  /**
+   * Returns a header row and one row per lock. The {@link #MIN_HOLD} column appears only if some
+   * lock has a minimum hold time.
+   */
   static List<List<String>> table(List<LockColumn> columns, List<LockSummary> locks, Instant now) {
     boolean anyMinimum = locks.stream().anyMatch(lock -> !MIN_HOLD.cell(lock, now).equals(NONE));
     List<LockColumn> shown =

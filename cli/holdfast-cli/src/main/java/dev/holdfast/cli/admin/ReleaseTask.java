@@ -80,7 +80,10 @@ public final class ReleaseTask implements AdminCommand.Task {
     return views.stream().flatMap(view -> view.holders().stream()).toList();
   }
 
-  /** Every client of Holdfast has a name, but plain locks do not store it. */
+  /**
+   * Whether the holder is another program. Holdfast clients always have a name, although plain
+   * locks do not store it.
+   */
   private static boolean isForeign(LockView.Holder holder, List<Long> tokens) {
     return holder.party().client().isEmpty()
         && !holder.minimumHoldOnly()

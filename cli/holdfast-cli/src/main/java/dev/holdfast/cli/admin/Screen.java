@@ -10,9 +10,9 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The terminal's alternate screen. A daemon thread redraws it, so that it follows a resize while
- * the store is slow, and a shutdown hook leaves it. No terminal mode is changed, so Ctrl-Z and KILL
- * leave a usable shell.
+ * The terminal's alternate screen. A daemon thread redraws it after a resize, even while the store
+ * is slow, and a shutdown hook restores the normal screen. No terminal mode is changed, so Ctrl-Z
+ * and KILL leave a usable shell.
  */
 final class Screen implements AutoCloseable {
 
@@ -59,7 +59,10 @@ final class Screen implements AutoCloseable {
     resizeWatcher.start();
   }
 
-  /** Java 17 cannot query a terminal; stty can, on its standard input. */
+  /**
+   * Runs stty, because Java 17 cannot query the terminal size. stty queries the terminal on its
+   * standard input.
+   */
   private static Optional<Size> querySize() throws InterruptedException {
     try {
       Process stty =

@@ -36,7 +36,7 @@ record Snapshot(Instant time, List<LockSummary> locks, long total, String error)
           .thenComparing(LockSummary::name)
           .thenComparing(LockSummary::kind);
 
-  /** By importance: a narrow window loses the last ones. */
+  /** In order of importance: a narrow window drops the last columns. */
   private static final List<LockColumn> COLUMNS =
       List.of(
           LockColumn.NAME,

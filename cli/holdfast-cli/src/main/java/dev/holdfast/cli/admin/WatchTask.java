@@ -14,7 +14,7 @@ import java.util.Optional;
 /** {@code ls --watch}: lists the locks repeatedly, until a signal arrives or the reader exits. */
 public final class WatchTask implements AdminCommand.Task {
 
-  /** Keeps listing to about a tenth of the time, however large the store is. */
+  /** Limits the time spent listing to about 10%, regardless of the size of the store. */
   private static final int PAUSE_FACTOR = 9;
 
   private final String pattern;
@@ -57,7 +57,10 @@ public final class WatchTask implements AdminCommand.Task {
     }
   }
 
-  /** A single slow listing is usually class loading or a reconnect, not load on the store. */
+  /**
+   * Bases the pause on the faster of the last two listings, because a single slow listing is
+   * usually due to class loading or a reconnect, not to load on the store.
+   */
   Duration pause(Duration elapsed, Duration previous) {
     return atLeastInterval(Collections.min(List.of(elapsed, previous)).multipliedBy(PAUSE_FACTOR));
   }

@@ -60,7 +60,7 @@ final class Caller {
     return Long.parseUnsignedLong(variables.getOrDefault(PREFIX + "IGNORED", "0"), 16);
   }
 
-  /** A copy that may be edited. */
+  /** Returns a modifiable copy of the caller's environment. */
   Map<String, String> environment() {
     if (entries.isEmpty() && !isRecorded()) {
       return new LinkedHashMap<>(variables); // There is no /proc.

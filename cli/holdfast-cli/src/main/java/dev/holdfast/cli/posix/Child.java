@@ -3,15 +3,18 @@ package dev.holdfast.cli.posix;
 /** A child process. One thread may wait for it while another signals it. */
 public interface Child {
 
-  /** Its process id. */
+  /** Returns the process id. */
   long pid();
 
-  /** False once it has been reaped, when its pid may be reused. */
+  /** False once the process has been reaped, after which its pid may be reused. */
   boolean isAlive();
 
-  /** Sends a signal, unless it has ended. */
+  /** Sends a signal, unless the process has ended. */
   void signal(Signal signal);
 
-  /** Waits for its exit code, which is 128 + N after signal N. Call it once. */
+  /**
+   * Waits for the process and returns its exit code, which is 128 + N after signal N. Must be
+   * called only once.
+   */
   int waitFor() throws InterruptedException;
 }

@@ -12,7 +12,7 @@ record JavaChild(Process process) implements Child {
       Caller.requireText(arg);
     }
     ProcessBuilder builder = new ProcessBuilder(argv).inheritIO();
-    // Entries that are left alone keep their bytes, whatever their encoding.
+    // Unmodified entries keep their original bytes, regardless of encoding.
     Map<String, String> inherited = builder.environment();
     inherited
         .entrySet()
@@ -40,7 +40,7 @@ record JavaChild(Process process) implements Child {
     } else if (process.isAlive()) {
       try {
         new ProcessBuilder("/bin/sh", "-c", "kill -s " + signal + " " + pid())
-            .redirectError(ProcessBuilder.Redirect.DISCARD) // It may have ended meanwhile.
+            .redirectError(ProcessBuilder.Redirect.DISCARD) // The process may have ended meanwhile.
             .start();
       } catch (IOException e) {
         System.getLogger(JavaChild.class.getName())

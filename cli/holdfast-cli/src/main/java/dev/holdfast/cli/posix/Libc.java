@@ -77,7 +77,7 @@ final class Libc {
     return result;
   }
 
-  /** As {@link #call}, for a function that reports failure with -1 and {@code errno}. */
+  /** Like {@link #call}, but throws if the function reports failure with -1 and {@code errno}. */
   int callChecked(String name, Object... arguments) throws IOException {
     int result = call(name, arguments);
     if (result == -1) {

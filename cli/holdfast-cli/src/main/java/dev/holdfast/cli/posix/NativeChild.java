@@ -31,7 +31,7 @@ final class NativeChild implements Child {
     }
   }
 
-  /** Reaps every other child meanwhile: as pid 1 we adopt all orphans. */
+  /** Also reaps any other child that exits, because as pid 1 this process adopts all orphans. */
   @Override
   public int waitFor() {
     int[] status = new int[1];

@@ -11,7 +11,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Starts a command with the descriptors, environment and signal settings of our caller, all of
- * which {@link ProcessBuilder} would change. Falls back to that where native calls are impossible.
+ * which {@link ProcessBuilder} would change. Falls back to {@link ProcessBuilder} where native
+ * calls are unavailable.
  *
  * <p>Used by the main thread only.
  */
@@ -32,8 +33,8 @@ public final class Posix implements AutoCloseable {
   private int parentDeathPipe;
 
   /**
-   * Takes over QUIT, and ignores the signals that the caller ignores, so that children inherit
-   * that. Install Java's signal handlers first.
+   * Installs a QUIT handler, and ignores the same signals as the caller so that children ignore
+   * them too. Java's signal handlers must be installed first.
    */
   public Posix(Map<String, String> environment, Runnable onQuit) {
     caller = new Caller(environment);
@@ -58,7 +59,7 @@ public final class Posix implements AutoCloseable {
     }
   }
 
-  /** Starts the command, in the caller's environment after the given edit. */
+  /** Starts the command with the caller's environment, as modified by {@code edit}. */
   public Child start(List<String> argv, Consumer<Map<String, String>> edit) throws IOException {
     Map<String, String> environment = caller.environment();
     edit.accept(environment);

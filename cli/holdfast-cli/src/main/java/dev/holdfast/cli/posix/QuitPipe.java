@@ -17,7 +17,7 @@ final class QuitPipe implements AutoCloseable {
   private final Libc libc;
   private final int savedDescriptor;
 
-  /** Runs the action on a thread of its own for each QUIT. */
+  /** Runs the action on a dedicated thread each time QUIT is received. */
   QuitPipe(Libc libc, Runnable action) throws IOException {
     this.libc = libc;
     savedDescriptor = libc.callChecked("dup", DESCRIPTOR);
@@ -37,12 +37,12 @@ final class QuitPipe implements AutoCloseable {
     reader.start();
   }
 
-  /** Where the caller's descriptor 3 is now. */
+  /** Returns the duplicate of the caller's original descriptor 3. */
   int savedDescriptor() {
     return savedDescriptor;
   }
 
-  /** Ends the reader, because an exiting JVM waits 300 ms for a thread in a native call. */
+  /** Stops the reader thread, because an exiting JVM waits 300 ms for a thread in a native call. */
   @Override
   public void close() {
     libc.ignore(Signal.QUIT.number());

@@ -26,12 +26,12 @@ public enum Signal {
     return number;
   }
 
-  /** Whether it is in a signal set as {@code /proc} shows them. */
+  /** Whether this signal is in the given bit mask, in the format of {@code /proc}. */
   public boolean isIn(long set) {
     return (set & (1L << (number - 1))) != 0;
   }
 
-  /** Whether it ends a run whose command has not started yet. */
+  /** Whether this signal aborts a run whose command has not started yet. */
   public boolean abortsLockWait() {
     return this != USR1 && this != USR2 && this != CONT && this != WINCH;
   }

@@ -68,7 +68,10 @@ record Spawn(
         "posix_spawnp", pid, argv.getPointer(0), actions, attributes, argv, array(environment));
   }
 
-  /** The JVM does not mark its own descriptors close-on-exec. */
+  /**
+   * Adds the actions that map the child's descriptors and close all others, because the JVM does
+   * not mark its own descriptors close-on-exec.
+   */
   private void arrangeDescriptors(Libc libc, Memory actions) {
     descriptors.forEach(
         (childFd, parentFd) -> {

@@ -19,11 +19,17 @@ public final class Printable {
   private static final DateTimeFormatter DAY_AND_TIME =
       DateTimeFormatter.ofPattern("yyyy-MM-dd HH:mm:ss", Locale.ROOT);
 
-  /** A colon that a port and a path follow does not start a password. */
+  /**
+   * Matches the password in a URL. A colon followed by a port and a path is not treated as the
+   * start of a password.
+   */
   private static final Pattern LOGIN_PASSWORD =
       Pattern.compile("(://[^\\s:/\\[]*:)(?!\\d{1,5}/)\\S+(?=@)");
 
-  /** The quote that closes a name in a message is not part of the value. */
+  /**
+   * Matches a password option in a URL, excluding any closing quote that a message puts after the
+   * URL.
+   */
   private static final Pattern OPTION_PASSWORD =
       Pattern.compile("(?i)([?&]\\w*password=)\\S+?(?=('[,.:;]?)?(\\s|$))");
 

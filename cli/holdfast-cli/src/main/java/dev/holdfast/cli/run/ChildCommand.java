@@ -48,13 +48,13 @@ final class ChildCommand {
     thread.start();
   }
 
-  /** Records its current descendants, while their parents still link them to it. */
+  /** Records the command's current descendants before they can be orphaned. */
   void scanDescendants() {
     tree.scan();
     watchdog.watch(tree);
   }
 
-  /** Its processes as of the last {@link #scanDescendants}. */
+  /** Returns the command's processes as of the last {@link #scanDescendants}. */
   List<Long> pids() {
     return tree.pids();
   }
@@ -63,27 +63,33 @@ final class ChildCommand {
     return tree.hasEnded();
   }
 
-  /** Sends TERM to it and its descendants, except those that have already received the signal. */
+  /** Sends TERM to the command and its descendants, except those that have already received it. */
   void terminate(SignalScope scope) {
     scanDescendants();
     signal(Signal.TERM, scope);
     tree.terminateExcept(process.pid(), scope);
   }
 
-  /** Sends KILL to it and its descendants; repeat it for any that were forking. */
+  /**
+   * Sends KILL to the command and its descendants. May miss a process that is being forked, so
+   * callers repeat the call.
+   */
   void kill() {
     tree.scanOnce();
     process.signal(Signal.KILL);
     tree.kill();
   }
 
-  /** Kills it and its descendants, and waits until they have ended. */
+  /** Kills the command and its descendants, and waits until they have ended. */
   void abort() throws InterruptedException {
     process.signal(Signal.KILL);
     tree.killAndAwait();
   }
 
-  /** Forwards a signal to the command alone, unless it has already received the signal. */
+  /**
+   * Forwards a signal to the command's main process only, unless that process has already received
+   * it.
+   */
   void signal(Signal signal, SignalScope scope) {
     if (!scope.includes(process.pid())) {
       process.signal(signal);

@@ -40,7 +40,10 @@ final class CommandSupervisor {
   private static final int SIGNAL_MAX = 31;
   private static final int SIGPIPE = 13;
 
-  /** A TERM to our process group can end the command before our own handler has run. */
+  /**
+   * How long to wait for our own TERM handler: a TERM to our process group can end the command
+   * before the handler has run.
+   */
   private static final Duration SIGNAL_DELAY = Duration.ofMillis(200);
 
   private static final Duration SURVIVOR_WARNING_DELAY = Duration.ofSeconds(5);
@@ -132,7 +135,10 @@ final class CommandSupervisor {
     }
   }
 
-  /** SIGPIPE does not count: it is how a pipeline into {@code head} ends normally. */
+  /**
+   * Whether a signal ended the command. SIGPIPE is excluded, because a pipeline into {@code head}
+   * normally ends with it.
+   */
   private static boolean endedBySignal(int exitCode) {
     int signal = exitCode - SIGNAL_BASE;
     return signal > 0 && signal <= SIGNAL_MAX && signal != SIGPIPE;
@@ -145,7 +151,10 @@ final class CommandSupervisor {
     return command.pids().isEmpty() || (hasElapsed(SIGNAL_DELAY, endedNanos) && events.isEmpty());
   }
 
-  /** The loss callback. It blocks because a revoked lease is released as soon as it returns. */
+  /**
+   * The loss callback. Blocks until the command has ended, because a revoked lease is released as
+   * soon as the callback returns.
+   */
   private void reportLossAndAwaitExit(CountDownLatch commandEnd) {
     events.add(new RunEvent.LeaseLost());
     try {

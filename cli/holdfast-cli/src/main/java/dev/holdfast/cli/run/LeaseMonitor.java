@@ -41,12 +41,12 @@ final class LeaseMonitor {
   }
 
   /**
-   * The time between TERM and KILL if the lease is already lost. Without any, the command could not
-   * clean up and TERM would be pointless.
+   * The time between TERM and KILL if the lease is already lost. Without this delay, the command
+   * could not clean up after TERM.
    */
   static final Duration MIN_GRACE = Duration.ofMillis(100);
 
-  /** KILL is sent this long before the lease expires, because it takes time to act. */
+  /** KILL is sent this long before the lease expires, because processes do not die instantly. */
   private static final long KILL_MARGIN_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
   private static final long SUSPECT_MAX_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -126,7 +126,7 @@ final class LeaseMonitor {
     return Math.max(MIN_GRACE.toNanos(), remainingNanos - KILL_MARGIN_NANOS);
   }
 
-  /** Whether TERM was ordered because the lease is expiring or lost. */
+  /** Whether {@link #check} has requested TERM because the lease is expiring or lost. */
   boolean isTerminating() {
     return state == State.ENDING;
   }

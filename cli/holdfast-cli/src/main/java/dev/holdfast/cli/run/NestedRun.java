@@ -41,7 +41,10 @@ final class NestedRun {
     return lock.tryInspectHead().map(QueueHead::view).orElseGet(lock::inspect).holders();
   }
 
-  /** A background job may outlive the enclosing run, and then acquires the lock. */
+  /**
+   * Whether the holder is waiting for this process to exit. A background job is not awaited: it can
+   * outlive the enclosing run and then acquire the lock.
+   */
   private static boolean holderAwaitsThisProcess(
       LockView.Holder holder, Map<String, String> environment) {
     long holderPid = holder.party().pid();

@@ -51,7 +51,10 @@ final class RunStore implements AutoCloseable {
     return uri;
   }
 
-  /** Makes a minimum hold time outlive the embedded server, which ends with its last user. */
+  /**
+   * Keeps the embedded server's data for the minimum hold time, because the server stops when its
+   * last user exits.
+   */
   void retainFor(Duration time) {
     if (embedded != null && !time.isZero()) {
       embedded.retainFor(time.compareTo(RETENTION_MAX) < 0 ? time : RETENTION_MAX);

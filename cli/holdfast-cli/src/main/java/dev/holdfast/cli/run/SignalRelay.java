@@ -12,12 +12,13 @@ import java.util.function.BiConsumer;
 import java.util.function.Supplier;
 
 /**
- * Determines which other processes have received each of our signals, so that the command receives
- * it exactly once.
+ * Determines whether a signal sent to the CLI was also sent to other processes, so that the command
+ * receives it exactly once.
  *
  * <p>Senders such as {@code timeout} and systemd signal our pid first and the other processes next.
- * Each signal is therefore delayed for a short window, and then compared with what two witness
- * processes have received: one in our process group, and one outside.
+ * Each signal is therefore delayed for a short window, and then compared with the signals received
+ * by two {@link dev.holdfast.cli.tree.SignalWitness} processes: one in our process group, and one
+ * outside it.
  *
  * <p>Used by the main thread only.
  */
@@ -31,7 +32,7 @@ final class SignalRelay {
   private final Supplier<OptionalLong> outsideWitness;
   private final Queue<Arrival> pending = new ArrayDeque<>();
 
-  // The most recent time of each signal.
+  // The time at which each signal was last seen or delivered.
   private final Map<Signal, Long> seenInGroup = new EnumMap<>(Signal.class);
   private final Map<Signal, Long> seenOutsideGroup = new EnumMap<>(Signal.class);
   private final Map<Signal, Long> delivered = new EnumMap<>(Signal.class);
@@ -81,12 +82,15 @@ final class SignalRelay {
     }
   }
 
-  /** Which processes have received this signal since one window before the given time. */
+  /**
+   * Returns which processes have received this signal, counting from {@link #WINDOW_NANOS} before
+   * the given time.
+   */
   SignalScope scopeOf(Signal signal, long nanos) {
     if (isRecent(seenInGroup, signal, nanos)) {
       return isRecent(seenOutsideGroup, signal, nanos) ? SignalScope.ALL : SignalScope.GROUP;
     }
-    // Without evidence, assume that INT comes from the terminal.
+    // Without a witness process, assume that INT comes from the terminal.
     return !hasWitness && signal == Signal.INT ? SignalScope.GROUP : SignalScope.PID;
   }
 

@@ -15,8 +15,8 @@ public final class Ancestors {
   private Ancestors() {}
 
   /**
-   * Whether this process descends from one of the given ones, and was not put in the background on
-   * the way. A shell without job control starts a background command with INT ignored.
+   * Whether this process descends from a process that matches the predicate, and is not one of its
+   * background jobs. A shell without job control starts background jobs with INT ignored.
    */
   public static boolean inForegroundOf(LongPredicate pids) {
     ProcessHandle self = ProcessHandle.current();

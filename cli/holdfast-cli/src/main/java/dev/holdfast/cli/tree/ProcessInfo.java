@@ -23,7 +23,9 @@ record ProcessInfo(long pid, long startTime, long parent, long group) {
   private static final int THREADS = 17;
   private static final int START_TIME = 19;
 
-  /** False without {@code /proc}, or if it shows another pid namespace than the one we signal. */
+  /**
+   * False if {@code /proc} is missing or belongs to a different pid namespace than this process.
+   */
   private static final boolean AVAILABLE =
       readFile("/proc/self/stat").startsWith(ProcessHandle.current().pid() + " ");
 
@@ -41,7 +43,10 @@ record ProcessInfo(long pid, long startTime, long parent, long group) {
     return pids;
   }
 
-  /** Empty for a zombie too: in a container without an init process, orphans are never reaped. */
+  /**
+   * Empty if the process has ended. A zombie counts as ended, because in a container without an
+   * init process orphans are never reaped.
+   */
   static Optional<ProcessInfo> of(long pid) {
     String stat = AVAILABLE ? readFile("/proc/" + pid + "/stat") : "";
     if (stat.isEmpty()) {

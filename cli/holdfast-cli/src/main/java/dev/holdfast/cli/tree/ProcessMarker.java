@@ -11,11 +11,11 @@ import java.util.concurrent.TimeUnit;
  * A random number that a command's descendants inherit, which identifies them after their parent
  * has ended.
  *
- * <p>It is inherited twice, because either copy can be lost. An environment variable survives
- * nested runs. The soft {@code RLIMIT_LOCKS}, which Linux does not enforce, survives {@code env -i}
- * and programs that overwrite their environment with a process title.
+ * <p>The number is passed in two ways, because either copy can be lost. An environment variable
+ * survives nested runs. The soft {@code RLIMIT_LOCKS}, which Linux does not enforce, survives
+ * {@code env -i} and programs that overwrite their environment with a process title.
  *
- * @param id the number
+ * @param id the random number
  * @param since the start time of the CLI; older processes need not be examined
  */
 public record ProcessMarker(long id, long since) {
@@ -40,7 +40,10 @@ public record ProcessMarker(long id, long since) {
     return Long.toString(ProcessHandle.current().pid());
   }
 
-  /** Whether an inherited marker is that of the run with this pid. */
+  /**
+   * Whether the environment has a marker inherited from the {@code holdfast run} process with this
+   * pid.
+   */
   public static boolean isEnclosingRun(long pid, Map<String, String> environment) {
     return environment.entrySet().stream()
         .anyMatch(it -> it.getKey().startsWith(PREFIX) && it.getValue().equals(Long.toString(pid)));

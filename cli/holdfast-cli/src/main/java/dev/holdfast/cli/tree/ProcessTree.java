@@ -13,8 +13,8 @@ import java.util.StringJoiner;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The processes of one command: those with its {@link ProcessMarker}, their descendants, and any
- * that an earlier scan found to be either. Process groups are not used, so the command stays in the
+ * The processes of one command: those with its {@link ProcessMarker}, their descendants, and all
+ * processes found by earlier scans. Process groups are not used, so the command stays in the
  * terminal's foreground job, which it may share with the rest of a pipeline.
  *
  * <p>Used by the main thread only.
@@ -32,7 +32,10 @@ public final class ProcessTree {
     COMMAND,
     /** The watchdog of a nested run: only awaited, because it has a tree of its own to kill. */
     WATCHDOG,
-    /** An embedded Redis that a nested run started: left alone, because others share it. */
+    /**
+     * An embedded Redis that a nested run started: neither signalled nor awaited, because other
+     * runs share it.
+     */
     SERVER
   }
 
@@ -45,7 +48,9 @@ public final class ProcessTree {
    */
   private Map<Long, Member> members = new LinkedHashMap<>();
 
-  /** The previous listing; a scan skips those of its pids that are not members. */
+  /**
+   * The pids in the previous listing of {@code /proc}. A scan skips them unless they are members.
+   */
   private Set<Long> examinedPids;
 
   /** An empty tree; create it just before starting the command. */
@@ -100,9 +105,9 @@ public final class ProcessTree {
   }
 
   /**
-   * Sends TERM to the processes of the last scan that do not have it yet. The descendants of a
-   * nested run get it from that run instead: many programs treat a second TERM as an order to skip
-   * their cleanup.
+   * Sends TERM to the processes of the last scan that have not received it yet. Skips the
+   * descendants of a nested run, which forwards TERM itself: many programs skip their cleanup on a
+   * second TERM.
    */
   public void terminateExcept(long alreadySignalled, SignalScope scope) {
     Set<Long> nestedRunPids = new HashSet<>();
@@ -141,7 +146,10 @@ public final class ProcessTree {
     }
   }
 
-  /** Whether the last scan found nothing, and a scan that allows for reused pids confirms it. */
+  /**
+   * Whether all processes have ended. An empty result of the last scan is confirmed by a full scan,
+   * in case a pid was reused.
+   */
   public boolean hasEnded() {
     if (awaitedProcesses().isEmpty()) {
       rescan();
@@ -174,7 +182,10 @@ public final class ProcessTree {
     private final Map<Long, Member> found = new LinkedHashMap<>();
     private boolean complete = true;
 
-    /** False if a process ended unexamined: it may have left a child that was not listed yet. */
+    /**
+     * Returns false if a process ended before it was examined, since it may have left a child that
+     * was not listed yet.
+     */
     boolean run() {
       Set<Long> listed = ProcessInfo.pids();
       Set<Long> candidates = new HashSet<>(listed);

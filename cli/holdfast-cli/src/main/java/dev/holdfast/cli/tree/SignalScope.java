@@ -2,14 +2,14 @@ package dev.holdfast.cli.tree;
 
 /** Which other processes have received a signal directly from its sender. */
 public enum SignalScope {
-  /** It was sent to our pid. */
+  /** The signal was sent only to our pid. */
   PID,
-  /** It was sent to our process group, as terminals and {@code timeout} do. */
+  /** The signal was sent to our process group, as terminals and {@code timeout} do. */
   GROUP,
-  /** It was sent to every process, as systemd does. */
+  /** The signal was sent to every process, as systemd does. */
   ALL;
 
-  /** Whether this process has received it. */
+  /** Whether the given process has received the signal. */
   public boolean includes(long pid) {
     return this == ALL
         || (this == GROUP

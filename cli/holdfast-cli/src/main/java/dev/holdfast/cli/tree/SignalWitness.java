@@ -39,8 +39,8 @@ public final class SignalWitness implements AutoCloseable {
   public OptionalLong drainSignals() {
     OptionalLong signals = pending();
     if (process.isPresent() && (signals.orElse(0) != 0 || !process.get().isAlive())) {
-      // Pending signals cannot be cleared, so replace the process. The two overlap, so that none is
-      // missed.
+      // Pending signals cannot be cleared, so replace the process. The new process starts before
+      // the old one is killed, so that no signal is missed.
       Optional<ProcessInfo> next = start();
       signals = pending();
       close();

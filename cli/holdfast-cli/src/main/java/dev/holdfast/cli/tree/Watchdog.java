@@ -26,8 +26,8 @@ public final class Watchdog implements AutoCloseable {
   static final List<String> COMMAND = List.of("/bin/sh", "-c", "eval \"$SCRIPT\"", "lock-watchdog");
 
   /**
-   * The inherited variables. They exclude the marker of an enclosing run, whose watchdog would kill
-   * this one.
+   * The environment variables that the watchdog inherits. The marker of an enclosing run is
+   * excluded, because that run's watchdog would otherwise kill this watchdog.
    */
   private static final Set<String> INHERITED =
       Set.of("PATH", "LD_LIBRARY_PATH", "LANG", "LC_ALL", "LC_CTYPE");
@@ -83,7 +83,10 @@ public final class Watchdog implements AutoCloseable {
     return builder.redirectError(Redirect.DISCARD);
   }
 
-  /** Arms it with the tree's current processes, and restarts it if it was killed. */
+  /**
+   * Sends the tree's current processes to the watchdog, restarting the watchdog first if it was
+   * killed.
+   */
   public void watch(ProcessTree tree) {
     if (shell != null && !shell.isAlive()) {
       start();
@@ -97,11 +100,11 @@ public final class Watchdog implements AutoCloseable {
       shell.getOutputStream().flush();
       lastSentSnapshot = snapshot;
     } catch (IOException killed) {
-      lastSentSnapshot = null; // The next call restarts it.
+      lastSentSnapshot = null; // The next call restarts the watchdog.
     }
   }
 
-  /** Ends it without touching the command's processes. */
+  /** Stops the watchdog without affecting the command's processes. */
   @Override
   public void close() {
     if (shell != null) {

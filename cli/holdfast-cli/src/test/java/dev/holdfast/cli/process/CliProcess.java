@@ -75,13 +75,16 @@ final class CliProcess {
       return this;
     }
 
-    /** Starts it through the start script of an installation in the folder. */
+    /** Starts the CLI through its start script, from an installation created in the folder. */
     Builder installed() {
       installed = true;
       return this;
     }
 
-    /** The jar is a placeholder: the classes under test come from the options. */
+    /**
+     * Creates the installation. Its jar is a placeholder: the JVM options supply the classes under
+     * test.
+     */
     private List<String> install(Path run) throws IOException {
       Path home = run.resolve("an installation");
       Files.createFile(Files.createDirectories(home.resolve("lib")).resolve("empty.jar"));
@@ -89,7 +92,7 @@ final class CliProcess {
       Files.copy(Path.of("src/main/sh/holdfast"), script);
       List<String> options = new ArrayList<>(jvmOptions);
       options.addAll(ClassArchive.options());
-      // It would override the start script's own recording.
+      // This option would override the start script's own class list recording.
       options.removeIf(option -> option.startsWith("-XX:DumpLoadedClassList"));
       options.replaceAll(option -> '"' + option + '"');
       environment.put("HOLDFAST_JAVA_OPTS", "@" + Files.write(run.resolve("options"), options));
@@ -123,7 +126,7 @@ final class CliProcess {
           ChildProcess.start("holdfast", builder), run.resolve("out"), run.resolve("err"));
     }
 
-    /** Starts it and waits for it to exit. */
+    /** Starts the CLI and waits for it to exit. */
     Result run() throws IOException {
       return start().awaitExit();
     }
@@ -162,15 +165,15 @@ final class CliProcess {
   }
 
   /**
-   * Kills all processes that were started in the folder, and waits for the embedded server to stop.
-   * It would otherwise write to the folder while that is being deleted.
+   * Kills all processes that were started in the folder, and waits for the embedded server to stop,
+   * so that the server does not write to the folder during its deletion.
    */
   static void killAllIn(Path folder) {
     String stateDirEntry = "HOLDFAST_STATE_DIR=" + folder.resolve("state") + "\0";
     Polling.until(
         TIMEOUT,
         () -> {
-          // List them on every attempt, because one may have just started another.
+          // List the processes on every attempt, because they may have started new children.
           List<ProcessHandle> remaining =
               ProcessHandle.allProcesses()
                   .filter(process -> environment(process).contains(stateDirEntry))

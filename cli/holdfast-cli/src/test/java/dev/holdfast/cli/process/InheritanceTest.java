@@ -100,7 +100,7 @@ class InheritanceTest {
 
   @Test
   void classArchive_doesNotDelayTheCommand() throws IOException {
-    // This java builds the archive only after the second command has ended.
+    // This java wrapper delays building the archive until the second command has ended.
     String script =
         """
         mkdir -m 700 cache; export XDG_CACHE_HOME=$PWD/cache

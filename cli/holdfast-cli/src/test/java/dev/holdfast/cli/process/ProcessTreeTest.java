@@ -35,7 +35,10 @@ class ProcessTreeTest {
       started() { for f; do until [ -e $f ]; do sleep 0.05; done; done; echo ready; }
       """;
 
-  /** Each worker ignores TERM and keeps forking; the relay also keeps changing its pid. */
+  /**
+   * Each worker ignores TERM and keeps forking. The {@code relay} script also keeps restarting
+   * itself under a new pid.
+   */
   private static final String TREE_SCRIPT =
       """
       sh work child &
@@ -127,7 +130,10 @@ class ProcessTreeTest {
     assertThat(treeIsAlive()).isFalse();
   }
 
-  /** A new embedded server would grant the lock at once. */
+  /**
+   * If the server stopped earlier, a new embedded server would grant the lock while the tree still
+   * runs.
+   */
   @Test
   void lastClientKilled_embeddedServerRunsUntilTheTreeHasEnded() throws Exception {
     startAndAwaitReady(run(TREE_SCRIPT)).signal("KILL");
@@ -138,7 +144,10 @@ class ProcessTreeTest {
     assertThat(treeIsAlive()).isFalse();
   }
 
-  /** As after {@code su -}, which resets both the environment and the limits. */
+  /**
+   * The child has no {@code ProcessMarker}, as after {@code su -}, which resets both the
+   * environment and the limits.
+   */
   @Test
   void unmarkedChild_isKilledAfterTermHasOrphanedIt() throws Exception {
     String script =
@@ -160,7 +169,7 @@ class ProcessTreeTest {
     first.get(0).destroyForcibly();
     Polling.until(
         CliProcess.TIMEOUT, () -> !first.containsAll(watchdogs(run)), () -> "a new watchdog");
-    run.signal("USR1"); // Forwarded only after the new one is armed.
+    run.signal("USR1"); // Forwarded only after the new watchdog has received the process list.
     run.awaitOut("got-USR1");
     run.signal("KILL");
     assertThat(shell("flock -w 30 alive true")).isZero();

@@ -28,7 +28,10 @@ class SignalDeliveryTest {
   private static final List<String> SIGNALS =
       List.of("HUP", "INT", "QUIT", "USR1", "USR2", "WINCH", "TERM");
 
-  /** Prints its signals. ALRM ends it, and is forwarded after all earlier signals. */
+  /**
+   * Prints each signal that it receives. ALRM ends the script, and is forwarded after all earlier
+   * signals.
+   */
   private static final String PRINT_SIGNALS_SCRIPT =
       """
       for s in HUP INT QUIT USR1 USR2 WINCH TERM; do trap "echo $s" $s; done
@@ -59,8 +62,8 @@ class SignalDeliveryTest {
       String kill = "kill -s " + signal + " -- " + (pids.isEmpty() ? everyProcess(run) : pids);
       new ProcessBuilder("sh", "-c", kill).start().waitFor();
       run.awaitOut(signal);
-      if (pids.isEmpty()) { // The witnesses are replaced; wait, so that the next process list is
-        // current.
+      if (pids.isEmpty()) { // Wait for the witnesses to be replaced,
+        // so that the next process list is current.
         Polling.until(
             CliProcess.TIMEOUT,
             () -> witnesses.stream().noneMatch(ProcessHandle::isAlive),

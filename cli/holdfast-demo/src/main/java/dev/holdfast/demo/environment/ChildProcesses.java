@@ -61,7 +61,7 @@ public final class ChildProcesses implements AutoCloseable {
     return prefix;
   }
 
-  /** The temporary folder for their files. */
+  /** The temporary folder for the files of the child processes. */
   Path folder() {
     return folder;
   }

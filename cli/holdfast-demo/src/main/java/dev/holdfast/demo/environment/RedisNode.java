@@ -73,45 +73,45 @@ public final class RedisNode {
             .redirectOutput(folder.resolve("redis.log").toFile()));
   }
 
-  /** Its port. */
+  /** The server's port. */
   public int port() {
     return port;
   }
 
-  /** Its address, with the password. */
+  /** The server's address, including the password. */
   public String uri() {
     return uriAt(port);
   }
 
-  /** Its address through a proxy on another port. */
+  /** The server's address when reached through a proxy on the given port. */
   public String uriAt(int otherPort) {
     return "redis://:%s@%s:%d".formatted(password, HOST, otherPort);
   }
 
-  /** Kills it with SIGKILL. It persists no data. */
+  /** Kills the server with SIGKILL. Its data is lost, because persistence is disabled. */
   public void kill() throws InterruptedException {
     process.destroyForcibly().waitFor();
   }
 
-  /** Restarts it as a replica, and waits until it has synchronized. */
+  /** Restarts the server as a replica, and waits until it has synchronized. */
   public void restartAsReplicaOf(RedisNode primary) throws IOException, InterruptedException {
     process = launch(children, folder, password, port, primary.port);
     awaitSync();
   }
 
-  /** Makes it a primary. */
+  /** Promotes the server to primary. */
   public void promote() {
     try (var redis = RedisConnections.open(uri())) {
       redis.sync().replicaofNoOne();
     }
   }
 
-  /** Waits until it has synchronized with its primary. */
+  /** Waits until this replica has synchronized with its primary. */
   public void awaitSync() throws InterruptedException {
     await("follow its primary", () -> info("replication").contains("master_link_status:up"));
   }
 
-  /** Waits until it reports this number of connected replicas. */
+  /** Waits until the server reports the given number of connected replicas. */
   public void awaitReplicas(int count) throws InterruptedException {
     await("have " + count + " replicas", () -> info("replication").contains("slaves:" + count));
   }

@@ -63,7 +63,7 @@ public final class SwitchableProxy implements Closeable {
       try {
         forward(listener.accept());
       } catch (IOException e) {
-        // The listener is closed or the target is unreachable; in that case the client retries.
+        // Either the listener is closed, or the target is unreachable and the client will retry.
       }
     }
   }

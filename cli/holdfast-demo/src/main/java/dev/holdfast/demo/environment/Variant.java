@@ -27,12 +27,12 @@ public enum Variant {
     return title;
   }
 
-  /** A summary of its features. */
+  /** A summary of the variant's features. */
   public String description() {
     return description;
   }
 
-  /** Whether it locks without Holdfast. */
+  /** Whether this variant uses the naive lock instead of Holdfast. */
   public boolean isNaive() {
     return this == NAIVE;
   }

@@ -13,7 +13,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
-/** Controls a worker process. A reader thread adds the events that it reports to the log. */
+/** Controls a worker process. A reader thread adds the worker's events to the log. */
 public final class WorkerProcess {
 
   private static final Duration EVENT_TIMEOUT = Duration.ofSeconds(60);
@@ -71,7 +71,7 @@ public final class WorkerProcess {
     }
   }
 
-  /** Sends a command to its standard input. */
+  /** Sends a command to the worker's standard input. */
   public void send(String command) {
     try {
       process.getOutputStream().write((command + "\n").getBytes(StandardCharsets.UTF_8));
@@ -81,40 +81,40 @@ public final class WorkerProcess {
     }
   }
 
-  /** Waits until it reports an event of one of the given types. */
+  /** Waits until the worker reports an event of one of the given types. */
   public Event await(EventType first, EventType... others) throws InterruptedException {
     return log.await(name, EVENT_TIMEOUT, first, others);
   }
 
-  /** Kills it (SIGKILL). */
+  /** Kills the worker with SIGKILL. */
   public void kill() throws InterruptedException {
     exitExpected = true;
     process.destroyForcibly().waitFor();
     log.add(Event.now(name, EventType.KILLED, ""));
   }
 
-  /** Pauses it (SIGSTOP). */
+  /** Pauses the worker with SIGSTOP. */
   public void pause() throws InterruptedException {
     ProcessSignals.pause(process);
     log.add(Event.now(name, EventType.PAUSED, ""));
   }
 
-  /** Resumes it (SIGCONT). */
+  /** Resumes the worker with SIGCONT. */
   public void resume() throws InterruptedException {
     log.add(Event.now(name, EventType.RESUMED, ""));
     ProcessSignals.resume(process);
   }
 
   /**
-   * Closes its standard input and waits briefly for it to exit. {@link ChildProcesses} kills it
-   * otherwise.
+   * Closes the worker's standard input and waits briefly for it to exit. If it keeps running,
+   * {@link ChildProcesses} kills it.
    */
   void shutDown() throws InterruptedException {
     exitExpected = true;
     try {
       process.getOutputStream().close();
     } catch (IOException e) {
-      // It has already exited.
+      // The worker has already exited.
     }
     process.waitFor(EXIT_TIMEOUT_SECONDS, TimeUnit.SECONDS);
   }

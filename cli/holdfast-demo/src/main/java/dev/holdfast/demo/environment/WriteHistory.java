@@ -3,10 +3,10 @@ package dev.holdfast.demo.environment;
 import java.util.List;
 
 /**
- * The writes that the database has committed. Each increments the value that its writer read, so
- * any difference between their number and the final value is lost updates.
+ * The writes that the database has committed. Each write increments the value that its writer read,
+ * so the number of writes minus the final value is the number of lost updates.
  *
- * @param writes in commit order
+ * @param writes the writes in commit order
  * @param finalValue the counter after the last write
  */
 public record WriteHistory(List<Write> writes, long finalValue) {

@@ -6,7 +6,7 @@ public enum EventType {
   REQUESTED,
   /** The store refuses the request (reason). */
   NOT_GRANTED,
-  /** A worker has acquired the lock, and from now on believes that it holds it (token). */
+  /** A worker has acquired the lock, and considers itself the holder from now on (token). */
   ACQUIRED,
   /** A worker has read the counter (value). */
   READ,

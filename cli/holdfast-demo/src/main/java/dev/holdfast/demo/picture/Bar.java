@@ -13,7 +13,7 @@ record Bar(Kind kind, double from, double to, String label) {
   enum Kind {
     /** A worker waits for the lock. */
     WAITING,
-    /** A worker believes that it holds the lock. */
+    /** A worker assumes that it holds the lock, whatever the store records. */
     ASSUMED_HELD,
     /** A worker's process is paused. */
     PAUSED,

@@ -96,8 +96,8 @@ public final class SvgPicture {
       String label = mark.label();
       double width = label.length() * CHAR_WIDTH;
       double labelX = x(mark.time()) - width / 2;
-      // Adjacent loss marks share one label on their left, because a new lease may start on their
-      // right.
+      // Adjacent loss marks share one label, drawn to their left because a new lease may start to
+      // their right.
       if (i + 1 < lane.marks().size() && shareLabel(mark, lane.marks().get(i + 1))) {
         i++;
         Mark last = lane.marks().get(i);

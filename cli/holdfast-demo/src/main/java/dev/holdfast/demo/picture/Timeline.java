@@ -37,7 +37,7 @@ public record Timeline(
     return text.toString();
   }
 
-  /** The intervals in which at least two workers believed that they held the lock. */
+  /** The intervals in which at least two workers assumed that they held the lock. */
   List<Bar> overlaps() {
     TreeSet<Double> times = new TreeSet<>();
     for (Swimlane lane : lanes) {

@@ -12,8 +12,8 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * A worker is killed while it holds the lock, and restarted. The naive worker then deletes the lock
- * that it assumes was left by its crash, but which another worker holds by now.
+ * A worker is killed while it holds the lock, and restarted. The naive worker then deletes the
+ * lock, assuming that it is left over from the crash, although another worker holds it by then.
  *
  * <p>The "restarted" process is started in advance, so that the picture does not depend on JVM
  * startup time.

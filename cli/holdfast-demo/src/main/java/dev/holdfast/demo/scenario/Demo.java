@@ -6,13 +6,13 @@ import java.util.Optional;
 /** A demo that compares a naive lock with Holdfast. */
 public interface Demo {
 
-  /** Its name on the command line. */
+  /** The demo's name on the command line. */
   String name();
 
   /** A one-line description, used as a heading. */
   String title();
 
-  /** Whether it can run on the user's store. */
+  /** Whether the demo can run on the user's store. */
   boolean acceptsExternalStore();
 
   /**

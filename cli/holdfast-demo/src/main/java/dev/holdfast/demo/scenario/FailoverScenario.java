@@ -19,7 +19,7 @@ import java.util.List;
 
 /**
  * The primary dies before the lock is replicated, and the replica is promoted. The holder A
- * reconnects to the new primary later than B, as some clients always do.
+ * reconnects to the new primary later than B, since real clients never all reconnect at once.
  */
 final class FailoverScenario implements FailureScenario {
 

@@ -9,7 +9,7 @@ import java.util.List;
 /** The script of a failure demo. All variants run the same script with different locks. */
 interface FailureScenario {
 
-  /** Its name on the command line. */
+  /** The scenario's name on the command line. */
   String name();
 
   /** A one-line description, used as a heading. */
@@ -23,7 +23,7 @@ interface FailureScenario {
     return List.of(Variant.NAIVE, Variant.HOLDFAST);
   }
 
-  /** Whether it can run on the user's store. */
+  /** Whether the scenario can run on the user's store. */
   default boolean acceptsExternalStore() {
     return true;
   }

@@ -42,7 +42,10 @@ final class QueueDemo implements Demo {
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
   private static final Duration MEASUREMENT_PERIOD = Duration.ofSeconds(3);
 
-  /** Sessions are renewed every third of the TTL, so once while commands are counted. */
+  /**
+   * Three times the measurement period: sessions are renewed every third of the TTL, so each is
+   * renewed once during the measurement.
+   */
   private static final Duration TTL = MEASUREMENT_PERIOD.multipliedBy(3);
 
   /** Long enough that the demo's own naive lock does not expire. */

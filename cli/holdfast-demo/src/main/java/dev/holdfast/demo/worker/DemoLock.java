@@ -9,7 +9,7 @@ interface DemoLock extends AutoCloseable {
   /** The fencing token; 0 if this lock has none. */
   long token();
 
-  /** Whether this worker believes that it still holds the lock. */
+  /** Whether the lock is still held, as far as this worker can determine locally. */
   boolean isHeld();
 
   /** Releases the lock, ignoring failures. */

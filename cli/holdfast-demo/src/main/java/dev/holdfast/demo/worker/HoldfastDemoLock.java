@@ -96,7 +96,8 @@ final class HoldfastDemoLock implements DemoLock {
     try {
       lease().close();
     } catch (HoldfastException | LockLostException e) {
-      // The listener has reported a loss, and the client retries an unconfirmed release.
+      // Safe to ignore: the listener has already reported any loss, and the client retries an
+      // unconfirmed release.
     }
   }
 

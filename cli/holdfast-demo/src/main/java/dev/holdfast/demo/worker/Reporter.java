@@ -4,7 +4,7 @@ import dev.holdfast.demo.event.Event;
 import dev.holdfast.demo.event.EventType;
 import java.io.PrintStream;
 
-/** Reports events on standard output, a line for each. Thread-safe. */
+/** Reports events on standard output, one per line. Thread-safe. */
 final class Reporter {
 
   private final String lane;

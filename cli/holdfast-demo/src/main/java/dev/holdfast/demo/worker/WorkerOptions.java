@@ -55,7 +55,8 @@ public record WorkerOptions(
   private static String value(Map<String, String> environment, String name) {
     String value = environment.get(PREFIX + name);
     if (value == null) {
-      throw new IllegalStateException("Started by hand? " + PREFIX + name + " is not set");
+      throw new IllegalStateException(
+          "A worker must be started by a demo: " + PREFIX + name + " is not set");
     }
     return value;
   }

@@ -89,7 +89,9 @@ class TimelineTest {
         .containsExactly(Mark.Kind.WRITE_REJECTED, Mark.Kind.LOST);
   }
 
-  /** The rejected write is the point of the picture, so a simultaneous loss must not hide it. */
+  /**
+   * The rejected write is the key event in the picture, so a simultaneous loss must not hide it.
+   */
   @Test
   void simultaneousMarks_areDrawnSideBySide() {
     at(0, "A", EventType.ACQUIRED, "5")

@@ -56,7 +56,7 @@ final class DemoProcess implements AutoCloseable {
     return String.join("\n", process.errorLines());
   }
 
-  /** Waits for it to exit, and returns the exit code. */
+  /** Waits for the demo to exit, and returns the exit code. */
   int awaitExit() {
     return process.awaitExit(EXIT_TIMEOUT);
   }
@@ -68,14 +68,14 @@ final class DemoProcess implements AutoCloseable {
         .isZero();
   }
 
-  /** Its live descendants. */
+  /** The demo's live descendant processes. */
   List<ProcessHandle> children() {
     return ProcessHandle.of(process.child().pid()).stream()
         .flatMap(ProcessHandle::descendants)
         .toList();
   }
 
-  /** The temporary files that it has not deleted. */
+  /** The temporary files that the demo has not deleted. */
   List<String> leftoverFiles() throws IOException {
     try (Stream<Path> files = Files.list(tempFolder)) {
       return files

@@ -5,7 +5,10 @@ import java.time.Duration;
 import org.springframework.boot.SpringApplication;
 import org.springframework.boot.autoconfigure.SpringBootApplication;
 
-/** Starts once for each argument, and acquires a lock with the auto-configured client. */
+/**
+ * Starts the application once for each store address, and acquires a lock with the auto-configured
+ * client.
+ */
 @SpringBootApplication
 public class Boot {
   public static void main(String[] addresses) throws Exception {

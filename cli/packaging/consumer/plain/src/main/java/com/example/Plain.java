@@ -3,7 +3,7 @@ package com.example;
 import dev.holdfast.LockClient;
 import java.time.Duration;
 
-/** Acquires a lock in the store of each argument. */
+/** Acquires a lock in each store whose address is given as an argument. */
 public class Plain {
   public static void main(String[] addresses) throws Exception {
     for (String address : addresses) {

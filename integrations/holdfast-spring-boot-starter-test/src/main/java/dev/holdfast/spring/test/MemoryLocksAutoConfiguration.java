@@ -9,9 +9,9 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.context.annotation.Bean;
 
 /**
- * Gives each test application context its own in-memory store, regardless of the configured one. A
- * {@link HoldfastConnectionDetails} or {@code LockClient} bean takes precedence; {@code
- * holdfast.test.memory=false} disables it.
+ * Gives each test application context its own in-memory store instead of the configured store. A
+ * {@link HoldfastConnectionDetails} or {@code LockClient} bean takes precedence. Set {@code
+ * holdfast.test.memory=false} to disable this configuration.
  */
 @AutoConfiguration(before = HoldfastAutoConfiguration.class)
 public class MemoryLocksAutoConfiguration {

@@ -4,15 +4,18 @@ import org.springframework.test.context.TestContext;
 import org.springframework.test.context.TestExecutionListener;
 
 /**
- * Distinguishes a test's thread from the threads that it starts. Those inherit Spring's record of
- * the test transaction, so {@code TestTransaction.isActive()} is true there, but they are not part
- * of it.
+ * Distinguishes a test's thread from the threads that the test starts. Child threads inherit
+ * Spring's record of the test transaction, so {@code TestTransaction.isActive()} is true on them
+ * although they are not in that transaction.
  */
 final class TestThreadListener implements TestExecutionListener {
 
   private static final InheritableThreadLocal<Thread> TEST_THREAD = new InheritableThreadLocal<>();
 
-  /** False if this listener does not run, as in a test that replaces the default listeners. */
+  /**
+   * Whether the calling thread was started by a test's thread. Always false if this listener is not
+   * registered, as in a test that replaces the default listeners.
+   */
   static boolean isStartedByTest() {
     Thread test = TEST_THREAD.get();
     return test != null && !test.equals(Thread.currentThread());

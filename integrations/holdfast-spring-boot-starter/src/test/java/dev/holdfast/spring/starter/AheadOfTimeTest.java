@@ -20,7 +20,9 @@ import org.junit.jupiter.api.io.TempDir;
 import org.springframework.boot.SpringApplicationAotProcessor;
 import org.springframework.context.aot.AbstractAotProcessor.Settings;
 
-/** Locks work in an application after AOT processing, as its build would run it. */
+/**
+ * Runs AOT processing as an application's build would, and checks that locks work in the result.
+ */
 @Tag("slow")
 class AheadOfTimeTest {
 

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 
-/** Eviction and credentials when the locks use the application's Redis settings. */
+/** Tests eviction, layout and credential settings when the locks use the application's Redis. */
 class ApplicationRedisTest {
 
   private static ApplicationContextRunner runner(RedisServer redis) {

@@ -15,7 +15,10 @@ import org.springframework.boot.WebApplicationType;
 import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
 import org.springframework.boot.builder.SpringApplicationBuilder;
 
-/** Spring's shutdown hook does not wait for a method that is waiting for that hook. */
+/**
+ * A locked method that calls {@code System.exit} waits for Spring's shutdown hook, so the hook must
+ * not wait for that method.
+ */
 @Tag("slow")
 class ExitInLockedMethodTest {
 

@@ -8,27 +8,31 @@ import java.util.ConcurrentModificationException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One thread's ownership of a lock. Confined to that thread, except that others may check its age
- * and whether it has ended.
+ * One thread's ownership of a lock. Confined to that thread, except that other threads may check
+ * its age and whether it has ended.
  */
 final class Hold {
 
-  /** Longer than any release takes. */
+  /** How far unlock postpones the expiry, so that it cannot occur during the release. */
   private static final Duration RELEASE_GRACE = Duration.ofMinutes(1);
 
   private final Lease lease;
   private final long acquiredNanos = System.nanoTime();
-  // Written by the owner.
+  // Written by the owner thread; also read by other threads.
   private volatile boolean hasTtl;
   private Duration ttl = Expiry.NEVER;
   private long ttlStartNanos = acquiredNanos;
   private long holdCount = 1;
   private boolean lossObserved;
-  // The TTL that a re-entry without one has suspended, and the count at which it restarts.
+  // Re-entering without a TTL suspends the current TTL. It restarts when the hold count falls back
+  // to resumeTtlAtCount.
   private Duration suspendedTtl = Expiry.NEVER;
   private long resumeTtlAtCount;
 
-  /** A retired hold that the thread has not unlocked; it is current again after this one. */
+  /**
+   * An earlier, superseded hold that the thread has not unlocked. It becomes current again when
+   * this hold is unlocked.
+   */
   private @Nullable Hold previous;
 
   private boolean superseded;
@@ -42,8 +46,8 @@ final class Hold {
   }
 
   /**
-   * Whether the lease has ended for good. After a suspension of the machine, that may not be known
-   * yet.
+   * Whether the lease has definitely ended. After the machine was suspended, this may be false
+   * until the store responds.
    */
   boolean hasEnded() {
     return lease.lossReason().isPresent() || (hasTtl && !lease.isHeld());
@@ -62,7 +66,8 @@ final class Hold {
   }
 
   /**
-   * Locks again for at least this TTL. It never shortens the time that the outer caller relies on.
+   * Re-enters the lock, extending its TTL to {@code minimumTtl} if less remains. Never shortens the
+   * TTL, which the outer caller relies on.
    *
    * @return false if the lock is no longer held
    */
@@ -105,7 +110,10 @@ final class Hold {
     return ttl.minusNanos(System.nanoTime() - ttlStartNanos);
   }
 
-  /** Call when throwing to the owner. A lease that is only in doubt may still be lost later. */
+  /**
+   * Records that the owner is being notified of a loss through an exception. A lease whose validity
+   * is merely unconfirmed does not count, because its loss must still be reported later.
+   */
   void observeLoss() {
     lossObserved = lease.lossReason().isPresent();
   }
@@ -116,8 +124,9 @@ final class Hold {
   }
 
   /**
-   * Replaces this hold with a new one; each outstanding unlock of this one will throw. Merges older
-   * holds, so that a thread that never unlocks its timed locks does not accumulate them.
+   * Marks this hold as replaced by a new hold; each of its outstanding unlocks will throw. Older
+   * holds are merged into this one, so that a thread that never unlocks its expired locks does not
+   * accumulate holds.
    */
   void markSuperseded() {
     superseded = true;
@@ -135,7 +144,7 @@ final class Hold {
   /**
    * Decrements the hold count, and releases the lock at zero.
    *
-   * @throws ConcurrentModificationException if it had expired or was lost
+   * @throws ConcurrentModificationException if the lock has expired or was lost
    */
   void unlock() {
     holdCount--;

@@ -124,7 +124,7 @@ public final class HoldfastLockRegistry implements ExpirableLockRegistry, Renewa
    * Sets a lock's remaining TTL, which may shorten or extend it.
    *
    * @param lockKey the key of a lock that the calling thread owns
-   * @param ttl the time, not negative
+   * @param ttl the new TTL, not negative
    * @throws IllegalStateException if the thread does not own the lock, or has lost it
    */
   @Override

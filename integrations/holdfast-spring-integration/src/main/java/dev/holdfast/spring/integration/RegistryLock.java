@@ -104,7 +104,10 @@ class RegistryLock implements Lock {
     }
   }
 
-  /** An interrupt loses the position in the queue; the interrupt flag is restored on return. */
+  /**
+   * Retries after an interrupt, which loses the request's position in the queue. The interrupt flag
+   * is restored on return.
+   */
   private Optional<Lease> acquireUninterruptibly(Duration wait) {
     boolean interrupted = Thread.interrupted();
     try {

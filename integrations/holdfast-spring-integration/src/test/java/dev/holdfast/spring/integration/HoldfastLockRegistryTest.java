@@ -93,7 +93,8 @@ class HoldfastLockRegistryTest {
     var unused =
         PROCESSES.other.revoke(
             "test:" + key, holder.fencingToken(), RevokeMode.FORCE, Duration.ofSeconds(1));
-    await("the loss").until(() -> PROCESSES.one.status().held().isEmpty());
+    await("the holder to detect the lost lock")
+        .until(() -> PROCESSES.one.status().held().isEmpty());
   }
 
   @Test

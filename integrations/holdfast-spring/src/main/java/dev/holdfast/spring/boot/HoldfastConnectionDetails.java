@@ -18,9 +18,9 @@ public interface HoldfastConnectionDetails extends ConnectionDetails {
   String url();
 
   /**
-   * The certificates for its connections.
+   * The certificates for connections to the store.
    *
-   * @return a bundle for an address over TLS; null to use the address's options and the JVM's
+   * @return the SSL bundle for a TLS address; null to use the address's options and the JVM's
    *     defaults
    */
   default @Nullable SslBundle sslBundle() {

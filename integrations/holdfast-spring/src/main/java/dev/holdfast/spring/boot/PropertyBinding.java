@@ -12,9 +12,10 @@ import org.springframework.boot.context.properties.bind.Bindable;
 import org.springframework.boot.context.properties.source.ConfigurationPropertyName;
 
 /**
- * Handles the values under one prefix that Spring Boot cannot convert: it parses durations such as
- * {@code 1m30s}, and keeps a misplaced address out of Boot's report, which prints the value. A
- * converter would also change how the application's own properties are bound.
+ * Handles values under one prefix that Spring Boot cannot convert. It parses durations such as
+ * {@code 1m30s}, and redacts a store address that was given for the wrong property, because Boot's
+ * failure report prints the value. A converter is not used, because it would also affect the
+ * application's own properties.
  */
 final class PropertyBinding extends AbstractBindHandler {
 

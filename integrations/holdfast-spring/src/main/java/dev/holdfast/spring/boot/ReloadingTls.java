@@ -31,14 +31,17 @@ final class ReloadingTls {
 
   private static final Logger LOGGER = System.getLogger(ReloadingTls.class.getName());
 
-  // Written by Spring's file watcher, so that the network threads that read it load no files.
+  // Loaded and written by Spring's file watcher thread, so that network threads never read files.
   private volatile Factories current;
 
   private ReloadingTls(Factories initial) {
     current = initial;
   }
 
-  /** Configures a client with a bundle, and with its updates if it is a registered one. */
+  /**
+   * Configures a client with a bundle. If the bundle is in the registry, the client also follows
+   * its reloads.
+   */
   static void apply(SslBundle bundle, @Nullable SslBundles registry, LockClientBuilder builder) {
     Factories initial = Factories.of(bundle);
     ReloadingTls tls = new ReloadingTls(initial);

@@ -36,8 +36,8 @@ final class StoreChoice {
     }
 
     /**
-     * Sets the layout option. Stores without it reject the address, except the in-memory store,
-     * which tests substitute.
+     * Sets the layout option. A store that lacks this option rejects the address. The in-memory
+     * store is exempt, because tests substitute it for Redis.
      */
     Store withLayout(HoldfastProperties.@Nullable Layout layout) {
       StoreAddress address = parse(url);
@@ -104,7 +104,10 @@ final class StoreChoice {
         .orElseThrow(HoldfastConfigurationException::noStore);
   }
 
-  /** Adds the separate credentials, which spare users from URL-encoding a password. */
+  /**
+   * Adds {@code holdfast.username} and {@code holdfast.password} to the address, so that users need
+   * not URL-encode them.
+   */
   private String withCredentials(String url) {
     String password = properties.password();
     if (password == null) {

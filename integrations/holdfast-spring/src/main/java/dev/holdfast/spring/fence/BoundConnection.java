@@ -11,9 +11,10 @@ import org.springframework.jdbc.datasource.DataSourceUtils;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
- * Substitutes for the proxy of a data source that the application uses directly. It is bound to the
- * thread between the transactions of a fenced call, where {@code JdbcTemplate} and other users of
- * {@link DataSourceUtils} get a fenced connection from it. Confined to that thread.
+ * Provides fenced connections for a data source that the application uses without its proxy. This
+ * holder is bound to the thread between the transactions of a fenced call, so that {@code
+ * JdbcTemplate} and other users of {@link DataSourceUtils} obtain their connection from it.
+ * Confined to that thread.
  */
 final class BoundConnection extends ConnectionHolder {
 

@@ -11,8 +11,8 @@ import org.springframework.transaction.TransactionStatus;
 import org.springframework.transaction.support.DefaultTransactionDefinition;
 
 /**
- * Makes a call the thread's current one, and ensures that none of its transactions outlives it.
- * Confined to the calling thread.
+ * The scope of one fenced call. It installs the call's {@link Fence} on the thread, and ensures
+ * that no transaction of the call stays open after it ends. Confined to the calling thread.
  */
 final class CallScope implements AutoCloseable {
 
@@ -22,7 +22,10 @@ final class CallScope implements AutoCloseable {
   private final Fence fence;
   private final Deque<Runnable> cleanupSteps = new ArrayDeque<>();
 
-  /** The connections of the completed transactions whose callback made this call. */
+  /**
+   * If this call comes from a transaction's completion callback, the connections of the completed
+   * transactions.
+   */
   private final List<FencedConnection> completedConnections = new ArrayList<>();
 
   private boolean returnedNormally;
@@ -52,8 +55,8 @@ final class CallScope implements AutoCloseable {
   private void fenceUnproxiedSources(int propagation) throws SQLException {
     for (FencedManager manager : fence.setup.managers()) {
       if (manager.bypassable && propagation == TransactionDefinition.PROPAGATION_NOT_SUPPORTED) {
-        // If the transaction advice suspended the transaction, there would be no chance to bind a
-        // connection afterwards.
+        // Suspend the caller's transaction here. If the transaction advice did so, there would be
+        // no chance to bind a connection afterwards.
         TransactionStatus empty = manager.manager.getTransaction(NO_TRANSACTION);
         cleanupSteps.push(() -> manager.manager.commit(empty));
       }

@@ -31,9 +31,10 @@ interface CommitCheck {
    * The first use of a connection in a call.
    *
    * @param readOnly whether the application has set the connection's read-only flag
-   * @param routedBy the lazy data source that chose it for a read-only transaction, if any; it may
-   *     then lead to a replica, which must not be written to even if it would allow it
-   * @param isWrite whether the pending statement may write
+   * @param routedBy the lazy data source that chose this connection for a read-only transaction, if
+   *     any. The connection may then lead to a replica, which must not be written to even if it
+   *     accepts writes
+   * @param isWrite whether the pending statement is classified as a write
    */
   record FirstUse(
       Connection connection,
@@ -47,10 +48,13 @@ interface CommitCheck {
     }
   }
 
-  /** A lazy data source is about to choose the database of a read-only transaction. */
+  /** Called before a lazy data source chooses the database for a read-only transaction. */
   void beforeRouting(Fence fence, DataSource source) throws SQLException;
 
-  /** Fences off earlier holders. The connection has no transaction, before or afterwards. */
+  /**
+   * Records the tokens, which fences off earlier holders. The connection has no open transaction
+   * before or after this call.
+   */
   Access recordTokens(Fence fence, FirstUse use) throws SQLException;
 
   /** Fences off earlier holders within a transaction that has switched to another schema. */

@@ -27,7 +27,10 @@ final class ConnectionFence {
   /** The lazy data source that has chosen this connection for a read-only transaction. */
   @Nullable DataSource routedBy;
 
-  /** The call whose tokens are recorded in this database; {@code access} is what it may do here. */
+  /**
+   * The call whose tokens are recorded in this database. {@code access} says what that call may do
+   * on this connection.
+   */
   private @Nullable Fence recordedCall;
 
   private Access access = Access.UNGUARDED;
@@ -41,7 +44,7 @@ final class ConnectionFence {
   /** The call that must hold its locks when the open transaction commits. */
   private @Nullable Fence owningCall;
 
-  /** The call whose {@link Fence#connections} contain this one. */
+  /** The call whose {@link Fence#connections} set contains this object. */
   private @Nullable Fence trackingCall;
 
   private SqlDialect.@Nullable Reset idleLimitReset;
@@ -51,7 +54,7 @@ final class ConnectionFence {
     this.source = source;
   }
 
-  /** Call before the connection's own flag changes. */
+  /** Must be called before the underlying connection's read-only flag changes. */
   void setReadOnly(boolean flag) throws SQLException {
     // Query the flag only in a fenced call, because some drivers need a round trip for it.
     readOnly = flag && (readOnly || Fence.current() == null || !connection.isReadOnly());
@@ -69,7 +72,10 @@ final class ConnectionFence {
     return access == Access.REPLICA;
   }
 
-  /** Outside fenced calls, the kind matters only in a transaction that Spring does not manage. */
+  /**
+   * Classifies a statement. Outside fenced calls, the SQL is parsed only in a transaction that
+   * Spring does not manage; elsewhere the kind is irrelevant.
+   */
   SqlKind kindOf(String sql) throws SQLException {
     boolean irrelevant =
         Fence.current() == null && (FencedMethod.isTransactionOpen() || connection.getAutoCommit());
@@ -88,7 +94,8 @@ final class ConnectionFence {
     }
     if (fence != null && !isCallersTransaction(fence)) {
       owningCall = fence;
-      // SET TRANSACTION must come first, and settings lock nothing.
+      // Skip settings: they lock no rows, and SET TRANSACTION must be the transaction's first
+      // statement.
       if (idleLimitReset == null && !kind.isSetting() && access != Access.UNGUARDED) {
         idleLimitReset = Fence.callUnfenced(() -> fence.setup.limitIdleTime(connection));
       }
@@ -97,14 +104,17 @@ final class ConnectionFence {
   }
 
   /**
-   * Whether the open transaction is the caller's. The call has suspended it, but can reach it
-   * through an entity's lazy loading.
+   * Whether the open transaction belongs to the fenced method's caller. The call has suspended that
+   * transaction, but can still use it by lazily loading an entity.
    */
   private boolean isCallersTransaction(Fence fence) {
     return springManaged && transactionKind != SqlKind.NONE && owningCall != fence;
   }
 
-  /** Checks the leases, and records the tokens if this call has not done so here. */
+  /**
+   * Checks the leases, and records the tokens unless the current call has already recorded them on
+   * this connection.
+   */
   void ensureFenced(SqlKind kind) throws SQLException {
     Fence fence = Fence.current();
     if (fence != null) {
@@ -121,7 +131,7 @@ final class ConnectionFence {
     } else if (fence != null
         && (recordedCall != fence || (access == Access.UNGUARDED && kind.writes()))) {
       recordTokens(fence, kind.writes());
-      // The wait may have outlasted a lease.
+      // A lease may have expired while waiting for the guard row or a replica.
       fence.requireLeases();
     }
   }
@@ -177,14 +187,20 @@ final class ConnectionFence {
     }
   }
 
-  /** The next statement may commit without a JDBC call that could be intercepted. */
+  /**
+   * Called before a statement that may commit by itself, without a JDBC call that could be
+   * intercepted.
+   */
   void beforeCommitInSql() {
     if (owningCall != null) {
       verifyOrRejectCall(owningCall, true);
     }
   }
 
-  /** That statement may also have written after its commit, or not have committed at all. */
+  /**
+   * Called after a statement that may have committed. It may also have written after its commit, or
+   * not committed at all, so the transaction still counts as a possible write.
+   */
   void afterCommitInSql() {
     transactionKind = SqlKind.FUNCTION_CALL;
     resetIdleLimit();
@@ -207,8 +223,8 @@ final class ConnectionFence {
     try {
       fence.requireLeases();
       boolean wrote = Fence.callUnfenced(() -> checkTokensIfWritten(fence));
-      // With the rows locked, this rejects a stale holder whose successor has not yet recorded its
-      // token.
+      // Check the leases again while the rows are locked. This rejects a stale holder whose
+      // successor has not yet recorded its token.
       fence.requireLeasesAtCommit();
       if (wrote && committing) {
         fence.markMayHaveCommitted();
@@ -219,7 +235,10 @@ final class ConnectionFence {
     }
   }
 
-  /** Returns whether a commit could change data. */
+  /**
+   * Checks the tokens if the transaction may have written. Returns whether a commit could change
+   * data.
+   */
   private boolean checkTokensIfWritten(Fence fence) throws SQLException {
     SqlDialect dialect =
         transactionKind.mayWrite() && !isReplica() ? SqlDialect.of(connection) : null;
@@ -282,7 +301,10 @@ final class ConnectionFence {
     }
   }
 
-  /** Switching auto-commit on commits. That is how the writes of after-commit callbacks commit. */
+  /**
+   * Enables auto-commit, which commits the open transaction. The writes of after-commit callbacks
+   * are committed this way.
+   */
   void enableAutoCommit() throws SQLException {
     Fence fence = owningCall;
     try {
@@ -295,7 +317,9 @@ final class ConnectionFence {
     }
   }
 
-  /** Spring ignores a failure here, so the call must report it. */
+  /**
+   * Commits, and rejects the fenced call if that fails, because Spring would ignore the exception.
+   */
   private void commitOrRejectCall(Fence fence) {
     try {
       commit();
@@ -304,7 +328,10 @@ final class ConnectionFence {
     }
   }
 
-  /** Commits what earlier completion callbacks have written, as Spring is about to. */
+  /**
+   * Commits the writes of earlier completion callbacks, which Spring would otherwise commit when it
+   * resets the connection.
+   */
   void commitPending() throws SQLException {
     if (transactionKind != SqlKind.NONE && !connection.getAutoCommit()) {
       commit();
@@ -350,7 +377,8 @@ final class ConnectionFence {
     } else if (!returnedNormally) {
       rollBackQuietly();
     } else if (inCallback || !transactionKind.writes()) {
-      // The second case is a query outside a transaction, on a pool without auto-commit.
+      // A possible write that is not a definite write is a query outside a transaction, on a pool
+      // without auto-commit.
       commitOrRejectCall(fence);
     } else {
       rollBackQuietly();

@@ -51,8 +51,8 @@ final class DataSourceProxy implements MethodInterceptor {
   }
 
   /**
-   * Whether every user of a data source gets fenced connections: it is a proxied bean, or wraps
-   * one, as the decorators of tracing libraries do.
+   * Whether every user of a data source gets fenced connections. That is true of a proxied bean,
+   * and of a wrapper around such a bean, such as a tracing library's decorator.
    */
   static boolean isAlwaysFenced(DataSource source) {
     try {
@@ -75,7 +75,10 @@ final class DataSourceProxy implements MethodInterceptor {
             && isRouter(wrapper.getTargetDataSource()));
   }
 
-  /** A final method would run on the proxy's uninitialized fields. */
+  /**
+   * Whether a class-based proxy is possible. Final methods rule it out, because they would run on
+   * the proxy's uninitialized fields.
+   */
   private static boolean canSubclass(DataSource source) {
     Class<?> type = ClassUtils.getUserClass(source);
     return !Modifier.isFinal(type.getModifiers())

@@ -45,7 +45,10 @@ final class Fence {
   /** The longest wait for a guard row or a replica. */
   final Duration maxWait;
 
-  /** This call and the fenced calls that enclose it, outermost first: the order of locking. */
+  /**
+   * This call and the fenced calls that enclose it, outermost first. Guard rows are locked in this
+   * order.
+   */
   final List<Fence> chain;
 
   /** The open connections that the outermost call has used. Another thread may close one. */
@@ -116,7 +119,10 @@ final class Fence {
     chain.forEach(fence -> fence.mayHaveCommitted = true);
   }
 
-  /** The last check of a transaction, whether or not it has written. */
+  /**
+   * Checks the leases for the last time in a transaction, whether or not the transaction has
+   * written.
+   */
   void requireLeasesAtCommit() {
     requireLeases();
     chain.forEach(fence -> fence.reachedCommit = true);
@@ -145,8 +151,9 @@ final class Fence {
   }
 
   /**
-   * Fails the current statement, all later ones and the call itself, because Spring swallows
-   * exceptions in completion callbacks and while it resets a connection.
+   * Marks the call as rejected, which fails the current statement, all later statements and the
+   * call itself. Throwing is not enough, because Spring swallows exceptions in completion callbacks
+   * and while it resets a connection.
    */
   RuntimeException reject(RuntimeException cause) {
     if (rejection == null) {
@@ -194,7 +201,8 @@ final class Fence {
   void checkNormalReturn() {
     throwIfRejected();
     if (!reachedCommit && !mayHaveCommitted) {
-      // Nothing else would report that the method ran without its lock.
+      // No commit has checked the leases, so check now that the method did not run without its
+      // lock.
       requireLeases();
     }
   }
@@ -204,7 +212,7 @@ final class Fence {
     if (failure instanceof FencedRollbackException inner && mayHaveCommitted) {
       return lossException(inner.lockName(), Objects.requireNonNull(inner.getCause()));
     }
-    // To the caller this exception would mean that nothing was committed.
+    // The caller would take LockNotAcquiredException to mean that nothing was committed.
     if (failure instanceof LockNotAcquiredException busy && mayHaveCommitted) {
       return lossException(busy.lockName(), busy);
     }

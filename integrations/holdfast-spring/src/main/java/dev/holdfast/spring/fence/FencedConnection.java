@@ -28,7 +28,10 @@ final class FencedConnection implements InvocationHandler {
   final Connection target;
   private final DataSource source;
 
-  /** Initially this proxy's own; replaced by an inner proxy's if the first statement finds one. */
+  /**
+   * Initially this proxy's own fence. If the first statement finds an inner proxy, that proxy's
+   * fence replaces it.
+   */
   private ConnectionFence fence;
 
   private boolean resolved;
@@ -69,7 +72,7 @@ final class FencedConnection implements InvocationHandler {
     return Objects.requireNonNull(of(proxy));
   }
 
-  /** The read-only flag was set before the proxy existed. */
+  /** Records a read-only flag that was set before this proxy was created. */
   void markReadOnly() {
     fence.readOnly = true;
   }
@@ -87,7 +90,7 @@ final class FencedConnection implements InvocationHandler {
     onRelease = action;
   }
 
-  /** The application has finished with the connection. */
+  /** Called when the application has finished with the connection. */
   void markReleased() {
     if (!delegateOnly) {
       fence.beforeClose();
@@ -99,7 +102,10 @@ final class FencedConnection implements InvocationHandler {
     }
   }
 
-  /** Makes a lazy connection choose its database, so call it only when a statement needs that. */
+  /**
+   * Returns the innermost proxy's fence. This forces a lazy connection to choose its database, so
+   * call it only when a statement is about to run.
+   */
   ConnectionFence resolve() throws SQLException {
     if (!resolved) {
       Fence call = Fence.current();

@@ -10,7 +10,10 @@ import org.springframework.core.InfrastructureProxy;
  */
 public interface FencedDataSource extends InfrastructureProxy, RawTargetAccess {
 
-  /** Declared again, or Spring AOP would replace the returned original with its proxy. */
+  /**
+   * Redeclared here, because Spring AOP would otherwise replace the returned data source with its
+   * proxy.
+   */
   @Override
   Object getWrappedObject();
 

@@ -14,9 +14,9 @@ import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
- * Listens to one JDBC or JPA transaction manager. Connection proxies do the fencing; this class
- * tracks a fenced call's open transactions, and covers what the proxies cannot see if the data
- * source is not a proxied bean. Immutable; runs on the transaction's thread.
+ * Listens to one JDBC or JPA transaction manager, and tracks a fenced call's open transactions.
+ * Connection proxies normally do the fencing. If the data source is not a proxied bean, this class
+ * fences the work that bypasses the proxies. Immutable; runs on the transaction's thread.
  */
 final class FencedManager implements TransactionExecutionListener {
 
@@ -50,7 +50,8 @@ final class FencedManager implements TransactionExecutionListener {
   }
 
   /**
-   * Fences off earlier holders now, if the JPA provider could read before a transaction does so.
+   * Fences off earlier holders now, if the JPA provider could read before the first transaction
+   * records the tokens.
    *
    * @param expectsQueries whether the method may query this database outside a transaction
    */
@@ -177,8 +178,9 @@ final class FencedManager implements TransactionExecutionListener {
   }
 
   /**
-   * When a listener throws, Spring resumes the suspended scope but leaves the new transaction open.
-   * The copy rolls it back without resuming that scope a second time.
+   * Rolls back a transaction whose start was rejected. When a listener throws, Spring resumes the
+   * suspended scope but leaves the new transaction open. Rolling back a copy of the status avoids
+   * resuming that scope twice.
    */
   private void abort(DefaultTransactionStatus status, Throwable failure) {
     untrack(status);
@@ -198,7 +200,7 @@ final class FencedManager implements TransactionExecutionListener {
     }
   }
 
-  /** Must throw no {@code TransactionException}, after which Spring would not roll back. */
+  /** Must not throw {@code TransactionException}, because Spring would then skip the rollback. */
   @Override
   public void beforeCommit(TransactionExecution transaction) {
     OpenTransaction open = find(transaction);
@@ -225,7 +227,7 @@ final class FencedManager implements TransactionExecutionListener {
   public void afterCommit(TransactionExecution transaction, @Nullable Throwable failure) {
     OpenTransaction open = untrack(transaction);
     if (open != null && failure != null) {
-      // JPA has wrapped our exception, which the method may want to catch.
+      // JPA has wrapped the rejection. Throw it unwrapped, so that the method can catch it.
       open.fence.throwIfChainRejected();
     }
   }
@@ -260,7 +262,7 @@ final class FencedManager implements TransactionExecutionListener {
     private final DefaultTransactionStatus status;
     private final @Nullable BoundConnection boundConnection;
 
-    /** Whether it is suspended, and no other transaction has begun since. */
+    /** Whether this transaction is suspended, and no other transaction has begun since. */
     private boolean suspendedWithoutTransaction;
 
     private OpenTransaction(
@@ -292,7 +294,8 @@ final class FencedManager implements TransactionExecutionListener {
     }
 
     /**
-     * Spring offers no hook to bind a connection for NOT_SUPPORTED, so it is refused afterwards.
+     * Rejects the call if it ran code with NOT_SUPPORTED propagation. Spring offers no hook to bind
+     * a fenced connection for that code, so this can be detected only afterwards.
      */
     @Override
     public void resume() {

@@ -48,8 +48,8 @@ public final class FencedMethod {
   }
 
   /**
-   * False in afterCompletion callbacks, although Spring still reports the transaction as active
-   * there.
+   * Whether a Spring transaction is open. Returns false in afterCompletion callbacks, although
+   * Spring still reports the transaction as active there.
    */
   static boolean isTransactionOpen() {
     return TransactionSynchronizationManager.isActualTransactionActive()
@@ -61,7 +61,10 @@ public final class FencedMethod {
     fencing.prepare(methodName);
   }
 
-  /** Refuses to join the caller's transaction, unless it is a test's. */
+  /**
+   * Throws if the method would join its caller's transaction, unless a test framework manages that
+   * transaction.
+   */
   public void checkCallersTransaction() {
     if (joinsCallersTransaction() && !fencing.setup(methodName).tests().isActive()) {
       throw refusal(
@@ -109,7 +112,8 @@ public final class FencedMethod {
       return body.run();
     }
     Fencing.Setup setup = fencing.setup(methodName);
-    // A commit in progress is worth a short wait even if the lock itself is not.
+    // Wait at least briefly for a commit in progress, even if the method does not wait for the
+    // lock.
     Duration wait =
         Collections.min(
             List.of(setup.timeouts().maxWait(), Collections.max(List.of(waitFor, MIN_WAIT))));

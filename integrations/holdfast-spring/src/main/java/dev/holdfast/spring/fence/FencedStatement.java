@@ -16,8 +16,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Executes a statement so that whatever it commits has been checked. Like its connection, it is
- * used by one thread at a time.
+ * Proxies a statement, and checks the fence before anything that the statement commits. Like its
+ * connection, it is used by one thread at a time.
  */
 final class FencedStatement implements InvocationHandler {
 
@@ -153,8 +153,8 @@ final class FencedStatement implements InvocationHandler {
   }
 
   /**
-   * Wraps an auto-commit statement that may write in a transaction, so that it commits only after
-   * the check.
+   * Runs an auto-commit statement. If it may write, it is wrapped in a transaction, so that it
+   * commits only after the check.
    */
   private @Nullable Object executeInOwnTransaction(Fence call, SqlKind kind, Execution execution)
       throws SQLException {
@@ -194,7 +194,8 @@ final class FencedStatement implements InvocationHandler {
         throw error;
       }
     }
-    // Maintenance, such as VACUUM, changes no data that a successor could lose.
+    // Maintenance commands such as VACUUM cannot run in a transaction. They cannot overwrite a
+    // later holder's data, so only the leases are checked.
     call.requireLeases();
     call.markMayHaveCommitted();
     return execution.run();

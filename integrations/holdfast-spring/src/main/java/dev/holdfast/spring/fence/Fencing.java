@@ -196,7 +196,10 @@ public final class Fencing {
         .toList();
   }
 
-  /** Adds our listener, unless another thread or a related application context has. */
+  /**
+   * Adds a fencing listener to the manager, unless another thread or a related application context
+   * has already added one.
+   */
   private static synchronized TransactionExecutionListener ensureListener(
       ConfigurableTransactionManager manager) {
     for (TransactionExecutionListener listener : manager.getTransactionExecutionListeners()) {

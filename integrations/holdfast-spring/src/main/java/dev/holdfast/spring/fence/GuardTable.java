@@ -90,7 +90,10 @@ final class GuardTable implements CommitCheck {
     }
   }
 
-  /** Null if the table is missing, and the statement only reads. */
+  /**
+   * Reads the lock's row, first creating the table if necessary and allowed. Returns null if the
+   * table is missing and the pending statement only reads.
+   */
   private @Nullable Row readOrCreate(Fence fence, SqlDialect dialect, FirstUse use)
       throws SQLException {
     Connection connection = use.connection();
@@ -128,7 +131,10 @@ final class GuardTable implements CommitCheck {
     }
   }
 
-  /** The pool has set the read-only flag, as is usual for replicas. */
+  /**
+   * Whether the pool, rather than the application, has set the read-only flag, as is usual for
+   * replicas.
+   */
   private static boolean isReadOnlyPool(FirstUse use) throws SQLException {
     return !use.readOnly() && use.connection().isReadOnly();
   }
@@ -166,7 +172,10 @@ final class GuardTable implements CommitCheck {
     }
   }
 
-  /** Commits the token in a transaction of its own. False if this connection may not write. */
+  /**
+   * Commits the token in a transaction of its own. Returns false if this connection is not allowed
+   * to write.
+   */
   private boolean tryRecordToken(Fence fence, SqlDialect dialect, FirstUse use, Row currentRow)
       throws SQLException {
     Connection connection = use.connection();

@@ -26,8 +26,9 @@ final class Jpa {
   private Jpa() {}
 
   /**
-   * Covers a data source that is not a bean. A lazy one is proxied even if no fenced method is
-   * known yet, because it cannot be fenced afterwards.
+   * Proxies the data source of an entity manager factory, in case it is not a bean. A lazy data
+   * source is proxied even if no fenced method is known yet, because it cannot be fenced
+   * afterwards.
    */
   static void proxyDataSourceOfFactory(Object bean, Supplier<Boolean> hasFencedMethod) {
     if (bean instanceof LocalContainerEntityManagerFactoryBean factory) {
@@ -83,7 +84,10 @@ final class Jpa {
     return holder != null && holder.isSynchronizedWithTransaction();
   }
 
-  /** False for COMMIT too, which is how JPA reports Hibernate's MANUAL mode. */
+  /**
+   * Whether the flush mode is AUTO. COMMIT does not count, because JPA also reports Hibernate's
+   * MANUAL mode as COMMIT.
+   */
   static boolean flushesAutomatically(TransactionManager manager) {
     EntityManagerHolder holder = holder(manager);
     return holder != null && holder.getEntityManager().getFlushMode() == FlushModeType.AUTO;

@@ -20,13 +20,17 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  */
 final class Replicas {
 
-  // The pause between polls doubles from 1 ms.
+  // The pause between polls doubles from 1 ms. When it reaches this value, the token may be
+  // recorded again on other primaries.
   private static final long RECORD_AGAIN_AT_PAUSE_MILLIS = 16;
   private static final long MAX_POLL_MILLIS = 50;
 
   private Replicas() {}
 
-  /** Records the tokens through a writable connection, unless the call may have done so. */
+  /**
+   * Records the tokens through a writable connection, unless the call appears to have recorded them
+   * already.
+   */
   static void recordIfNeeded(GuardTable table, Fence fence, DataSource source) throws SQLException {
     // A second connection to the primary could deadlock the pool. An exclusive holder can detect on
     // the replica whether it recorded its token in the right database; a reader cannot.
@@ -98,7 +102,7 @@ final class Replicas {
         throw fence.rejectAsTimedOut("it was interrupted while it waited for the read replica");
       }
       if (pause == RECORD_AGAIN_AT_PAUSE_MILLIS && fence.exclusive && hasSeveralPrimaries(fence)) {
-        // The primary that the call is connected to may be another database's.
+        // The call may have recorded its token on a primary that does not feed this replica.
         DataSource lazy = use.routedBy();
         for (DataSource primary : lazy == null ? primariesOfManagers(fence, use) : List.of(lazy)) {
           record(table, fence, primary);

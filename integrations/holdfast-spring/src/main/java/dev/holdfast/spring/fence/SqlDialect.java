@@ -157,19 +157,25 @@ enum SqlDialect {
   }
 
   /**
-   * Bounds waits for row locks.
+   * Limits how long statements wait for row locks.
    *
-   * @param ownTransaction whether the transaction has none of the application's work
+   * @param ownTransaction whether the transaction contains only Holdfast's statements
    */
   abstract Reset limitLockWait(Connection connection, Duration wait, boolean ownTransaction)
       throws SQLException;
 
-  /** Lets the server end the session if this transaction is idle. Never raises a lower limit. */
+  /**
+   * Makes the server end the session if this transaction stays idle. An existing shorter timeout is
+   * kept.
+   */
   Reset limitIdleTime(Connection connection, Duration idle) throws SQLException {
     return NO_RESET;
   }
 
-  /** Lets the next transaction write if a statement in auto-commit mode could. */
+  /**
+   * Makes the next transaction writable if a statement in auto-commit mode would be allowed to
+   * write.
+   */
   Reset keepAutoCommitAccessMode(Connection connection) throws SQLException {
     return NO_RESET;
   }
@@ -211,7 +217,8 @@ enum SqlDialect {
   }
 
   /**
-   * Only on MariaDB and MySQL; elsewhere, a transaction can become read-only after it has written.
+   * Whether the error shows that the transaction was read-only throughout. This holds only on
+   * MariaDB and MySQL; elsewhere, a transaction can become read-only after it has written.
    */
   boolean provesThatNothingWasWritten(SQLException error) {
     return this == MYSQL && "25006".equals(error.getSQLState());

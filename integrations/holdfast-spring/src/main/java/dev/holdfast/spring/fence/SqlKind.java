@@ -24,7 +24,7 @@ enum SqlKind {
   READ,
   /** A query that calls a function, and so may write. */
   FUNCTION_CALL,
-  /** Anything that has no other kind. */
+  /** A write, or any statement that matches no other kind. */
   WRITE,
   /** DDL, a procedure or the like, which can commit on MariaDB, MySQL and H2. */
   IMPLICIT_COMMIT,
@@ -156,7 +156,10 @@ enum SqlKind {
     return compareTo(WRITE) >= 0;
   }
 
-  /** The kind of a batch or a transaction that contains both. */
+  /**
+   * Returns the more conservative of the two kinds, which is the kind of a batch or transaction
+   * that contains both.
+   */
   SqlKind combine(SqlKind other) {
     return compareTo(other) >= 0 ? this : other;
   }

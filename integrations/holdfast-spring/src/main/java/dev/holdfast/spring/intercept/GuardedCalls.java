@@ -32,7 +32,7 @@ public final class GuardedCalls implements SmartLifecycle {
   /**
    * A call in progress.
    *
-   * @param thread runs the whole call; null if the work continues on other threads
+   * @param thread the thread that runs the whole call; null if the work continues on other threads
    */
   private record RunningCall(long startNanos, @Nullable Thread thread) {
 

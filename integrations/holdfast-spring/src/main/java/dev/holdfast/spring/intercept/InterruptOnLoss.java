@@ -30,8 +30,8 @@ final class InterruptOnLoss {
   }
 
   /**
-   * Called when the method ends. Clears an interrupt that it did not consume, so the caller does
-   * not see it.
+   * Called when the method ends. Clears an interrupt that the method did not consume, so that its
+   * caller does not see it.
    */
   void end() {
     mutex.lock();

@@ -37,7 +37,7 @@ public interface LockAcquirer {
    * @param lockName the lock's name
    * @param acquisition the future from {@link DistributedLock#acquireAsync}
    * @param parent the observation in the subscriber's context; null for none
-   * @return completes as {@code acquisition} does
+   * @return a future that completes with the result of {@code acquisition}
    */
   default CompletableFuture<Lease> observe(
       LockClient client,

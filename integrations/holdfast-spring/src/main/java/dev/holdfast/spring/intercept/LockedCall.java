@@ -25,7 +25,8 @@ import org.springframework.aop.ProxyMethodInvocation;
  * @param client the client that provides the lock
  * @param name the lock's name
  * @param waitFor the longest wait for the lock
- * @param nested whether the publisher of another {@code @Locked} method has subscribed to it
+ * @param nested whether this call's publisher was subscribed to from within the publisher of
+ *     another {@code @Locked} method
  */
 record LockedCall(
     MethodInvocation invocation,
@@ -61,7 +62,8 @@ record LockedCall(
 
   /** Invokes the method under a lease that an outer call has acquired. */
   @Nullable Object proceedReentrant(Lease lease) throws Throwable {
-    // An earlier holder can still commit until a fenced call has recorded the token.
+    // Refresh the entities if the outer call is not fenced: an earlier holder can still commit
+    // until a fenced call has recorded the token.
     return run(lease, method.fenced() != null && !FencedMethod.isFenced(lease, method.exclusive()));
   }
 
@@ -100,7 +102,8 @@ record LockedCall(
   @Nullable Object proceedWithNewLease(Lease lease) throws Throwable {
     HeldLocks.push(client, name, method.exclusive(), lease);
     try {
-      // A publisher's method runs on any thread, whose persistence context is not the caller's.
+      // Do not refresh for publishers: the method may run on any thread, whose persistence context
+      // is not the caller's.
       return run(lease, method.result() == ResultKind.VALUE || method.result() == ResultKind.STAGE);
     } finally {
       HeldLocks.pop();

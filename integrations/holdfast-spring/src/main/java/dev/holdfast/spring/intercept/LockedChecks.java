@@ -72,7 +72,8 @@ public final class LockedChecks implements SmartInitializingSingleton {
   public static Optional<String> findFenced(ConfigurableListableBeanFactory beans) {
     for (String name : beans.getBeanDefinitionNames()) {
       try {
-        // Creates no factory bean, which could need the data source that is being created.
+        // Avoid instantiating factory beans, which could need the data source that is being
+        // created.
         Class<?> type =
             beans.containsSingleton(name)
                 ? AutoProxyUtils.determineTargetClass(beans, name)
@@ -129,7 +130,10 @@ public final class LockedChecks implements SmartInitializingSingleton {
     }
   }
 
-  /** A {@code @MockitoBean} has no proxy, and runs none of the real code. */
+  /**
+   * Whether the bean is a Mockito mock. A {@code @MockitoBean} has no proxy, and runs none of the
+   * real code.
+   */
   private boolean isMock(Object instance) {
     try {
       Method inspect =

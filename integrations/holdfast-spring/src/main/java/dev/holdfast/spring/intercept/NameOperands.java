@@ -68,7 +68,10 @@ final class NameOperands {
       if (operand && !(node instanceof OpPlus)) {
         if (!callBeans && usesBean(node)) {
           operandConsumer.accept(
-              node.toStringAST(), node.toStringAST()); // Counts as having a value.
+              node.toStringAST(),
+              node
+                  .toStringAST()); // The bean is not called again, so the source text serves as a
+                                   // non-empty value.
         }
         evaluate(node, value -> operandConsumer.accept(node.toStringAST(), value));
       }

@@ -41,10 +41,11 @@ final class NameValueValidator {
   private final Consumer<String> onAmbiguous;
 
   /**
-   * Both callbacks receive a problem as a sentence fragment that follows the value's description.
+   * Creates a validator. Both callbacks receive the problem as a sentence fragment that follows the
+   * value's description.
    *
-   * @param onInvalid for values that cannot name a lock
-   * @param onAmbiguous for values that work only if all callers pass them in the same form
+   * @param onInvalid called for values that cannot name a lock
+   * @param onAmbiguous called for values that work only if all callers pass them in the same form
    */
   NameValueValidator(Consumer<String> onInvalid, Consumer<String> onAmbiguous) {
     this.onInvalid = onInvalid;
@@ -137,7 +138,9 @@ final class NameValueValidator {
         || Objects.toString(value.toString(), "").isBlank();
   }
 
-  /** Finds Object.toString output that a record, another toString or a method has embedded. */
+  /**
+   * Rejects text that contains the output of Object.toString, for example from a record's field.
+   */
   void checkText(String text, @Nullable ClassLoader loader) {
     Matcher identity = IDENTITY.matcher(text);
     while (identity.find()) {

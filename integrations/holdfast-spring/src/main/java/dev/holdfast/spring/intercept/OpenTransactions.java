@@ -13,8 +13,8 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 import org.springframework.util.ClassUtils;
 
 /**
- * Warns, once per method, about a lock that is acquired inside the caller's transaction. It is
- * released before the commit, so the next holder may not see the writes.
+ * Warns, once per method, about a lock that is acquired inside the caller's transaction. Such a
+ * lock is released before the commit, so the next holder may not see the writes.
  */
 final class OpenTransactions {
 

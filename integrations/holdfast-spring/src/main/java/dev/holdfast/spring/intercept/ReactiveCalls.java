@@ -137,8 +137,8 @@ final class ReactiveCalls {
   }
 
   /**
-   * Starts a request for each subscription. With a callable, no cancellation can separate the
-   * request from its cleanup.
+   * Starts a request for each subscription. A callable is used so that a cancellation cannot occur
+   * between starting the request and registering its cleanup.
    */
   private static Mono<LeaseRequest> requestLease(LockedInterceptor interceptor, LockedCall call) {
     return Mono.fromCallable(

@@ -84,14 +84,17 @@ final class Releases {
     return remaining.compareTo(Duration.ZERO) > 0 && lease.closeAfter(remaining);
   }
 
-  /** Logs or throws the problem of a release, or adds it to the method's own failure. */
+  /**
+   * Logs or throws the failure of a release, or adds it to the method's own exception as
+   * suppressed.
+   */
   private static void report(
       LockedCall call, RuntimeException releaseFailure, @Nullable Throwable failure) {
     boolean lost = releaseFailure instanceof LockLostException;
-    // What a fenced call has committed is valid, and an exception would invite a second write.
+    // A fenced call's commits are valid, and an exception could make the caller repeat them.
     boolean logsLoss = call.method().onLost() == OnLost.LOG || call.method().fenced() != null;
-    // If the release's outcome is unknown, the work was still protected to its end, so it has not
-    // failed.
+    // If the release's outcome is unknown, the lock was still held until the work ended, so the
+    // call has not failed.
     if (releaseFailure instanceof ReleaseUnknownException || (lost && logsLoss)) {
       LOGGER.log(Level.WARNING, releaseFailure.getMessage());
     } else if (lost && failure != null) {
@@ -101,7 +104,10 @@ final class Releases {
     }
   }
 
-  /** Shutdown or cancellation kept the method from starting, so another instance may run it. */
+  /**
+   * Releases the lock without its minimum hold time. Shutdown or cancellation kept the method from
+   * starting, so another instance may run it.
+   */
   private static void cancelMinimumHold(LockedCall call, Lease lease) {
     closeQuietly(lease);
     try {

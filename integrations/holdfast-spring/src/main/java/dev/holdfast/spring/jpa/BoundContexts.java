@@ -25,7 +25,7 @@ final class BoundContexts {
   private static final int LARGE_CONTEXT_SIZE = 500;
   private static final Set<String> WARNED = ConcurrentHashMap.newKeySet();
 
-  /** A refresh loads entities, whose listeners may call locked methods. */
+  /** Prevents recursion: a refresh loads entities, whose listeners may call locked methods. */
   private static final ThreadLocal<Boolean> REFRESHING = new ThreadLocal<>();
 
   private BoundContexts() {}
@@ -42,7 +42,7 @@ final class BoundContexts {
     List<Runnable> afterCall = new ArrayList<>();
     REFRESHING.set(true);
     try {
-      // A copy, because those listeners may also bind resources.
+      // Iterate over a copy, because entity listeners may bind resources during the refresh.
       for (Map.Entry<Object, Object> resource :
           List.copyOf(TransactionSynchronizationManager.getResourceMap().entrySet())) {
         EntityManager manager =

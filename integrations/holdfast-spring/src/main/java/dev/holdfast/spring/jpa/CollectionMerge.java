@@ -98,7 +98,7 @@ final class CollectionMerge {
     refill =
         stale
             && !persister.isArray()
-            // Its row ids can be set only by loading it.
+            // The row ids of an identifier bag can be set only by loading it.
             && !(instance instanceof PersistentIdentifierBag)
             && arguments.contains(instance);
   }
@@ -158,7 +158,8 @@ final class CollectionMerge {
       storedChanges.addAll(Elements.minus(loaded, stored));
       return storedChanges.stream().noneMatch(it -> hasKey(added, it) || hasKey(removed, it));
     }
-    // A value that both sides have removed may be one that both have edited.
+    // Removing the same value on both sides conflicts, because each side may have replaced it with
+    // an edited value.
     return collection.elementType().isEntityType() || Elements.minus(removed, stored).isEmpty();
   }
 
@@ -183,7 +184,7 @@ final class CollectionMerge {
         reapplyChanges(target);
       }
     } else if (!instance.wasInitialized() && !instance.isDirty()) {
-      // Drops the size that it may have cached.
+      // Clears the size that the uninitialized collection may have cached.
       instance.postAction();
     }
   }

@@ -13,8 +13,9 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.util.ReflectionUtils;
 
 /**
- * Finds arguments that would overwrite another holder's update if the method saved them. They are
- * not refused, because the method may use only their id, or mean to replace the row.
+ * Finds detached entity arguments that would overwrite another holder's update if the method saved
+ * them. They cause only a warning, because the method may use only their id, or may intend to
+ * replace the row.
  */
 final class DetachedArguments {
 

@@ -22,7 +22,7 @@ final class EagerJoins {
 
   private EagerJoins() {}
 
-  /** The HQL to follow {@code from Type e}. */
+  /** Returns the HQL joins to append to {@code from Type e}. */
   static String of(ManagedMappingType root) {
     StringBuilder hql = new StringBuilder();
     int joins = 0;

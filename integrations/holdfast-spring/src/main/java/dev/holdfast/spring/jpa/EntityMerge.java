@@ -24,7 +24,7 @@ final class EntityMerge {
   private final Object[] loaded;
   private final Object[] stored;
 
-  /** Null if the row is deleted. */
+  /** The entity's entry as loaded from the database; null if its row has been deleted. */
   private final @Nullable EntityEntry storedEntry;
 
   private final BitSet stale = new BitSet();
@@ -211,8 +211,8 @@ final class EntityMerge {
     }
     EntityEntry entry = entity.entry;
     if (versionDiffers(storedEntry) && !dirty) {
-      // The only way to set the version. It also records a write lock, which the session does not
-      // hold.
+      // postUpdate is the only way to set the version. It also records a write lock that the
+      // session does not hold, so restore the lock mode.
       LockMode mode = entry.getLockMode();
       entry.postUpdate(entity.instance, entry.getLoadedState(), storedEntry.getVersion());
       entry.setLockMode(mode);
@@ -220,7 +220,10 @@ final class EntityMerge {
     entity.evictFromSharedCache();
   }
 
-  /** An embeddable is replaced, not changed: the application may share it, as a constant. */
+  /**
+   * Returns an attribute's merged value. An embeddable is copied rather than modified, because the
+   * application may share the instance, for example as a constant.
+   */
   private @Nullable Object merged(
       Type type,
       @Nullable Object loaded,
@@ -254,7 +257,10 @@ final class EntityMerge {
     }
   }
 
-  /** Lets {@code @PostLoad} derive its fields again, unless it could undo unflushed changes. */
+  /**
+   * Fires {@code @PostLoad} so that listeners can recompute derived fields, unless that could undo
+   * unflushed changes.
+   */
   void notifyListeners() {
     if (isStale()
         && !dirty

@@ -70,7 +70,7 @@ record ManagedCollection(
     return persister.getIndexType();
   }
 
-  /** Whether a change to it increments its owner's version. */
+  /** Whether a change to this collection increments its owner's version. */
   boolean isVersioned() {
     return persister.isVersioned() && !persister.isInverse();
   }
@@ -86,7 +86,9 @@ record ManagedCollection(
     return reloaded;
   }
 
-  /** Detaches it, so that a flush does not delete its rows when no entity refers to it. */
+  /**
+   * Detaches this collection, so that a flush does not delete its rows when no entity refers to it.
+   */
   void detach() {
     PersistenceContext context = owner.session.getPersistenceContextInternal();
     if (persister.isArray()) {

@@ -31,7 +31,7 @@ final class ManagedEntity {
     this.persister = entry.getPersister();
   }
 
-  /** Whether the caller has removed it, and not yet flushed. */
+  /** Whether the caller has removed this entity but not yet flushed. */
   boolean isRemoved() {
     return entry.getStatus() == Status.DELETED;
   }
@@ -121,7 +121,7 @@ final class ManagedEntity {
     evictFromSharedCache();
   }
 
-  /** The second-level cache may be where the stale state came from. */
+  /** Evicts the entity from the second-level cache, which may be the source of the stale state. */
   void evictFromSharedCache() {
     if (persister.canWriteToCache()) {
       EntityDataAccess cache = persister.getCacheAccessStrategy();

@@ -8,7 +8,10 @@ final class MyBatisSessions {
 
   private MyBatisSessions() {}
 
-  /** A session that is bound to the caller's scope returns cached results for repeated queries. */
+  /**
+   * Clears the caches of the sessions bound to this thread, which would otherwise return stale
+   * results for repeated queries.
+   */
   static void clearCaches() {
     for (Object resource : TransactionSynchronizationManager.getResourceMap().values()) {
       if (resource instanceof SqlSessionHolder holder) {

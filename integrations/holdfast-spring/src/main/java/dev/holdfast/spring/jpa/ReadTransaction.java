@@ -38,7 +38,8 @@ final class ReadTransaction implements AutoCloseable {
   @Override
   public void close() throws SQLException {
     try {
-      // A session that does not hold its connection releases it after a load of its own.
+      // Depending on its configuration, the session may already have released the connection after
+      // loading an entity.
       if (ownsTransaction && !connection.isClosed()) {
         connection.rollback();
         if (autoCommit) {

@@ -12,23 +12,24 @@ import org.hibernate.type.Type;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes it safe to retry a locked method with an entity as its argument. A rollback detaches the
- * entity but leaves the method's changes in it, so the retry would apply them twice, to a state
- * from before the lock. The retry gets the current entity instead.
+ * Makes it safe to retry a locked method that has an entity as its argument. A rollback detaches
+ * the entity but does not undo the method's changes to it. A retry would apply those changes twice,
+ * and to state from before the lock, so it receives a freshly loaded entity instead.
  */
 final class RolledBackArguments {
 
   /**
-   * An argument as the rollback left it.
+   * The state of an argument after a rollback detached it.
    *
-   * @param changedByCaller whether it had unflushed changes before the call
+   * @param changedByCaller whether the argument had unflushed changes before the call
    */
-  @SuppressWarnings("ArrayRecordComponent") // Records are never compared.
+  @SuppressWarnings("ArrayRecordComponent") // Instances are never compared.
   private record Detached(
       EntityPersister persister, Object id, @Nullable Object[] values, boolean changedByCaller) {}
 
   /**
-   * The records are stored in this session property, so that they are discarded with the session.
+   * Detached arguments are stored in this session property, so that they are discarded with the
+   * session.
    */
   private static final String SESSION_PROPERTY = RolledBackArguments.class.getName();
 
@@ -67,8 +68,8 @@ final class RolledBackArguments {
   }
 
   /**
-   * Returns an action to run after the method, which records the arguments that it has left
-   * detached.
+   * Returns an action to run after the method. The action records the arguments that the call has
+   * left detached.
    */
   static Runnable trackDetachment(Object provider, @Nullable Object[] arguments) {
     SessionImplementor session = (SessionImplementor) provider;

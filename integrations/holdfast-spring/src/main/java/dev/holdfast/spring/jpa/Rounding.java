@@ -34,7 +34,7 @@ final class Rounding {
       return padded.stripTrailing().equals(text);
     }
     if (written instanceof Blob || written instanceof Clob) {
-      // Two locators are never equal, so a difference means nothing.
+      // LOB locators are never equal, so comparing them cannot reveal a change.
       return stored != null;
     }
     Instant exact = instant(written);

@@ -38,8 +38,8 @@ final class SessionRefresh {
   }
 
   /**
-   * Open-in-view keeps its connection even after the database has closed it, which would fail a
-   * retry.
+   * Discards a connection that the database has closed. Open-in-view would otherwise keep it, and a
+   * retry would fail.
    */
   static void dropClosedConnection(Object provider) {
     SessionImplementor session = (SessionImplementor) provider;
@@ -88,7 +88,10 @@ final class SessionRefresh {
     return context.isFlushing() || !context.isLoadFinished() || context.getCascadeLevel() > 0;
   }
 
-  /** Such a transaction cannot lose an update, and the database may refuse its queries. */
+  /**
+   * A rollback-only transaction needs no refresh: it cannot overwrite anything, and the database
+   * may refuse its queries.
+   */
   private static boolean isRollbackOnly(SessionImplementor session) {
     return session.isTransactionInProgress()
         && session.getTransactionCoordinator().getTransactionDriverControl().getStatus()

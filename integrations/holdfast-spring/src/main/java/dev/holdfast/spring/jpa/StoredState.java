@@ -34,10 +34,16 @@ final class StoredState implements AutoCloseable {
   /** Oracle's limit for an IN list; SQL Server's parameter limit is not much higher. */
   private static final int MAX_PARAMETERS = 1000;
 
-  /** For eager collections of the copies. Hibernate pads these lists to their full length. */
+  /**
+   * The batch size for loading the copies' eager collections. Hibernate pads each batch's parameter
+   * list to this length.
+   */
   private static final int FETCH_BATCH_SIZE = 250;
 
-  /** Hibernate 7 has this in place of {@code LoadQueryInfluencers.getFilterParameterValue}. */
+  /**
+   * Hibernate 7's replacement for {@code LoadQueryInfluencers.getFilterParameterValue}; null in
+   * Hibernate 6.
+   */
   private static final @Nullable Method FILTER_PARAMETER =
       ReflectionUtils.findMethod(Filter.class, "getParameterValue", String.class);
 
@@ -47,7 +53,8 @@ final class StoredState implements AutoCloseable {
 
   StoredState(SessionImplementor callerSession, Connection connection) {
     this.callerSession = callerSession;
-    // Sharing the caller's transaction instead would keep the session open until that ends.
+    // Share only the connection. Sharing the caller's transaction would keep this session open
+    // until that transaction ends.
     SessionBuilder builder = callerSession.sessionWithOptions();
     session =
         (SessionImplementor)
@@ -70,7 +77,7 @@ final class StoredState implements AutoCloseable {
     readEntities(entities);
     readCollections(entities);
     if (filtered) {
-      // A row that a filter hides is not deleted.
+      // Query again without filters, so that a hidden row is not mistaken for a deleted one.
       disableFilters();
       readEntities(entities);
       copyFilters();
@@ -78,7 +85,7 @@ final class StoredState implements AutoCloseable {
     }
   }
 
-  /** Null if the row is deleted. */
+  /** Returns the entry of the entity's stored copy, or null if its row has been deleted. */
   @Nullable EntityEntry entry(ManagedEntity entity) {
     Object copy = copy(entity.entry.getEntityKey());
     EntityEntry entry = copy == null ? null : context.getEntry(copy);
@@ -117,7 +124,9 @@ final class StoredState implements AutoCloseable {
     return copy;
   }
 
-  /** Null if the object is not one of the copies. */
+  /**
+   * Returns the object's entry in the temporary session, or null if it is not one of the copies.
+   */
   @Nullable EntityEntry entryOfCopy(Object object) {
     return context.getEntry(object);
   }
@@ -189,7 +198,10 @@ final class StoredState implements AutoCloseable {
     }
   }
 
-  /** Filters decide what the caller's collections contain. Returns whether there are any. */
+  /**
+   * Applies the caller's filters, which determine the contents of its collections. Returns whether
+   * any filter is enabled.
+   */
   private boolean copyFilters() {
     disableFilters();
     LoadQueryInfluencers influencers = callerSession.getLoadQueryInfluencers();

@@ -75,7 +75,7 @@ final class Values {
     return new Basic(type, value, session);
   }
 
-  /** Null for an entity that has no id yet. */
+  /** Returns the entity's key, or null if it has no id yet. */
   private @Nullable EntityKey key(Object entity) {
     LazyInitializer proxy = HibernateProxy.extractLazyInitializer(entity);
     if (proxy != null) {
@@ -97,13 +97,16 @@ final class Values {
         : session.generateEntityKey(id, persister);
   }
 
-  /** The caller's instance of an entity, without a proxy; null if it has not loaded one. */
+  /**
+   * Returns the caller's unproxied instance of an entity, or null if the caller's session has not
+   * loaded it.
+   */
   @Nullable Object managed(@Nullable Object entity) {
     EntityKey key = entity == null ? null : key(entity);
     return key == null ? null : session.getPersistenceContextInternal().getEntity(key);
   }
 
-  /** Whether it is an entity that a flush has yet to insert, directly or by a cascade. */
+  /** Whether the value is an entity that a flush has yet to insert, directly or by a cascade. */
   boolean isUnsaved(@Nullable Object entity) {
     if (entity == null || entity instanceof HibernateProxy || stored.entryOfCopy(entity) != null) {
       return false;
@@ -112,7 +115,7 @@ final class Values {
     return entry == null || !entry.isExistsInDatabase();
   }
 
-  /** Whether it is an entity that the caller has loaded and whose row is gone. */
+  /** Whether the value is an entity that the caller has loaded and whose row has been deleted. */
   boolean isDeleted(@Nullable Object entity) {
     Object managed = managed(entity);
     if (managed == null || !Hibernate.isInitialized(managed)) {

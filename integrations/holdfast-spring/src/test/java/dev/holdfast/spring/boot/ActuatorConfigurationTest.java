@@ -72,7 +72,8 @@ class ActuatorConfigurationTest {
         .run(context -> assertThat(acquireAndGetLockTag(context)).isEqualTo("order:1"));
     metered
         .withPropertyValues("holdfast.metrics.lock-names=group")
-        // Not as a property string, which would be split at the pattern's colon.
+        // Use a property source, because withPropertyValues would split the key at the pattern's
+        // colon.
         .withInitializer(
             context ->
                 context
@@ -206,7 +207,8 @@ class ActuatorConfigurationTest {
     RUNNER
         .withPropertyValues(
             "management.endpoints.web.exposure.include=locks",
-            // Only a real application's environment also accepts lower case here.
+            // Upper case is required here: only a real application's environment converts
+            // lower-case enum values.
             "management.endpoint.locks.access=NONE")
         .run(context -> assertThat(context).doesNotHaveBean(LocksEndpoint.class));
     RUNNER

@@ -12,7 +12,10 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import org.junit.jupiter.api.Test;
 
-/** A reader that calls a writer is refused immediately, even if two readers do so concurrently. */
+/**
+ * Calling a write-locked method from a read-locked one fails immediately, even if two readers do so
+ * concurrently.
+ */
 class AnnotatedUpgradeTest {
 
   static class Reader {

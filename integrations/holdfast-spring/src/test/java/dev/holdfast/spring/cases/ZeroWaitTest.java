@@ -21,7 +21,7 @@ class ZeroWaitTest {
     public void run() {}
   }
 
-  /** Its default wait outlasts the test's timeout. */
+  /** Configures a default wait that is longer than the test's timeout. */
   static class LongDefaultWait {
     @Bean
     LockedSettings settings() {

@@ -19,8 +19,8 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Lists locks in the shared layout, where an entry is any key that ends with its own lease id. The
- * locks found are read again, because other locks' keys may lie between theirs.
+ * Lists locks in the concurrency layout, where an entry is any key that ends with its own lease id.
+ * Each lock found is then read separately, because the keys of different locks may be interleaved.
  */
 public final class ConcurrencyLayoutLister {
 
@@ -31,7 +31,6 @@ public final class ConcurrencyLayoutLister {
   private final NamePattern pattern;
   private final KeyRange prefixRange;
 
-  /** Prepares one query. */
   public ConcurrencyLayoutLister(Cluster cluster, NamePattern pattern, String prefix) {
     this.cluster = cluster;
     this.pattern = pattern;
@@ -83,7 +82,10 @@ public final class ConcurrencyLayoutLister {
             });
   }
 
-  /** Session keys of the default layout match too, but have no request id. */
+  /**
+   * Whether a key is a lock request. Session keys of the default layout also end with their lease
+   * id, but have no request id.
+   */
   private static boolean isRequest(KeyValue stored) {
     return stored.lease() != 0
         && stored.key().endsWith("/" + Long.toHexString(stored.lease()))

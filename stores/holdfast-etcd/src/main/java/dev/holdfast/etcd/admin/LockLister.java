@@ -22,8 +22,8 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Lists the resources in use. Key order keeps a resource's keys together; the cursor is the next
- * key.
+ * Lists the resources in use. Keys are read in key order, which keeps each resource's keys
+ * together. The cursor is the first key of the next page.
  */
 public final class LockLister {
 
@@ -33,7 +33,6 @@ public final class LockLister {
   private final NamePattern pattern;
   private final long deadlineNanos;
 
-  /** Prepares one query. */
   public LockLister(Cluster cluster, NamePattern pattern) {
     this.cluster = cluster;
     this.pattern = pattern;

@@ -66,11 +66,15 @@ public final class QueueInspector {
         .thenApply(front -> LockViews.permits(front.queue()));
   }
 
-  /** etcd sorts the whole range for this, but sends only the oldest entries. */
+  /**
+   * Reads the oldest entries of a queue. etcd sorts the whole range, but returns only those
+   * entries.
+   */
   private CompletableFuture<QueuePrefix> readOldest(ResourceId resource, int entries) {
     QueueLayout layout = new QueueLayout(cluster.keys(), resource);
     KeyRange range = layout.range();
-    // The permits key is the first of the range, but may be younger than the entries.
+    // The permits key is read separately: it may have been created after the entries, and so not be
+    // among the oldest keys.
     List<Op> reads =
         layout.isSemaphore()
             ? List.of(

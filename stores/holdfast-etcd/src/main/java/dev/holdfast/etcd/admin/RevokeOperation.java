@@ -26,7 +26,6 @@ public final class RevokeOperation {
   private final ResourceId resource;
   private final long deadlineNanos;
 
-  /** Prepares one call. */
   public RevokeOperation(Cluster cluster, ResourceId resource) {
     this.cluster = cluster;
     this.resource = resource;
@@ -76,7 +75,10 @@ public final class RevokeOperation {
                     : CompletableFuture.failedFuture(failure));
   }
 
-  /** Other programs do not read notices. */
+  /**
+   * A holder in another program does not read revocation notices, so it can only be revoked by
+   * force.
+   */
   private CompletableFuture<RevokeAnswer> revokeForeignHolder(QueueEntry holder, boolean force) {
     return force
         ? CompletableFuture.completedFuture(new RevokeAnswer.Noted(holder.id(), false))

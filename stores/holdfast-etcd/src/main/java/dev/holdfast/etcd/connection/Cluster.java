@@ -107,7 +107,8 @@ public final class Cluster {
     return rpcClient
         .callInitial(Rpcs.status())
         .thenApply(MemberStatus::version)
-        // Some releases allow Status to root only. All of those are recent enough.
+        // Some etcd releases allow only root to call Status. All such releases meet the minimum
+        // version.
         .exceptionallyCompose(
             failure ->
                 CallFailedException.isPermissionDenied(failure)
@@ -135,7 +136,7 @@ public final class Cluster {
     }
   }
 
-  /** What {@link #check} found to be unsafe. */
+  /** Returns the warnings found by {@link #check}. */
   public List<String> warnings() {
     return warnings;
   }

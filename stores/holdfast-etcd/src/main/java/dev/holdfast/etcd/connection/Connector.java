@@ -28,9 +28,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The connection to one endpoint. Each connection gets a new gRPC channel: one that reconnects by
- * itself keeps its certificates, caches addresses, and never gets past an address that accepts TCP
- * connections without responding.
+ * The connection to one endpoint. Each reconnect creates a new gRPC channel. gRPC's own reconnect
+ * would keep the old certificates, cache addresses, and stay stuck on an address that accepts TCP
+ * connections but never responds.
  *
  * <p>Thread-safe. State is written only on the serial executor.
  */
@@ -38,13 +38,15 @@ final class Connector {
 
   private static final Logger LOGGER = System.getLogger(Connector.class.getName());
 
-  /** The head start of each address over the next. */
+  /** The delay before the next address is tried in parallel. */
   private static final Duration STAGGER = Duration.ofMillis(250);
 
-  /** For this long, calls share the failure of the last attempt. */
+  /**
+   * After a failed attempt, calls fail with the same error for this long instead of reconnecting.
+   */
   private static final long RETRY_NANOS = Duration.ofMillis(100).toNanos();
 
-  /** The minimum pause before an attempt that no call waits for. */
+  /** The minimum pause before a background reconnect. */
   private static final long BACKGROUND_RETRY_NANOS = Duration.ofSeconds(1).toNanos();
 
   private final Routes routes;
@@ -100,7 +102,10 @@ final class Connector {
     return down;
   }
 
-  /** A call failed: tries the name's other addresses, and keeps the channel until one connects. */
+  /**
+   * After a failed call, tries the host name's other addresses. The current channel stays in use
+   * until another address connects.
+   */
   void onCallFailed(ManagedChannel channel) {
     serial.run(
         () -> {
@@ -110,7 +115,10 @@ final class Connector {
         });
   }
 
-  /** The attempt that is running or has ended within the pause, or else a new one. */
+  /**
+   * Returns the latest attempt if it is running or ended less than {@code pauseNanos} ago, and
+   * otherwise starts a new attempt.
+   */
   private Attempt currentOrNewAttempt(long pauseNanos) {
     if (latestAttempt != null
         && (!latestAttempt.result.isDone()
@@ -155,7 +163,8 @@ final class Connector {
         abort();
         return;
       }
-      // The deadline starts afterwards, so that lookups do not pile up behind a slow resolver.
+      // The deadline starts after the lookup, so that lookups do not pile up behind a slow
+      // resolver.
       whenDone(routes.resolve(), this::race, this::fail);
     }
 
@@ -222,7 +231,7 @@ final class Connector {
       if (state == ConnectivityState.READY) {
         connected.complete(channel);
       } else if (state == ConnectivityState.TRANSIENT_FAILURE) {
-        // A channel reveals why it failed only to a call.
+        // gRPC exposes the cause of a connection failure only through a failed call.
         whenDone(
             Member.send(channel, Rpcs.status(), new Metadata(), timeout.toNanos()),
             status -> connected.complete(channel),
@@ -261,7 +270,7 @@ final class Connector {
       if (replaced != null) {
         replaced.shutdown();
       }
-      // The next attempt means that this route has failed, so it goes last.
+      // Another attempt is needed only if this route fails, so that attempt tries it last.
       firstRoute += started.indexOf(channel) + 1;
       started.remove(channel);
       end();

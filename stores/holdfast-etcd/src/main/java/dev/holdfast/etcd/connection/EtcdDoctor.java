@@ -22,8 +22,8 @@ import java.util.concurrent.TimeoutException;
 import java.util.stream.Stream;
 
 /**
- * One check of every member in the address, and of the cluster as a whole. Runs on the threads of
- * the connections, the resolver and the timer.
+ * Checks every member in the address, and the cluster as a whole. Each instance is used once. Runs
+ * on the network, resolver and timer threads.
  */
 final class EtcdDoctor {
 
@@ -62,7 +62,7 @@ final class EtcdDoctor {
     // Uses a separate login: the shared one could be in progress at a member that is down.
     RpcClient memberClient =
         new RpcClient(options, context, members, new Login(options, context, errors));
-    // Each stage happens before the next.
+    // Needs no synchronization, because the stages run sequentially.
     List<StoreFinding> findings = new ArrayList<>();
     return ifAllowed(memberClient.callMember(member, Rpcs.status()))
         .thenCompose(
@@ -113,7 +113,10 @@ final class EtcdDoctor {
         .exceptionally(failure -> MetricsPage.UNAVAILABLE);
   }
 
-  /** Separate servers with identical flags have the same cluster id, but not the same keys. */
+  /**
+   * Checks that every member has the key. Unrelated servers that were started with identical flags
+   * have the same cluster id, but not the same keys.
+   */
   private CompletionStage<Void> readFromAllMembers(String key) {
     List<CompletableFuture<Void>> reads = new ArrayList<>();
     healthyMembers.forEach(

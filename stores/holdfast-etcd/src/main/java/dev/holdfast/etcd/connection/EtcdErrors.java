@@ -50,7 +50,7 @@ public final class EtcdErrors {
     this.user = user;
   }
 
-  /** Names one member instead of the whole address. */
+  /** Returns a translator whose messages name one member instead of the whole address. */
   EtcdErrors forMember(Member member) {
     return new EtcdErrors(options, member.name(), user);
   }
@@ -145,7 +145,10 @@ public final class EtcdErrors {
     return messageOf(failed);
   }
 
-  /** Includes a plain web server, but not a proxy whose etcd backend is down. */
+  /**
+   * Whether the server uses another protocol. True for a plain web server, but not for a proxy
+   * whose etcd backend is down.
+   */
   private static boolean isProtocolMismatch(CallFailedException failed) {
     String text = messageOf(failed);
     return PROTOCOL_MISMATCH_MESSAGES.stream().anyMatch(text::contains)
@@ -208,7 +211,7 @@ public final class EtcdErrors {
     return new StoreRefusedException(detail, lockName, options.address(), null);
   }
 
-  /** A feature that the shared layout does not support. */
+  /** Returns the error for a feature that the concurrency layout does not support. */
   public StoreRefusedException unsupportedByLayout(String detail, String lockName) {
     return refused(
         "layout=concurrency does not support " + detail + "; use etcd:// without that option",
@@ -216,7 +219,7 @@ public final class EtcdErrors {
         null);
   }
 
-  /** Concurrent changes have defeated every attempt of an operation. */
+  /** Returns the error for an operation whose attempts all conflicted with concurrent changes. */
   public StoreUnavailableException contended(String lockName) {
     return unavailable(
         "has too many concurrent changes of '" + lockName + "'; retry later", lockName, null);

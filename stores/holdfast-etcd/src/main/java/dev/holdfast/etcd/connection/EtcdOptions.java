@@ -59,7 +59,7 @@ public final class EtcdOptions extends StoreOptions {
   }
 
   /**
-   * In the shared layout the prefix is simply prepended to lock names, so it has fewer
+   * In the concurrency layout the prefix is simply prepended to lock names, so it has fewer
    * restrictions.
    */
   private static String prefix(String text, boolean concurrencyLayout) {

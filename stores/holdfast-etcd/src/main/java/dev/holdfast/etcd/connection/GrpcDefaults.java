@@ -5,12 +5,15 @@ import io.grpc.LoadBalancerRegistry;
 import io.grpc.NameResolverProvider;
 import io.grpc.NameResolverRegistry;
 
-/** gRPC's default resolver and balancer, whose service files a merged jar may have overwritten. */
+/**
+ * Registers gRPC's default name resolver and load balancer, whose service files may have been
+ * overwritten in a merged jar.
+ */
 final class GrpcDefaults {
 
   private GrpcDefaults() {}
 
-  /** Registers those that are missing. The registries are thread-safe and tolerate duplicates. */
+  /** Registers the missing providers. The registries are thread-safe and tolerate duplicates. */
   static void restore() {
     NameResolverRegistry resolvers = NameResolverRegistry.getDefaultRegistry();
     if (resolvers.getProviderForScheme("dns") == null) {
@@ -24,7 +27,7 @@ final class GrpcDefaults {
     }
   }
 
-  // grpc-core is a dependency at run time only.
+  // Uses reflection because grpc-core is only a runtime dependency.
   private static <T> T create(String name, Class<T> type) {
     try {
       return Class.forName(name).asSubclass(type).getConstructor().newInstance();

@@ -14,13 +14,15 @@ public final class KeepAlive {
   private final Cluster cluster;
   private final long lease;
 
-  /** Prepares a renewal. */
   public KeepAlive(Cluster cluster, long lease) {
     this.cluster = cluster;
     this.lease = lease;
   }
 
-  /** The remaining seconds; 0 if the lease has expired. The limit applies to each call. */
+  /**
+   * Renews the lease and returns its remaining seconds, or 0 if it has expired. The timeout applies
+   * to each etcd call.
+   */
   public CompletableFuture<Long> renewAndGetSeconds(Duration timeout) {
     return renew(timeout)
         .thenCompose(seconds -> seconds > 0 ? completed(seconds) : verifyExpiry(timeout));

@@ -50,7 +50,10 @@ final class Login {
     return options.user().isEmpty() && context.credentials().isEmpty();
   }
 
-  /** The token, empty if anonymous. Logs in at the member if necessary; ends within the limit. */
+  /**
+   * Returns the auth token, which is empty for an anonymous client. Logs in at the member if
+   * necessary, and completes within the timeout.
+   */
   CompletableFuture<String> token(Member member, long timeoutNanos) {
     if (isAnonymous()) {
       return CompletableFuture.completedFuture("");

@@ -70,8 +70,9 @@ final class Member {
   }
 
   /**
-   * Whether the last reply is that of a call sent before {@code sentNanos}, and has arrived after
-   * {@code sinceNanos}. A message sent then is probably just behind a backlog.
+   * Whether the member is still replying to earlier calls: its last reply arrived after {@code
+   * sinceNanos}, for a call sent before {@code sentNanos}. A message sent at {@code sentNanos} is
+   * then probably delayed by a backlog rather than lost.
    */
   boolean isDrainingBacklog(long sentNanos, long sinceNanos) {
     Reply last = lastReply;

@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 
-/** Rates what one member reports about itself. */
+/** Evaluates the version, quota and alarms that one member reports. */
 final class MemberCheck {
 
   private static final double QUOTA_WARNING_RATIO = 0.8;

@@ -20,7 +20,10 @@ import java.util.logging.Logger;
  */
 final class Members {
 
-  /** Logs the available socket types at INFO level on the first connection, which is noise. */
+  /**
+   * This gRPC logger is silenced because it logs the available socket types at INFO level on the
+   * first connection.
+   */
   private static final Logger TCP_METRICS_LOGGER =
       Logger.getLogger("io.grpc.netty.shaded.io.grpc.netty.TcpMetrics");
 

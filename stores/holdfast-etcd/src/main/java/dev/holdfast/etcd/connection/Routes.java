@@ -26,7 +26,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 
-/** Prepares one channel per current address of an endpoint, with the current certificate files. */
+/**
+ * Resolves an endpoint into <i>routes</i>: one channel builder for each of its current addresses,
+ * configured with the current certificate files.
+ */
 final class Routes {
 
   private static final Logger LOGGER = System.getLogger(Routes.class.getName());
@@ -89,7 +92,7 @@ final class Routes {
     try {
       addresses = List.of(InetAddress.getAllByName(endpoint.host()));
     } catch (UnknownHostException e) {
-      // The last known addresses bridge a DNS outage.
+      // During a DNS outage, keep using the last known addresses.
       if (addresses.isEmpty()) {
         throw new CallFailedException(Status.UNAVAILABLE.withCause(e));
       }

@@ -108,7 +108,7 @@ public final class RpcClient {
         members.choose(), rpc, Math.min(remaining(deadlineNanos), attemptTimeoutNanos()), true);
   }
 
-  /** Sends a call without retries, with a limit that may exceed the configured timeout. */
+  /** Sends a call without retries, with a timeout that may exceed the configured timeout. */
   public <T> CompletableFuture<T> callWithTimeout(Rpc<T> rpc, Duration timeout) {
     return callMember(members.choose(), rpc, timeout.toNanos(), true);
   }
@@ -126,7 +126,7 @@ public final class RpcClient {
   private <T> CompletableFuture<T> callMember(
       Member member, Rpc<T> rpc, long timeoutNanos, boolean mayRetryLogin) {
     if (timeoutNanos <= 0) {
-      // Earlier steps have used up the time, which says nothing about this member.
+      // Earlier steps have used up the timeout, so this member is not marked as failed.
       return CompletableFuture.failedFuture(new CallFailedException(Status.DEADLINE_EXCEEDED));
     }
     long deadlineNanos = context.time().nanos() + timeoutNanos;

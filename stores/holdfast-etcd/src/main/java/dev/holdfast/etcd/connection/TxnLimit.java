@@ -32,7 +32,10 @@ public final class TxnLimit {
     this.hosts = hosts;
   }
 
-  /** Runs an idempotent operation with the limit, and again with a lower one if etcd demands it. */
+  /**
+   * Runs an idempotent operation with the current limit, and retries with half the limit if etcd
+   * rejects the transaction as too large.
+   */
   public <T> CompletableFuture<T> runWithinLimit(IntFunction<CompletableFuture<T>> operation) {
     int tried = limit.get();
     return operation

@@ -15,8 +15,9 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 
 /**
- * Writes a scratch key and waits for its watch event. A handoff alone does not prove delivery: its
- * waiter may see the release in the read that starts the watch. Runs on network threads.
+ * Checks that watches work: writes a scratch key and waits for its event. A successful lock handoff
+ * would not prove this, because the waiter may see the release in the read that follows the start
+ * of its watch. Runs on network threads.
  */
 final class WatchProbe implements Watches.Watcher {
 

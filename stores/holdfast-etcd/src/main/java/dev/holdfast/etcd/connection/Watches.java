@@ -32,13 +32,19 @@ public final class Watches {
 
   private static final Logger LOGGER = System.getLogger(Watches.class.getName());
 
-  /** An idle stream is sent a progress request after this time, and has as long to respond. */
+  /**
+   * An idle stream is sent a progress request after this time, and must respond within the same
+   * time.
+   */
   private static final long IDLE_CHECK_NANOS = Duration.ofSeconds(2).toNanos();
 
   private static final long BACKOFF_NANOS_MIN = Duration.ofMillis(20).toNanos();
   private static final int BACKOFF_DOUBLINGS_MAX = 5;
 
-  /** Up to ten seconds: each retry after a refusal costs the server a password check. */
+  /**
+   * Lets the backoff after refusals grow to about ten seconds, because each retry costs the server
+   * a password check.
+   */
   private static final int REFUSAL_DOUBLINGS_MAX = 9;
 
   private static final int REFUSALS_UNTIL_WARNING = 3;

@@ -31,8 +31,9 @@ import java.util.stream.Stream;
 
 /**
  * Acquires several locks in one transaction, if none of them has another entry. Otherwise the
- * transaction reads the head of each queue, and a second one may acquire the locks before the first
- * busy one. The entries share a create revision; sequences are compared only within a lock.
+ * transaction reads the head of each queue, and a second transaction may acquire the locks that
+ * precede the first busy lock. The entries share a create revision, which is safe because sequences
+ * are compared only within a lock.
  */
 public final class BatchAcquire {
   private static final int MAX_ATTEMPTS = 20;
@@ -61,10 +62,10 @@ public final class BatchAcquire {
     this.deadlineNanos = store.deadline();
   }
 
-  /** Runs the call. */
+  /** Acquires the locks and returns the results in request order. */
   public CompletableFuture<List<RequestAnswer>> run() {
     int count = requests.size();
-    // One condition and one read are for the session.
+    // The limit must leave room for one condition and one read on the session key.
     return cluster
         .rpcClient()
         .txnLimit()
@@ -105,7 +106,10 @@ public final class BatchAcquire {
     return results.get(results.size() - 1) instanceof RequestAnswer.Refused;
   }
 
-  /** Acquires the first locks, of which an earlier attempt may have acquired some. */
+  /**
+   * Acquires the first {@code count} locks. An earlier attempt has already acquired those in {@code
+   * held}.
+   */
   private CompletableFuture<List<RequestAnswer>> acquire(
       int count, Set<Request> held, int attemptsLeft) {
     return store
@@ -176,7 +180,8 @@ public final class BatchAcquire {
     if (freeCount < requests.size() && (allOrNone || freeCount == 0)) {
       return rollBack(freeCount, held);
     }
-    // An earlier attempt may hold locks after one that it has lost since.
+    // Release the locks that an earlier attempt acquired but that come after a lock that is now
+    // busy.
     List<Request> heldAfterBusyLock =
         requests.stream().skip(freeCount).filter(held::contains).toList();
     heldAfterBusyLock.forEach(held::remove);

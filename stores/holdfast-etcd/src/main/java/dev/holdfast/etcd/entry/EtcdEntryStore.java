@@ -41,7 +41,7 @@ public final class EtcdEntryStore implements EntryStore {
   private final KeySlots slots;
   private final QueueWatches watches;
   private final SharedReads<ResourceId, QueueSnapshot> reads = new SharedReads<>();
-  // Holders whose notification is not sent yet.
+  // The holders whose waiter notification is queued but not yet sent.
   private final Set<RequestId> pendingNotifications = ConcurrentHashMap.newKeySet();
 
   /** Creates the store for a session whose key was last written at the revision {@code epoch}. */
@@ -200,7 +200,10 @@ public final class EtcdEntryStore implements EntryStore {
             response -> layout.snapshot(response.results(), 1).withRevision(response.revision()));
   }
 
-  /** A request of this session can only have the key that it was assigned. */
+  /**
+   * Reads only the request's assigned key if it has one, because its entry cannot be stored under
+   * another key.
+   */
   @Override
   public CompletableFuture<ReleaseAnswer> findAndDelete(
       ResourceId resource, RequestId id, long deadlineNanos) {
@@ -294,7 +297,7 @@ public final class EtcdEntryStore implements EntryStore {
     watches.remove(resource, waiter.id());
   }
 
-  /** Other programs in the shared layout do not announce that they wait. */
+  /** False in the concurrency layout, where waiters in other programs do not notify the holder. */
   @Override
   public boolean notifiesHolders() {
     return !cluster.keys().isConcurrencyLayout();

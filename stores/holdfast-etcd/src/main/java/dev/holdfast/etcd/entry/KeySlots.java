@@ -9,11 +9,11 @@ import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Assigns keys to a session's requests, and reuses a key once its entry is certainly gone. etcd
- * keeps deleted keys in its index until compaction and range reads scan them, so unique keys would
- * slow a lock down with every acquisition.
+ * Assigns keys to a session's requests, and reuses a key once its entry is known to be deleted.
+ * etcd keeps deleted keys in its index until compaction and range reads scan them, so unique keys
+ * would slow a lock down with every acquisition.
  *
- * <p>A key alone therefore identifies no request: every update or deletion also compares a
+ * <p>A key alone therefore does not identify a request: every update or deletion also compares a
  * revision.
  *
  * <p>Thread-safe: a lock's slot numbers change only within {@code compute}.
@@ -61,7 +61,10 @@ public final class KeySlots {
     return keys.request(slot.resource(), lease, slot.number());
   }
 
-  /** Transfers a key to another id, so that a repeated release of the first cannot free it. */
+  /**
+   * Transfers a key to another request id, so that a repeated release of the old id does not make
+   * the key reusable.
+   */
   public void transfer(RequestId from, RequestId to) {
     Slot slot = assigned.remove(from);
     if (slot != null) {
@@ -69,7 +72,9 @@ public final class KeySlots {
     }
   }
 
-  /** Frees the key of a request that has no entry and will not get one. */
+  /**
+   * Makes a request's key reusable. The request must have no entry and must not create one later.
+   */
   public void release(RequestId id) {
     Slot slot = assigned.remove(id);
     if (slot != null) {

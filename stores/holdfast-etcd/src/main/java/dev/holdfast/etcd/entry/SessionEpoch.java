@@ -24,10 +24,11 @@ import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Fences off delayed transactions. Each one that creates an entry compares the <i>epoch</i>: the
- * revision at which the session's key was last written. After a transaction with an unknown
- * outcome, the key is rewritten before anything else is sent, so copies still in transit have no
- * effect. Thread-safe.
+ * Fences off delayed transactions. Every transaction that creates an entry compares the
+ * <i>epoch</i>: the revision at which the session's key was last written. A transaction with an
+ * unknown outcome leaves the epoch <i>in doubt</i>. The key is then rewritten before anything else
+ * is sent, which <i>raises</i> the epoch, so that copies still in transit have no effect.
+ * Thread-safe.
  */
 public final class SessionEpoch {
 

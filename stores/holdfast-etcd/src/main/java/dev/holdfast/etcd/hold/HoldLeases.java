@@ -88,7 +88,10 @@ public final class HoldLeases {
                     : CompletableFuture.failedFuture(failure));
   }
 
-  /** Runs a cleanup once a hold has certainly ended: etcd rounds leases up to seconds. */
+  /**
+   * Schedules a cleanup for the end of a hold. etcd rounds lease TTLs up to whole seconds, so the
+   * lease alone would last too long.
+   */
   void scheduleCleanup(Duration remaining, Function<HoldLeases, CompletableFuture<?>> cleanup) {
     cluster.schedule(
         () -> {

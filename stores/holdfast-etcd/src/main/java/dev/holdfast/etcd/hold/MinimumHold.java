@@ -32,12 +32,14 @@ import java.util.function.Function;
 import java.util.function.UnaryOperator;
 
 /**
- * The minimum hold of one request. A key has one lease, so the entry is attached to whichever ends
- * later: the session's lease, or a hold lease that lasts for the minimum. A renewal that reaches
- * beyond the hold lease counts only once the entry is back on the session's lease.
+ * The minimum hold of one request. An etcd key can have only one lease, so the entry is attached to
+ * whichever ends later: the session's lease, or a <i>hold lease</i> that lasts for the minimum hold
+ * time. A renewal that reaches beyond the hold lease succeeds only once the entry is attached to
+ * the session's lease again.
  *
- * <p>At its quota, etcd refuses to move entries. A request that cannot return to the session's
- * lease is then lost, and one that is released keeps its entry until the minimum ends.
+ * <p>When etcd has reached its storage quota, it refuses to move entries between leases. A request
+ * that cannot return to the session's lease is then lost, and a released request keeps its entry
+ * until the minimum hold ends.
  *
  * <p>Operations run sequentially, on the connection's threads. Each write compares the entry's
  * revision, so that a delayed duplicate of an earlier write has no effect.
@@ -59,10 +61,11 @@ public final class MinimumHold {
   private volatile long endNanos;
   private volatile boolean releaseDelayed;
   private volatile boolean needsSessionLease;
-  // The earliest end of a hold's lease that the entry may be attached to. Also read by renewals.
+  // A lower bound on the expiry of the entry's hold lease; empty while it is on the session's
+  // lease. Also read by renewals.
   private volatile OptionalLong holdLeaseExpiryNanos = OptionalLong.empty();
 
-  /** Tracks a granted entry, which has no minimum yet. */
+  /** Tracks a granted entry that has no minimum hold yet. */
   public MinimumHold(
       Cluster cluster,
       OrderedSession session,
@@ -79,7 +82,7 @@ public final class MinimumHold {
     this.endNanos = cluster.context().time().nanos();
   }
 
-  /** Replaces the minimum. */
+  /** Sets or replaces the minimum hold time. */
   public CompletableFuture<HoldAnswer> set(Duration minimum) {
     return runSequentially(
             cluster.rpcClient().timeout(),
@@ -166,7 +169,8 @@ public final class MinimumHold {
   /** Completes when the entry lasts as long as the renewed session, or is reported missing. */
   public CompletableFuture<?> onSessionRenewed(long validUntilNanos, Duration timeout) {
     if (releaseDelayed) {
-      // The timer's attempt may have failed, and the session's lease would keep the entry forever.
+      // Retry the delayed release: the scheduled attempt may have failed, and the session's lease
+      // would keep the entry forever.
       if (endNanos - cluster.context().time().nanos() <= 0) {
         var unused = finishRelease();
       }
@@ -206,14 +210,14 @@ public final class MinimumHold {
         : CompletableFuture.failedFuture(failure);
   }
 
-  /** Whether the last {@link #detach} had to leave the minimum on the session's lease. */
+  /** Whether the last {@link #detach} had to leave the entry on the session's lease. */
   public boolean needsSessionLease() {
     return needsSessionLease;
   }
 
   /**
-   * Keeps the entry only until its minimum ends. Returns false if no time remains, in which case
-   * the caller may delete it.
+   * Detaches the entry from its holder, so that it lasts only until the minimum hold ends. Returns
+   * false if no time remains, in which case the caller may delete the entry.
    */
   public CompletableFuture<Boolean> detach() {
     return runSequentially(cluster.rpcClient().timeout(), this::detach);

@@ -19,11 +19,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * The minimum holds of a session in the shared layout. A key there is named after its lease and
- * cannot move to another, so a hold is a second entry that queues behind its holder. It cannot
- * overtake earlier waiters; if there are any, the engine has to delay the release too.
+ * The minimum holds of a session in the concurrency layout. A key in that layout is named after its
+ * lease and cannot move to another lease, so a hold is a second entry that queues behind its
+ * holder. The hold cannot overtake earlier waiters; if there are any, the engine must also delay
+ * the release.
  *
- * <p>Calls about one request come one at a time, and only they touch its list.
+ * <p>Calls for one request never overlap, so its list of leases needs no synchronization.
  */
 public final class QueuedHolds {
 
@@ -32,13 +33,12 @@ public final class QueuedHolds {
   // The leases under which a request may have a hold, including writes with an unknown outcome.
   private final Map<RequestId, List<Long>> holdLeases = new ConcurrentHashMap<>();
 
-  /** Starts without holds. */
   public QueuedHolds(Cluster cluster, OrderedSession session) {
     this.cluster = cluster;
     this.session = session;
   }
 
-  /** Replaces the minimum of a granted request. */
+  /** Sets or replaces the minimum hold time of a granted request. */
   public CompletableFuture<HoldAnswer> set(ResourceId resource, RequestId id, Duration minimum) {
     HoldLeases leases = new HoldLeases(cluster, cluster.rpcClient().deadline());
     List<Long> requestLeases = holdLeases.computeIfAbsent(id, first -> new ArrayList<>());

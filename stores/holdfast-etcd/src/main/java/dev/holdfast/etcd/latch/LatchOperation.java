@@ -27,8 +27,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.LongFunction;
 
 /**
- * One call about a latch. Each transaction compares the create revision of the round's key, so a
- * delayed one cannot affect another round.
+ * One operation on a latch. A <i>round</i> lasts from setting the count until it reaches zero. Each
+ * transaction compares the create revision of the round's key, so a delayed transaction cannot
+ * affect another round.
  *
  * <p>Each countdown has its own key, so clients do not conflict. The client that observes zero
  * completes the round; if it crashes first, the next reader does.
@@ -46,7 +47,6 @@ public final class LatchOperation {
   private final String sessionKey;
   private final long deadlineNanos;
 
-  /** Prepares one call. */
   public LatchOperation(
       Cluster cluster,
       Latches latches,

@@ -30,7 +30,6 @@ public final class LatchViews {
   private final Cluster cluster;
   private final long deadlineNanos;
 
-  /** Prepares one query. */
   public LatchViews(Cluster cluster) {
     this.cluster = cluster;
     this.deadlineNanos = cluster.rpcClient().deadline();

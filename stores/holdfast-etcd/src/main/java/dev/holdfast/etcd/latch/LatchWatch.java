@@ -147,7 +147,8 @@ final class LatchWatch implements Watches.Watcher {
   public void onEvents(long revision, List<Event> events) {
     serial.run(
         () -> {
-          // The end is written in the transaction that deletes the record.
+          // Writes are handled first: a completed round writes its end marker and deletes its
+          // record in one transaction, and must not be reported as deleted.
           events.stream().filter(event -> !event.deleted()).forEach(this::onWritten);
           events.stream().filter(Event::deleted).forEach(event -> onRecordDeleted(event.key()));
           events.stream().filter(Event::deleted).forEach(event -> onAwaitDeleted(event.key()));

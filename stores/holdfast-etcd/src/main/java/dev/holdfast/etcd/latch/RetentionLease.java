@@ -32,7 +32,7 @@ final class RetentionLease {
     Granted fresh = new Granted(lease, cluster.context().time().nanos() + RETENTION.toNanos());
     return cluster
         .rpcClient()
-        // Used for one day; the last record is retained for another.
+        // The lease is used for one day, and must retain its last record for one more day.
         .callOnce(Rpcs.grant(lease, RETENTION.multipliedBy(2)), deadlineNanos)
         .thenApply(
             seconds -> {

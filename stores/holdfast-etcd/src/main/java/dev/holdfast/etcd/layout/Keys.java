@@ -26,8 +26,8 @@ import java.util.Locale;
  * <p>In names, {@code /}, {@code %} and every byte that is not printable ASCII are escaped as
  * {@code %XX}, so the key ranges of two locks never overlap.
  *
- * <p>The <i>shared</i> layout is that of etcd's Go concurrency package, which {@code etcdctl lock}
- * and etcd's lock service use. It supports only locks, with one request per session and lock:
+ * <p>The <i>concurrency</i> layout is that of etcd's Go concurrency package, which {@code etcdctl
+ * lock} and etcd's lock service use. It supports only locks, with one request per session and lock:
  *
  * <pre>
  * NAME/LEASE           a lock request; the lease id is hexadecimal
@@ -57,12 +57,15 @@ public final class Keys {
     this.latches = prefix + "/latch/";
   }
 
-  /** Creates the shared layout under a prefix, which may be empty. */
+  /** Creates the concurrency layout under a prefix, which may be empty. */
   public static Keys concurrencyLayout(String prefix) {
     return new Keys(true, prefix, prefix + "hf:session:", prefix);
   }
 
-  /** Whether other programs use the same keys. Their entries carry no Holdfast metadata. */
+  /**
+   * Whether this is the concurrency layout, whose keys other programs also use. Their entries carry
+   * no Holdfast metadata.
+   */
   public boolean isConcurrencyLayout() {
     return concurrencyLayout;
   }
@@ -119,7 +122,7 @@ public final class Keys {
     return key.startsWith(requests(kind).first());
   }
 
-  /** The lock that a request key of the shared layout belongs to. */
+  /** The lock that a request key of the concurrency layout belongs to. */
   public ResourceId lockOf(KeyValue request) {
     String folder = request.key().substring(0, request.key().lastIndexOf('/'));
     return new ResourceId(ResourceKind.LOCK, folder.substring(locks.length()));
@@ -136,7 +139,8 @@ public final class Keys {
    * The key of a request for a resource.
    *
    * @param lease the requesting session
-   * @param number distinguishes the session's requests for this resource; 0 in the shared layout
+   * @param number distinguishes the session's requests for this resource; 0 in the concurrency
+   *     layout
    */
   public String request(ResourceId resource, long lease, int number) {
     return keyPrefix(resource)

@@ -48,7 +48,7 @@ public record QueueLayout(Keys keys, ResourceId resource, KeyRange range) {
     return isSemaphore() && key.equals(permitsKey());
   }
 
-  /** Whether a key is an entry. In the shared layout, the range may contain other keys. */
+  /** Whether a key is an entry. In the concurrency layout, the range may contain other keys. */
   public boolean isEntry(KeyValue stored) {
     return !isPermits(stored.key()) && keys.isRequest(range, stored);
   }
@@ -106,7 +106,10 @@ public record QueueLayout(Keys keys, ResourceId resource, KeyRange range) {
         .map(each -> PermitsText.parse(each.value()));
   }
 
-  /** Decodes an entry. Another program's has no request id, so one is derived from its key. */
+  /**
+   * Decodes an entry. An entry written by another program has no request id, so an id is derived
+   * from its key.
+   */
   public QueueEntry entry(KeyValue stored) {
     EntryText text = EntryText.parse(stored.value());
     long created = stored.createRevision();

@@ -25,7 +25,6 @@ public final class PermitsOperation {
   private final QueueLayout layout;
   private final long deadlineNanos;
 
-  /** Prepares one call. */
   public PermitsOperation(Cluster cluster, EtcdEntryStore store, PermitsChange change) {
     this.cluster = cluster;
     this.store = store;
@@ -34,7 +33,7 @@ public final class PermitsOperation {
     this.deadlineNanos = store.deadline();
   }
 
-  /** Runs the call. */
+  /** Applies the change. */
   public CompletableFuture<PermitsAnswer> run() {
     return attempt(MAX_ATTEMPTS);
   }

@@ -19,26 +19,30 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
 /**
- * One attempt to write a semaphore's permits, and to remove the waiters that can no longer be
- * served.
+ * One attempt to write a semaphore's permits, and to remove the waiters whose requests can no
+ * longer be satisfied.
  *
- * <p>A holder that leaves after the queue was read can promote a waiter, whose entry must then
- * stay. Range comparisons do not see deletions, so a reduction compares each holder. If they do not
- * fit into one transaction, it writes the number and reads the queue atomically, and then records
- * the holders at that revision. In between, a promoted waiter may appear to wait, which is safe
- * because no request overtakes it and {@link PermitsText#uncertainUpTo} protects its entry.
+ * <p>A holder that releases after the queue was read can promote a waiter, whose entry must then
+ * not be removed. Range comparisons do not detect deletions, so a reduction compares each holder's
+ * key. If those comparisons do not fit into one transaction, the write takes two steps: the first
+ * atomically writes the number and reads the queue, and the second records the holders at that
+ * revision. In between, a promoted waiter may appear to be waiting. This is safe because no request
+ * overtakes it and {@link PermitsText#uncertainUpTo} protects its entry.
  */
 final class PermitsWrite {
 
   enum Result {
     WRITTEN,
-    /** Deleted, but the key remains: without it, every remaining entry would count as a holder. */
+    /**
+     * The semaphore is deleted, but its permits key remains for now, because otherwise every
+     * remaining entry would count as a holder.
+     */
     TOMBSTONE,
     /** Nothing was written, because the queue or the session has changed. */
     CONFLICT
   }
 
-  /** Waiters that one transaction removes, if the server allows as many. */
+  /** The most waiters that one transaction removes; the server's limit may be lower. */
   private static final int REMOVALS_PER_TXN_MAX = 100;
 
   private final Cluster cluster;
@@ -122,7 +126,10 @@ final class PermitsWrite {
                     : CompletableFuture.completedFuture(Result.CONFLICT));
   }
 
-  /** If another change comes first, refused waiters remove themselves at their next check. */
+  /**
+   * The second step of a two-step write. If another change comes first, refused waiters remove
+   * themselves at their next check.
+   */
   private CompletableFuture<Void> recordHolders(TxnResult first) {
     PermitsUpdate exact = new PermitsUpdate(change, layout.snapshot(first.results(), 0));
     return applyIfUnchanged(first.revision(), List.of(put(exact.newValue())))
@@ -132,7 +139,10 @@ final class PermitsWrite {
                     response.succeeded() ? exact.refused() : List.of(), response.revision()));
   }
 
-  /** Each is compared separately: it may have left, and a newer request may have its key. */
+  /**
+   * Each waiter's revision is compared, because it may have been cancelled and its key reused by a
+   * newer request.
+   */
   private CompletableFuture<Void> removeWaiters(List<QueueEntry> waiters, long permitsRevision) {
     if (waiters.isEmpty()) {
       return CompletableFuture.completedFuture(null);

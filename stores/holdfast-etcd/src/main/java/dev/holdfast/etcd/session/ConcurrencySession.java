@@ -22,9 +22,9 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A session in the shared layout. An entry is named after the session's lease, so the store has
- * room for one request per session and lock. Further requests wait locally and are enqueued one at
- * a time.
+ * A session in the concurrency layout. An entry's key is named after the session's lease, so etcd
+ * can store only one request per session and lock. Further requests wait locally and are enqueued
+ * one at a time.
  */
 final class ConcurrencySession implements EntrySession, ExclusiveOnlySession {
 
@@ -123,7 +123,7 @@ final class ConcurrencySession implements EntrySession, ExclusiveOnlySession {
             });
   }
 
-  /** Starts the next request, now that this one has no entry. */
+  /** Removes a request that has no entry from the local queue, and sends the next request. */
   private void dequeue(LockQueue state, ResourceId resource, RequestId id) {
     holds.forget(id);
     if (id.equals(state.releasing)) {
@@ -171,7 +171,10 @@ final class ConcurrencySession implements EntrySession, ExclusiveOnlySession {
                     }));
   }
 
-  /** Runs a call after the earlier ones, unless they have used up its timeout. */
+  /**
+   * Runs a call after the earlier calls for the same lock. Fails if waiting for them has used up
+   * its timeout.
+   */
   private <T> CompletionStage<T> runSequentially(
       ResourceId resource, Function<LockQueue, CompletionStage<T>> call) {
     long deadlineNanos = cluster.rpcClient().deadline();

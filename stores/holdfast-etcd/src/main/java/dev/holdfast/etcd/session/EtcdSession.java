@@ -140,7 +140,10 @@ final class EtcdSession extends OrderedSession implements EntrySession {
         .thenApply(extended -> RenewAnswer.RENEWED);
   }
 
-  /** A failure does not fail the renewal; the next one checks again. */
+  /**
+   * Finds held entries that were deleted. If the check fails, the renewal still succeeds and the
+   * next renewal checks again.
+   */
   private CompletableFuture<List<QueueEntry>> findMissing(List<QueueEntry> held, Duration timeout) {
     return rpcClient
         .txnLimit()
@@ -203,8 +206,9 @@ final class EtcdSession extends OrderedSession implements EntrySession {
   }
 
   /**
-   * Raising an epoch that is in doubt is a put, which etcd refuses at its quota. A granted request
-   * needs no fence: its enqueues with an unknown outcome were fenced off before it got its entry.
+   * Deletes an entry, without the fence if etcd has reached its quota. Raising the epoch is a
+   * write, which etcd then refuses. Skipping it is safe for a granted request, because any delayed
+   * enqueue was fenced off before the entry was created.
    */
   private CompletableFuture<ReleaseAnswer> delete(ResourceId resource, RequestId id) {
     return super.remove(resource, id)

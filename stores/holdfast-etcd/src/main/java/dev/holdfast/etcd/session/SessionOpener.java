@@ -23,7 +23,7 @@ import java.util.concurrent.CompletionStage;
 
 /**
  * Opens a client's sessions: grants a lease and writes the session's key. After an unknown outcome
- * it tries a new lease and lets the first expire. Thread-safe.
+ * it retries with a new lease and lets the first lease expire. Thread-safe.
  */
 public final class SessionOpener {
 

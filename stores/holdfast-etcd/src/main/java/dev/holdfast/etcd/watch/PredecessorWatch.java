@@ -20,13 +20,17 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Serves one waiter behind an exclusive request by watching only that request's key, so a release
- * wakes one client instead of all. Each change of the key costs a read of the queue, since the
- * predecessor may have been cancelled without holding the lock. Keys are reused, so clients that
- * alternate keep their watches. Confined to the serial executor of {@link QueueWatches}.
+ * Notifies a single waiter that is queued behind an exclusive request. It watches only that
+ * predecessor's key, so a release wakes one client instead of all. Each change of the key costs a
+ * read of the queue, since the predecessor may have been cancelled without holding the lock. Keys
+ * are reused, so clients that alternate on a lock keep their watches. Confined to the serial
+ * executor of {@link QueueWatches}.
  */
 final class PredecessorWatch {
-  /** After a longer wait, a local read would soon need a second one to confirm the grant. */
+  /**
+   * Only a waiter that has waited less than this uses a serializable read. After a longer wait, the
+   * grant would need a second, linearizable read to confirm it.
+   */
   private static final long SERIALIZABLE_READ_MAX_WAIT_NANOS = Duration.ofMillis(80).toNanos();
 
   /** A waiter, and the queue's revision when it was last read. */
@@ -87,7 +91,7 @@ final class PredecessorWatch {
     }
     readInFlight = true;
     long changedRevision = watch.changedRevision;
-    // A local read does not wait for the consensus of other clients' writes.
+    // A serializable read does not wait for consensus on other clients' writes.
     boolean serializable =
         allowSerializable
             && cluster.context().time().nanos() - current.sinceNanos()
@@ -166,7 +170,9 @@ final class PredecessorWatch {
       onChanged(events.get(events.size() - 1).key().modRevision());
     }
 
-    /** The next {@link #onStarted} covers the gap. */
+    /**
+     * Nothing to do: the next {@link #onStarted} triggers a read that detects any missed change.
+     */
     @Override
     public void onInterrupted() {}
 

@@ -21,7 +21,7 @@ final class QueueMirror {
   private final QueueLayout layout;
   private final Map<String, QueueEntry> entries = new HashMap<>();
 
-  /** The entries by create revision. */
+  /** The entries in queue order. */
   private final TreeMap<Long, QueueEntry> entriesByCreateRevision = new TreeMap<>();
 
   private Optional<PermitsText> permits = Optional.empty();

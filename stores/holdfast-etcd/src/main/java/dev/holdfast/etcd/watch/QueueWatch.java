@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Mirrors the queue of a resource while a session waits for it, unless a {@link PredecessorWatch}
- * suffices. The watch starts at the current revision and is followed by one read, as is every
+ * suffices. The watch starts at the current revision, so the queue is read once after each start or
  * reconnect. Confined to the serial executor of {@link QueueWatches}.
  */
 final class QueueWatch implements Watches.Watcher {
@@ -41,11 +41,12 @@ final class QueueWatch implements Watches.Watcher {
   private Watches.@Nullable Watch watch;
   private boolean loaded;
 
-  // Whether there was a new waiter since the last sweep, and one that needed the mirror.
+  // Whether a waiter was added since the last periodic sweep, and whether any such waiter needed
+  // the mirror.
   private boolean usedSinceSweep;
   private boolean mirrorUsedSinceSweep;
 
-  // Identifies the read that may load the mirror.
+  // Incremented on each invalidation, so that the response to an older read is discarded.
   private int generation;
   // The last generation for which the watch has started.
   private int requestedGeneration;
@@ -69,7 +70,8 @@ final class QueueWatch implements Watches.Watcher {
   void add(QueueEntry waiter, QueueSnapshot seen, Observer current) {
     observer = current;
     usedSinceSweep = true;
-    // In the shared layout the first waiter may be another program, which enforces no lease time.
+    // Not in the concurrency layout, where the first waiter may be another program, which does not
+    // enforce the holder's lease time.
     if (isIdle() && !layout.isSemaphore() && !layout.keys().isConcurrencyLayout()) {
       predecessor.add(waiter, seen, current);
     } else {

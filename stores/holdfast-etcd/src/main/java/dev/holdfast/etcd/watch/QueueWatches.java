@@ -14,8 +14,8 @@ import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * The queue watches of one session. An idle watch lingers, so that the next waiter need not start
- * it. Thread-safe: state changes only on the serial executor.
+ * The queue watches of one session. An idle watch stays open for a few seconds, so that the next
+ * waiter can reuse it. Thread-safe: state changes only on the serial executor.
  */
 public final class QueueWatches {
   private static final long SWEEP_INTERVAL_NANOS = Duration.ofSeconds(5).toNanos();
@@ -24,7 +24,6 @@ public final class QueueWatches {
   private final Serial serial = new Serial();
   private final Map<ResourceId, QueueWatch> watches = new ConcurrentHashMap<>();
 
-  /** Starts without watches. */
   public QueueWatches(Cluster cluster) {
     this.cluster = cluster;
   }

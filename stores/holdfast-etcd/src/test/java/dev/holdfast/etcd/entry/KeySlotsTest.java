@@ -66,7 +66,7 @@ class KeySlotsTest {
       }
       assertThat(keys).hasSize(1);
       assertThat(revisions).hasSize(20);
-      // Two sessions with two locks.
+      // Only two sessions and two locks were used, so there are few keys.
       assertThat(server.raw().metric("etcd_debugging_mvcc_keys_total")).isLessThan(20);
     }
   }

@@ -153,7 +153,7 @@ class SessionEpochTest {
       List<Request> batch = Stream.of("a", "b", "c").map(n -> attempt(n, n)).toList();
       assertThat(TestSession.await(session.requestTogether(batch, allOrNone)))
           .hasOnlyElementsOfType(Granted.class);
-      // As after a lost response and a forced revocation.
+      // Simulates a lost response followed by a forced revocation.
       Request other = attempt("other", "b");
       TestSession.await(session.release(other.resource(), batch.get(1).id()));
       assertThat(TestSession.await(session.request(other))).isInstanceOf(Granted.class);

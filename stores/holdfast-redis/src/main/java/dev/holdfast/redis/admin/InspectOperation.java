@@ -36,7 +36,7 @@ final class InspectOperation {
   private final List<LockView.Waiter> queue = new ArrayList<>();
   private final List<LockView.Holder> minimumHolds = new ArrayList<>();
   private long capacity;
-  // Whether some shared holders were not read.
+  // Whether the reply omitted some shared holders.
   private boolean holdersOmitted;
 
   InspectOperation(ShardAdmin shard, ShardConnection connection, ResourceId resource) {
@@ -144,7 +144,8 @@ final class InspectOperation {
     }
     LockView.Holder hold =
         ViewText.minimumHold(request, waiter.units(), waiter.party(), row.remaining());
-    // The minimum hold of an unread shared holder must not be shown as if its holder were gone.
+    // If a shared holder was omitted, its minimum hold is omitted too. Otherwise the hold would be
+    // shown as having no holder.
     if (!holdersOmitted
         || holders.stream().anyMatch(it -> it.fencingToken() == hold.fencingToken())) {
       minimumHolds.add(hold);

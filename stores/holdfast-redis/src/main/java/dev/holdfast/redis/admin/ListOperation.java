@@ -85,7 +85,10 @@ final class ListOperation {
                     next));
   }
 
-  /** Returns empty for a resource that is unreadable during slot migration, to list the others. */
+  /**
+   * Returns empty for a resource that is unreadable during slot migration, so that the other
+   * resources are still listed.
+   */
   private CompletableFuture<Optional<LockView>> inspect(ResourceId resource) {
     return new InspectOperation(shard, connection, resource)
         .readFirstPage()

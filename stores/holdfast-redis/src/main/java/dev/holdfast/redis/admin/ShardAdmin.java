@@ -79,7 +79,7 @@ public final class ShardAdmin {
                 new RevokeOperation(this, connection, resource).run(sequence, token, force));
   }
 
-  /** Removes the keys of dead sessions if the named server has this shard. */
+  /** Removes the keys of dead sessions if this shard is on the named server. */
   public CompletionStage<Void> reclaimMemory(String server) {
     return currentConnection
         .get()

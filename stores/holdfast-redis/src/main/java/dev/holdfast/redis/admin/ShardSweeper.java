@@ -21,12 +21,13 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 
 /**
- * Removes the keys that dead sessions have left in a shard, in bounded steps. The scripts decide
- * what is dead, so any number of clients may sweep at once, and a failed or late step is harmless.
+ * Removes the keys that dead sessions have left in a shard. A sweep consists of bounded steps, each
+ * of which checks a sample of the shard's resources. The scripts decide which sessions are dead, so
+ * any number of clients may sweep at once, and a failed or late step is harmless.
  *
- * <p>Runs on network threads and the timer thread, and never blocks. {@code sweepRunning} admits
- * one periodic series of steps at a time, and {@code currentReclaim} one for a full server. A
- * series ends with its connection at the latest.
+ * <p>Runs on network threads and the timer thread, and never blocks. At most one periodic sweep
+ * ({@code sweepRunning}) and one out-of-memory sweep ({@code currentReclaim}) run at a time. A
+ * sweep stops when its connection fails.
  */
 public final class ShardSweeper {
 
@@ -35,10 +36,13 @@ public final class ShardSweeper {
   private static final Duration INTERVAL = Duration.ofMinutes(1);
   private static final Duration STEP_DELAY = Duration.ofMillis(100);
 
-  /** A tenth of a sample: with this much garbage, another step is worthwhile. */
+  /** A sweep continues if a step removes at least this many resources, a tenth of a sample. */
   private static final int REMOVED_TO_CONTINUE = 5;
 
-  /** Half of a sample, as after a client has closed with very many locks. */
+  /**
+   * Removing this many resources in one step, half of a sample, indicates a backlog, such as after
+   * a client has closed with very many locks.
+   */
   private static final int REMOVED_IN_BACKLOG = 25;
 
   private static final Duration BACKLOG_STEP_DELAY = Duration.ofMillis(10);
@@ -51,7 +55,7 @@ public final class ShardSweeper {
       new AtomicReference<>(CompletableFuture.completedFuture(null));
   private final AtomicBoolean warned = new AtomicBoolean();
 
-  // Written by the thread that has set running.
+  // Written only by the thread that set sweepRunning.
   private volatile long lastSweepStartNanos;
 
   public ShardSweeper(ShardKeys keys, RedisErrors errors, StoreContext context) {
@@ -61,14 +65,17 @@ public final class ShardSweeper {
     this.lastSweepStartNanos = context.time().nanos();
   }
 
-  /** Starts a series unless the last one was recent. */
+  /** Starts a sweep unless one started within the last {@code INTERVAL}. */
   public void startIfDue(ShardConnection connection) {
     if (context.time().nanos() - lastSweepStartNanos >= INTERVAL.toNanos()) {
       start(connection);
     }
   }
 
-  /** Sends the first step at once, so that even a short-lived client completes one. */
+  /**
+   * Starts a sweep. The first step is sent immediately, so that even a short-lived client completes
+   * one step.
+   */
   public void start(ShardConnection connection) {
     if (sweepRunning.compareAndSet(false, true)) {
       lastSweepStartNanos = context.time().nanos();
@@ -99,8 +106,8 @@ public final class ShardSweeper {
   }
 
   /**
-   * For a full server: sweeps recently used names too, until a step removes nothing. Joins such a
-   * series if one is running, and never fails.
+   * Sweeps a server that is out of memory, including recently used resources, until a step removes
+   * nothing. Joins such a sweep if one is already running. Never fails.
    */
   CompletionStage<Void> reclaimMemory(ShardConnection connection) {
     CompletableFuture<Void> candidate = new CompletableFuture<>();
@@ -146,7 +153,10 @@ public final class ShardSweeper {
         || Collections.frequency(replies, SweepReply.REMOVED) >= REMOVED_TO_CONTINUE;
   }
 
-  /** Outages are temporary and reported elsewhere; a refusal needs an operator. */
+  /**
+   * Warns only about the first refusal, which needs an operator. Outages are temporary and are
+   * logged elsewhere.
+   */
   private void logFailure(HoldfastException failure) {
     boolean warn = failure instanceof StoreRefusedException && !warned.getAndSet(true);
     LOGGER.log(

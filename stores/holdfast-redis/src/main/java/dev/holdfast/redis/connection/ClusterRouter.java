@@ -116,7 +116,8 @@ final class ClusterRouter implements KeyRouter {
       implements ShardConnection.Listener, ShardConnection.RedirectHandler {
     @Override
     public void onMessage(String channel, String message) {
-      // These connections receive messages only through watchers.
+      // Messages on these connections are delivered only to the callbacks of
+      // ShardSubscriptions.watch.
     }
 
     @Override

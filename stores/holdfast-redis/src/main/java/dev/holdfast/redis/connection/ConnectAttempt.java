@@ -27,7 +27,8 @@ final class ConnectAttempt {
   private final RedisErrors errors;
   private final CompletableFuture<ShardConnection> result = new CompletableFuture<>();
 
-  // Names the server once it is known. Written by a network thread, read by the timer.
+  // Includes the server's name in messages once the primary is located. Written by a network
+  // thread, read by the timer thread.
   private volatile RedisErrors serverErrors;
 
   /** Creates the shard connection once the primary is known. */
@@ -50,7 +51,7 @@ final class ConnectAttempt {
    * Starts the attempt. Completes with a usable connection, or with the cause of the failure.
    *
    * @param timeout how long the attempt may take
-   * @param warmedUp starts the timeout; see {@link Dialer#warmedUp}
+   * @param warmedUp the timeout starts when this stage completes; see {@link Dialer#warmedUp}
    */
   CompletionStage<ShardConnection> start(
       Duration timeout, CompletionStage<Void> warmedUp, ConnectionFactory factory) {
@@ -79,7 +80,8 @@ final class ConnectAttempt {
 
   private void connectTo(Endpoint server, ConnectionFactory factory) {
     serverErrors = errors.forServer(server);
-    // Composed, so that a factory that throws fails the attempt before it times out.
+    // thenCompose turns an exception from the factory into an immediate failure instead of a
+    // timeout.
     CompletableFuture.completedStage(server)
         .thenCompose(factory::connect)
         .whenComplete(

@@ -59,7 +59,7 @@ public final class ConnectionManager {
     return errors;
   }
 
-  /** Returns a way to query any server over a separate connection. */
+  /** Returns a runner for queries to any server, each over a separate connection. */
   public OneShotQueries oneShotQueries() {
     return new OneShotQueries(
         connector.resp2Client(), connector.dialer(), context.scheduler(), options.timeout());
@@ -141,7 +141,9 @@ public final class ConnectionManager {
             });
   }
 
-  /** A router for keys outside of the shards; to be called after those were added. */
+  /**
+   * Returns a router for keys that belong to no shard. Must be called after all shards are added.
+   */
   public KeyRouter router() {
     return locator instanceof ClusterPrimaryLocator cluster
         ? new ClusterRouter(cluster, nodePool)

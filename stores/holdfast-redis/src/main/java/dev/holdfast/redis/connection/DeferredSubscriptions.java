@@ -9,10 +9,11 @@ import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
  * Retries the subscriptions that a server has refused for lack of memory, as Redis 8.8 does. They
- * are retried one at a time, so a server that stays full gets one command per second and shard.
+ * are retried one at a time, so a server that remains out of memory receives one command per second
+ * from each shard.
  *
- * <p>Runs on network threads and the timer thread. {@code retrying} admits one series of retries,
- * which ends with the shard connection at the latest.
+ * <p>Runs on network threads and the timer thread. {@code retrying} ensures that only one retry
+ * loop runs. The loop stops when the shard connection fails.
  */
 final class DeferredSubscriptions {
 
@@ -80,7 +81,7 @@ final class DeferredSubscriptions {
 
   private void stop() {
     retrying.set(false);
-    // A concurrent add may have seen the flag set, and started no series of its own.
+    // A concurrent add() may have seen the flag still set, and so not started a retry loop.
     if (!callbacks.isEmpty() && retrying.compareAndSet(false, true)) {
       retryLater();
     }

@@ -44,13 +44,14 @@ import org.jspecify.annotations.Nullable;
 /**
  * A connection to one server process. It never reconnects and never resends a command; a new
  * instance replaces it. The shard connections of all shards on that server share it, and it closes
- * with the last of them.
+ * when the last of them detaches.
  *
- * <p>With RESP3 it has one channel for commands and messages. With RESP2 a subscribed connection
- * accepts no other commands, so it has two channels, which close together.
+ * <p>With RESP3, one {@link DriverChannel} carries both commands and pub/sub messages. With RESP2,
+ * a subscribed connection accepts no other commands, so there are two channels, which close
+ * together.
  *
- * <p>It fails when a channel closes, a reply is overdue, a protocol error occurs, or on request.
- * All its shard connections fail with it. Thread-safe.
+ * <p>It fails when a channel closes, a reply times out, a protocol error occurs, or {@link #fail}
+ * is called. All its shard connections fail with it. Thread-safe.
  */
 public final class NodeConnection {
 
@@ -73,7 +74,8 @@ public final class NodeConnection {
       new AtomicReference<>();
 
   /**
-   * Holds immutable sets; null once closed, so that a late attach fails and misses no disconnect.
+   * The attached shard connections, as an immutable set. Null once closed, so that a late attach
+   * fails instead of missing the disconnect.
    */
   private final AtomicReference<@Nullable Set<ShardConnection>> shardConnections =
       new AtomicReference<>(Set.of());
@@ -107,7 +109,10 @@ public final class NodeConnection {
             : new DriverChannel(commandConnection, context, timeout, this::fail);
   }
 
-  /** Registers the listeners, and detects a disconnect that happened before. */
+  /**
+   * Registers the listeners, and fails this connection if it was closed before they were
+   * registered.
+   */
   void start() {
     pubSubConnection.addListener(
         new RedisPubSubAdapter<>() {
@@ -172,7 +177,10 @@ public final class NodeConnection {
     return warnings;
   }
 
-  /** Returns the latest time at which the server can have started, to within a second. */
+  /**
+   * Returns an upper bound on the server's start time on the local monotonic clock, accurate to a
+   * second.
+   */
   long serverStartNanos() {
     return serverStartNanos;
   }
@@ -180,7 +188,7 @@ public final class NodeConnection {
   void markVerified(ServerInfo serverInfo, List<String> warnings, long nowNanos) {
     this.serverInfo = serverInfo;
     this.warnings = warnings;
-    // Without ids, any reconnect may have reached another process.
+    // If the server reports no run id or replication id, every reconnect is treated as a restart.
     serverIdentity =
         serverInfo.reportsIdentity() ? serverInfo.identity() : UUID.randomUUID().toString();
     serverStartNanos = nowNanos - TimeUnit.SECONDS.toNanos(serverInfo.uptimeSeconds());
@@ -192,7 +200,9 @@ public final class NodeConnection {
     replicationWaiter = waiter;
   }
 
-  /** Runs an action once, with the first channel that is subscribed to. */
+  /**
+   * Registers an action that runs once, on the first subscription, with the name of its channel.
+   */
   void onFirstSubscription(Consumer<String> action) {
     firstSubscriptionAction.set(action);
   }
@@ -390,8 +400,8 @@ public final class NodeConnection {
   }
 
   /**
-   * Pings a separate message channel, whose silence would otherwise go unnoticed. This connection
-   * fails if there is no reply.
+   * Pings the message channel if it is separate, because its failure would otherwise go unnoticed.
+   * This connection fails if there is no reply.
    */
   CompletableFuture<String> checkMessageChannel() {
     return isSingleChannel()

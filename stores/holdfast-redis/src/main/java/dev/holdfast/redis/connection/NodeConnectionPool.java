@@ -29,7 +29,7 @@ final class NodeConnectionPool {
             node -> {
               ShardConnection connection =
                   ShardConnection.attach(node, epoch, listener, redirectHandler);
-              // The node connection has just closed, so the retry gets a new one.
+              // If the node connection has just closed, the retry opens a new one.
               return connection != null
                   ? CompletableFuture.completedFuture(connection)
                   : openShardConnection(server, epoch, listener, redirectHandler);

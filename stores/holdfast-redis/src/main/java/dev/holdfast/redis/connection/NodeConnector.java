@@ -94,8 +94,8 @@ final class NodeConnector {
     return connecting.thenCompose(this::verify);
   }
 
-  // Lettuce's own future type never completes stages of methods that were added after Java 8, so
-  // each one is converted to a CompletableFuture at once.
+  // On Lettuce's own future type, the CompletionStage methods added after Java 8 return stages that
+  // never complete. Each Lettuce future is therefore converted to a CompletableFuture first.
   private CompletionStage<NodeConnection> connectResp3(Endpoint server, ResolvedUri uri) {
     return resp3Client
         .connectPubSubAsync(TextCodec.INSTANCE, uri)

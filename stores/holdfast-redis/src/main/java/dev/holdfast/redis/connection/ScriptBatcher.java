@@ -16,14 +16,15 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * Sends the script calls of a shard connection in order, and batches the acquires and releases that
- * are queued when the network thread reaches them. Nothing waits for a timer or an earlier reply.
+ * Sends the script calls of a shard connection in order. Acquires and releases that are queued
+ * together when the network thread drains the queue are sent as one batch. No call waits for a
+ * timer or an earlier reply.
  *
- * <p>Any thread adds to the queue; {@code drainScheduled} admits one drain at a time. The drain
- * runs on the connection's event loop, to which every write has to be passed anyway.
+ * <p>Any thread may add to the queue; {@code drainScheduled} ensures that only one drain runs at a
+ * time. The drain runs on the connection's event loop, which has to perform every write anyway.
  */
 final class ScriptBatcher implements ScriptRunner {
-  /** Fewer calls cost the server more as a batch than on their own. */
+  /** Below this size, a batch costs the server more than separate calls. */
   private static final int BATCH_MIN = 4;
 
   /** Lets the event loop flush and read while a long backlog is sent. */
@@ -98,7 +99,8 @@ final class ScriptBatcher implements ScriptRunner {
             });
         return;
       } catch (RejectedExecutionException closed) {
-        // The connection has ended with its event loop, so this only fails the calls.
+        // The event loop has shut down and the connection is closed, so draining here only fails
+        // the queued calls.
         drain();
       }
     }
@@ -114,7 +116,10 @@ final class ScriptBatcher implements ScriptRunner {
     }
   }
 
-  /** Sends the first call and those that can join it. Returns their number. */
+  /**
+   * Sends the first queued call, together with the following calls that fit in its batch. Returns
+   * the number of calls sent.
+   */
   private int sendNext() {
     QueuedCall head = queue.remove();
     if (queue.isEmpty()
@@ -154,8 +159,9 @@ final class ScriptBatcher implements ScriptRunner {
   }
 
   /**
-   * A call without a reply is repeated alone, so that it gets its own error or redirect. That is
-   * safe: it is idempotent, and the server has finished the batch.
+   * Completes the calls of a batch. A call without a reply is resent unbatched, so that it receives
+   * its own error or redirect. This is safe because the call is idempotent and the server has
+   * finished the batch.
    */
   private void completeOrResend(List<StringCall> calls, List<String> replies) {
     for (int i = 0; i < calls.size(); i++) {

@@ -43,8 +43,9 @@ public final class ScriptPermissionProbe {
   }
 
   /**
-   * Warns of missing pub/sub permissions, which would otherwise show only under contention. Skipped
-   * for clients without a session, because read-only users lack them by design.
+   * Warns about missing pub/sub permissions, which would otherwise be noticed only under
+   * contention. Skipped for clients without a session, because read-only users lack these
+   * permissions by design.
    */
   static void checkPubSubPermissions(NodeConnection node, String sessionChannel) {
     // Same slot and ACL pattern as the session's channel, but without a subscriber.

@@ -9,8 +9,8 @@ import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicReference;
 
 /**
- * The unsafe settings of the server that each shard last connected to, so that a failover replaces
- * them. Updated by network threads; read by any thread.
+ * Tracks warnings about the unsafe settings of each shard's current server. After a failover, the
+ * new primary's warnings replace the old ones. Updated by network threads; read by any thread.
  */
 final class ServerWarnings {
 

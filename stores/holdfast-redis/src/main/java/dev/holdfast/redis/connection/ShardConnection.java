@@ -25,13 +25,14 @@ import org.jspecify.annotations.Nullable;
 /**
  * A shard's connection to its primary, multiplexed over a {@link NodeConnection}. Its epoch lets
  * the scripts reject calls from earlier connections. It is never reopened: {@link ShardReconnector}
- * replaces it, on the same node connection or another one.
+ * replaces it, on the same or a different node connection.
  *
- * <p>It fails with its node connection, when the shard moves to another server, or on request.
+ * <p>It fails when its node connection fails, when the shard moves to another server, or when
+ * {@link #fail} is called.
  *
  * <p>During slot migration it follows {@code ASK} redirects. It then uses two node connections and
- * fails with either, because a call sent over one must not arrive after a call sent over that one's
- * successor. Thread-safe.
+ * fails if either does. This forces a new epoch, so that a call delayed on the failed node
+ * connection cannot take effect after calls sent over its replacement. Thread-safe.
  */
 public final class ShardConnection implements ScriptRunner {
 
@@ -81,7 +82,10 @@ public final class ShardConnection implements ScriptRunner {
     this.subscriptions = new ShardSubscriptions(this, node, listener);
   }
 
-  /** Creates a shard connection on a node connection; returns null if that has closed. */
+  /**
+   * Creates a shard connection on a node connection; returns null if the node connection has
+   * closed.
+   */
   public static @Nullable ShardConnection attach(
       NodeConnection node, long epoch, Listener listener, RedirectHandler redirectHandler) {
     ShardConnection connection = new ShardConnection(node, epoch, listener, redirectHandler);
@@ -108,7 +112,9 @@ public final class ShardConnection implements ScriptRunner {
     return node.serverInfo().runId();
   }
 
-  /** Whether the server reports the ids that reveal a restart or failover. */
+  /**
+   * Whether the server reports its run id and replication id, which reveal a restart or failover.
+   */
   public boolean reportsIdentity() {
     return node.serverInfo().reportsIdentity();
   }
@@ -127,8 +133,8 @@ public final class ShardConnection implements ScriptRunner {
   }
 
   /**
-   * Returns the latest time on the monotonic clock at which the server can have started, according
-   * to its reported uptime, which is rounded to seconds.
+   * Returns an upper bound on the server's start time on the local monotonic clock. It is derived
+   * from the reported uptime, which is rounded to seconds.
    */
   public long serverStartNanos() {
     return node.serverStartNanos();
@@ -293,8 +299,8 @@ public final class ShardConnection implements ScriptRunner {
   }
 
   /**
-   * Like {@link #awaitReplication(String)}, for writes to this one hash only. If it has migrated
-   * ahead of its slot, the replicas of its new server confirm.
+   * Like {@link #awaitReplication(String)}, but covers only writes to the given hash. If the hash
+   * has already migrated to another server, waits for that server's replicas.
    */
   public CompletionStage<Void> awaitReplicationOfKey(String key) {
     return awaitReplication(key)

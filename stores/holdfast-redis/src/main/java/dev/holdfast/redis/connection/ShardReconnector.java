@@ -22,12 +22,12 @@ import org.jspecify.annotations.Nullable;
  * Keeps a shard connected: replaces its connection whenever it fails, with exponential backoff.
  *
  * <pre>
- * IDLE       --connect()--------------&gt; CONNECTING
- * CONNECTING --succeeded--------------&gt; UP
- * CONNECTING --failed-----------------&gt; WAITING
- * UP         --connection lost--------&gt; WAITING
- * WAITING    --backoff or connect()---&gt; CONNECTING
- * any        --close()----------------&gt; CLOSED (final)
+ * IDLE        --connect()--------------&gt; CONNECTING
+ * CONNECTING  --succeeded--------------&gt; CONNECTED
+ * CONNECTING  --failed-----------------&gt; BACKING_OFF
+ * CONNECTED   --connection lost--------&gt; BACKING_OFF
+ * BACKING_OFF --timer or connect()-----&gt; CONNECTING
+ * any         --close()----------------&gt; CLOSED (final)
  * </pre>
  *
  * <p>The state is one immutable record in an atomic reference. An event applies only if the record
@@ -62,7 +62,10 @@ public final class ShardReconnector {
   private static final long BACKOFF_MAX_MILLIS = 2_000;
   private static final int DOUBLINGS_MAX = 6;
 
-  /** Long enough for a client that gives up at the first failure to close. */
+  /**
+   * The delay after the very first attempt fails. A client that does not retry has time to close
+   * before the second attempt.
+   */
   private static final long FIRST_RETRY_DELAY_MILLIS = 1_000;
 
   private static final int FAILURES_BEFORE_WARNING = 2;
@@ -82,11 +85,11 @@ public final class ShardReconnector {
    * The state of the shard's connection.
    *
    * @param epoch the epoch of the current or last attempt
-   * @param failures failed attempts since the last stable connection
+   * @param failures the number of failed attempts since the last stable connection
    * @param attempt completes when the current attempt ends
-   * @param connection the connection, while it is up
-   * @param connectedAtNanos when it was established
-   * @param failure the reason for having no connection
+   * @param connection the connection; null unless connected
+   * @param connectedAtNanos when the connection was established
+   * @param failure why the last attempt or connection failed
    */
   private record State(
       Phase phase,
@@ -165,9 +168,9 @@ public final class ShardReconnector {
   }
 
   /**
-   * Returns the current connection, waiting only for the very first attempt.
+   * Returns the current connection. Waits only if the very first attempt has not finished.
    *
-   * @return a stage with the connection, or with the reason for having none
+   * @return a stage that completes with the connection, or fails with the cause of the disconnect
    */
   public CompletionStage<ShardConnection> awaitConnection() {
     State current = state();
@@ -185,7 +188,7 @@ public final class ShardReconnector {
   /**
    * Returns the current connection.
    *
-   * @throws HoldfastException if there is none, with the reason
+   * @throws HoldfastException if the shard is not connected
    */
   public ShardConnection connection() {
     State current = state();

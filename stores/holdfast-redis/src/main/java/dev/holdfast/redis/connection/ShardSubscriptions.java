@@ -10,7 +10,7 @@ import java.util.concurrent.ConcurrentHashMap;
 
 /**
  * The pub/sub subscriptions of one {@link ShardConnection}. They are tracked here because the node
- * connection is shared with other shards, and may outlive this one.
+ * connection is shared with other shards and may outlive the shard connection.
  *
  * <p>Thread-safe: all state is in concurrent collections.
  */
@@ -34,9 +34,9 @@ public final class ShardSubscriptions {
   }
 
   /**
-   * Runs a callback, on a network or timer thread, for each message of a channel and when the
-   * connection fails. It replaces an earlier one. Unlike {@link #subscribe}, this is best effort:
-   * the connection stays up if the server ends the subscription.
+   * Registers a callback that runs, on a network or timer thread, for each message on a channel and
+   * when the connection fails. It replaces the channel's previous callback. Unlike {@link
+   * #subscribe}, this is best effort: the connection stays up if the server ends the subscription.
    */
   public CompletionStage<Void> watch(String channel, Runnable watcher) {
     watchers.put(channel, watcher);
@@ -135,7 +135,10 @@ public final class ShardSubscriptions {
     var unused = node.checkMessageChannel();
   }
 
-  /** Completes when the messages published before the last reply have arrived, or are lost. */
+  /**
+   * Completes when every message published before the last command reply has arrived, or the
+   * connection has failed.
+   */
   public CompletionStage<Void> awaitPendingMessages() {
     return node.checkMessageChannel().exceptionally(ignored -> "").thenAccept(reply -> {});
   }

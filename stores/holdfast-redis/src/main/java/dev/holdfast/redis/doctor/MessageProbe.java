@@ -16,8 +16,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
- * Publishes from a script, as a release does, and waits for the message. Runs on network threads
- * and the timer.
+ * Checks that pub/sub notifications work: publishes from a script, as a release does, and waits for
+ * the message. Runs on network threads and the timer thread.
  */
 final class MessageProbe implements ShardConnection.Listener, ShardConnection.RedirectHandler {
 
@@ -26,7 +26,7 @@ final class MessageProbe implements ShardConnection.Listener, ShardConnection.Re
   private final RedisOptions options;
   private final StoreCheck check;
 
-  /** Empty if the message arrived. */
+  /** Completes with the error message, or with an empty string if the published message arrived. */
   private final CompletableFuture<String> error = new CompletableFuture<>();
 
   MessageProbe(NodeConnection node, String channel, RedisOptions options) {
@@ -99,7 +99,8 @@ final class MessageProbe implements ShardConnection.Listener, ShardConnection.Re
   }
 
   private CompletionStage<String> runInScript(String... command) {
-    // Only sharded channels need a key for their slot; an ACL may forbid that key elsewhere.
+    // Only sharded pub/sub needs a key, to select the slot. Otherwise none is passed, because an
+    // ACL may forbid it.
     String[] keys = node.usesShardedPubSub() ? new String[] {channel} : new String[0];
     return node.<String>call(
             commands ->

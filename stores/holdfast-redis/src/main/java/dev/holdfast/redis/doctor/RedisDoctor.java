@@ -48,8 +48,8 @@ public final class RedisDoctor {
    * The store's requirements for a primary.
    *
    * @param ttl the session TTL
-   * @param timeout how long it waits for one server
-   * @param quarantine how long a restarted server grants nothing
+   * @param timeout how long the store waits for a reply from one server
+   * @param quarantine how long a restarted server is excluded from granting locks
    */
   public record Limits(Duration ttl, Duration timeout, Duration quarantine) {}
 
@@ -106,7 +106,10 @@ public final class RedisDoctor {
     return Probes.all(checks).thenApply(findings -> findings.stream().distinct().toList());
   }
 
-  /** Prepares to delete the bookkeeping keys of a shard, if the test is the first to use it. */
+  /**
+   * Returns an action that deletes a shard's bookkeeping keys, provided that the doctor's lock test
+   * is the shard's first user.
+   */
   public CompletionStage<Supplier<CompletionStage<Void>>> prepareCleanup(int shard) {
     return new ScratchCleanup(shards.get(shard), errors).prepareIfShardUnused(keys(shard));
   }
@@ -163,7 +166,7 @@ public final class RedisDoctor {
             });
   }
 
-  /** A refusal is a round trip too. */
+  /** An error reply counts as success, because it also measures a round trip. */
   private static CompletionStage<String> ping(NodeConnection node) {
     return node.call(commands -> commands.ping())
         .exceptionally(
@@ -214,7 +217,10 @@ public final class RedisDoctor {
             });
   }
 
-  /** Only where the client would follow a failover, and so send its credentials there anyway. */
+  /**
+   * Checks replicas only under Sentinel or in a Cluster, where a failover would send the client's
+   * credentials to them anyway.
+   */
   private CompletionStage<List<StoreFinding>> checkReplicas(ServerInfo primary) {
     return Probes.all(
         hasFailover(options)

@@ -15,8 +15,9 @@ import java.util.function.Supplier;
 final class ScratchCleanup {
 
   /**
-   * Keeps everything if another client has arrived. The counter may be deleted only once the clock,
-   * which is the lower bound of the next token, has passed it.
+   * Deletes nothing if another client has opened a session. The sequence counter may be deleted
+   * only after the server's clock has passed it, because the clock is then the only lower bound on
+   * the next token.
    */
   private static final String DELETE_IF_IDLE =
       """
@@ -37,7 +38,10 @@ final class ScratchCleanup {
     this.errors = errors;
   }
 
-  /** The returned action does nothing if the shard is already in use now. */
+  /**
+   * Returns the cleanup action, which does nothing if the shard was already in use when this method
+   * was called.
+   */
   CompletionStage<Supplier<CompletionStage<Void>>> prepareIfShardUnused(ShardKeys shard) {
     String[] keys = {shard.sessions(), shard.layout()};
     return call(commands -> commands.exists(keys))

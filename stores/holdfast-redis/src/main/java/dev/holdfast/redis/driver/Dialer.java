@@ -28,7 +28,7 @@ import java.util.function.Function;
  */
 public final class Dialer {
 
-  /** Sentinels have their own users and no databases. */
+  /** The kind of server to connect to. Sentinels have their own credentials and no databases. */
   public enum Role {
     DATA,
     SENTINEL
@@ -155,8 +155,9 @@ public final class Dialer {
   }
 
   /**
-   * Completes when the first dial has reached the driver or failed. Until then, time goes into
-   * loading classes, the supplier's included, and must not count against the server.
+   * Completes when the first connection attempt has reached the driver or failed. Time before that
+   * is spent loading classes, including those of the credentials supplier, and must not count
+   * towards the connect timeout.
    */
   public CompletionStage<Void> warmedUp() {
     return warmedUp;

@@ -29,8 +29,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
 /**
- * Finds all addresses of a host with the driver's resolver: the JVM's, or Netty's DNS client where
- * that is present. The JVM's blocks, so lookups run on their own threads, at most one per endpoint.
+ * Resolves all addresses of a host with the driver's resolver, which is Netty's DNS client if
+ * present and otherwise the JVM's resolver. The latter blocks, so lookups run on dedicated threads,
+ * at most one per endpoint.
  */
 final class HostLookup {
 

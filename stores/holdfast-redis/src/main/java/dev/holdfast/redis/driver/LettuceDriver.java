@@ -145,8 +145,9 @@ public final class LettuceDriver {
   }
 
   /**
-   * Lettuce 7 requests them on each connection, which most servers count as an error, and acts on
-   * them only with auto-reconnect. Reflection, because this is compiled against Lettuce 6.
+   * Disables maintenance notifications. Lettuce 7 requests them on each connection, which most
+   * servers count as an error, and uses them only with auto-reconnect. Uses reflection because this
+   * code is compiled against Lettuce 6.
    */
   private static ClientOptions.Builder withoutMaintenanceNotifications(
       ClientOptions.Builder builder) {

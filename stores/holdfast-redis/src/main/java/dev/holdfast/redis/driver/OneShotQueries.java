@@ -13,7 +13,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 
-/** Runs single queries, each over its own connection that closes with the reply. */
+/** Runs single queries, each over its own connection, which is closed once the reply arrives. */
 public final class OneShotQueries {
 
   private final RedisClient client;

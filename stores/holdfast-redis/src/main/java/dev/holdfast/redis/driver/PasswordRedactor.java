@@ -18,7 +18,10 @@ final class PasswordRedactor {
 
   private PasswordRedactor() {}
 
-  /** Replaces such a failure, with all its causes, by one without the arguments. */
+  /**
+   * Replaces an error that echoes a login command, including its causes, with an error that omits
+   * the arguments.
+   */
   static <T> CompletionStage<T> redact(CompletionStage<T> connecting) {
     return connecting.exceptionallyCompose(
         failure -> {

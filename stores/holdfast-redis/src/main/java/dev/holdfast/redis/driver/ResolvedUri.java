@@ -6,7 +6,10 @@ import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.time.Duration;
 
-/** A URI that is pinned to one address of its host. The driver would always take the first. */
+/**
+ * A URI that is pinned to one address of its host. The driver would otherwise always use the first
+ * address.
+ */
 public final class ResolvedUri extends RedisURI {
 
   private static final long serialVersionUID = 1;

@@ -10,11 +10,12 @@ import java.util.concurrent.atomic.AtomicLong;
  * Detects that a server has stopped responding, without a timer for every command.
  *
  * <p>A server replies in the order of the commands, so a connection that delivers any reply is
- * alive, however long its backlog is. The counts are compared nine times per timeout. The server is
- * silent when eight checks in a row find a command pending and no new reply. An idle connection has
- * no timer.
+ * alive, however long its backlog is. The numbers of commands and replies are compared nine times
+ * per timeout. The server is considered silent when eight checks in a row find a command pending
+ * and no new reply. An idle connection has no timer.
  *
- * <p>When a check is late, this process was paused and replies may be unread, so counting restarts.
+ * <p>A late check means that this process was paused and replies may be unread, so the count of
+ * silent checks restarts.
  *
  * <p>The counters are atomic; the other fields are confined to the scheduler's thread.
  */
@@ -30,7 +31,6 @@ final class SilenceDetector {
   private final AtomicLong replied = new AtomicLong();
   private final AtomicBoolean running = new AtomicBoolean();
 
-  // As of the last check.
   private long sentAtLastCheck;
   private long repliedAtLastCheck;
   private long lastCheckNanos;
@@ -91,14 +91,15 @@ final class SilenceDetector {
       onSilence.run();
       return;
     }
-    // Stopping between two commands would make each of them wake the scheduler's thread.
+    // Stop only after a whole interval without commands. Otherwise every command would have to wake
+    // the scheduler's thread.
     boolean idle = replies == commands && commands == sentAtLastCheck;
     lastCheckNanos = nowNanos;
     repliedAtLastCheck = replies;
     sentAtLastCheck = commands;
     if (idle) {
       running.set(false);
-      // A concurrent sender may have seen the flag set, and started no check of its own.
+      // A concurrent sender may have seen the flag still set, and so not scheduled a check.
       if (sent.get() != replied.get()) {
         start();
       }

@@ -79,7 +79,7 @@ final class ConnectErrorMessages {
     } else if (failure instanceof RedisProtocolException) {
       return Optional.of("the server uses another protocol" + SCHEME_ADVICE);
     } else if (failure instanceof ClosedChannelException) {
-      // It has no message.
+      // This exception has no message of its own.
       return Optional.of(CLOSED);
     } else if (failure instanceof IOException) {
       return describeSocketError(failure);

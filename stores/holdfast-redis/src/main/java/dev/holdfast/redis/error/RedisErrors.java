@@ -165,7 +165,7 @@ public final class RedisErrors {
     return code(serverError(failure).orElse("")).equals("OOM");
   }
 
-  /** Whether the user may run the command, but not on that key. */
+  /** Whether an ACL permits the command but denies access to its key. */
   public static boolean isForbiddenKey(Throwable failure) {
     return serverError(failure)
         .filter(error -> error.startsWith("NOPERM") && error.contains("to access"))
@@ -256,7 +256,10 @@ public final class RedisErrors {
         : new StoreUnavailableException(message, "", address, reason);
   }
 
-  /** Like {@link #notConnected}, for a call that was not sent and so cannot have been refused. */
+  /**
+   * Like {@link #notConnected}, but always reports the store as unavailable: the call was never
+   * sent, so the server cannot have refused it.
+   */
   public StoreUnavailableException notSent(String lockName, HoldfastException reason) {
     return new StoreUnavailableException(
         String.valueOf(reason.getMessage()), lockName, address, reason);

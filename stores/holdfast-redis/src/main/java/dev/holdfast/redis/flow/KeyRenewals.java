@@ -19,12 +19,13 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Renews a session whose locks each have a key to extend. One pass over the keys runs at a time,
- * with a bounded number in flight. The engine repeats a slow renewal; those that arrive during a
- * pass share the next one.
+ * Renews a session in which each lock has its own key, whose TTL must be extended. A renewal is one
+ * pass over all keys, with a bounded number of commands in flight. Only one pass runs at a time.
+ * The engine retries a slow renewal, so all renewals requested during a pass share the next pass.
  *
- * <p>Each pass measures how many locks the session can renew in time. A burst would outrun the
- * periodic passes, so an extra one runs whenever the number of held locks has doubled.
+ * <p>The duration of each pass determines the capacity: how many locks the session can renew in
+ * time. A burst of acquires could exceed the capacity between two periodic passes, so an extra pass
+ * runs whenever the number of held locks has doubled.
  *
  * <p>Thread-safe; the fields are confined to the executor, except where noted.
  */
@@ -32,7 +33,10 @@ public final class KeyRenewals<T> {
 
   private static final int IN_FLIGHT_MAX = 256;
 
-  /** A lease must last for two passes and the pause between them, with room for a retry. */
+  /**
+   * A pass may take a quarter of the TTL, because a lease must last for two passes and the pause
+   * between them, with time left for a retry.
+   */
   private static final int PASSES_PER_TTL_MIN = 4;
 
   private final Collection<T> locks;
@@ -49,10 +53,10 @@ public final class KeyRenewals<T> {
   private volatile long capacity = Long.MAX_VALUE;
 
   /**
-   * Renews nothing yet.
+   * Creates the instance without starting a renewal.
    *
-   * @param locks a live view, which is read on the executor
-   * @param extend called on the executor
+   * @param locks a live view of the session's locks, which is read on the executor
+   * @param extend extends the key of one lock; called on the executor
    * @param executor runs one task at a time, and never nests them
    */
   public KeyRenewals(
@@ -95,7 +99,7 @@ public final class KeyRenewals<T> {
     heldLocks.remove(lock);
   }
 
-  /** Whether another lock would make a pass so slow that it endangers those that are held. */
+  /** Whether acquiring another lock would make a pass so slow that held locks could expire. */
   public boolean isOverloaded() {
     return heldLocks.size() >= Math.max(IN_FLIGHT_MAX, capacity);
   }
@@ -135,8 +139,8 @@ public final class KeyRenewals<T> {
       List<T> all = new ArrayList<>(locks);
       size = all.size();
       if (size > IN_FLIGHT_MAX) {
-        // A node that falls behind misses the end of a pass, which must not always be the same
-        // keys.
+        // A slow node misses the last keys of a pass, so rotate the order to vary which keys those
+        // are.
         Collections.rotate(all, -Math.floorMod(passCount++, 3) * (size / 3));
       }
       remaining = all.iterator();
@@ -147,7 +151,8 @@ public final class KeyRenewals<T> {
     }
 
     private void advance() {
-      // One failure must not let the other keys expire. Many failures mean an outage.
+      // Continue after a failure, so that the other keys do not expire. Stop after many, which
+      // indicate an outage.
       while (inFlight < IN_FLIGHT_MAX && failures < IN_FLIGHT_MAX && remaining.hasNext()) {
         T lock = remaining.next();
         inFlight++;
@@ -156,7 +161,7 @@ public final class KeyRenewals<T> {
         var unused =
             extended.whenComplete((result, failure) -> executor.execute(() -> onExtended(failure)));
       }
-      // A failed pass measures an outage, not the cost of a lock.
+      // The duration of a pass with failures reflects the outage, not the cost of renewing a lock.
       if (failures == 0) {
         updateCapacity();
       }

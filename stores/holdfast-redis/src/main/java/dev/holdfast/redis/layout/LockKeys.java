@@ -16,7 +16,7 @@ public record LockKeys(ShardKeys shard, ResourceKind kind, String name) {
     return new String[] {shard.sessions(), record(), queue(), waiters(), holders()};
   }
 
-  /** The keys of the scripts that use only the holders. */
+  /** The keys of the scripts that use the holders but not the queue. */
   public String[] forHolders() {
     return new String[] {shard.sessions(), record(), waiters(), holders()};
   }

@@ -10,10 +10,10 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The stored form of a revocation: {@code REQUEST TOKEN RECORD BY}. A token of {@code *} means any
- * token, and {@code !} any token by force. Whitespace, control characters and {@code %} in the last
- * two fields are percent-escaped, because spaces separate the fields and line feeds separate the
- * revocations of a session.
+ * The stored form of a revocation: {@code REQUEST TOKEN RECORD BY}. The token {@code *} matches any
+ * token; {@code !} does too, and marks a forced revocation. Whitespace, control characters and
+ * {@code %} in the last two fields are percent-escaped, because spaces separate the fields and line
+ * feeds separate the revocations of a session.
  */
 public final class RevocationText {
 

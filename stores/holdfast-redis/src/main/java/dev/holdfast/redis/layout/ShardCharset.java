@@ -7,9 +7,9 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The charset in which a name is hashed to its Cluster shard. Clients that disagree on it do not
- * exclude each other. It is UTF-8, but released clients use their JVM's default, so where the two
- * differ the operator must choose. Immutable.
+ * The charset in which a name is hashed to its Cluster shard. Clients that use different charsets
+ * do not exclude each other. The standard is UTF-8, but older Holdfast versions use their JVM's
+ * default charset, so the operator must choose if that default is not UTF-8. Immutable.
  */
 public final class ShardCharset {
 
@@ -32,7 +32,11 @@ public final class ShardCharset {
     return new ShardCharset(Charset.defaultCharset(), System.getProperty(PROPERTY));
   }
 
-  /** Throws {@link IllegalArgumentException} if other clients may choose a different shard. */
+  /**
+   * Returns the shard of a name.
+   *
+   * @throws IllegalArgumentException if other clients may map the name to a different shard
+   */
   public int shardOf(String name, int shards) {
     if (shards > 1 && ambiguous && !Arrays.equals(name.getBytes(charset), name.getBytes(UTF_8))) {
       throw new IllegalArgumentException(

@@ -92,7 +92,10 @@ public final class ShardKeys {
     return SlotHash.getSlot(tag);
   }
 
-  /** The table of sessions and the sweep's index; its field {@code #} has the last sequence. */
+  /**
+   * The key of the session table. This hash also contains the index that the sweeper samples and,
+   * in the field {@code #}, the last sequence number.
+   */
   public String sessions() {
     return sessions;
   }
@@ -115,7 +118,10 @@ public final class ShardKeys {
     return sessions;
   }
 
-  /** The channel of a session. The scripts build it from the key of the table. */
+  /**
+   * The pub/sub channel of a session. The scripts derive the same name from the key of the session
+   * table.
+   */
   public String channel(String sessionId) {
     return tag + "c:" + sessionId;
   }

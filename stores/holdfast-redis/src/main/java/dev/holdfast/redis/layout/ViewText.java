@@ -13,7 +13,7 @@ import java.util.Optional;
 
 /**
  * Parses the stored entries of holders and waiters for inspection. Only the scripts write them. A
- * sharer is a holder of some units: a reader, or a holder of semaphore permits.
+ * shared holder holds a read lock or semaphore permits.
  */
 public final class ViewText {
 
@@ -25,20 +25,21 @@ public final class ViewText {
   private ViewText() {}
 
   /**
-   * Parses a record: {@code FLAG BOUND SEQUENCE REQUEST SESSION ABOUT}. A sequence is the server's
-   * clock in microseconds at the grant, unless the clock was behind an earlier sequence.
+   * Parses the record of an exclusive holder: {@code FLAG BOUND SEQUENCE REQUEST SESSION ABOUT}.
+   * The sequence also gives the grant time: it is the server's clock in microseconds, unless the
+   * clock was behind an earlier sequence.
    */
   public static Holder holder(String record, Duration remaining, String client) {
     String[] fields = split(record, HOLDER_FIELDS);
     return holder(fields[2], LockView.ALL_UNITS, PartyText.parse(client, fields[5]), remaining);
   }
 
-  /** Whether an entry belongs to a sharer rather than a waiter. */
+  /** Whether an entry belongs to a shared holder rather than a waiter. */
   public static boolean isSharedHolder(String text) {
     return text.startsWith("h ");
   }
 
-  /** Returns the grant's sequence from a record or a sharer's entry. */
+  /** Returns the grant's sequence from a record or a shared holder's entry. */
   public static long sequence(String text) {
     return Long.parseLong(split(text, HOLDER_FIELDS)[2]);
   }
@@ -53,12 +54,12 @@ public final class ViewText {
     return split(record, HOLDER_FIELDS)[4];
   }
 
-  /** Returns the session id from a sharer's entry. */
+  /** Returns the session id from a shared holder's entry. */
   public static String sharedHolderSession(String text) {
     return split(text, SHARED_HOLDER_FIELDS)[1];
   }
 
-  /** Parses a sharer: {@code h SESSION SEQUENCE UNITS BOUND ABOUT}. */
+  /** Parses a shared holder's entry: {@code h SESSION SEQUENCE UNITS BOUND ABOUT}. */
   public static Holder sharedHolder(String text, Duration remaining, String client) {
     String[] fields = split(text, SHARED_HOLDER_FIELDS);
     return holder(
@@ -85,7 +86,7 @@ public final class ViewText {
         fields[3].equals("all") ? LockView.ALL_UNITS : Integer.parseInt(fields[3]));
   }
 
-  /** The request and session id of a grant's minimum hold. */
+  /** Returns the id that a grant's minimum hold uses as both its request id and its session id. */
   public static String minimumHoldId(long sequence) {
     return String.format(Locale.ROOT, "%s%016d", MINIMUM_HOLD_PREFIX, sequence);
   }

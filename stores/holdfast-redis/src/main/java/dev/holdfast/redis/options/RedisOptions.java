@@ -277,7 +277,10 @@ public final class RedisOptions extends StoreOptions {
         + AddressOptions.strayCharacterHint("sentinelPassword", sentinelPassword().orElse(""));
   }
 
-  /** A master name may contain a slash, so this hint applies only once the sentinels reject it. */
+  /**
+   * Returns a hint for a master name that the sentinels do not know. A name may legally contain a
+   * slash, so a database number in the path cannot be rejected earlier.
+   */
   public String unknownMasterHint() {
     Matcher slash = Pattern.compile("(.+?)/([0-9]*)/?").matcher(master);
     if (!slash.matches()) {

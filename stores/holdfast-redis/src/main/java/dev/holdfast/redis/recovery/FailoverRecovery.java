@@ -26,13 +26,13 @@ import java.util.concurrent.ConcurrentHashMap;
 /**
  * Restores a client's held and waiting requests after a failover or server restart.
  *
- * <p>That a session survived does not prove that its latest grants and releases did. The requests
- * that the client knows are therefore moved to a new session, and the old one is closed, which
- * invalidates every record that still refers to it.
+ * <p>Even if the session survived, its latest grants and releases may have been lost. The requests
+ * that the client tracks are therefore moved to a new session. The old session is then closed,
+ * which invalidates every record that still refers to it.
  *
  * <p>If the recovery is interrupted, the next attempt opens another session and moves the requests
- * from all earlier ones. A late call of an earlier attempt moves nothing back, because it does not
- * know the later sessions. Runs on network threads.
+ * from all earlier sessions. A delayed call from an earlier attempt cannot move a request back,
+ * because it does not list the later sessions. Runs on network threads.
  */
 final class FailoverRecovery {
 

@@ -48,7 +48,8 @@ public final class SessionReattachment {
 
   private void resumeOnSameServer(SessionState attaching) {
     ShardConnection connection = attaching.connection();
-    // Validity counts from before the subscription. That is earlier than the renewal, and so safe.
+    // Validity counts from before the subscription is sent. This is safe because it is earlier than
+    // the renewal.
     long sentNanos = shard.storeContext.time().nanos();
     session
         .subscription()
@@ -78,7 +79,10 @@ public final class SessionReattachment {
             });
   }
 
-  /** Records the new id before any request moves to it, so that a later attempt can find them. */
+  /**
+   * Records the new session id before any request moves to it, so that a later attempt can find the
+   * moved requests.
+   */
   private void recoverAfterFailover(SessionState attaching) {
     long sentNanos = shard.storeContext.time().nanos();
     String newId = shard.sessionIds.next();
@@ -114,7 +118,10 @@ public final class SessionReattachment {
             });
   }
 
-  /** Makes the transition and reports it in one task, so a later disconnect is reported after. */
+  /**
+   * Changes the state and notifies the listener in one task, so that a later disconnect cannot be
+   * reported first.
+   */
   private void completeAttach(
       BooleanSupplier transition,
       Runnable ifSuperseded,
@@ -144,8 +151,8 @@ public final class SessionReattachment {
 
   /**
    * Closes the new session if the client closed its session during the recovery. If a newer
-   * connection superseded the recovery instead, it continues from the new session, and closing that
-   * would release held locks.
+   * connection superseded the recovery instead, the new session stays open: the next recovery moves
+   * the requests out of it, and closing it would release held locks.
    */
   private void closeIfSessionEnded(ShardConnection connection, String newId) {
     if (!session.state().isEnded()) {

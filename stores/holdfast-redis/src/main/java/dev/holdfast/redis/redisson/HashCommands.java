@@ -17,7 +17,10 @@ import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 
-/** The commands on Redisson's hashes. Thread-safe; stages complete on network threads. */
+/**
+ * The commands on the Redis hashes in which Redisson stores its {@code RLock}s. Thread-safe; stages
+ * complete on network threads.
+ */
 public final class HashCommands {
 
   private final KeyRouter router;
@@ -83,14 +86,18 @@ public final class HashCommands {
                             : completedFuture(false)));
   }
 
-  /** Releases the hash of one native grant of a request, or of any if the sequence is 0. */
+  /**
+   * Releases a request's hash if it belongs to the native grant with this sequence. A sequence of 0
+   * matches any grant.
+   */
   CompletionStage<ExpireReply> release(String name, RequestId id, long sequence) {
     return call(
         name, connection -> expire(connection, name, field(id.value()), sequence, Expiry.RELEASE));
   }
 
   /**
-   * Follows a native revocation: ends the grant's minimum hold, and its hash if the grant is over.
+   * Applies a native revocation to the hash: ends the grant's minimum hold, and deletes the hash if
+   * the grant is no longer held.
    */
   public CompletionStage<RevokeAnswer> revoke(String name, long sequence, RevokeAnswer reply) {
     if (sequence == 0) {

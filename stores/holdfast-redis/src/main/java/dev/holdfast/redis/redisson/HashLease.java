@@ -11,8 +11,9 @@ import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The hash of one native grant. A new grant gets a new instance, so that delayed commands and
- * replies of the old one cannot affect it. Confined to the session's dispatcher.
+ * The Redisson hash that belongs to one native grant. Each grant gets a new instance, so that
+ * delayed commands and replies for an earlier grant cannot affect it. Confined to the session's
+ * dispatcher.
  */
 final class HashLease {
 

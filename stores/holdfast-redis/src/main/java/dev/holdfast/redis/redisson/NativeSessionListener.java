@@ -23,7 +23,10 @@ final class NativeSessionListener extends ForwardingSessionListener {
     this.beforeOpeningNanos = state.context.time().nanos() - TimeUnit.DAYS.toNanos(1);
   }
 
-  /** A request is removed only once its native request is gone, so other grants are outdated. */
+  /**
+   * Grants for unknown requests are outdated and ignored, because a request is removed only after
+   * its native request has ended.
+   */
   @Override
   public void onGrant(RequestId id, ResourceId resource, Grant grant) {
     state.events.execute(
@@ -44,13 +47,16 @@ final class NativeSessionListener extends ForwardingSessionListener {
         });
   }
 
-  /** A reconnect extends no hash, so it must not count as a renewal. The engine then sends one. */
+  /**
+   * A reconnect does not extend the hashes, so it is reported with an old timestamp that does not
+   * count as a renewal. The engine then renews the session.
+   */
   @Override
   public void onAttached(long sentNanos, boolean processChanged, Set<RequestId> missing) {
     state.events.forward(
         listener -> {
           listener.onAttached(beforeOpeningNanos, processChanged, missing);
-          // The engine forgets these without releasing them.
+          // The engine drops missing requests without releasing them, so release their hashes here.
           missing.stream()
               .map(state.requests::remove)
               .filter(Objects::nonNull)

@@ -28,10 +28,16 @@ import org.jspecify.annotations.Nullable;
  */
 final class RedissonRequest {
 
-  /** The head start of a notified Redisson waiter, which has no place in the native queue. */
+  /**
+   * Delays the native release, so that a notified Redisson waiter, which is not in the native
+   * queue, can acquire the hash first.
+   */
   private static final Duration REDISSON_HEAD_START = Duration.ofMillis(10);
 
-  /** For shorter leases, a subscription is not worth its cost. */
+  /**
+   * The delay before a holder subscribes to forced unlocks. For shorter leases, the subscription is
+   * not worth its cost.
+   */
   private static final Duration WATCH_DELAY = Duration.ofMillis(100);
 
   private final RedissonSessionState state;
@@ -83,7 +89,10 @@ final class RedissonRequest {
                     }));
   }
 
-  /** The native lock or the hash may have become available, or a held hash was deleted. */
+  /**
+   * Retries or verifies the request. Called when the native lock or the hash may have become
+   * available, or a held hash may have been deleted.
+   */
   void wake() {
     if (!cancelled) {
       state.runInBackground(this, () -> granted ? verify() : retry());
@@ -120,8 +129,9 @@ final class RedissonRequest {
   }
 
   /**
-   * Every attempt verifies the native grant, which may have been lost during the wait. A known
-   * grant tries the hash first, or Redisson's waiters would always be one round trip ahead.
+   * Every attempt verifies the native grant, which may have been lost during the wait. A request
+   * that already has the native grant tries the hash first, because otherwise Redisson's waiters
+   * would always be one round trip ahead.
    */
   private CompletionStage<RequestAnswer> attempt() {
     if (!granted && renewals.isOverloaded()) {
@@ -169,7 +179,8 @@ final class RedissonRequest {
   private CompletionStage<RequestAnswer> toRequestAnswer(
       HashLease current, long disconnectsAtStart) {
     if (disconnectsAtStart != state.disconnectCount) {
-      // A failover may have lost the native grant, which the engine does not yet know to be held.
+      // A failover may have lost the native grant. Recovery would not detect that, because the
+      // engine does not yet list the request as held.
       return failedFuture(
           state
               .hashes
@@ -184,7 +195,8 @@ final class RedissonRequest {
       renewals.onHeld(this);
       watch.stop();
       watch.schedule(this::watchForcedUnlock, WATCH_DELAY);
-      // Redisson's waiters are invisible, so local handoffs must always assume some.
+      // Redisson's waiters cannot be observed, so always report contention, which limits local
+      // handoff.
       return completedFuture(new RequestAnswer.Granted(new Grant(current.sequence(), true)));
     }
     return request.mayWait()
@@ -192,7 +204,10 @@ final class RedissonRequest {
         : releaseNative().thenApply(toReleaseAnswer -> new RequestAnswer.Refused());
   }
 
-  /** The native grant is gone. If this release fails, the hash expires or is replaced. */
+  /**
+   * Releases the hash after the native grant is lost. If the release fails, the hash expires or is
+   * replaced.
+   */
   private void dropHash() {
     if (granted) {
       granted = false;
@@ -203,7 +218,10 @@ final class RedissonRequest {
     hash = null;
   }
 
-  /** The session's renewal covers every lease, so one that it does not extend is reported lost. */
+  /**
+   * Extends the hash. A successful session renewal implies that every lease was extended, so a
+   * lease that is not extended is reported as lost.
+   */
   CompletionStage<?> renew() {
     if (hash != null && isHolding(hash) && hash.isExpired()) {
       reportLoss();
@@ -225,7 +243,7 @@ final class RedissonRequest {
                 return;
               }
               if (held) {
-                // The connection may have been replaced.
+                // Subscribe again, because the connection may have been replaced.
                 watch.schedule(this::watchForcedUnlock, WATCH_DELAY);
               } else {
                 reportLoss();
@@ -258,7 +276,8 @@ final class RedissonRequest {
     }
     return current
         .verify()
-        // The native renewal delivers a revocation first, so that it is reported as such.
+        // Renew the native session first: if the cause is a revocation, it is then reported as a
+        // revocation rather than a loss.
         .thenCompose(
             held ->
                 held
@@ -288,7 +307,7 @@ final class RedissonRequest {
         .whenComplete(
             (result, failure) -> {
               if (result == SettleAnswer.NOT_HOLDING) {
-                // Makes the engine release the hash; the answer alone would not.
+                // Makes the engine release the hash, which NOT_HOLDING alone would not.
                 reportLoss();
               }
             });
@@ -334,7 +353,7 @@ final class RedissonRequest {
     return elapsed;
   }
 
-  /** The native request has ended without a release. */
+  /** Releases only the hash, for a request whose native counterpart ends without a release. */
   CompletionStage<?> close() {
     cancel();
     return enqueue(this::releaseHash);

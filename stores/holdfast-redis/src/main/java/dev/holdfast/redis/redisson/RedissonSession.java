@@ -26,7 +26,8 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 
 /**
- * A native session whose grants also hold Redisson's hash.
+ * Wraps a native session (a session in Holdfast's own layout), so that each grant also holds the
+ * hash of Redisson's {@code RLock}.
  *
  * <p>A renewal succeeds only if it has extended the session and every hash, so no lease outlives
  * its hash. All state, including that of the requests, is confined to the event dispatcher; replies
@@ -77,8 +78,8 @@ public final class RedissonSession implements ExclusiveOnlySession {
     return state.call(
         () -> {
           state.renewalCount++;
-          // Hashes come second: an ended session extends none, and a revocation is reported as
-          // such.
+          // Renew the native session first, so that an ended session extends no hash and a
+          // revocation is not reported as a loss.
           return state
               .onDispatcher(nativeSession.renew(held))
               .thenCompose(
@@ -114,7 +115,7 @@ public final class RedissonSession implements ExclusiveOnlySession {
     return state.call(
         () -> {
           RedissonRequest pending = state.requests.get(id);
-          // A forced revocation releases the request of another client.
+          // The request is unknown if a forced revocation is releasing another client's request.
           return pending != null
               ? pending.release()
               : state

@@ -56,8 +56,8 @@ final class RedissonSessionState {
   }
 
   /**
-   * The same result, delivered on the dispatcher. Called on the dispatcher, so dependents run there
-   * too.
+   * Returns a stage that completes with the same result on the dispatcher. Must be called on the
+   * dispatcher, so that dependent stages run there too.
    */
   <T> CompletionStage<T> onDispatcher(CompletionStage<T> stage) {
     CompletableFuture<T> result = new CompletableFuture<>();

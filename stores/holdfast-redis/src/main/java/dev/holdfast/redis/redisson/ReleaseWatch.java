@@ -12,7 +12,10 @@ import org.jspecify.annotations.Nullable;
  */
 final class ReleaseWatch {
 
-  /** Messages can be lost or forbidden, and a deleted key sends none. */
+  /**
+   * Polling is needed because messages can be lost or forbidden by an ACL, and deleting the key
+   * directly publishes none.
+   */
   private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
 
   private final RedissonSessionState state;

@@ -5,9 +5,9 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * Computes the delay before a contended request retries. Holdfast clients publish their releases,
- * so a waiter behind one needs a timer only for the key's expiry. Other programs do not, so a
- * waiter polls at a fraction of the key's remaining time. After a split vote, the delay is a
- * jittered exponential backoff.
+ * so if the holder is a Holdfast client, the waiter needs a timer only for the key's expiry. Other
+ * programs do not publish, so the waiter polls at a fraction of the key's remaining time. After a
+ * split vote, the delay is a jittered exponential backoff.
  *
  * <p>Confined to its request's serial executor.
  */

@@ -14,9 +14,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
- * One page of a listing. Any key may be a lock, so locks are found by their fencing counters, which
- * other programs do not write. Scans a quorum of the nodes in turn: every held lock is on one of
- * them. Immutable.
+ * Reads one page of a lock listing. Lock keys have no common prefix, so locks are found by their
+ * fencing counters, which other programs do not write. A quorum of the nodes is scanned in turn,
+ * because every held lock is on at least one node of any quorum. Immutable.
  */
 final class CounterScan {
 

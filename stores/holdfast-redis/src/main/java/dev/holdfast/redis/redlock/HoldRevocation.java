@@ -8,7 +8,10 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
-/** Ends a minimum hold. The format cannot notify a holder, so a live lease ends only by force. */
+/**
+ * Ends a minimum hold. The plain key format has no way to notify a holder, so a live lease can be
+ * revoked only by force.
+ */
 final class HoldRevocation {
 
   private final RedlockContext redlock;

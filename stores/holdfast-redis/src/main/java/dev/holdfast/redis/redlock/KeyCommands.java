@@ -9,12 +9,12 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The commands that extend and release one lease. Once the lease has had a minimum hold, each of
- * them carries it, so that it reaches the nodes that have missed or lost it.
+ * The commands that extend and release one lease. Once a minimum hold has been set, every command
+ * includes it, so that it reaches the nodes that have missed or lost it.
  *
  * <p>Immutable, because the release for a disconnected node runs later, on a network thread.
  *
- * @param holdVersion how often the minimum hold was set; 0 for never
+ * @param holdVersion incremented whenever the minimum hold is set; 0 if it never was
  * @param holdEndNanos when the minimum hold ends
  * @param maxTtlMillis the maximum TTL of the key
  */
@@ -44,7 +44,10 @@ record KeyCommands(
         Math.max(ttlMillis, toMillisRoundedUp(nanos)));
   }
 
-  /** Returns to an earlier minimum hold, also on the nodes that have stored this one. */
+  /**
+   * Reverts to an earlier minimum hold, with a new version so that it also replaces the hold that
+   * nodes have already stored.
+   */
   KeyCommands revertedTo(KeyCommands earlier) {
     return holdVersion == earlier.holdVersion
         ? this

@@ -10,11 +10,13 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
 /**
- * The keys that one round has set, or may have set: their value, their sequence and their nodes.
+ * The keys that one acquisition round has set, or may have set: their value, their sequence and
+ * their nodes.
  *
- * <p>A key that a node has lost is restored after a successful renewal. The command may arrive
- * after another holder has come and gone, so the restored key counts towards a quorum only once a
- * later extension has succeeded without it.
+ * <p>A key that a node has lost is restored after a successful renewal. The restoring command may
+ * arrive after another client has acquired and released the lock. The restored key is therefore
+ * <i>unverified</i>, and counts towards a quorum only once a later extension has succeeded without
+ * it.
  *
  * <p>Confined to its request's serial executor.
  */
@@ -35,7 +37,8 @@ final class LeaseKeys {
   // At most one restoration per node is in flight, so none can arrive after its verification.
   private final BitSet restoringNodes = new BitSet();
   private KeyCommands commands;
-  // Has the last minimum hold that succeeded. No other may outlast the release.
+  // The commands with the last confirmed minimum hold. An unconfirmed hold must not outlast the
+  // release.
   private KeyCommands confirmedCommands;
   private boolean released;
 
@@ -99,12 +102,12 @@ final class LeaseKeys {
         .start(commands, millis);
   }
 
-  /** Replaces the minimum hold, by an extension that carries it. */
+  /** Replaces the minimum hold by sending an extension that includes it. */
   void holdAtLeast(Duration minimum, Consumer<QuorumExtend.Result> onResult) {
     KeyCommands proposed = commands.withMinimumHold(minimum, validity.ttlMillis());
     commands = proposed;
     if (minimum.isZero()) {
-      // If this rollback fails, the release completes it.
+      // A zero minimum cancels the hold. If the extension fails, the release cancels it instead.
       confirmedCommands = proposed;
     }
     if (!isLive()) {
@@ -123,8 +126,8 @@ final class LeaseKeys {
   }
 
   /**
-   * Sets the key on the nodes that competitors held, so that a bare majority does not last until
-   * the next renewal.
+   * Schedules setting the key on the nodes that competitors held, so that the lease does not depend
+   * on a minimal quorum until the next renewal.
    */
   void scheduleRepair() {
     if (redlock.nodes().size() > redlock.quorum()) {
@@ -132,7 +135,7 @@ final class LeaseKeys {
           REPAIR_DELAY,
           () -> {
             if (round.wasContested() && isLive()) {
-              // The next renewal reports a loss.
+              // The result is ignored; the next renewal reports any loss.
               extend(result -> {});
             }
           });
@@ -155,7 +158,10 @@ final class LeaseKeys {
         .whenComplete((reply, failure) -> serial.run(() -> verify(index, failure == null)));
   }
 
-  /** If this fails, the next successful renewal starts over. */
+  /**
+   * Verifies a restored key with another extension. If that fails, the next successful renewal
+   * restores the key again.
+   */
   private void verify(int index, boolean replied) {
     if (released) {
       // The release may have overtaken the restoration.

@@ -101,7 +101,9 @@ final class LeaseValidity {
         : ttlMillis;
   }
 
-  /** The TTL for the round itself, given a lease time that starts with it. */
+  /**
+   * The TTL for the keys of the acquisition round, given a lease time that starts with the round.
+   */
   long initialMillis(Optional<Duration> leaseTime) {
     return leaseTime.map(time -> capAtTtl(time.toMillis())).orElse(ttlMillis);
   }

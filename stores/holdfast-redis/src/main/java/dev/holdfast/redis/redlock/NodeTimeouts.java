@@ -84,7 +84,7 @@ final class NodeTimeouts {
       next = firstActive();
     }
     running.set(false);
-    // A timeout that was added just now may have seen the timer as still running.
+    // A concurrent start() may have seen the flag still set, and so not scheduled a check.
     if (!timeouts.isEmpty() && running.compareAndSet(false, true)) {
       scheduleCheck(duration.toNanos());
     }

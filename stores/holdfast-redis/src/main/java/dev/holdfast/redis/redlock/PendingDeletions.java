@@ -36,8 +36,9 @@ final class PendingDeletions {
   }
 
   /**
-   * A deletion can overtake the request that it undoes: an unknown script is sent again, and Netty
-   * writes a command from its own thread ahead of those that other threads have queued.
+   * Repeats the deletion if it may have overtaken the acquire that it undoes. That can happen
+   * because an uncached script is resent, and because Netty writes a command from its own thread
+   * ahead of those that other threads have queued.
    */
   private CompletionStage<ReleaseReply> deleteAfterRequest(
       RedlockNode node, QuorumAcquire round, RedlockNode.Release release) {

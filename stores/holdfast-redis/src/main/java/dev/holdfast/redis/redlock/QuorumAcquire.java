@@ -266,7 +266,7 @@ final class QuorumAcquire extends QuorumCall {
     stopped.complete(true);
   }
 
-  /** Completes when it has ended or was abandoned. */
+  /** Completes when the round has finished or was abandoned. */
   CompletionStage<Boolean> stopped() {
     return stopped;
   }

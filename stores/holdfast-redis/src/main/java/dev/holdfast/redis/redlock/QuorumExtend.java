@@ -25,7 +25,9 @@ final class QuorumExtend extends QuorumCall {
     /** A quorum holds the key for the full time, counted from the start of the extension. */
     record Extended() implements Result {}
 
-    /** Too few nodes still have the key: another holder may have come and gone. */
+    /**
+     * Too few nodes still have the key, so another client may have held the lock in the meantime.
+     */
     record Lost() implements Result {}
 
     /**
@@ -146,7 +148,7 @@ final class QuorumExtend extends QuorumCall {
       finish(new Result.Lost());
     } else if (confirmed + pending.cardinality() < quorum
         && (replies >= quorum || replies + pending.cardinality() < quorum)) {
-      // Whether a quorum replies decides if only this lease is lost, or its whole session.
+      // If a quorum replied, only this lease is lost; otherwise the session is.
       finish(new Result.Failed(noQuorum(replies), replies >= redlock.quorum()));
     }
   }

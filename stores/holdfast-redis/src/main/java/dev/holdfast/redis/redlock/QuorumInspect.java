@@ -79,8 +79,8 @@ final class QuorumInspect extends QuorumCall {
   }
 
   /**
-   * After the timeout, a quorum of replies suffices. An inspection delays no acquisition, so with
-   * fewer it keeps waiting.
+   * After the timeout, a quorum of replies suffices. With fewer replies the inspection keeps
+   * waiting, which is harmless because it delays no acquisition.
    */
   @Override
   void onTimeout() {

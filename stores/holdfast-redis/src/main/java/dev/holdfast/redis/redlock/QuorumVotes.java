@@ -8,17 +8,18 @@ import java.util.List;
  * Counts the nodes' replies in one round, and derives the verdict. Each node has a state:
  *
  * <pre>
- * UNSENT --sent--&gt; PENDING --granted--&gt; GRANTED --raise--&gt; RAISING --raised--&gt; RAISED
- *                    |--held by other--&gt; HELD                 |
- *                    '--failed, timed out--&gt; FAILED &lt;---------'
+ * UNSENT  --sent--------------&gt; PENDING
+ * PENDING --granted-----------&gt; GRANTED --raise--&gt; RAISING --raised--&gt; RAISED
+ * PENDING --held by other-----&gt; HELD_BY_OTHER
+ * PENDING, RAISING --failed, timed out--&gt; FAILED
  * </pre>
  *
  * <p>The lease's sequence is the highest that any node has granted. It is valid only once a quorum
  * stores it, so that any later lease, whose quorum overlaps this one, gets a higher sequence. The
  * nodes usually agree; if not, the counters of the granting nodes are <i>raised</i> to it.
  *
- * <p>A grant from a node without a vote can increase the sequence, but does not count towards the
- * quorum.
+ * <p>A grant from a node without a vote (a quarantined or duplicate node) can increase the
+ * sequence, but does not count towards the quorum.
  */
 final class QuorumVotes {
 
@@ -163,8 +164,8 @@ final class QuorumVotes {
 
   /**
    * Returns the nodes to raise to the current sequence, and marks them as raising. A node is raised
-   * again if a higher sequence was granted meanwhile: an earlier lease may have had the lower one,
-   * so a confirmation of that must not count.
+   * again if a higher sequence was granted meanwhile. Its confirmation of the lower sequence must
+   * not count, because an earlier lease may have used that sequence.
    */
   List<Integer> startRaise() {
     List<Integer> toRaise = nodesToRaise();

@@ -86,7 +86,10 @@ final class RedlockContext {
     return nodeTimeouts;
   }
 
-  /** Limits the rounds that waiting requests start by themselves. The engine limits its own. */
+  /**
+   * Limits the concurrent retries that waiting requests start on their own. The engine limits its
+   * own calls separately.
+   */
   CallLimiter retries() {
     return retries;
   }
@@ -151,7 +154,10 @@ final class RedlockContext {
     return COUNTER_PREFIX + key;
   }
 
-  /** The key of a minimum hold's state: the counter's counter, which no lock can have. */
+  /**
+   * The key of a minimum hold's state. It has the counter prefix twice, which cannot collide with a
+   * lock's counter because lock keys may not start with that prefix.
+   */
   String holdStateKey(String key) {
     return counterKey(counterKey(key));
   }
@@ -234,7 +240,10 @@ final class RedlockContext {
     }
   }
 
-  /** Warns once. Exclusion is not at risk, because the lease itself never exceeds the TTL. */
+  /**
+   * Warns once if a minimum hold exceeds the restart quarantine. Mutual exclusion is not at risk,
+   * because the lease itself never exceeds the TTL.
+   */
   void warnIfBeyondQuarantine(String lockName, Duration minimum) {
     Duration quarantine = options.longestTtl();
     if (!quarantine.isZero()

@@ -32,10 +32,13 @@ final class RedlockNode implements ShardReconnector.Listener {
 
   private static final int RETRIES_IN_FLIGHT_MAX = 32;
 
-  /** A quorum sets the pace, so the commands for a slower node would pile up without a limit. */
+  /**
+   * Operations finish once a quorum replies, so without this limit the commands for a slower node
+   * would pile up.
+   */
   private static final int BACKLOG_MAX = 2048;
 
-  /** Higher, so that acquisitions cannot crowd out extensions. */
+  /** Higher than {@code BACKLOG_MAX}, so that acquisitions cannot crowd out extensions. */
   private static final int EXTENSION_BACKLOG_MAX = 2 * BACKLOG_MAX;
 
   /** A server process, and the latest time at which it can have started. */
@@ -87,7 +90,7 @@ final class RedlockNode implements ShardReconnector.Listener {
   private ShardReconnector reconnector() {
     ShardReconnector current = reconnector;
     if (current == null) {
-      throw new IllegalStateException("Node " + name + " was not added to the network");
+      throw new IllegalStateException("Node " + name + " was not added to the connection manager");
     }
     return current;
   }
@@ -106,9 +109,9 @@ final class RedlockNode implements ShardReconnector.Listener {
   }
 
   /**
-   * The current connection, for a command that other nodes can decide without this one.
+   * Returns the current connection, for a command that can reach a quorum without this node.
    *
-   * @throws HoldfastException if there is none, or if the node's backlog is full
+   * @throws HoldfastException if there is no connection, or if the node's backlog is full
    */
   ShardConnection connectionWithCapacity() {
     return connectionIfBacklogBelow(BACKLOG_MAX);
@@ -126,7 +129,7 @@ final class RedlockNode implements ShardReconnector.Listener {
     return connection();
   }
 
-  /** Counts a command that was sent, until its reply. */
+  /** Counts a sent command towards the backlog until its reply arrives. */
   <T> CompletionStage<T> track(CompletionStage<T> reply) {
     backlog.incrementAndGet();
     return reply.whenComplete(
@@ -138,7 +141,10 @@ final class RedlockNode implements ShardReconnector.Listener {
         });
   }
 
-  /** Whether it has replied within the node timeout, so that a pending command is only queued. */
+  /**
+   * Whether the node has replied to any command within the node timeout, in which case its pending
+   * commands are merely queued.
+   */
   boolean isResponsive() {
     return redlock.now() - lastReplyNanos < redlock.options().nodeTimeout().toNanos();
   }
@@ -193,8 +199,8 @@ final class RedlockNode implements ShardReconnector.Listener {
       // The uptime may be a proxy's, and the server behind it may just have restarted.
       started = redlock.now();
     } else if (before != null) {
-      // The server's clock may have been stepped, so prefer what the local monotonic clock
-      // observed.
+      // The server's clock may have been stepped. The same process keeps the earlier of the two
+      // start times; a new process cannot have started before the last reply of the old one.
       boolean sameProcess = before.identity().equals(connection.serverIdentity());
       long observedBound = sameProcess ? before.startedNanos() : lastReplyNanos;
       started = sameProcess == observedBound - started < 0 ? observedBound : started;

@@ -98,7 +98,10 @@ final class RedlockOptions {
     return new RedlockOptions(address, context);
   }
 
-  /** No other node can decide in place of a single one, so it gets the full command timeout. */
+  /**
+   * With a single node there is no quorum to fall back on, so the node timeout defaults to the
+   * command timeout.
+   */
   private Duration singleNodeTimeout() {
     Duration commandTimeout = redis.timeout();
     return commandTimeout.compareTo(NODE_TIMEOUT_MAX) > 0 ? NODE_TIMEOUT_MAX : commandTimeout;
@@ -150,7 +153,7 @@ final class RedlockOptions {
     return prefix;
   }
 
-  /** How long a node may take before the others decide without it. */
+  /** How long to wait for a node before the outcome is decided without it. */
   Duration nodeTimeout() {
     return nodeTimeout;
   }

@@ -55,13 +55,16 @@ final class RedlockRequest {
 
   /** The result of a renewal. */
   enum RenewResult {
-    /** The keys last for a TTL from the renewal or until the lease time ends, or none are held. */
+    /**
+     * The keys last for a TTL from the renewal or until the lease time ends. Also the result if the
+     * request holds no lease.
+     */
     NOT_LOST,
     /** The lease is lost. */
     LOST
   }
 
-  /** A quorum granted the lock, but the keys may already have expired. */
+  /** Treated as contention: a quorum granted the lock, but the keys may already have expired. */
   private static final QuorumAcquire.Result.Contended GRANT_EXPIRED =
       new QuorumAcquire.Result.Contended(0, false, true);
 
@@ -121,7 +124,7 @@ final class RedlockRequest {
   }
 
   private RequestAnswer grantedAnswer() {
-    // Waiters are not stored on the nodes, so always assume that there are some.
+    // Waiters are not stored on the nodes, so always report contention.
     return new RequestAnswer.Granted(new Grant(keys().sequence(), true));
   }
 
@@ -132,7 +135,8 @@ final class RedlockRequest {
 
   private void retry() {
     if (!pendingCalls.isEmpty()) {
-      // The engine's call is still in flight, and counts against its limit.
+      // The engine's call is still in flight and counts against the engine's own limit, so bypass
+      // the retry limiter.
       startRound();
     } else if (!retryQueued) {
       retryQueued = true;
@@ -140,7 +144,7 @@ final class RedlockRequest {
     }
   }
 
-  /** Called by any thread; completes with the end of the round. */
+  /** Runs a queued retry. May be called by any thread; completes when the round ends. */
   private CompletionStage<Boolean> runQueuedRetry() {
     return CompletableFuture.completedFuture(true)
         .thenComposeAsync(
@@ -236,8 +240,8 @@ final class RedlockRequest {
   }
 
   /**
-   * A session renewal covers every lease. If one was sent after the winning round started, the keys
-   * must be extended before the lease is granted.
+   * Grants the lease. If a session renewal was sent after the winning round started, the keys are
+   * extended first, because that renewal is assumed to have extended every lease.
    */
   private void settle() {
     if (validity.wasWrittenSince(session.renewalSentNanos()) || validity.coversLeaseTime()) {

@@ -220,7 +220,7 @@ final class RedlockSession implements ExclusiveOnlySession {
     events.onRefused(request);
   }
 
-  /** The answer to a request that was cancelled by its caller, or by the end of the session. */
+  /** The result for a request that was cancelled by its caller, or by the end of the session. */
   RequestAnswer cancelledAnswer() {
     return events.hasEnded() ? new RequestAnswer.Gone() : new RequestAnswer.Refused();
   }

@@ -44,7 +44,10 @@ final class RedlockStore implements LockStore {
   /** One call may run several rounds, counter raises and extensions in sequence. */
   private static final int NODE_TIMEOUTS_PER_CALL = 4;
 
-  /** The longest that closing waits for releases on nodes beyond the quorum. */
+  /**
+   * How long {@link #close} waits at most for releases that are in flight to nodes outside the
+   * quorum.
+   */
   private static final Duration CLOSE_WAIT_MAX = Duration.ofSeconds(1);
 
   private final RedlockOptions options;
@@ -93,7 +96,7 @@ final class RedlockStore implements LockStore {
     return call.compareTo(connectionTimeout) > 0 ? call : connectionTimeout;
   }
 
-  /** Leases end with their session, whose renewal extends each of them. */
+  /** Empty, because records need no separate refresh: the session's renewal extends every key. */
   @Override
   public Optional<Duration> recordTtl() {
     return Optional.empty();

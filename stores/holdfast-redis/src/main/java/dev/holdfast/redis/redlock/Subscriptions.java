@@ -25,7 +25,7 @@ final class Subscriptions {
   private final RedlockNode node;
   private final CallLimiter limiter = new CallLimiter(CALLS_IN_FLIGHT_MAX);
   private final Set<String> subscribed = ConcurrentHashMap.newKeySet();
-  // Confined to the window's tasks.
+  // Accessed only by the limiter's tasks.
   private long unsubscribes;
 
   Subscriptions(RedlockContext redlock, RedlockNode node) {
@@ -33,7 +33,10 @@ final class Subscriptions {
     this.node = node;
   }
 
-  /** The channel has its first waiter. Never completes if a later call replaces this one. */
+  /**
+   * Subscribes to a channel that has gained its first waiter. The future never completes if a later
+   * call replaces this one.
+   */
   CompletableFuture<Boolean> add(String channel) {
     CompletableFuture<Boolean> done = new CompletableFuture<>();
     long deadlineNanos = redlock.now() + redlock.options().nodeTimeout().toNanos();
@@ -53,7 +56,7 @@ final class Subscriptions {
     return done;
   }
 
-  /** The channel has lost its last waiter. */
+  /** Unsubscribes from a channel that has lost its last waiter. */
   void remove(String channel) {
     limiter.cancel(channel);
     // A new waiter's task may just have been cancelled.
@@ -62,7 +65,7 @@ final class Subscriptions {
     }
   }
 
-  /** The node has a new connection, which has no subscriptions. */
+  /** Subscribes to all channels with waiters on a new connection. */
   void resubscribeAll() {
     redlock.channels().forEach(this::resubmit);
   }
@@ -93,7 +96,7 @@ final class Subscriptions {
     }
     subscribed.remove(channel);
     ShardConnection connection = node.connection();
-    // Unsubscribing reports no reply, so an occasional redundant subscription provides
+    // unsubscribe() does not expose its reply, so an occasional redundant subscribe provides
     // backpressure.
     CompletionStage<?> backpressure =
         ++unsubscribes % UNSUBSCRIBES_PER_REPLY == 0

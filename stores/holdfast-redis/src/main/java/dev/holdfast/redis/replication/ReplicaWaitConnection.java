@@ -25,7 +25,8 @@ public final class ReplicaWaitConnection {
   /**
    * The key to write before {@code WAIT}.
    *
-   * @param asking whether it has migrated to this server ahead of its slot
+   * @param asking whether to send {@code ASKING} first, because the key has moved to this server
+   *     during an unfinished slot migration
    */
   public record Marker(String key, boolean asking) {}
 
@@ -42,7 +43,7 @@ public final class ReplicaWaitConnection {
    * Wraps a newly opened connection.
    *
    * @param replyTimeout how long a reply may take, including the time in {@code WAIT}
-   * @param shardedPubSub which form of the scripts the server has loaded
+   * @param shardedPubSub whether the server has loaded the script variants for sharded pub/sub
    * @param onServerChanged called when the writes of other connections may have been lost
    */
   public ReplicaWaitConnection(

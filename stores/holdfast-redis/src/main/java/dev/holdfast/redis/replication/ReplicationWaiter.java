@@ -27,26 +27,27 @@ import org.jspecify.annotations.Nullable;
  * <p>{@code WAIT} covers only the last write of its own connection, and blocks the commands behind
  * it. It therefore runs on a separate connection, after a marker write. Replication is ordered, so
  * a replica with the marker has every earlier write of any connection. The marker must be a write:
- * newer servers track a connection's last write rather than its last command, so without one {@code
- * WAIT} would succeed trivially.
+ * newer servers track a connection's last write rather than its last command, so without a write
+ * {@code WAIT} would succeed trivially.
  *
- * <p>One round is in flight at a time, and new waiters join the next. A round lasts until its
- * oldest waiter times out. The others continue in the next round, so each completes within the
+ * <p>Pending confirmations are batched into rounds of one {@code WAIT} each. One round is in flight
+ * at a time, and new confirmations join the next. A round lasts at most until its oldest
+ * confirmation times out. The others continue in the next round, so each completes within the
  * timeout plus a round trip.
  *
  * <p>{@code WAIT} blocks even when too few replicas are connected, so each round also queries their
  * number. Normally that query is pipelined with {@code WAIT}. If too few are connected, the
- * connection is closed, and until the next success {@code WAIT} is sent only after the query
- * reports enough.
+ * connection is closed. Until a round succeeds again, {@code WAIT} is then sent only after the
+ * query reports enough replicas.
  *
- * <p>The state is one immutable record in an atomic reference. The other mutable fields belong to
- * the round in flight.
+ * <p>The state is one immutable record in an atomic reference. Only the round in flight accesses
+ * the other mutable fields.
  */
 public final class ReplicationWaiter {
 
   private static final Logger LOGGER = System.getLogger(ReplicationWaiter.class.getName());
 
-  /** A waiter with less time left than this has timed out. */
+  /** A confirmation with less time left than this counts as timed out. */
   private static final long SLACK_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
 
   private record PendingConfirmation(
@@ -61,12 +62,12 @@ public final class ReplicationWaiter {
   private record ReplicaCount(int connected, long confirmed) {}
 
   /**
-   * The waiters and the connection.
+   * The pending confirmations and the connection.
    *
-   * @param queued the waiters of the next round
-   * @param inFlight the waiters of the round in flight; empty if there is none
-   * @param connection null if there is none
-   * @param closeCause null until closed
+   * @param queued the confirmations of the next round
+   * @param inFlight the confirmations of the round in flight; empty if there is none
+   * @param connection the {@code WAIT} connection; null if there is none
+   * @param closeCause why this instance was closed; null until then
    */
   private record State(
       List<PendingConfirmation> queued,
@@ -145,7 +146,7 @@ public final class ReplicationWaiter {
     return pending.result();
   }
 
-  /** Starts a round for all queued waiters, unless one is in flight. */
+  /** Starts a round for all queued confirmations, unless a round is in flight. */
   private void startRound() {
     State before = state.getAndUpdate(State::startingRound);
     if (!before.inFlight().isEmpty() || before.queued().isEmpty()) {
@@ -246,7 +247,7 @@ public final class ReplicationWaiter {
     return timeout.toNanos() - (time.nanos() - pending.sinceNanos());
   }
 
-  /** Completes the waiters of a round, or carries them over to the next. */
+  /** Completes the confirmations of a round, or carries them over to the next round. */
   private void finishRound(
       List<PendingConfirmation> confirmations,
       Map<ReplicaWaitConnection.Marker, CompletableFuture<Boolean>> writes,
@@ -264,7 +265,8 @@ public final class ReplicationWaiter {
       } else if (count.connected() < requiredReplicas) {
         pending.result().completeExceptionally(tooFewReplicasError(count));
       } else if (write.isDone() && count.confirmed() >= requiredReplicas) {
-        // The write must be done: one that was resent after NOSCRIPT ran after WAIT.
+        // The marker write must have finished: if it was resent after NOSCRIPT, it ran after WAIT
+        // and is not confirmed.
         pending.result().complete(null);
       } else if (remainingNanos(pending) < SLACK_NANOS) {
         pending.result().completeExceptionally(tooFewReplicasError(count));
@@ -326,7 +328,7 @@ public final class ReplicationWaiter {
     }
   }
 
-  /** Closes the connection and fails all waiters. */
+  /** Closes the connection and fails all pending confirmations. */
   public void close(Throwable cause) {
     State before = state.getAndUpdate(current -> current.close(cause));
     if (before.closeCause() != null) {

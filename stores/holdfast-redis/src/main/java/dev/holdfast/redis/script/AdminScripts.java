@@ -24,10 +24,10 @@ public final class AdminScripts {
   /**
    * A live holder or waiter.
    *
-   * @param remaining the time until it expires unless renewed
-   * @param text its lock record or waiter entry
+   * @param remaining the time until the holder or waiter expires unless it is renewed
+   * @param text the holder's lock record, or the waiter's queue entry
    * @param request the request id; empty for the exclusive holder
-   * @param description the description of its client; may be empty
+   * @param description the description of the owning client; may be empty
    */
   public record Row(Duration remaining, String text, String request, String description) {}
 
@@ -36,17 +36,18 @@ public final class AdminScripts {
    *
    * @param hasMore whether another page follows
    * @param capacity the total number of units
-   * @param rows the exclusive holder (first page only), then the sharers, then the waiters in order
+   * @param rows the exclusive holder (first page only), then the shared holders, then the waiters
+   *     in order
    */
   public record Page(boolean hasMore, int capacity, List<Row> rows) {}
 
-  /** The first holders and waiters, and the counts of those that were not examined. */
+  /** The first holders and waiters of a lock, with counts of the entries beyond the limit. */
   public record Head(
       int omittedHolders, long omittedUnits, int omittedWaiters, int capacity, List<Row> rows) {}
 
   /** The reply to a revocation. */
   public enum RevokeReply {
-    /** The revocation is recorded, and is repeated to the holder until acknowledged. */
+    /** The revocation is recorded, and is resent to the holder until the holder acknowledges it. */
     NOTED,
     /** The revocation was already recorded; the holder is notified again. */
     PENDING,
@@ -56,7 +57,7 @@ public final class AdminScripts {
     GONE
   }
 
-  /** Reads one page, after skipping the given number of sharers and waiters. */
+  /** Reads one page, after skipping the given number of shared holders and waiters. */
   public static CompletionStage<Page> inspect(ScriptRunner runner, LockKeys keys, int skipped) {
     return runner
         .list(Script.INSPECT_LOCK, keys.forInspection(), Integer.toString(skipped))
@@ -70,7 +71,7 @@ public final class AdminScripts {
         reply.toBoolean(fields.get(0), "more", "end"), reply.toInt(fields.get(1)), rows);
   }
 
-  /** Examines at most {@code limit} sharers and as many waiters. */
+  /** Reads at most {@code limit} shared holders and at most {@code limit} waiters. */
   public static CompletionStage<Head> inspectHead(ScriptRunner runner, LockKeys keys, int limit) {
     return runner
         .list(Script.INSPECT_HEAD, keys.forInspection(), Integer.toString(limit))

@@ -5,9 +5,13 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 
-/** Builds a call of {@code batch-locks-1.lua} from acquires and releases. Not thread-safe. */
+/**
+ * Combines acquire and release calls into one call of {@code batch-locks-1.lua}. Not thread-safe.
+ */
 public final class BatchLocks {
-  /** Keeps an uncontended batch below a millisecond of server time. */
+  /**
+   * The maximum batch size, which keeps an uncontended batch below a millisecond of server time.
+   */
   public static final int MAX_OPERATIONS = 64;
 
   /** The number of leading arguments that all operations share: session and epoch. */
@@ -30,7 +34,7 @@ public final class BatchLocks {
     return Arrays.equals(first, 0, COMMON_ARGUMENTS, second, 0, COMMON_ARGUMENTS);
   }
 
-  /** Appends a supported call of the same caller. */
+  /** Appends a supported call. All calls in a batch must have the same session and epoch. */
   public void add(String[] callKeys, String[] callArguments) {
     if (keys.isEmpty()) {
       keys.add(callKeys[0]);
@@ -45,7 +49,10 @@ public final class BatchLocks {
     argumentCounts.append(callArguments.length - COMMON_ARGUMENTS);
   }
 
-  /** Returns the replies in order. A call whose reply is empty or missing must be sent alone. */
+  /**
+   * Sends the batch and returns the replies in order. A call whose reply is empty or missing must
+   * be resent separately.
+   */
   public CompletionStage<List<String>> call(ScriptRunner runner) {
     arguments.set(COMMON_ARGUMENTS, argumentCounts.toString());
     return runner.list(

@@ -24,9 +24,9 @@ public final class HashScripts {
   /** The key holds other data. */
   public record NotALock() implements AcquireReply {}
 
-  /** The reply to a change of the expiry. */
+  /** The reply to setting the expiry of the hash. */
   public enum ExpireReply {
-    /** The request held the hash. */
+    /** The request held the hash, and the expiry was applied. */
     DONE,
     /** The request held the hash, and a waiter was notified. */
     NOTIFIED,
@@ -44,8 +44,8 @@ public final class HashScripts {
   /**
    * The expiry to set, in milliseconds.
    *
-   * @param lease how long the lease needs the hash; -1 if unknown
-   * @param minimum the minimum hold; -1 keeps the current one
+   * @param lease the remaining lease time; -1 if unknown
+   * @param minimum the minimum hold time; -1 leaves it unchanged
    */
   public record Expiry(long lease, long minimum) {
     /** Ends the lease and keeps its minimum hold. */
@@ -69,7 +69,7 @@ public final class HashScripts {
   /** A Redisson client's id and thread id, and the time until its lock expires. */
   public record Owner(String client, String thread, Duration remaining) {}
 
-  /** Acquires the hash for the native grant with the given sequence. */
+  /** Acquires the hash for a request that was granted the native lock with the given sequence. */
   public static CompletionStage<AcquireReply> acquire(
       ScriptRunner runner, String key, String field, long sequence, long millis) {
     String[] keys = {key};
@@ -89,8 +89,8 @@ public final class HashScripts {
   /**
    * Sets the expiry of the hash.
    *
-   * @param sequence the sequence of the native grant; 0 for any
-   * @param sharded whether the server is sent the script's sharded variant
+   * @param sequence the sequence with which the native lock was granted; 0 matches any sequence
+   * @param sharded whether the script's sharded pub/sub variant is used on this server
    */
   public static CompletionStage<ExpireReply> expire(
       ScriptRunner runner,

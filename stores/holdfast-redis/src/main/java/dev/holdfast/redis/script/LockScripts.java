@@ -29,7 +29,7 @@ import java.util.stream.Stream;
 /** Calls the scripts that acquire, change and release a lock or a semaphore's permits. */
 public final class LockScripts {
 
-  /** The age to send for a change of permits that is known to be applied. */
+  /** The {@code ageMillis} value for a permit change that is known to have been applied. */
   public static final long ALREADY_APPLIED = -1;
 
   private static final String ALL_UNITS = "all";
@@ -42,7 +42,8 @@ public final class LockScripts {
    *
    * @param sequences the sequences of the granted locks, in order
    * @param failedIndex the index of the first lock that could not be granted; -1 if all are granted
-   * @param held whether that lock has another live holder; otherwise it must be requested alone
+   * @param held whether the lock at {@code failedIndex} has another live holder; if not, that lock
+   *     must be requested separately
    */
   public record MultiGrant(List<Long> sequences, int failedIndex, boolean held) {}
 
@@ -55,9 +56,9 @@ public final class LockScripts {
   public record MovedRequest(boolean found, int heldUnits) {}
 
   /**
-   * Sends a request, or polls it if it was sent before.
+   * Sends a request. Resending the same request polls its state.
    *
-   * @param leaseMillis the lease time if it is granted immediately; 0 for none
+   * @param leaseMillis the lease time to apply if the request is granted immediately; 0 for none
    */
   public static CompletionStage<ScriptResult<RequestAnswer>> request(
       ScriptRunner runner, LockKeys keys, Caller caller, Request request, long leaseMillis) {
@@ -152,7 +153,7 @@ public final class LockScripts {
         : Stream.of(list.split(",", -1)).map(reply::toSequence).toList();
   }
 
-  /** Releases or cancels a request. The result has a value also with the status {@code MORE}. */
+  /** Releases or cancels a request. The result has a value even if its status is {@code MORE}. */
   public static CompletionStage<ScriptResult<ReleaseAnswer>> release(
       ScriptRunner runner, LockKeys keys, Caller caller, RequestId id) {
     return run(
@@ -222,7 +223,8 @@ public final class LockScripts {
   }
 
   /**
-   * Changes the permits of a semaphore. With the status {@code MORE}, the change is applied.
+   * Changes the permits of a semaphore. The change has been applied even if the status is {@code
+   * MORE}.
    *
    * @param ageMillis the time since the change was first sent, or {@link #ALREADY_APPLIED}
    */

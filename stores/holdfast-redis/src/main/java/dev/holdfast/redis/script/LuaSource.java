@@ -23,9 +23,10 @@ final class LuaSource {
   record Line(String file, int number, String text) {}
 
   /**
-   * An unindented line and the lines that continue it.
+   * An unindented line and its continuation lines.
    *
-   * @param references the functions that it calls and the upper-case constants that it reads
+   * @param references the functions that the statement calls and the upper-case constants that it
+   *     reads
    */
   record Statement(List<Line> lines, Set<String> references) {
     /** The name that a library statement defines. */

@@ -16,7 +16,7 @@ import java.util.stream.Stream;
  */
 public final class PlainLockScripts {
 
-  /** A minimum hold wraps the lease's value in a second prefix. */
+  /** Matches a lease value that has the additional prefix of a minimum hold. */
   private static final Pattern WITH_HOLD = Pattern.compile("hf:[0-9]+:(hf:.*)");
 
   private PlainLockScripts() {}
@@ -30,7 +30,7 @@ public final class PlainLockScripts {
   /**
    * Another owner holds the lock.
    *
-   * @param publishesRelease whether the holder publishes its release
+   * @param publishesRelease whether the holder publishes a message when it releases the lock
    * @param millisLeft the key's remaining TTL; negative for none
    * @param value a prefix of the holder's value, long enough to distinguish holders
    */
@@ -78,12 +78,13 @@ public final class PlainLockScripts {
   /**
    * A minimum hold.
    *
-   * @param version orders the holds of one lease; a node keeps the highest
+   * @param version the version of this hold within its lease; a node keeps the hold with the
+   *     highest version
    * @param millisLeft the remaining time of the hold; 0 for none
    * @param ceilingMillis the upper limit of the key's TTL
    */
   public record Hold(int version, long millisLeft, long ceilingMillis) {
-    /** Removes any other hold. */
+    /** An empty hold with the highest version, which overrides any other hold. */
     public static final Hold REVOKED = new Hold(Integer.MAX_VALUE, 0, 0);
   }
 
@@ -155,7 +156,8 @@ public final class PlainLockScripts {
   }
 
   /**
-   * Extends a lease with a minimum hold; recreates an ended lease only if {@code restore} is set.
+   * Extends a lease that has a minimum hold. An ended lease is recreated only if {@code restore} is
+   * set.
    */
   public static CompletionStage<ExtendReply> extendWithHold(
       ScriptRunner runner, Target target, Hold hold, long millis, boolean restore) {
@@ -178,7 +180,7 @@ public final class PlainLockScripts {
         : reply.toEnum(reply.text(), ExtendReply.class);
   }
 
-  /** Releases a lease, and leaves its key for the rest of the minimum hold. */
+  /** Releases a lease. Its key remains until the minimum hold ends. */
   public static CompletionStage<ReleaseReply> releaseWithHold(
       ScriptRunner runner, Target target, Hold hold) {
     return extendWithHold(runner, target, hold, 0, /* restore= */ false)
@@ -222,7 +224,10 @@ public final class PlainLockScripts {
     return Optional.of(new Holder(ttl, state[0], reply.rest(3), leaseEnded, holdMillis));
   }
 
-  /** The state key stores a deadline as its distance before the key's expiry; negative for none. */
+  /**
+   * Returns the time until a deadline. The state key stores each deadline in milliseconds before
+   * the key's expiry, or as a negative number if there is none.
+   */
   private static long remaining(long ttlMillis, long millisBeforeExpiry) {
     return millisBeforeExpiry < 0 ? 0 : Math.max(0, ttlMillis - millisBeforeExpiry);
   }

@@ -11,8 +11,8 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * A linked Lua script as it is sent to Redis. The number in its file name counts its fixed keys.
- * Immutable.
+ * A Lua script, linked with its library functions and ready to send to Redis. The number in the
+ * file name is the number of keys that every call passes. Immutable.
  */
 public final class Script {
 
@@ -55,7 +55,7 @@ public final class Script {
   static final Script SWEEP_LOCK = new Script("sweep-lock-5.lua");
   static final Script TAKE_PLAIN = new Script("take-plain-2.lua");
 
-  /** The scripts of the native layout, which a new connection loads at once. */
+  /** The scripts of the native layout, which are preloaded on each new connection. */
   public static final List<Script> NATIVE =
       List.of(
           ACKNOWLEDGE_REVOCATION,

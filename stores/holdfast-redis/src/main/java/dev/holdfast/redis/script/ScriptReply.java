@@ -40,7 +40,10 @@ record ScriptReply(Script script, String text) {
     return space < 0 ? rest : rest.substring(0, space);
   }
 
-  /** Returns the text from a word on. Reading the last word this way rejects trailing text. */
+  /**
+   * Returns the text from the word at {@code index} to the end. Use this for the last word, so that
+   * unexpected trailing text makes parsing fail.
+   */
   String rest(int index) {
     int start = 0;
     for (int i = 0; i < index; i++) {
@@ -73,7 +76,7 @@ record ScriptReply(Script script, String text) {
     return Duration.ofMillis(toLong(word));
   }
 
-  /** Parses the sequence of a grant, which must be able to form a fencing token. */
+  /** Parses the sequence of a grant, and checks that it fits in a fencing token. */
   long toSequence(String word) {
     long sequence = toLong(word);
     if (sequence < 1 || sequence > Token.SEQUENCE_MAX) {

@@ -12,9 +12,10 @@ import java.util.stream.Collectors;
 /**
  * A script linked with the library functions and constants that it uses.
  *
- * <p>Redis has no modules, and creates a script's closures again on every call. Each definition is
- * therefore placed just before the first top-level statement that needs it, so that an early return
- * pays only for its own functions. The origin of each line is kept for error messages.
+ * <p>Redis has no modules, and recreates a script's closures on every call. Each definition is
+ * therefore placed just before the first top-level statement that needs it, so that a call that
+ * returns early creates only the functions it needs. The origin of each line is kept for error
+ * messages.
  */
 final class ScriptText {
   static final List<String> LIBRARIES =

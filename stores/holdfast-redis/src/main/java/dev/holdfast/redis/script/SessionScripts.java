@@ -23,7 +23,7 @@ public final class SessionScripts {
    * The session is open.
    *
    * @param serverMillis the server time, in Unix milliseconds
-   * @param sweepDue whether the sweep has work
+   * @param sweepDue whether any resources are due for a sweep
    */
   public record Opened(long serverMillis, boolean sweepDue) implements OpenReply {}
 
@@ -125,7 +125,10 @@ public final class SessionScripts {
                 result.status() == Status.GONE ? new ScriptResult<>(Status.DONE, false) : result);
   }
 
-  /** Performs a write without a lasting effect, for {@code WAIT} to confirm. */
+  /**
+   * Performs a write with no lasting effect, so that a following {@code WAIT} has a write to
+   * confirm.
+   */
   public static CompletionStage<Boolean> markWrite(ScriptRunner runner, String key) {
     return ScriptReply.run(runner, Script.MARK_WRITE, expect("marked"), new String[] {key});
   }

@@ -18,7 +18,7 @@ public final class SweepScripts {
     REMOVED,
     /** The resource is still in use. */
     KEPT,
-    /** The resource may have more dead requests than one call removes. */
+    /** The call reached its work limit, and dead requests may remain. */
     MORE
   }
 

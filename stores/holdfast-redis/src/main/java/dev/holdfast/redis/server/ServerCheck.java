@@ -66,9 +66,7 @@ public final class ServerCheck {
     return warnings.stream().map(text -> "Redis at " + errors.hostAndPort() + " " + text).toList();
   }
 
-  /**
-   * Whether held locks can be evicted, regardless of the address's {@code evictionFinding} option.
-   */
+  /** Reports whether held locks can be evicted, regardless of the address's eviction option. */
   public StoreFinding evictionFinding(ServerInfo info) {
     StoreCheck check = new StoreCheck("eviction", errors.hostAndPort());
     String policy = info.evictionPolicy();

@@ -67,12 +67,15 @@ public record ServerInfo(
         Map.copyOf(fields));
   }
 
-  /** Empty if it is not reported. */
+  /** Returns the value of a field; empty if it is not reported. */
   public String field(String name) {
     return fields.getOrDefault(name, "");
   }
 
-  /** Valkey also reports the Redis version that it is compatible with. */
+  /**
+   * Returns the product name and version. Valkey is checked first, because it also reports a Redis
+   * version.
+   */
   public String product() {
     String valkey = field("valkey_version");
     return valkey.isEmpty() ? "Redis " + version : "Valkey " + valkey;
@@ -89,7 +92,7 @@ public record ServerInfo(
         .toList();
   }
 
-  /** Valkey 8 renamed the field, and a proxy may omit it. */
+  /** Returns the server mode. Valkey 8 renamed the field, and a proxy may omit it. */
   private static String mode(Map<String, String> fields) {
     String implied =
         fields.getOrDefault("cluster_enabled", "0").equals("1") ? "cluster" : "standalone";

@@ -34,7 +34,8 @@ final class BatchAcquire {
 
     private final List<Request> requests;
     private final boolean allOrNone;
-    // Parallel to requests. The pending indexes are those without an answer, in order.
+    // results is parallel to requests. pendingIndexes lists the requests that have no result yet,
+    // in order.
     private final List<RequestAnswer> results;
     private final List<Integer> pendingIndexes = new ArrayList<>();
 

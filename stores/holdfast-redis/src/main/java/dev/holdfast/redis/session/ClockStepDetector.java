@@ -17,8 +17,8 @@ public final class ClockStepDetector {
   private static final long STEP_MIN_MILLIS = 1_000;
 
   /**
-   * Bounds on how far one server's clock is ahead of ours. The server read its clock between the
-   * sending of a call and the receipt of its reply.
+   * Bounds on how far a server's clock is ahead of the local clock. The server read its clock
+   * between the sending of a call and the receipt of its reply.
    */
   private record Offset(String serverIdentity, long lowMillis, long highMillis) {}
 

@@ -25,9 +25,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * Removes the keys of locks that were released by closing their session instead of one by one.
  *
- * <p>A short-lived session releases them, because no other client may ever sweep their keys. That
- * also serves requests that queued during the close. The time may not suffice for all locks, so
- * those named in recent {@code wait} messages come first.
+ * <p>A temporary session sends a release for each lock, because there may be no other client to
+ * sweep the keys. This also grants the locks to requests that queued during the close. The time
+ * limit may not suffice for all locks, so locks named in recent {@code wait} messages, which
+ * indicate contention, are released first.
  *
  * <p>Runs on network threads; the ring buffer and its position are atomic.
  */
@@ -53,8 +54,8 @@ public final class ClosedSessionCleanup {
   }
 
   /**
-   * To be called once the session is closed and its last message has arrived. Never fails: the
-   * locks are already free.
+   * Must be called after the session is closed and its last message has arrived. Never fails,
+   * because closing the session has already released the locks.
    */
   CompletionStage<Void> cleanUp(
       ShardContext shard, ShardConnection connection, Iterable<Known> unreleased) {

@@ -16,7 +16,7 @@ import java.util.function.Supplier;
 
 /**
  * Sweeps a server that refuses a call for lack of memory, then retries the call once. All calls of
- * a store share at most one sweep per server and second.
+ * a store share the sweeps, and each server is swept at most once per second.
  *
  * <p>Runs on network threads and the timer thread, and never blocks.
  */
@@ -27,7 +27,7 @@ public final class OutOfMemoryRetry {
   /**
    * One sweep of a server.
    *
-   * @param finished completes with the value of {@code finishedSweeps} at the end of this round
+   * @param finished completes with the value of {@code finishedSweeps} when this sweep finishes
    */
   private record Sweep(long startedNanos, CompletableFuture<Long> finished) {}
 
@@ -36,7 +36,7 @@ public final class OutOfMemoryRetry {
   private final Function<String, CompletionStage<Void>> sweepServer;
   private final AtomicLong finishedSweeps = new AtomicLong();
 
-  /** The latest round of each server. */
+  /** The latest sweep of each server. */
   private final Map<String, Sweep> latestSweeps = new ConcurrentHashMap<>();
 
   /**
@@ -68,7 +68,7 @@ public final class OutOfMemoryRetry {
                     : CompletableFuture.failedFuture(failure));
   }
 
-  /** Joins the server's latest round if it is recent, and starts one otherwise. */
+  /** Joins the server's latest sweep if it is recent, and starts a new sweep otherwise. */
   private CompletionStage<Long> joinOrStartSweep(String server) {
     Sweep candidate = new Sweep(context.time().nanos(), new CompletableFuture<>());
     Sweep current =
@@ -79,7 +79,8 @@ public final class OutOfMemoryRetry {
                     ? last
                     : candidate);
     if (current.equals(candidate)) {
-      // A long sweep continues in the background; its first steps make room for the callers.
+      // Callers wait at most maxWait. A longer sweep continues in the background, but its first
+      // steps have already freed memory.
       Runnable finish = () -> candidate.finished().complete(finishedSweeps.incrementAndGet());
       Scheduler.Timer timeoutTimer = context.scheduler().schedule(finish, maxWait.toNanos());
       sweepServer

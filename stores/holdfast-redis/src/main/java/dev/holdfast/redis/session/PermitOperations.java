@@ -56,7 +56,8 @@ final class PermitOperations {
   }
 
   /**
-   * If the permits are unset after a call that changed them, that call or a later one deleted them.
+   * The previous call already applied the change. If the semaphore no longer exists, that call or a
+   * later one deleted it, so the change still succeeded.
    */
   private static PermitsAnswer afterPartialChange(PermitsAnswer last) {
     return last.outcome() == Outcome.NOT_SET ? new PermitsAnswer(Outcome.CHANGED, 0) : last;

@@ -40,8 +40,9 @@ import java.util.function.Function;
 /**
  * A session in Redis. It sends its calls over the shard connection that it is attached to.
  *
- * <p>While it is not attached, only the reattachment is sent. Every call carries its connection's
- * epoch, so the scripts reject a call that arrives after a newer connection was attached.
+ * <p>While it is not attached, calls fail and only the reattachment commands are sent. Every call
+ * carries its connection's epoch, so the scripts reject a call that arrives after a newer
+ * connection was attached.
  *
  * <p>Thread-safe: the state is one immutable record in an atomic reference.
  */
@@ -269,7 +270,8 @@ public final class RedisSession implements StoreSession, SessionScriptRunner {
   }
 
   /**
-   * Ends the session because the store reported it gone, unless its id has changed since the call.
+   * Ends the session because Redis no longer has it, unless a recovery has changed its id since the
+   * call was sent.
    */
   public void markExpired(SessionState stateAtSend) {
     while (true) {

@@ -32,14 +32,15 @@ import org.jspecify.annotations.Nullable;
  * Accepts a session's grants and renewals only once enough replicas have them. Does nothing unless
  * the address sets {@code minReplicas}.
  *
- * <p>A pushed grant is withheld until replicas confirm it: the request is polled, and that reply is
- * confirmed and reported. A grant pushed by a former primary is therefore never confirmed by its
- * successor. A grant that too few replicas have is released before the refusal is reported.
+ * <p>A grant that arrives by pub/sub is not reported directly. Instead, the request is polled (sent
+ * again), and the grant in the reply is reported once the replicas confirm it. A new primary
+ * therefore never confirms a grant that was published by the former primary. A grant that too few
+ * replicas have is released before the refusal is reported.
  *
- * <p>The engine does not know of that poll, so its release can overtake the poll, which then
- * re-creates the request. Such an orphan is released here: immediately, and after a failure on each
- * reconnect and renewal. Only polls that were sent can leave an orphan, and their number is
- * bounded.
+ * <p>The engine is unaware of the poll, so a release by the engine can overtake it. The poll then
+ * re-creates the request as an orphan, which has no owner. This class releases an orphan
+ * immediately and, if that fails, retries on each reconnect and renewal. Only polls that were sent
+ * can create orphans, and the number of polls in flight is bounded.
  *
  * <p>An unconfirmed renewal fails, although it has extended the session on the primary. Replication
  * is ordered, so a replica that has a grant also has all earlier renewals, and the session lives
@@ -61,9 +62,9 @@ public final class ReplicaConfirmation {
   private final AtomicLong confirmedRenewalNanos;
 
   /**
-   * Whether a request's grant is accepted. Two confirmations can be in flight, for a push and for
-   * the engine's own call. The first to finish decides for both, so a grant is never both reported
-   * and released here.
+   * Whether a request's grant is accepted. Two confirmations can be in flight: one for a published
+   * grant and one for the engine's own call. The first to finish decides for both, so this class
+   * never both reports and releases a grant.
    *
    * @param sequence the sequence of the confirmed grant; 0 if there is none
    * @param rejection the reason for releasing the request; null unless it is being released
@@ -128,7 +129,10 @@ public final class ReplicaConfirmation {
             });
   }
 
-  /** Returns when validity starts after a reattachment, which replicas do not confirm. */
+  /**
+   * Returns the time from which validity counts after a reattachment. Replicas do not confirm a
+   * reattachment, so if they are required, this is the time of the last confirmed renewal.
+   */
   public long validityStartNanos(long sentNanos) {
     return shard.requiresReplicas ? confirmedRenewalNanos.get() : sentNanos;
   }
@@ -245,7 +249,7 @@ public final class ReplicaConfirmation {
   }
 
   /**
-   * Waits for the replicas to confirm a grant. Other answers pass through.
+   * Waits for the replicas to confirm a grant. Other results are returned unchanged.
    *
    * @param state the session state in which the request was sent
    * @param release releases the request
@@ -295,7 +299,8 @@ public final class ReplicaConfirmation {
         && !(decision.sequence() == grant.sequence() && isTooFewReplicas(failure))) {
       return CompletableFuture.failedFuture(failure);
     }
-    // A waiter may have arrived in the meantime, and that is reported only once.
+    // Another request may have queued during the confirmation. The server reports contention only
+    // once, so include it here.
     return CompletableFuture.completedFuture(
         new RequestAnswer.Granted(
             new Grant(grant.sequence(), grant.othersWait() || tracked.contended), granted.units()));
@@ -338,7 +343,7 @@ public final class ReplicaConfirmation {
     public void onGrant(RequestId id, ResourceId resource, Grant grant) {
       TrackedRequest tracked = requests.get(id);
       if (tracked == null || tracked.decision().sequence() != 0) {
-        // Not awaited: the engine either has this grant already or releases it.
+        // No confirmation is needed: the engine either has this grant already or will release it.
         super.onGrant(id, resource, grant);
         return;
       }

@@ -52,7 +52,10 @@ final class SessionRenewal {
         });
   }
 
-  /** With a short TTL, a silent connection is replaced before the command timeout. */
+  /**
+   * Fails the connection if it receives no reply for a sixth of the TTL. With a short TTL, waiting
+   * for the command timeout would leave too little time to reconnect.
+   */
   private void failConnectionIfSilent(ShardConnection connection, CompletableFuture<?> reply) {
     Duration replyTimeout = session.ttl().dividedBy(REPLY_TIMEOUTS_PER_TTL);
     if (replyTimeout.compareTo(shard.timeout) >= 0) {

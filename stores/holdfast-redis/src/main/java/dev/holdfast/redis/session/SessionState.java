@@ -31,7 +31,10 @@ public record SessionState(
     String serverIdentity,
     List<String> recoveryIds) {
 
-  /** This many recovery attempts take longer than any session lives. */
+  /**
+   * Limits {@code recoveryIds}. Older ids can be dropped, because their sessions expire before this
+   * many recovery attempts have run.
+   */
   private static final int RECOVERY_IDS_MAX = 100;
 
   /** The phases of a session's life cycle. */

@@ -8,8 +8,9 @@ import java.util.Set;
 import java.util.concurrent.CompletionStage;
 
 /**
- * Subscribes a session to its channel, and compensates while a full server refuses that: waiters
- * poll more often, and holders assume that others wait, which limits local handoff.
+ * Subscribes a session to its channel. While the server refuses the subscription for lack of
+ * memory, waiters poll more often and holders assume that the lock is contended, which limits local
+ * handoff.
  *
  * <p>Has no mutable state; runs on any thread.
  */
@@ -34,7 +35,7 @@ public final class SessionSubscription {
             shard.keys.channel(id), () -> reportMissedMessages(connection, id, beforeAttachNanos));
   }
 
-  /** Adjusts an answer if the session may be missing messages. */
+  /** Adjusts a result if the session may be missing messages. */
   RequestAnswer compensateIfUnsubscribed(ShardConnection connection, RequestAnswer answer) {
     if (!connection.subscriptions().hasDeferredSubscriptions()) {
       return answer;
@@ -51,8 +52,8 @@ public final class SessionSubscription {
   }
 
   /**
-   * Reports the gap in the messages as a reconnect, so that the engine repeats all waiting
-   * requests. A reattachment that is still in progress does that itself.
+   * Reports a reconnect, because messages may have been missed, so that the engine resends all
+   * waiting requests. Skipped during a reattachment, which reports a reconnect itself.
    */
   private void reportMissedMessages(ShardConnection connection, String id, long beforeAttachNanos) {
     long renewedNanos = session.replicaConfirmation().validityStartNanos(beforeAttachNanos);

@@ -24,8 +24,8 @@ import org.jspecify.annotations.Nullable;
  * Locates the primaries of a Cluster with {@code CLUSTER SLOTS}.
  *
  * <p>Any server can respond, but its view may be outdated. The slot map is therefore fetched for
- * each connection attempt, and a wrong server corrects it with {@code MOVED}. The target of that
- * redirect is used for the next attempt only.
+ * each connection attempt. If the map points to the wrong server, that server replies {@code
+ * MOVED}, and the redirect's target is used for the next attempt only.
  */
 public final class ClusterPrimaryLocator implements PrimaryLocator {
 
@@ -130,7 +130,8 @@ public final class ClusterPrimaryLocator implements PrimaryLocator {
 
   private static CompletionStage<SlotMap> clusterSlots(
       RedisAsyncCommands<String, String> commands, Endpoint server) {
-    // Lettuce's own future type never completes stages of methods that were added after Java 8.
+    // On Lettuce's own future type, the CompletionStage methods added after Java 8 return stages
+    // that never complete.
     return commands
         .clusterSlots()
         .toCompletableFuture()

@@ -139,7 +139,8 @@ public final class SentinelQuorumQuery {
 
   private CompletionStage<List<String>> sendSentinelCommand(
       RedisAsyncCommands<String, String> sentinel, String subcommand) {
-    // Lettuce's own future type never completes stages of methods that were added after Java 8.
+    // On Lettuce's own future type, the CompletionStage methods added after Java 8 return stages
+    // that never complete.
     return sentinel
         .dispatch(
             CommandType.SENTINEL,

@@ -15,7 +15,10 @@ import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
-/** Replaces a store's sockets and handshake with simulated routes. Everything above is real. */
+/**
+ * Replaces a store's sockets and handshake with simulated routes. All higher layers run the
+ * production code.
+ */
 public final class SimulatedConnections
     implements ShardReconnector.ConnectionSource, ShardConnection.RedirectHandler {
 

@@ -11,6 +11,7 @@ import org.junit.platform.suite.api.ExcludeClassNamePatterns;
 @ConfigurationParameter(
     key = StoreUnderTest.PARAMETER,
     value = "dev.holdfast.redis.redisson.RedissonLayoutUnderTest")
-// These expect a grant to report that there are no waiters, but Redisson's waiters are invisible.
+// The excluded contracts expect a grant to report that there are no waiters, but Redisson's waiters
+// cannot be observed.
 @ExcludeClassNamePatterns(".*\\.(Queue|Request)Contract")
 class RedissonLayoutContractTest {}

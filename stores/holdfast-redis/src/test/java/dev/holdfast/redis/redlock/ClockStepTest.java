@@ -105,8 +105,8 @@ class ClockStepTest {
   }
 
   /**
-   * A node that lost the key forms a quorum with the two that the holder never had. The restart
-   * quarantine prevents this.
+   * A node that lost the key forms a quorum with the two nodes that the holder never acquired. The
+   * restart quarantine prevents this.
    */
   @ParameterizedTest
   @ValueSource(strings = {"60s", "0s"})

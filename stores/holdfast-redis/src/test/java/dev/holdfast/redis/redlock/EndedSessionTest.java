@@ -34,7 +34,8 @@ class EndedSessionTest {
           "");
 
   /**
-   * A refusal would be final, and a caller that waits without a timeout would take it for success.
+   * The result must not be a refusal: that is final, and a caller that waits without a timeout
+   * would mistake its return for success.
    */
   @Test
   void sessionClosed_pendingRequestReportsSessionEnded() throws Exception {

@@ -177,7 +177,8 @@ class LeaseKeysTest {
     assertThat(renewalReportsLoss()).isFalse();
     assertThat(release()).isEqualTo(Outcome.RELEASED);
     late.release();
-    // Needs node 2, whose replies arrive in order.
+    // Forces the next quorums to include node 2. Its replies arrive in order, so the late reply is
+    // handled first.
     nodes.command(0, "SET", KEY, "foreign");
     for (int round = 0; round < 2; round++) {
       assertThat(get(request(false))).isInstanceOf(RequestAnswer.Granted.class);
@@ -186,7 +187,7 @@ class LeaseKeysTest {
     assertThat(nodes.value(2, KEY)).isNull();
   }
 
-  /** An unknown script is resent, after the commands that followed it. */
+  /** A script that the server has not cached is resent, and so runs after later commands. */
   @Test
   void releaseThatOvertakesItsRequest_leavesNoKey() throws Exception {
     open(3);
@@ -235,7 +236,7 @@ class LeaseKeysTest {
     try (LockClient client = LockClient.connect(uri(nodeCount) + "&ttl=10m")) {
       long sent = scriptsSent();
       var waiting = client.lock(KEY).acquireAsync(WAIT);
-      // It tries once before it subscribes and once after.
+      // The waiter tries once before it subscribes and once after.
       await().until(() -> nodes.subscribers(0, KEY) == 1 && scriptsSent() >= sent + 2L * nodeCount);
       assertThat(get(session.settle(LOCK, ID, Duration.ofMillis(300))))
           .isEqualTo(SettleAnswer.SETTLED);
@@ -283,7 +284,10 @@ class LeaseKeysTest {
     assertThat(renewalReportsLoss()).isTrue();
   }
 
-  /** The first round wins during a renewal, with a lease time above the TTL. A later one holds. */
+  /**
+   * The first round wins during a renewal, with a lease time above the TTL, but its extension
+   * fails. A later round then acquires the lock.
+   */
   private void holdAfterAFailedExtension(int nodeCount) throws Exception {
     open(nodeCount);
     List<TcpProxy> used = proxies.subList(0, nodeCount);

@@ -71,7 +71,8 @@ class LostNodesTest {
   }
 
   /**
-   * A quorum confirms the release first. A node that has lost the script needs a second round trip.
+   * The release returns once a quorum confirms it, while a node without the cached script still
+   * needs a second round trip.
    */
   @Test
   void clientThatClosesAfterARelease_leavesNothingOnSlowNodes() {

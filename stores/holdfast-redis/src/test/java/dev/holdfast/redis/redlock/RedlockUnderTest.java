@@ -11,7 +11,7 @@ import java.util.stream.IntStream;
 /** Plain and Redlock stores for the contract suite, inspected through direct connections. */
 public abstract sealed class RedlockUnderTest implements StoreUnderTest {
 
-  /** One Redis. */
+  /** A single Redis server. */
   public static final class Plain extends RedlockUnderTest {
 
     /** Called by the suite. */

@@ -47,7 +47,10 @@ final class ScriptOracle implements AutoCloseable {
 
   /** A node's value, empty if none, and its sequence, 0 if none. */
   record State(String holder, int sequence) {
-    /** Part of the search's keys, for which the generated method is too slow. */
+    /**
+     * Overridden because the search uses it in its state keys, and the generated method is too
+     * slow.
+     */
     @Override
     public String toString() {
       return holder + "/" + sequence;

@@ -291,7 +291,8 @@ final class TokenSearch {
       return;
     }
     if (step.reply().equals("none")) {
-      // Without waiting for the quorum: this covers more orders than the client can produce.
+      // Restores without waiting for the quorum, which covers more interleavings than the real
+      // client can produce.
       client.inFlight.get(node).add(new Command(Kind.RESTORE, client.value, client.sequence));
     } else if (!step.reply().equals("other")) {
       client.confirmedNodes |= 1 << node;

@@ -24,8 +24,8 @@ class BatchLocksScriptTest extends ScriptTestBase {
   }
 
   /**
-   * An operation is a resource name followed by the script arguments after session and epoch. The
-   * resource {@code m} is a semaphore.
+   * Returns the keys of an operation. An operation is written as a resource name followed by the
+   * script arguments that come after session and epoch. The resource {@code m} is a semaphore.
    */
   private static String[] keys(String operation) {
     String name = operation.split(" ", 2)[0];

@@ -34,7 +34,7 @@ class ChangePermitsScriptTest extends ScriptTestBase {
     return run(Script.CHANGE_PERMITS, keys, session, epoch, id, action, number, Long.toString(age));
   }
 
-  /** The record without the times of the changes. */
+  /** Returns the semaphore's record, with the timestamps of the changes removed. */
   private String record() {
     return fixture.text(fixture.record()).replaceAll("[0-9]{13}:", "");
   }

@@ -19,7 +19,10 @@ final class LatchFixture {
     this.fixture = fixture;
   }
 
-  /** Stores round 7 of a series that began with round 5, and the ids of its count-downs. */
+  /**
+   * Stores an open round numbered 7, in a series that began with round 5, with the given count-down
+   * request ids.
+   */
   LatchFixture openRound(int total, String... countDowns) {
     fixture.redis().command("SET", RECORD, "%016d %016d %016d setter".formatted(7, 5, total));
     for (String id : countDowns) {
@@ -28,7 +31,7 @@ final class LatchFixture {
     return this;
   }
 
-  /** Stores the same round as ended. */
+  /** Stores round 7 as ended, with a count of zero. */
   LatchFixture endedRound() {
     openRound(0);
     fixture.redis().command("PEXPIRE", RECORD, ScriptFixture.DAY_MILLIS);

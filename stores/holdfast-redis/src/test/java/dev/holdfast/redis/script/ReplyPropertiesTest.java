@@ -15,7 +15,7 @@ import net.jqwik.api.Provide;
 import net.jqwik.api.constraints.IntRange;
 import net.jqwik.api.constraints.LongRange;
 
-/** The script replies that can grant a lock, with generated input. */
+/** Property-based tests for parsing the script replies that can grant a lock. */
 class ReplyPropertiesTest {
 
   @Property(seed = "1")

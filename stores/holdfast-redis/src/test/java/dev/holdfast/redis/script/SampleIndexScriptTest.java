@@ -31,7 +31,10 @@ class SampleIndexScriptTest extends ScriptTestBase {
     assertThat(fixture.dueForSweep()).hasSizeBetween(48, 50);
   }
 
-  /** Older clients delete every field whose first 13 digits are a time in the past. */
+  /**
+   * Older clients read the first 13 digits of each field's value as a deadline, and delete the
+   * field if that deadline has passed.
+   */
   @Test
   void indexEntry_appearsUnexpiredToOlderClients() {
     fixture.run(Script.REQUEST_LOCK, fixture.lock().forRequests(), "s", "3", "r", "");

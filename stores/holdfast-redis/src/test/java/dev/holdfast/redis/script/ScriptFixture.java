@@ -138,7 +138,8 @@ final class ScriptFixture implements AutoCloseable {
   }
 
   /**
-   * Stores the placeholder record of a lock that has waiters or sharers but no exclusive holder.
+   * Stores the placeholder record of a lock that has waiters or shared holders but no exclusive
+   * holder.
    */
   ScriptFixture placeholder() {
     redis.command("SET", record(), "w 0000000000000 0000000000000000   ", "PX", DAY_MILLIS);
@@ -177,7 +178,7 @@ final class ScriptFixture implements AutoCloseable {
     return this;
   }
 
-  /** Stores a sharer whose expiry is its session's deadline. */
+  /** Stores a shared holder that expires at its session's deadline. */
   ScriptFixture sharedHolder(String request, String session, int units) {
     Object entry = redis.command("HGET", KEYS.sessions(), session);
     long expiry =
@@ -250,7 +251,7 @@ final class ScriptFixture implements AutoCloseable {
     return lock().holders();
   }
 
-  /** Returns the units of each sharer, by request id. */
+  /** Returns the units of each shared holder, by request id. */
   Map<String, Integer> sharedHolders() {
     Map<String, Integer> sharedHolders = new TreeMap<>();
     for (Object request : (List<?>) redis.command("ZRANGE", holders(), "0", "-1")) {
@@ -272,7 +273,7 @@ final class ScriptFixture implements AutoCloseable {
     return (Long) redis.command("PTTL", key);
   }
 
-  /** Returns the holder's request and session, or {@code "nobody"}. */
+  /** Returns the holder's request and session, or {@code "none"}. */
   String currentHolder() {
     Object text = redis.command("GET", record());
     if (text == null) {

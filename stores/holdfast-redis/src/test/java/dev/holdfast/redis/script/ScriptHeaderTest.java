@@ -134,8 +134,8 @@ class ScriptHeaderTest {
   }
 
   /**
-   * Returns the replies that the header lists, with alternatives expanded and 7 for each
-   * placeholder.
+   * Returns the replies that the header lists, with alternatives expanded and each placeholder
+   * replaced by the number 7.
    */
   private static Set<String> documentedReplies(Script script) {
     Set<String> replies = new LinkedHashSet<>();

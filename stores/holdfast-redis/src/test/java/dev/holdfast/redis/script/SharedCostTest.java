@@ -46,7 +46,7 @@ class SharedCostTest extends ScriptTestBase {
     return calls.values().stream().mapToLong(Long::longValue).sum();
   }
 
-  /** The figures of the table in {@code docs/protocol/redis.md}. */
+  /** The expected counts come from the table in {@code docs/protocol/redis.md}. */
   @Test
   void sharedOperations_matchTheDocumentedCommandCounts() {
     fixture.session("s");
@@ -63,7 +63,10 @@ class SharedCostTest extends ScriptTestBase {
     assertThat(sum(release("s", "p"))).isEqualTo(6);
   }
 
-  /** The same table, for an exclusive handoff. */
+  /**
+   * The expected counts for an exclusive handoff come from the table in {@code
+   * docs/protocol/redis.md}.
+   */
   @Test
   void handoff_matchesTheDocumentedCommandCounts() {
     fixture.session("s").session("w");

@@ -13,7 +13,7 @@ class SweepLockScriptTest extends ScriptTestBase {
     fixture.session("s").expiredSession("expired");
   }
 
-  /** Always runs out of memory, which is when the sweep is needed most. */
+  /** Runs the sweep while the server is out of memory, which is when the sweep is needed most. */
   private Object sweep() {
     fixture.indexed(fixture.record(), 61_000).outOfMemory();
     Object reply = fixture.run(Script.SWEEP_LOCK, fixture.lock().forRequests());

@@ -23,7 +23,7 @@ import net.jqwik.api.Provide;
 import net.jqwik.api.constraints.LongRange;
 import net.jqwik.api.constraints.NotEmpty;
 
-/** The messages that scripts publish to a session, with generated input. */
+/** Property-based tests for parsing the messages that scripts publish to a session. */
 class PushMessagePropertiesTest {
 
   private static final ShardKeys KEYS = new ShardKeys("hf", 0);

@@ -32,7 +32,7 @@ class BackgroundCommandsTest {
   private static final Duration TTL = Duration.ofSeconds(30);
   private static final int LOCK_COUNT = 2000;
 
-  /** About 200 commands per second. */
+  /** Enough bandwidth for about 200 commands per second. */
   private static final int SLOW_LINK_BYTES_PER_SECOND = 40_000;
 
   enum Format {
@@ -104,7 +104,7 @@ class BackgroundCommandsTest {
   void whileRenewalsBarelyKeepUp_acquisitionsAreRefused(Format format) {
     connect(format);
     hold(LOCK_COUNT);
-    // A pass over all keys takes about a third of the TTL.
+    // At this bandwidth, renewing all keys once takes about a third of the TTL.
     slowDown(
         format == Format.REDISSON
             ? SLOW_LINK_BYTES_PER_SECOND * 5 / 4
@@ -276,7 +276,10 @@ class BackgroundCommandsTest {
     assertThat(leases.stream().filter(lease -> !lease.isHeld()).count()).as("lost").isZero();
   }
 
-  /** A minority may fall behind, up to its backlog limit. */
+  /**
+   * Asserts the limit for a majority of the nodes. A minority may fall behind, up to the backlog
+   * limit.
+   */
   private void assertQuorumHadInFlightAtMost(int commands) {
     assertThat(client.routes().stream().filter(route -> route.inFlightMax > commands).count())
         .isLessThanOrEqualTo(client.routes().size() / 2);

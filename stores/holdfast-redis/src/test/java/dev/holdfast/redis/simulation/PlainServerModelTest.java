@@ -15,7 +15,10 @@ class PlainServerModelTest {
   private static final List<String> KEYS = List.of("lock", "counter");
   private static final String TTL_MILLIS = "600000";
 
-  /** Ahead of both clocks, so that neither affects the sequence numbers. */
+  /**
+   * A sequence number ahead of both the real and the virtual clock, so that neither clock affects
+   * the replies.
+   */
   private static final long BASE_SEQUENCE = 8_000_000_000_000_000L;
 
   private final PlainServerModel model = new PlainServerModel("model", new VirtualTime());

@@ -7,7 +7,7 @@ public final class PrivateFields {
 
   private PrivateFields() {}
 
-  /** Follows a path of fields. */
+  /** Reads a nested field by following the field names in {@code path}. */
   public static Object get(Object owner, String... path) {
     try {
       Object value = owner;

@@ -16,12 +16,15 @@ final class RealServer extends SimulatedServer {
 
   private static final String END_OF_MESSAGES = "simulation:end";
 
-  /** Stretched to an hour, so that nothing expires however slowly the simulation runs. */
+  /**
+   * The 30 s TTL that tests configure. {@link #evaluate} replaces any argument with this value by
+   * one hour, so that no key expires however slowly the simulation runs.
+   */
   private static final String TTL_MILLIS = "30000";
 
   private final RawRedis redis;
 
-  /** Empties the server. */
+  /** Connects to the server and deletes all its data. */
   RealServer(RedisServer server) {
     redis = server.raw();
     redis.command("HELLO", "3");
@@ -59,7 +62,7 @@ final class RealServer extends SimulatedServer {
     redis.command(args);
   }
 
-  /** The replica is simulated: see {@link Route#replicaLag}. */
+  /** Reports one connected replica, which is only simulated; see {@link Route#replicaLag}. */
   @Override
   String info() {
     return "run_id:real\nmaster_replid:data\nslave0:ip=127.0.0.1,port=1,state=online,lag=0";

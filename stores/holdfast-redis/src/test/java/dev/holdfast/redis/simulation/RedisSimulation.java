@@ -40,7 +40,7 @@ final class RedisSimulation implements AutoCloseable {
   private final Handler errorLog = new ErrorLog();
 
   RedisSimulation(long seed, Function<VirtualTime, List<SimulatedServer>> servers) {
-    // Consecutive seeds start with almost the same number.
+    // Scramble the seed, because consecutive seeds produce almost the same first random number.
     this.random = new Random(new Random(seed).nextLong());
     this.time = new VirtualTime(seed);
     this.servers = servers.apply(time);
@@ -77,7 +77,8 @@ final class RedisSimulation implements AutoCloseable {
                     .callbackExecutor(time)
                     .shutdownHook(false)
                     .lazyConnect(true));
-    // Request ids determine the iteration order of hash maps.
+    // Use a fixed prefix so that runs are reproducible: request ids determine the iteration order
+    // of hash maps.
     PrivateFields.set(PrivateFields.get(locks, "requestIds"), "prefix", name + ".");
     Client client = new Client(name, locks, routes);
     clients.add(client);
@@ -96,7 +97,10 @@ final class RedisSimulation implements AutoCloseable {
     return store;
   }
 
-  /** {@link Lease#close} would block the only thread. */
+  /**
+   * Releases a lease asynchronously, because {@link Lease#close} would block the simulation's only
+   * thread.
+   */
   static CompletableFuture<?> release(Lease lease) {
     EngineLease inner = (EngineLease) PrivateFields.get(lease, "lease");
     return inner.queue().release(inner);
@@ -122,7 +126,8 @@ final class RedisSimulation implements AutoCloseable {
 
   @Override
   public void close() {
-    // Closing blocks, so it gets threads of its own.
+    // Closing a client blocks, so each client closes on its own thread while this thread advances
+    // virtual time.
     List<Thread> closing = clients.stream().map(each -> new Thread(each.locks()::close)).toList();
     closing.forEach(Thread::start);
     while (closing.stream().anyMatch(Thread::isAlive)) {
@@ -136,7 +141,10 @@ final class RedisSimulation implements AutoCloseable {
     logger.setUseParentHandlers(true);
   }
 
-  /** Lock values also determine the iteration order of hash maps. */
+  /**
+   * Makes the random lock values reproducible, because they determine the iteration order of hash
+   * maps.
+   */
   private static final class SeededSecureRandom extends SecureRandom {
     private static final long serialVersionUID = 1L;
 

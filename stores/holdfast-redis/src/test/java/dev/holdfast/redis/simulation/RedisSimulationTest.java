@@ -12,8 +12,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * The engine, Redlock's requests and the replica confirmations in virtual time, once for each of
- * many seeds. {@code -Dseed=7} replays one and prints its events; {@code -Dseeds=10000} runs more.
+ * Runs the engine, Redlock's requests and the replica confirmations in virtual time, once for each
+ * of many seeds. {@code -Dseed=7} replays a single seed and prints its events; {@code
+ * -Dseeds=10000} runs more seeds.
  */
 @Timeout(value = 10, unit = TimeUnit.MINUTES, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class RedisSimulationTest {
@@ -140,7 +141,7 @@ class RedisSimulationTest {
       workload.run(fault);
       return workload;
     } catch (RuntimeException | AssertionError failure) {
-      throw new AssertionError("Seed " + seed + ", replay by -Dseed=" + seed, failure);
+      throw new AssertionError("Seed " + seed + ", replay with -Dseed=" + seed, failure);
     } finally {
       if (Long.getLong("seed") != null) {
         workload.events().forEach(System.out::println);

@@ -75,7 +75,7 @@ final class SimulatedConnection implements InvocationHandler {
 
   @Override
   public @Nullable Object invoke(Object proxy, Method method, Object[] arguments) {
-    // Only a closing client calls from another thread: see World.close.
+    // Only a closing client calls from another thread; see RedisSimulation.close.
     synchronized (route.time) {
       return call(method, arguments);
     }
@@ -112,7 +112,7 @@ final class SimulatedConnection implements InvocationHandler {
     ByteBuf buffer = Unpooled.buffer();
     command.encode(buffer);
     byte[] bytes = ByteBufUtil.getBytes(buffer);
-    // After the array's header, a length precedes each word.
+    // After the RESP array header, lines alternate between an argument's length and its value.
     String[] lines = new String(bytes, StandardCharsets.UTF_8).split("\r\n", -1);
     List<String> args = IntStream.range(1, lines.length / 2).mapToObj(i -> lines[2 * i]).toList();
     Script script = SCRIPTS.get(args.get(1));

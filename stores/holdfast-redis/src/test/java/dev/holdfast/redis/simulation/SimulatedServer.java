@@ -16,7 +16,7 @@ abstract class SimulatedServer implements AutoCloseable {
 
   abstract String info();
 
-  /** Called for a channel's first subscriber, and after its last. */
+  /** Called when a channel gains its first subscriber or loses its last subscriber. */
   void onSubscriptionChanged(String channel, boolean subscribed) {}
 
   final void subscribe(String channel, SimulatedConnection connection) {

@@ -10,7 +10,7 @@ import java.util.Set;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
 
-/** Gives a client a store that a simulation has prepared. */
+/** Connects a client to a store that the simulation creates. */
 public final class SimulatedStoreProvider implements LockStoreProvider {
 
   private static final ThreadLocal<Function<StoreContext, LockStore>> FACTORY = new ThreadLocal<>();

@@ -13,8 +13,9 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Clients acquire, cancel and release at random, first under faults and then without. After every
- * event at most one lease per lock is valid. Tokens rise, every call ends, and no lock stays held.
+ * Clients acquire, cancel and release at random, first with faults and then without. Checks that at
+ * most one lease per lock is valid after every event, that tokens increase, that every call
+ * completes, and that no lock remains held.
  */
 final class Workload {
 
@@ -28,7 +29,7 @@ final class Workload {
   private final List<Lease> leases = new ArrayList<>();
   private final Map<String, Long> tokens = new HashMap<>();
   private final List<CompletableFuture<?>> calls = new ArrayList<>();
-  // Keyed by both lock name and client name.
+  // Each request is listed twice: under its lock name and under its client name.
   private final Map<String, List<CompletableFuture<?>>> requests = new HashMap<>();
   private final List<String> events = new ArrayList<>();
   private int grants;
@@ -36,7 +37,7 @@ final class Workload {
   /**
    * Prepares a run.
    *
-   * @param leaseTimeProbability the fraction of acquisitions that have a lease time
+   * @param leaseTimeProbability the probability that an acquisition has a lease time
    */
   Workload(RedisSimulation sim, Duration maxHoldTime, double leaseTimeProbability) {
     this.sim = sim;
@@ -58,7 +59,7 @@ final class Workload {
     advance(FAULT_PHASE);
     sim.clients.forEach(client -> client.routes().forEach(Route::heal));
     advance(RECOVERY_PHASE);
-    assertThat(calls).allMatch(CompletableFuture::isDone, "has ended");
+    assertThat(calls).allMatch(CompletableFuture::isDone, "is complete");
     assertThat(leases).isEmpty();
     names.forEach(this::assertFree);
     assertThat(sim.loggedErrors).isEmpty();
@@ -99,7 +100,7 @@ final class Workload {
     if (lease.isHeld()) {
       grants++;
       Long before = tokens.put(lease.name(), lease.fencingToken());
-      // An exception here would only fail the dependent future.
+      // Assert in a separate task, because an exception here would only fail the dependent future.
       sim.time.execute(
           () -> assertThat(lease.fencingToken()).isGreaterThan(before == null ? 0 : before));
     }
@@ -119,7 +120,10 @@ final class Workload {
         });
   }
 
-  /** A cancellation races with the poll that a grant message starts. */
+  /**
+   * Sometimes cancels a client's requests when a grant message arrives, to race with the poll that
+   * the message triggers.
+   */
   private void cancelOnGrant(Client client, String message) {
     if (message.startsWith("grant") && sim.withProbability(0.5)) {
       log("the waiters of " + client.name() + " cancel");

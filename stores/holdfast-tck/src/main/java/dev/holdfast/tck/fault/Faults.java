@@ -68,8 +68,8 @@ public final class Faults {
   /**
    * Drops or duplicates notifications at random.
    *
-   * @param lost the probability of losing one, from 0 to 1
-   * @param duplicated the probability of delivering one twice, from 0 to 1
+   * @param lost the probability that a notification is lost, from 0 to 1
+   * @param duplicated the probability that a notification is delivered twice, from 0 to 1
    * @return this
    */
   public Faults loseOrDuplicateMessages(double lost, double duplicated) {

@@ -67,7 +67,7 @@ final class FaultyListener extends ForwardingSessionListener {
 
   @Override
   public void onGone() {
-    // If a disconnect drops this event, the next attach detects the end again.
+    // If a disconnect drops this event, the next attach detects that the session has ended.
     SimulatedSocket socket = store.connection().socket();
     if (socket.state() == SimulatedSocket.State.UP) {
       socket.sendToClient(session::end, Duration.ZERO);

@@ -55,7 +55,8 @@ final class FaultySession implements StoreSession {
   private final Set<RequestId> discardedRequests = ConcurrentHashMap.newKeySet();
 
   /**
-   * The fraction of data that the next attach finds lost; negative if the server did not restart.
+   * The fraction of requests that the next attach treats as lost; negative if no server restart is
+   * being simulated.
    */
   private volatile double lostFraction = -1;
 
@@ -169,7 +170,7 @@ final class FaultySession implements StoreSession {
       discardedRequests.remove(request.id());
     }
     if (!inFlight.add(request.id())) {
-      store.recordViolation("A call about " + request.id() + " is already in flight");
+      store.recordViolation("A call for " + request.id() + " is already in flight");
     }
   }
 
@@ -248,13 +249,13 @@ final class FaultySession implements StoreSession {
     return answer;
   }
 
-  /** Sends a call for a request. The SPI allows only one in flight for each request. */
+  /** Sends a call that concerns one request. The SPI allows only one call in flight per request. */
   private <T> CompletableFuture<T> callForRequest(
       RequestId id, CallType type, String lockName, Supplier<CompletionStage<T>> send) {
     withMutex(
         () -> {
           if (!inFlight.add(id)) {
-            store.recordViolation(type + " sent while another call about " + id + " is in flight");
+            store.recordViolation(type + " sent while another call for " + id + " is in flight");
           }
         });
     return call(type, lockName, store.commandTimeout(), send)
@@ -329,7 +330,10 @@ final class FaultySession implements StoreSession {
     return missing;
   }
 
-  /** Releases the requests that count as lost, and those that the client does not know. */
+  /**
+   * Simulates a server restart by releasing, in the real store, a random fraction of the client's
+   * requests and all requests that the client no longer tracks.
+   */
   private CompletableFuture<?> applyDataLoss(boolean processChanged, List<Known> clientRequests) {
     if (!processChanged) {
       return CompletableFuture.completedFuture(null);

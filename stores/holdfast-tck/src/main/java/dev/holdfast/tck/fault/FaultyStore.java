@@ -28,7 +28,10 @@ import java.util.function.Supplier;
  */
 public final class FaultyStore implements LockStore {
 
-  /** The maximum timeout of a lost call. It is short because tests wait for it. */
+  /**
+   * The longest time after which a call whose request or response is lost times out. It is short
+   * because tests wait for it.
+   */
   static final Duration LOST_CALL_TIMEOUT = Duration.ofMillis(500);
 
   private final LockStore delegate;
@@ -115,7 +118,8 @@ public final class FaultyStore implements LockStore {
 
   @Override
   public CompletionStage<Void> connect() {
-    // The store has its own connect timeout, which can be far longer than that of a command.
+    // The store applies its own connect timeout, which can far exceed the command timeout, so allow
+    // a full minute.
     return call(CallType.CONNECT, "", Duration.ofMinutes(1), delegate::connect);
   }
 

@@ -46,8 +46,8 @@ final class Pipe {
   }
 
   /**
-   * Always delivers the oldest message, so tasks that are due at the same time may run in any
-   * order.
+   * Delivers the oldest message, not a specific one, so FIFO order holds even if the scheduler
+   * reorders tasks that are due at the same time.
    */
   private void deliverOne() {
     Runnable message;

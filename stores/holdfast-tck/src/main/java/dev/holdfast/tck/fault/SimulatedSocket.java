@@ -8,11 +8,11 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * One simulated transport connection. Its successor is created, still down, when it breaks, so that
- * the disconnect event and later events stay in order.
+ * One simulated transport connection. When a socket breaks, its replacement is created immediately
+ * in state {@code DOWN}, so that the disconnect event and later events stay in order.
  *
  * <pre>
- *  DOWN ── connect() ──&gt; UP ── disconnect() ──&gt; BROKEN
+ * DOWN ── connect() ──&gt; UP ── disconnect() ──&gt; BROKEN
  * </pre>
  *
  * <p>Changes to the state and to the calls in flight require the {@link FaultyConnection}'s mutex.
@@ -74,7 +74,10 @@ final class SimulatedSocket {
     inFlight.remove(callId);
   }
 
-  /** Sends a call. It runs even if the socket breaks first, and must check the state itself. */
+  /**
+   * Sends a call to the store. The call runs even if the socket breaks first, so it must check the
+   * socket's state.
+   */
   void sendToStore(Runnable call, Duration delay) {
     toStore.send(call, delay);
   }

@@ -46,7 +46,10 @@ final class LatchFaultContract {
     return future.get(Waits.TIMEOUT.toSeconds(), TimeUnit.SECONDS);
   }
 
-  /** A latch command first reads the state. This injects a fault into the call after that. */
+  /**
+   * Injects a fault into the second latch call. The first call of a latch command only reads the
+   * state.
+   */
   private void injectAfterInitialRead(DeliveryFault fault) {
     network.faults().injectNext(CallType.LATCH, DeliveryFault.NONE);
     network.faults().injectNext(CallType.LATCH, fault);
@@ -80,7 +83,8 @@ final class LatchFaultContract {
   void countDown_firstArrivingInTheNextRound_countsInThatRound() throws Exception {
     other.trySetCount(1);
     Duration requestDelay = Duration.ofSeconds(1);
-    // A renewal that timed out behind the late call would cause a reconnect and a retry.
+    // Use a longer TTL: a renewal that timed out behind the delayed call would cause a reconnect
+    // and a retry.
     var client =
         fixture.client(network.uri(), options -> options.sessionTtl(ContractFixture.DEFAULT_TTL));
     DistributedCountDownLatch delayed = client.countDownLatch(fixture.name());
@@ -128,7 +132,7 @@ final class LatchFaultContract {
     other.trySetCount(1);
     CompletableFuture<Void> awaited = fixture.track(latch.awaitAsync());
     fixture.awaitLatchWaiters(1);
-    Waits.await("the response, which names the round").until(network.store()::isIdle);
+    Waits.await("the response that contains the round number").until(network.store()::isIdle);
     network.store().disconnect();
     other.countDown();
     assertThat(other.trySetCount(1)).isTrue();

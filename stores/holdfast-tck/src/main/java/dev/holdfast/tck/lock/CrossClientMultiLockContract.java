@@ -110,7 +110,7 @@ final class CrossClientMultiLockContract {
     }
   }
 
-  /** Locks a single member, so that the two are busy at different times. */
+  /** Briefly locks a single member, so that the two members are contended at different times. */
   private void lockOneMember(boolean useFirst) {
     DistributedLock lock = useFirst ? first : second;
     lock.lock();

@@ -22,7 +22,10 @@ import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** A fair lock is the same lock as the plain one, but each waiter has its own queue entry. */
+/**
+ * A fair lock and a non-fair lock with the same name are the same lock, but each fair waiter has
+ * its own queue entry.
+ */
 @ExtendWith(ContractExtension.class)
 @Needs(Capability.QUEUE)
 final class FairLockContract {

@@ -160,7 +160,7 @@ final class HandleContract {
 
     CompletableFuture<Lease> later =
         fixture.track(fixture.thread().call(() -> lock.acquireAsync(LONG)));
-    assertThat(later).as("requested by a thread that owns nothing").isNotDone();
+    assertThat(later).as("request from a thread that does not own the lock").isNotDone();
     lock.unlock();
     later.get(5, TimeUnit.SECONDS).close();
   }

@@ -49,7 +49,7 @@ final class LeaseTimeContract {
     assertThat(lock.tryLock(LONG, LEASE_TIME)).isTrue();
     assertThat(lock.remaining()).isLessThanOrEqualTo(LEASE_TIME);
     assertThat(other.tryLock(LONG)).isTrue();
-    // The holder's client releases it up to one percent early.
+    // The client may end the lease up to one percent early, to allow for clock drift.
     assertThat(Duration.ofNanos(System.nanoTime() - startNanos)).isGreaterThan(MIN_ELAPSED);
     assertThat(lock.isHeldByCurrentThread()).isFalse();
     assertThatThrownBy(lock::unlock)

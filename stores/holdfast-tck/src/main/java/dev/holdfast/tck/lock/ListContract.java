@@ -115,7 +115,7 @@ final class ListContract {
   @Test
   @Tag("slow")
   void manyNames_areListedOnceEach_andTheStreamCanBeLimited() throws Exception {
-    // So many requests can delay renewals on a busy machine.
+    // Use a long TTL, because this many requests can delay renewals on a busy machine.
     LockClient holder = fixture.client(options -> options.sessionTtl(Duration.ofMinutes(1)));
     List<CompletableFuture<Lease>> leases = new ArrayList<>();
     List<String> expected = new ArrayList<>();
@@ -123,7 +123,8 @@ final class ListContract {
       expected.add(fixture.name() + "/" + i);
       leases.add(holder.lock(fixture.name() + "/" + i).acquireAsync(LONG));
       if (i >= 50) {
-        // A burst of all of them can queue in a busy server for longer than the command timeout.
+        // Limit the requests in flight. Sent all at once, they could queue in a busy server for
+        // longer than the command timeout.
         leases.get(i - 50).get(20, TimeUnit.SECONDS);
       }
     }

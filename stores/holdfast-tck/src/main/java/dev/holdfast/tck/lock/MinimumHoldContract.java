@@ -26,7 +26,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** {@link DistributedLock#atLeast}. Skipped for stores without {@code holdAtLeast}. */
+/**
+ * Minimum hold times, set with {@link DistributedLock#atLeast}. Skipped for stores without {@code
+ * holdAtLeast}.
+ */
 @ExtendWith(ContractExtension.class)
 final class MinimumHoldContract {
 
@@ -78,7 +81,9 @@ final class MinimumHoldContract {
         .isEqualTo(RevokeOutcome.RELEASED);
   }
 
-  /** A lower bound, which a slow machine cannot break. */
+  /**
+   * Asserts only a lower bound on the elapsed time, so that a slow machine cannot fail the test.
+   */
   private static void assertElapsed(Duration minimum, long sinceNanos) {
     assertThat(Duration.ofNanos(System.nanoTime() - sinceNanos)).isGreaterThanOrEqualTo(minimum);
   }

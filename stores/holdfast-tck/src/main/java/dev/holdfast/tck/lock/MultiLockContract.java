@@ -206,7 +206,7 @@ final class MultiLockContract {
     member(other, "b").unlock();
     assertThat(acquired.get(5, TimeUnit.SECONDS)).isTrue();
     assertFree("a", "b", "c");
-    // The holder's client releases them up to one percent early.
+    // The client may end the leases up to one percent early, to allow for clock drift.
     assertThat(Duration.ofNanos(System.nanoTime() - releasedNanos))
         .isGreaterThan(leaseTime.minusMillis(50));
     assertThatThrownBy(() -> waiter.run(abc::unlock)).isInstanceOf(LockLostException.class);

@@ -20,7 +20,10 @@ import java.util.concurrent.Callable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** By the time a caller gets "not acquired", the store has released all that the attempt held. */
+/**
+ * When an acquisition reports failure, the store has already released or dequeued every request of
+ * that attempt.
+ */
 @ExtendWith(ContractExtension.class)
 final class NotAcquiredContract {
 
@@ -64,7 +67,10 @@ final class NotAcquiredContract {
     }
   }
 
-  /** The store can grant a request for as long as it is queued. */
+  /**
+   * Asserts that a failed attempt has left the queue when it returns. Otherwise the store could
+   * still grant it.
+   */
   private void assertDequeued(Callable<Optional<?>> attempt) throws Exception {
     delayNextRelease();
     assertThat(attempt.call()).isEmpty();

@@ -18,7 +18,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** A thread that skips the unlock of a lost hold can lock again. */
+/** A thread whose lock was lost can acquire it again, even without unlocking first. */
 @ExtendWith(ContractExtension.class)
 final class RelockContract {
 

@@ -33,7 +33,10 @@ final class RevocationContract {
 
   private static final Duration LONG = Duration.ofSeconds(10);
 
-  /** Without known remote waiters, a client hands off locally for a third of the TTL. */
+  /**
+   * A client that knows of no remote waiters hands off locally for a third of the TTL, so a long
+   * TTL ensures a local handoff.
+   */
   private static final Duration LONG_TTL = Duration.ofMinutes(1);
 
   private final ContractFixture fixture;

@@ -29,7 +29,8 @@ final class UnlockContract {
   private static final Duration LONG = Duration.ofSeconds(20);
 
   /**
-   * A lease time. Acquiring with it needs a wait, since it can expire before the response arrives.
+   * Tests that acquire with this lease time must allow a wait, because the lease can expire before
+   * the response arrives.
    */
   private static final Duration SHORT_LEASE_TIME = Duration.ofMillis(200);
 

@@ -157,7 +157,7 @@ final class LatchContract {
     for (int i = 0; i < waiting.length; i++) {
       LatchEnded expected = new LatchEnded(ids[i], round, LatchEnd.COUNTED_DOWN);
       TestSession waiter = waiting[i];
-      await("the message")
+      await("the latch notification")
           .untilAsserted(() -> assertThat(waiter.log().latchEnds()).contains(expected));
       waiter.renew();
       assertThat(waiter.log().latchEnds()).containsExactly(expected);
@@ -176,7 +176,7 @@ final class LatchContract {
     assertThat(latch.cancelAwait(cancelledId).outcome()).isEqualTo(Outcome.NOT_HOLDING);
     assertThat(fixture.store().awaiting(fixture.latch())).isEqualTo(1);
     countDownToZero(round);
-    await("the message").until(() -> !session.log().latchEnds().isEmpty());
+    await("the latch notification").until(() -> !session.log().latchEnds().isEmpty());
     session.renew();
     assertThat(session.log().latchEnds())
         .containsExactly(new LatchEnded(keptId, round, LatchEnd.COUNTED_DOWN));
@@ -198,7 +198,7 @@ final class LatchContract {
     next.latch().startAwait(id);
     assertThat(fixture.store().awaiting(fixture.latch())).isEqualTo(1);
     countDownToZero(round);
-    await("the message").until(() -> next.log().latchEnds().size() == 1);
+    await("the latch notification").until(() -> next.log().latchEnds().size() == 1);
     session.renew();
     assertThat(session.log().latchEnds()).isEmpty();
   }
@@ -214,7 +214,7 @@ final class LatchContract {
     RequestId id = latch.newId();
     latch.startAwait(id);
     countDownToZero(round);
-    await("the message").until(() -> session.log().latchEnds().size() == 1);
+    await("the latch notification").until(() -> session.log().latchEnds().size() == 1);
     assertThat(fixture.store().leftovers()).isEmpty();
   }
 
@@ -234,7 +234,7 @@ final class LatchContract {
     RequestId id = latch.newId();
     latch.startAwait(id);
     assertThat(assertApplied(latch.delete(first))).isEqualTo(LatchState.NONE);
-    await("the message")
+    await("the latch notification")
         .untilAsserted(
             () ->
                 assertThat(session.log().latchEnds())

@@ -179,7 +179,7 @@ final class LatchModelContract {
   private void cancelAwait(int index, RequestId id) {
     var expected = model.release(sessionId(index), id);
     var actual = TestSession.await(sessions.get(index).storeSession().release(fixture.latch(), id));
-    history.add(sessionId(index) + ": leave " + id + " -> " + actual);
+    history.add(sessionId(index) + ": cancel " + id + " -> " + actual);
     assertThat(actual).as(this::formatHistory).isEqualTo(expected);
   }
 

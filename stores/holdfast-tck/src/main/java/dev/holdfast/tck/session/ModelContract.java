@@ -47,7 +47,8 @@ final class ModelContract {
   @ArgumentsSource(ModelSeeds.class)
   @Needs(Capability.UNITS)
   void semaphore_matchesTheModel(int seed) {
-    // Up to five permits of about four; zero requests all that are available.
+    // Requests up to five permits from a capacity that starts at four. Zero requests all available
+    // permits.
     new ModelRun(fixture, fixture.semaphore(), true, random -> random.nextInt(6))
         .run(new Random(seed), COMMANDS);
   }

@@ -75,7 +75,8 @@ final class ModelRun {
     for (int index = 0; index < sessions.size(); index++) {
       for (Request request : requests.get(index)) {
         release(index, request.id());
-        // Compare after each release: a store need not notify a grant that is already released.
+        // Compare after each release, because a store may skip the notification for a grant that is
+        // already released.
         compareNotificationsAndView();
       }
     }
@@ -143,7 +144,7 @@ final class ModelRun {
     history.add("request " + request.id() + " for " + request.units() + " -> " + actual);
     assertThat(actual.getClass()).as(this::formatHistory).isEqualTo(expected.getClass());
     if (expected instanceof Granted expectedValue && actual instanceof Granted actualValue) {
-      // A store that does not know must report that others wait.
+      // A store that cannot tell whether there are waiters must report that there are.
       assertThat(actualValue.grant().othersWait() || !expectedValue.grant().othersWait())
           .as(this::formatHistory)
           .isTrue();
@@ -154,7 +155,10 @@ final class ModelRun {
     }
   }
 
-  /** Each grant has a unique sequence, higher than those of all earlier commands. */
+  /**
+   * Asserts that a grant's sequence number is unique, and higher than those granted by earlier
+   * commands.
+   */
   private void checkSequence(RequestId id, long sequence) {
     RequestId before = sequences.putIfAbsent(sequence, id);
     if (before == null) {
@@ -174,7 +178,7 @@ final class ModelRun {
         && !fixture.store().capabilities().contains(Capability.EXACT_RELEASE)) {
       return;
     }
-    // With shared holders, a store may still count one whose session has ended.
+    // For a shared resource, a store may still count a holder whose session has ended.
     assertThat(actual.heldByOther()).as(this::formatHistory).isIn(expected.heldByOther(), shared);
   }
 
@@ -239,7 +243,8 @@ final class ModelRun {
     fixture.store().endSession(sessionId(index));
     openSession();
     if (fixture.store().capabilities().contains(Capability.SERVES_AT_END)) {
-      // The model grants only during a call, and any release triggers that.
+      // The model grants waiters only during a call, so trigger the grants by releasing an unknown
+      // request.
       model.release(sessionId(sessions.size() - 1), new RequestId("unknown-request"));
     }
   }
@@ -249,7 +254,7 @@ final class ModelRun {
       List<String> grants = model.grants(sessionId(index));
       List<String> refusals = model.refusals(sessionId(index));
       TestSession session = sessions.get(index);
-      await("the messages")
+      await("the notifications")
           .untilAsserted(
               () -> {
                 assertThat(session.log().grants())

@@ -8,9 +8,9 @@ import org.junit.jupiter.params.provider.ArgumentsProvider;
 import org.junit.jupiter.params.support.ParameterDeclarations;
 
 /**
- * Provides the seeds for the model comparisons. There are 16, unless the suite's configuration
- * parameter {@code tck.modelSeeds} sets another number. {@code -Dseeds=N} scales that by N / 300,
- * as it does for the simulations.
+ * Provides the seeds for the model comparisons. The number of seeds is 16, or the value of the
+ * suite's configuration parameter {@code tck.modelSeeds}. {@code -Dseeds=N} multiplies the number
+ * by N / 300, so it scales with the simulations, which default to 300 seeds.
  */
 final class ModelSeeds implements ArgumentsProvider {
 

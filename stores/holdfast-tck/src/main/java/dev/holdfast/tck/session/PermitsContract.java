@@ -31,7 +31,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @Needs({Capability.UNITS, Capability.QUEUE, Capability.HANDOFF_MESSAGE})
 final class PermitsContract {
 
-  /** More waiters than a store has to refuse in one batch. */
+  /** Exceeds the number of waiters that a store refuses in one batch. */
   private static final int MANY_WAITERS = 1_300;
 
   private final ContractFixture fixture;

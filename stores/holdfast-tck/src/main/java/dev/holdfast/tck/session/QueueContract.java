@@ -114,10 +114,10 @@ final class QueueContract {
     assertThat(holder.assertGranted().othersWait()).isFalse();
     TestRequest waiter = fixture.session().request();
     Event expected = new Event.OthersWait(holder.id());
-    await("the message")
+    await("the notification")
         .untilAsserted(() -> assertThat(holderSession.log().events()).containsExactly(expected));
     waiter.resend();
-    await("the message again")
+    await("the repeated notification")
         .untilAsserted(
             () -> assertThat(holderSession.log().events()).containsExactly(expected, expected));
     assertThat(holder.assertGrantedOnResend().othersWait()).isTrue();
@@ -147,7 +147,7 @@ final class QueueContract {
     holder.release();
     next.awaitGrant();
     fixture.session().request().assertQueued();
-    await("the message")
+    await("the notification")
         .untilAsserted(
             () -> assertThat(second.log().events()).contains(new Event.OthersWait(next.id())));
   }

@@ -18,7 +18,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** The head of a queue lists the first holders and waiters, and counts the others. */
+/** {@code inspectHead} lists only the first holders and waiters, but counts all of them. */
 @ExtendWith(ContractExtension.class)
 final class QueueHeadContract {
 

@@ -82,7 +82,8 @@ final class RevokeContract {
     holder.acknowledge();
     holder.acknowledge();
     assertThat(holderSession.renew()).isEqualTo(RenewAnswer.RENEWED);
-    // A renewal's notifications precede its response, so all have arrived after this one.
+    // A renewal's notifications precede its response, so all of them have arrived once this second
+    // renewal returns.
     assertThat(holderSession.renew()).isEqualTo(RenewAnswer.RENEWED);
     assertThat(holderSession.log().revocations()).hasSize(3);
     assertThat(holderSession.inspect().holders()).hasSize(1);

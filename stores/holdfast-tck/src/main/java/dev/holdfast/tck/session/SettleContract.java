@@ -16,7 +16,10 @@ import java.time.Duration;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** Lease times in the store. {@code settle} starts the lease time of a grant from the queue. */
+/**
+ * Lease times in the store. For a request that had to queue, the lease time starts when the client
+ * calls {@code settle} after the grant.
+ */
 @ExtendWith(ContractExtension.class)
 final class SettleContract {
 
@@ -51,7 +54,8 @@ final class SettleContract {
     TestSession session = fixture.session();
     TestRequest bounded = session.requestWithLeaseTime(LONG);
     Duration before = remaining(session);
-    // A margin above the difference between several servers.
+    // In a store with several servers, the remaining time differs between servers, but by less than
+    // this margin.
     Duration later = before.minusMillis(50);
     await("time to pass").untilAsserted(() -> assertThat(remaining(session)).isLessThan(later));
     bounded.assertGrantedOnResend();

@@ -147,7 +147,7 @@ final class SharedLockContract {
     TestRequest first = one.request(READ_UNITS);
     TestRequest second = other.request(READ_UNITS);
     TestRequest writer = fixture.session().request();
-    await("the messages")
+    await("the notifications")
         .untilAsserted(
             () -> {
               assertThat(one.log().events()).contains(new Event.OthersWait(first.id()));
@@ -156,7 +156,8 @@ final class SharedLockContract {
     assertThat(first.assertGrantedOnResend().othersWait()).isTrue();
     long before = one.log().count(Event.OthersWait.class);
     writer.resend();
-    await("the message again").until(() -> one.log().count(Event.OthersWait.class) > before);
+    await("the repeated notification")
+        .until(() -> one.log().count(Event.OthersWait.class) > before);
   }
 
   @Test

@@ -19,7 +19,10 @@ import java.time.Duration;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** Shrinking a grant: downgrading a writer to a reader, and releasing some of its permits. */
+/**
+ * Shrinking a grant: downgrading a writer to a reader, or releasing only some of a holder's
+ * permits.
+ */
 @ExtendWith(ContractExtension.class)
 @Needs({Capability.UNITS, Capability.QUEUE, Capability.HANDOFF_MESSAGE})
 final class ShrinkContract {

@@ -9,8 +9,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
 
 /**
- * Real time with timers that can be paused. An operation that completes during a pause has waited
- * for no timeout or poll, however slow the machine is. Thread-safe; timers run on one thread.
+ * Real time with timers that can be paused. If an operation completes while the timers are paused,
+ * it cannot have depended on a timeout or a poll, however slow the machine is. Thread-safe; timers
+ * run on one thread.
  */
 public final class PausableTime implements TimeSource, Scheduler, AutoCloseable {
 

@@ -40,7 +40,8 @@ public final class SkewedTime implements TimeSource, Scheduler {
 
   @Override
   public Timer schedule(Runnable task, long delayNanos) {
-    // Never early by this machine's clock, or a task that rechecks its deadline would loop.
+    // Round up, so that the task never runs early by this machine's clock. Otherwise a task that
+    // rechecks its deadline would loop.
     long referenceDelayNanos =
         delayNanos <= 0 ? 0 : (delayNanos / (1_000 + driftPerMille) + 1) * 1_000 + 1_000;
     return reference.schedule(task, referenceDelayNanos);

@@ -339,7 +339,7 @@ class FlowControlTest {
 
     assertThat(enqueued).isEqualTo(1 + 2_000);
     assertThat(faults.count(CallType.REQUEST) - enqueued)
-        .as("two per third of a TTL")
+        .as("polls, expected twice per renewal interval")
         .isBetween(12, 16);
   }
 

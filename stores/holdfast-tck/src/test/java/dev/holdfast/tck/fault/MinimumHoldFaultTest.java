@@ -40,7 +40,7 @@ class MinimumHoldFaultTest {
     onNthHoldCall(1, caller::interrupt);
     assertThatThrownBy(job::lockInterruptibly).isInstanceOf(InterruptedException.class);
     assertThat(job.getHoldCount()).isZero();
-    // The removal must reach the store before the session ends.
+    // The client must remove the minimum hold from the store before it closes its session.
     client.close();
     other.lock("a").acquire(WAIT).close();
   }

@@ -11,7 +11,7 @@ import java.time.Duration;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Grants that the ordered layer derives from a cached queue. */
+/** Grants that {@code OrderedSession} derives from a cached copy of the queue. */
 class CachedGrantTest {
   private static final ResourceId LOCK = VirtualSession.resource("k");
 

@@ -30,7 +30,10 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 
-/** A server with ordered entries, and the network in front of it. Runs in virtual time. */
+/**
+ * A simulated server that stores queue entries in order, like etcd or ZooKeeper, together with its
+ * unreliable network. Runs in virtual time.
+ */
 final class EntryServer implements SimulatedStore {
   static final Map<String, EntryServer> RUNNING = new ConcurrentHashMap<>();
   static final Duration TIMEOUT = Duration.ofSeconds(2);
@@ -39,11 +42,12 @@ final class EntryServer implements SimulatedStore {
   final Map<Long, FakeOrderedSession> sessions = new TreeMap<>();
 
   /**
-   * Like etcd: conditional writes and cached queues. Otherwise like ZooKeeper: listings of names.
+   * If true, the server behaves like etcd, with conditional writes and cached queues. If false, it
+   * behaves like ZooKeeper, and lists only entry names.
    */
   final boolean transactional;
 
-  /** An injected bug: an enqueue reads the queue newest first. */
+  /** Injects a bug for testing the checker: an enqueue returns the queue in reverse order. */
   boolean misordered;
 
   private final String name;
@@ -76,7 +80,7 @@ final class EntryServer implements SimulatedStore {
     partitionedUntilNanos.put(client, time.elapsedNanos() + duration.toNanos());
   }
 
-  /** Delivers a message late, in any order, or not at all. */
+  /** Delivers a message after a random delay, possibly out of order, or drops it. */
   void send(String client, Runnable message) {
     if (client.equals("operator")) {
       var unused = time.schedule(message, 0);
@@ -87,7 +91,9 @@ final class EntryServer implements SimulatedStore {
     }
   }
 
-  /** A round trip. A request that arrives after its timeout is fenced off. */
+  /**
+   * Simulates a request and its response. A request that arrives after its timeout is not executed.
+   */
   <T> CompletableFuture<T> call(String client, long timeoutNanos, Supplier<T> operation) {
     CompletableFuture<T> response = new CompletableFuture<>();
     Scheduler.Timer timeout =

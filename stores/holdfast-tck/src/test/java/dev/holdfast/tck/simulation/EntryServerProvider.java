@@ -55,7 +55,8 @@ public final class EntryServerProvider implements LockStoreProvider {
 
     @Override
     public Duration commandTimeout() {
-      // An acquire with a lease time has two deadlines.
+      // An acquire with a lease time makes two server calls, each with its own timeout. The third
+      // timeout is a margin.
       return EntryServer.TIMEOUT.multipliedBy(3);
     }
 

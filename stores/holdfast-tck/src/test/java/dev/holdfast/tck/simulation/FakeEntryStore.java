@@ -83,7 +83,10 @@ final class FakeEntryStore implements EntryStore {
         });
   }
 
-  /** Without transactions, a lock's entries are loaded only if they have a lease time. */
+  /**
+   * Returns the queue as a client would list it. Without transactions, a lock's entries are loaded
+   * only if they have a lease time.
+   */
   private QueueSnapshot listing(ResourceId resource) {
     if (server.transactional || resource.kind() == ResourceKind.SEMAPHORE) {
       return server.queue(resource);

@@ -21,7 +21,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
-/** The ordered layer over a {@link FakeEntryStore}. */
+/** An {@link OrderedSession} over a {@link FakeEntryStore}. */
 final class FakeOrderedSession extends OrderedSession {
   final FakeEntryStore entries;
   private final EntryServer server;
@@ -63,7 +63,8 @@ final class FakeOrderedSession extends OrderedSession {
 
   @Override
   public CompletionStage<RenewAnswer> renew(List<SessionListener.Known> held) {
-    // Shorter than the timeout at which FaultyStore would drop its own connection.
+    // A seventh of the TTL, because FaultyStore drops its own connection if a renewal takes a
+    // sixth.
     long deadline = server.time.nanos() + ttl.toNanos() / 7;
     revocations().redeliver();
     var checked =
@@ -80,7 +81,8 @@ final class FakeOrderedSession extends OrderedSession {
 
   @Override
   public CompletionStage<PermitsAnswer> changePermits(PermitsChange change) {
-    // The operator relies on the order of its calls.
+    // Applied directly, without the simulated network, because the simulation's operator relies on
+    // its calls staying in order.
     return completedFuture(server.changePermits(change));
   }
 

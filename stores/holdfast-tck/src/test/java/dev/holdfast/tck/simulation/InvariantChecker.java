@@ -136,7 +136,10 @@ final class InvariantChecker {
     }
   }
 
-  /** A forced loss may go unnoticed, but only as long as a session can stay unconfirmed. */
+  /**
+   * A client may miss an injected loss for at most one TTL, the longest time that a session can
+   * stay unconfirmed.
+   */
   private void checkForcedLoss(TrackedLease lease, long sinceNanos) {
     if (sinceNanos > SimulatedClient.TTL.toNanos() && !isHeldInStore(lease)) {
       throw new AssertionError("Removed over a TTL ago, but it reports that it is held: " + lease);

@@ -23,9 +23,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A seeded, single-threaded simulation in virtual time. Clients start successive rounds of a latch,
- * count each down exactly, and await it over faulty networks. A fault phase is followed by a
- * recovery phase.
+ * A seeded, single-threaded simulation in virtual time. Over faulty networks, clients start
+ * successive rounds of a latch, count each round down exactly to zero, and await it. A fault phase
+ * is followed by a recovery phase.
  *
  * <p>No await may return before all count-downs of its round have started, which detects a
  * count-down that is applied twice or in the next round. All awaits must return during recovery,
@@ -167,7 +167,10 @@ final class LatchSimulation {
   private void await(SimulatedLatchClient client) {
     Round activeRound = current;
     trace(
-        () -> client + " awaits" + (activeRound == null ? "" : ", open is " + activeRound.number));
+        () ->
+            client
+                + " awaits"
+                + (activeRound == null ? "" : ", active round is " + activeRound.number));
     if (withProbability(0.3)) {
       Duration wait = randomDuration(Duration.ofSeconds(4));
       track(
@@ -220,7 +223,7 @@ final class LatchSimulation {
     int kind = randomInt(4);
     if (kind < 2) {
       Duration outage = randomDuration(SimulatedLatchClient.TTL.multipliedBy(2));
-      trace(() -> client + " is cut off for " + outage);
+      trace(() -> client + " is disconnected for " + outage);
       client.network().store().disconnect(outage);
     } else if (kind == 2) {
       trace(() -> client + " loses its session");
@@ -234,8 +237,8 @@ final class LatchSimulation {
   private void checkFinalState() {
     clients.forEach(each -> assertThat(each.network().store().violations()).isEmpty());
     futures.forEach((future, action) -> assertThat(future).as(action).isDone());
-    assertThat(space.awaiting(LATCH)).as("awaiting in the store").isZero();
-    assertThat(space.resources()).as("open in the store").isEmpty();
+    assertThat(space.awaiting(LATCH)).as("latch waiters in the store").isZero();
+    assertThat(space.resources()).as("latches left in the store").isEmpty();
     List<Thread> closing = clients.stream().map(each -> new Thread(each.client()::close)).toList();
     closing.forEach(Thread::start);
     // Closing blocks, so it runs on separate threads. It needs no virtual time to pass.

@@ -70,7 +70,7 @@ class PartialReleaseTest {
   private CompletableFuture<ReleaseOutcome> releaseUnits(EngineLease lease, int units) {
     CompletableFuture<ReleaseOutcome> release = lease.queue().release(lease, units);
     if (release == null) {
-      throw new AssertionError("Fewer are held");
+      throw new AssertionError("The lease holds fewer units than are to be released");
     }
     return release;
   }

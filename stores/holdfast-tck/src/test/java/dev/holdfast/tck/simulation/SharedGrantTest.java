@@ -18,7 +18,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** When overlapping readers of one client share a grant, and when they must not. */
+/** Tests the conditions under which overlapping readers of one client share a single grant. */
 class SharedGrantTest {
 
   private static final Duration TTL = Duration.ofSeconds(30);

@@ -55,7 +55,8 @@ final class SimulatedClient {
   }
 
   /**
-   * Acquires a lock or permits, holds them for a while and releases them. It may cancel the wait.
+   * Acquires a random lock or some permits, and releases them after a random time. Sometimes
+   * cancels the wait instead.
    */
   void acquireRandomly() {
     if (simulation.hasSharedResources() && simulation.withProbability(0.4)) {
@@ -149,13 +150,20 @@ final class SimulatedClient {
     }
   }
 
-  /** Revokes like an operator: either this lease, or its holder's current one. */
+  /**
+   * Simulates an operator's revocation. At random, it targets either exactly the given lease, or
+   * whichever lease currently uses the same grant.
+   */
   private void revoke(TrackedLease held) {
     long token = held.token();
     OptionalLong lease =
         simulation.withProbability(0.5) ? OptionalLong.of(token) : OptionalLong.empty();
     simulation.trace(
-        () -> this + " revokes " + (lease.isPresent() ? "" : "the current lease under ") + held);
+        () ->
+            this
+                + " revokes "
+                + (lease.isPresent() ? "" : "the current lease of the grant of ")
+                + held);
     simulation.track(
         network
             .store()
@@ -190,7 +198,7 @@ final class SimulatedClient {
       Duration outage =
           simulation.randomDuration(
               simulation.withProbability(0.5) ? TTL.dividedBy(3) : TTL.multipliedBy(3));
-      simulation.trace(() -> this + " is cut off for " + outage);
+      simulation.trace(() -> this + " is disconnected for " + outage);
       if (simulation.store() instanceof EntryServer server) {
         server.partition(name, outage);
       } else {

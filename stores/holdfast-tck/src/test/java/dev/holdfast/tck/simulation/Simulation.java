@@ -148,7 +148,10 @@ final class Simulation {
     checkFinalState();
   }
 
-  /** Adds bursts that fill the call window, so that the other calls wait in its queue. */
+  /**
+   * Schedules bursts of requests that reach the client's limit of calls in flight, so that other
+   * calls must queue.
+   */
   void addBursts() {
     for (int i = 0; i < BURSTS && !notificationFaultsOnly; i++) {
       String prefix = "burst-" + i + "-";
@@ -160,7 +163,7 @@ final class Simulation {
 
   private void burst(LockClient client, String prefix) {
     for (int i = 0; i < BURST_SIZE; i++) {
-      // The lease time releases them, since closing would block the only thread.
+      // Let the leases expire, because closing them would block the simulation's only thread.
       CompletableFuture<?> call =
           client
               .lock(prefix + i)

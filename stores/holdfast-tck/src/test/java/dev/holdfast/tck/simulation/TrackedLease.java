@@ -78,7 +78,7 @@ final class TrackedLease {
   CompletableFuture<ReleaseOutcome> releaseOne() {
     CompletableFuture<ReleaseOutcome> release = lease.queue().release(lease, 1);
     if (release == null) {
-      throw new AssertionError("Nothing is left of " + this);
+      throw new AssertionError("No units remain in " + this);
     }
     return release;
   }

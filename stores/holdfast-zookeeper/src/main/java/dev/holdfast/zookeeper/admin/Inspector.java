@@ -25,16 +25,16 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
-/** Reads the view of one resource. */
+/** Reads the holders, waiters or count of one resource. */
 public final class Inspector {
   private final SessionCalls calls;
 
-  /** Reads through the given session. */
+  /** Creates an inspector that reads through the given session. */
   public Inspector(SessionCalls calls) {
     this.calls = calls;
   }
 
-  /** The holders and waiters, or the count of a latch. */
+  /** Reads the holders and waiters, or the count of a latch. */
   public CompletableFuture<LockView> inspect(ResourceId resource) {
     long deadlineNanos = calls.deadline();
     if (calls.paths().curator() && resource.kind() != ResourceKind.LOCK) {
@@ -49,7 +49,9 @@ public final class Inspector {
         .thenCompose(queue -> readSessions(resource, queue, deadlineNanos));
   }
 
-  /** The first holders and waiters of a lock or semaphore, and the number of the others. */
+  /**
+   * Reads the first holders and waiters of a lock or semaphore, and counts the remaining entries.
+   */
   public CompletableFuture<QueueHead> head(ResourceId resource) {
     if (calls.paths().curator() && resource.kind() != ResourceKind.LOCK) {
       return completedFuture(QueueHead.of(withoutQueue(resource, 0)));
@@ -61,7 +63,7 @@ public final class Inspector {
             head -> readSessions(resource, head.listed(), deadlineNanos).thenApply(head::head));
   }
 
-  /** A semaphore's permits, from its holders. */
+  /** Reads a semaphore's permits, computing the available number from its holders. */
   public CompletableFuture<Optional<Permits>> permits(ResourceId semaphore) {
     return new QueueHeadReader(calls, semaphore, calls.deadline())
         .read(Integer.MAX_VALUE)
@@ -85,8 +87,8 @@ public final class Inspector {
   }
 
   /**
-   * ZooKeeper does not reveal when a session expires, so its whole timeout is shown; for a foreign
-   * session, ours.
+   * Builds the view. ZooKeeper does not reveal when a session expires, so the full session timeout
+   * is shown as the remaining time. For another program's session, this client's timeout is shown.
    */
   private LockView view(ResourceId resource, QueueSnapshot queue, Map<String, Node> sessions) {
     long now = calls.clock().millis();

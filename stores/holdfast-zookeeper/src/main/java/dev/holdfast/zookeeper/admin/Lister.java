@@ -37,7 +37,9 @@ public final class Lister {
   private int visited;
   private Optional<String> nextCursor = Optional.empty();
 
-  /** Prepares the page after a cursor, which is empty for the first. */
+  /**
+   * Creates a lister for the page that follows a cursor. An empty cursor selects the first page.
+   */
   public Lister(SessionCalls calls, NamePattern pattern, String cursor) {
     this.calls = calls;
     this.paths = calls.paths();
@@ -127,7 +129,10 @@ public final class Lister {
         .findFirst();
   }
 
-  /** The leading slash is optional, so the name takes the form that the pattern matches. */
+  /**
+   * Returns the lock at this path, if any of its children is a queue node. A lock name may omit the
+   * leading slash, so the form that matches the pattern is used.
+   */
   private Optional<ResourceId> curatorLock(List<String> segments, List<String> children) {
     String name = String.join("/", segments);
     return paths.curator()

@@ -28,7 +28,7 @@ public final class Revoker {
   private final long sequence;
   private final long deadlineNanos;
 
-  /** Prepares the revocation of the grant with this sequence. */
+  /** Creates a revoker for the grant with the given sequence number. */
   public Revoker(SessionCalls calls, RevocationText revocation, long sequence) {
     this.calls = calls;
     this.revocation = revocation;

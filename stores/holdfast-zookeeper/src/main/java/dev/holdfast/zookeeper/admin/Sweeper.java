@@ -21,8 +21,8 @@ import java.util.function.Supplier;
 
 /**
  * Deletes nodes that ZooKeeper cannot expire and that no later request cleans up: minimum holds of
- * closed clients, and ended latches. Visits one bucket per minute, on the timer, while the client
- * has a session. A failure waits for the next pass.
+ * closed clients, and ended latches. Visits one bucket per minute, on the timer thread, while the
+ * client has a session. A failed deletion is retried in the next pass.
  */
 public final class Sweeper {
   private static final long INTERVAL_NANOS = Duration.ofMinutes(1).toNanos();
@@ -32,7 +32,7 @@ public final class Sweeper {
   private volatile Scheduler.Timer timer = () -> {};
   private volatile boolean closed;
 
-  /** Sweeps through whichever session is open at the time. */
+  /** Creates a sweeper that uses any session that is open at the time of each sweep. */
   public Sweeper(Scheduler scheduler, Supplier<Optional<SessionCalls>> session) {
     this.scheduler = scheduler;
     this.session = session;

@@ -4,11 +4,14 @@ import dev.holdfast.store.support.Futures;
 import org.apache.zookeeper.KeeperException.Code;
 import org.jspecify.annotations.Nullable;
 
-/** A failed request, before {@link SessionCalls#translate} adds the store and the lock. */
+/**
+ * A failed ZooKeeper request. {@link SessionCalls#translate} converts it to an API exception that
+ * names the store and the lock.
+ */
 public final class CallException extends RuntimeException {
   private static final long serialVersionUID = 1L;
 
-  // Null if the client itself refuses.
+  // Null if the client rejected the request without a server error.
   final @Nullable Code code;
   // The path, or the reason for a refusal.
   final String detail;
@@ -19,7 +22,7 @@ public final class CallException extends RuntimeException {
     this.detail = detail;
   }
 
-  /** A failure that a retry cannot fix. */
+  /** Creates a permanent failure, which a retry cannot fix. */
   public static CallException refused(String reason) {
     return new CallException(null, reason);
   }
@@ -41,7 +44,7 @@ public final class CallException extends RuntimeException {
     return Futures.cause(failure) instanceof CallException call && call.code == Code.SESSIONEXPIRED;
   }
 
-  /** Whether a request failed together with its connection. */
+  /** Whether a request failed because the connection was lost. */
   public static boolean isConnectionLoss(@Nullable Throwable failure) {
     return failure != null
         && Futures.cause(failure) instanceof CallException call

@@ -9,9 +9,9 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.apache.zookeeper.KeeperException.Code;
 
 /**
- * Times out requests with one periodic check, since a timer per request would wake the timer thread
- * each time. Replies arrive in order, so a request does not time out while they keep arriving: it
- * is only behind a backlog. Thread-safe.
+ * Times out requests with one periodic check, because a timer per request would wake the timer
+ * thread each time. Replies arrive in order, so while replies keep arriving, an overdue request is
+ * only behind a backlog and does not time out. Thread-safe.
  */
 final class Deadlines {
   private static final long PERIOD_NANOS = Duration.ofMillis(50).toNanos();

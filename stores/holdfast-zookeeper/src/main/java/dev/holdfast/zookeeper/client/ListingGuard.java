@@ -7,9 +7,10 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 
 /**
- * Recognizes child lists that exceed {@code jute.maxbuffer}. The Apache client reports them as a
- * connection loss, so retries would disconnect the session forever. After such a loss the children
- * are counted first. Thread-safe.
+ * Detects child lists that exceed {@code jute.maxbuffer}. The Apache client reports an oversized
+ * reply as a connection loss, so retries would keep disconnecting the session. After a listing has
+ * lost its connection, the next attempt counts the children first, and is refused if the reply
+ * would be too large. Thread-safe.
  */
 final class ListingGuard {
   private static final int TYPICAL_NAME_BYTES = 64;

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  * Thread-safe.
  */
 public final class ServerClock {
-  // Longer than a millisecond, in case the local clock runs fast.
+  // 1% more than a millisecond, in case the local clock runs faster than the leader's.
   private static final long NANOS_PER_SERVER_MILLI = 1_010_000;
 
   private record Sample(long millis, long receivedNanos) {}
@@ -36,7 +36,10 @@ public final class ServerClock {
     return Math.min(millis - millis() + 1, Duration.ofHours(1).toMillis()) * NANOS_PER_SERVER_MILLI;
   }
 
-  /** The estimate; the local wall clock before the first write. */
+  /**
+   * The estimated time on the leader's clock. Before the session's first write, this is the local
+   * wall clock.
+   */
   public long millis() {
     Sample sample = last;
     return sample == null

@@ -36,11 +36,12 @@ import org.apache.zookeeper.ZooKeeper;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The requests of one ZooKeeper session, as futures. They execute in the order in which they are
- * sent, and none is sent after its deadline, which therefore bounds every retry loop. Missing nodes
- * and version conflicts are results; other errors are {@link CallException}s.
+ * Sends the requests of one ZooKeeper session and returns futures. Requests execute in the order in
+ * which they are sent. No request is sent after its deadline, so the deadline also bounds every
+ * retry loop. Missing nodes and version conflicts are normal results; other errors are {@link
+ * CallException}s.
  *
- * <p>Thread-safe. Futures complete on the client's event thread, or on the timer.
+ * <p>Thread-safe. Futures complete on the client's event thread, or on the timer thread.
  */
 public final class SessionCalls {
   /** Matches any version of a node. */
@@ -51,10 +52,10 @@ public final class SessionCalls {
       EnumSet.of(Code.OK, Code.NONODE, Code.NODEEXISTS, Code.BADVERSION);
 
   /**
-   * Some nodes and the data of another, read atomically.
+   * A list of nodes and the data of one additional node, read atomically.
    *
-   * @param names the names of children, or the paths that were found
-   * @param node the other node, if it exists
+   * @param names the names of the children, or the paths that exist
+   * @param node the additional node, if it exists
    */
   public record Children(List<String> names, Optional<Node> node) {}
 
@@ -95,7 +96,7 @@ public final class SessionCalls {
     return options;
   }
 
-  /** The layout. */
+  /** The paths of the node layout. */
   public NodePaths paths() {
     return paths;
   }
@@ -105,7 +106,7 @@ public final class SessionCalls {
     return context;
   }
 
-  /** The leader's clock. */
+  /** An estimate of the ZooKeeper leader's clock. */
   public ServerClock clock() {
     return clock;
   }
@@ -120,12 +121,18 @@ public final class SessionCalls {
     return context.time().nanos() + options.timeout().toNanos();
   }
 
-  /** Runs an operation that no caller waits for, with a deadline that starts when it does. */
+  /**
+   * Runs an operation that no caller waits for. The operation may be queued first; its deadline is
+   * computed when it starts.
+   */
   public <T> CompletableFuture<T> background(LongFunction<CompletableFuture<T>> operation) {
     return background.submit(() -> operation.apply(deadline()));
   }
 
-  /** Records a watch event. Replies share its connection, and may be queued behind more of them. */
+  /**
+   * Records a watch event as activity on the connection. Replies may be queued behind further
+   * events, and must not time out meanwhile.
+   */
   public void recordWatchEvent() {
     deadlines.recordActivity();
   }
@@ -162,19 +169,22 @@ public final class SessionCalls {
                 null));
   }
 
-  /** Watches for the creation of a node. Best effort. */
+  /** Watches for the creation of a node. A failure to set the watch is ignored. */
   public void watchCreation(String path, Watcher watcher) {
     zk.exists(path, watcher, (rc, same, ctx, stat) -> {}, null);
   }
 
-  /** Removes such a watch, which would otherwise last as long as the session. */
+  /**
+   * Removes a watch set by {@link #watchCreation}, which would otherwise last as long as the
+   * session.
+   */
   public void unwatchCreation(String path) {
     zk.removeAllWatches(path, Watcher.WatcherType.Data, true, (rc, same, ctx) -> {}, null);
   }
 
   /**
-   * Reads nodes in a pipeline of bounded length; returns those that exist, by path. Each refill has
-   * a deadline of its own.
+   * Reads nodes in pipelined batches, and returns those that exist, keyed by path. Each batch after
+   * the first has a new deadline.
    */
   public CompletableFuture<Map<String, Node>> getAll(
       Collection<String> nodePaths, long deadlineNanos) {
@@ -196,10 +206,14 @@ public final class SessionCalls {
                     : getAll(remaining.subList(count, remaining.size()), found, deadline()));
   }
 
-  /** Finds out atomically which of some childless nodes exist, and reads another node. */
+  /**
+   * Atomically checks which of the given leaf nodes exist, and optionally reads the data of one
+   * more node.
+   */
   public CompletableFuture<Children> findExisting(
       List<String> leaves, Optional<String> dataPath, long deadlineNanos) {
-    // A transaction cannot contain exists(). An empty list of children is as small.
+    // A transaction cannot contain exists(). For a leaf node, the reply to getChildren() is just as
+    // small.
     List<Op> ops = new ArrayList<>(leaves.stream().map(Op::getChildren).toList());
     dataPath.ifPresent(path -> ops.add(Op.getData(path)));
     return multi(ops, deadlineNanos)
@@ -252,7 +266,10 @@ public final class SessionCalls {
                 null));
   }
 
-  /** Reads a node and lists its parent atomically. The node must be the same for all callers. */
+  /**
+   * Atomically reads a node and lists its parent. Concurrent calls for the same parent share one
+   * request, so they must name the same node.
+   */
   public CompletableFuture<Children> getWithSiblings(String path, long deadlineNanos) {
     String parent = NodePaths.parent(path);
     return list(
@@ -275,8 +292,9 @@ public final class SessionCalls {
   }
 
   /**
-   * Shares a listing between callers. Only they time out: the listing ends with its reply or its
-   * connection, so that retries cannot pile up large replies on a slow link.
+   * Shares one listing request between concurrent callers. Each caller has a deadline, but the
+   * shared request stays pending until its reply arrives or the connection is lost. Retries
+   * therefore cannot pile up large replies on a slow link.
    */
   private <T> CompletableFuture<T> list(
       SharedReads<String, T> shared, String path, long deadlineNanos, Consumer<Reply<T>> request) {
@@ -298,7 +316,8 @@ public final class SessionCalls {
   public CompletableFuture<Optional<String>> findEphemeral(String prefix, long deadlineNanos) {
     CompletableFuture<Optional<String>> absolute =
         queryEphemeral(options.chroot() + prefix, deadlineNanos);
-    // Unlike its other methods, the client's search does not add the chroot. That may change.
+    // Unlike the Apache client's other methods, getEphemerals() does not prepend the chroot. A
+    // later version might, so both forms are queried.
     return options.chroot().isEmpty()
         ? absolute
         : absolute.thenCombine(
@@ -404,13 +423,14 @@ public final class SessionCalls {
   }
 
   /**
-   * An empty write, whose result has the transaction's zxid and time and the node's child count.
+   * The operation that writes empty data to a node. Its result carries the transaction's zxid and
+   * time, and the node's child count.
    */
   public static Op touch(String path) {
     return set(path, "", ANY_VERSION);
   }
 
-  /** The refusal of a listing that would not fit into one reply. */
+  /** Creates the exception for a child list that would not fit into one reply. */
   public CallException tooManyChildren(String path, int children) {
     return CallException.refused(
         "%s has %s children, too many for a reply of %s bytes (jute.maxbuffer); delete unrelated nodes or raise the limit"
@@ -468,7 +488,8 @@ public final class SessionCalls {
       if (NON_ERROR_CODES.contains(code)) {
         deadlines.recordActivity();
         T result = value.get();
-        // Before completing, since the caller may send its next request at once.
+        // Removed before the future completes, because the caller may send its next request
+        // immediately.
         deadlines.remove(future);
         future.complete(result);
       } else {

@@ -19,8 +19,9 @@ import org.apache.zookeeper.data.ACL;
 /**
  * The digest identities of a session and the ACL of the nodes that it creates. Thread-safe.
  *
- * <p>ZooKeeper accepts any digest password and derives an identity from it. A wrong one shows only
- * as a missing permission, and a new one adds an identity to the session.
+ * <p>ZooKeeper accepts any digest password and derives an identity from it. A wrong password
+ * therefore appears only as a missing permission, and a changed password adds a second identity to
+ * the session.
  */
 final class AccessControl {
 
@@ -43,7 +44,10 @@ final class AccessControl {
     return acl;
   }
 
-  /** Whether {@link #refresh} must be repeated: no watch reports a changed ACL. */
+  /**
+   * Whether the credentials or the ACL can change. If so, {@link #refresh} must be called
+   * periodically, because watches do not report ACL changes.
+   */
   boolean canChange() {
     return options.authenticated() || !acl.equals(ZooDefs.Ids.OPEN_ACL_UNSAFE);
   }
@@ -101,7 +105,8 @@ final class AccessControl {
           case OPEN -> ZooDefs.Ids.OPEN_ACL_UNSAFE;
           case CREATOR -> ZooDefs.Ids.CREATOR_ALL_ACL;
           case INHERIT -> {
-            // Copying masked hashes would create nodes that nobody can use.
+            // Without the admin permission, the server masks password hashes. Nodes created with a
+            // masked ACL would be inaccessible.
             if (chrootAcl.stream()
                 .map(ACL::getId)
                 .anyMatch(id -> id.getScheme().equals("digest") && id.getId().endsWith(":x"))) {

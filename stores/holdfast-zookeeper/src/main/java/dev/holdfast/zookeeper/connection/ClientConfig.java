@@ -6,8 +6,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The settings of one Apache client. System properties meant for the application's other ZooKeeper
- * clients are ignored, except those for SASL: {@code zookeeper.disableAutoWatchReset}, for one,
- * would strand waiters.
+ * clients are ignored, except those for SASL. For example, {@code zookeeper.disableAutoWatchReset}
+ * would leave waiters without watches after a reconnect.
  */
 final class ClientConfig extends ZKClientConfig {
 
@@ -28,26 +28,27 @@ final class ClientConfig extends ZKClientConfig {
   ClientConfig(ZooKeeperOptions options, @Nullable Tls tls) {
     this.tls = tls;
     setProperty(JUTE_MAXBUFFER, Integer.toString(options.maxBuffer()));
-    // Bounds the blocking calls, close() among them.
+    // Limits the duration of blocking calls, including close().
     setProperty(ZOOKEEPER_REQUEST_TIMEOUT, Long.toString(options.timeout().toMillis()));
     setProperty(ENABLE_CLIENT_SASL_KEY, Boolean.toString(options.sasl().isPresent()));
     if (options.sasl().isPresent()) {
       setProperty(LOGIN_CONTEXT_NAME_KEY, options.sasl().get());
-      // The client's default would reject a section that uses DIGEST-MD5.
+      // FIPS mode, the client's default, would reject a JAAS section that uses DIGEST-MD5.
       setProperty(FIPS_MODE, "false");
       SASL_PROPERTIES.forEach(key -> setProperty(key, System.getProperty(key, getProperty(key))));
     }
     if (tls != null) {
       setProperty(SECURE_CLIENT, "true");
       setProperty(ZOOKEEPER_CLIENT_CNXN_SOCKET, "org.apache.zookeeper.ClientCnxnSocketNetty");
-      // A client that ignored the supplier must fail, not fall back to the JVM's trusted issuers.
+      // An invalid location: if the client ignores the context supplier, it must fail rather than
+      // use the JVM's default trust store.
       setProperty("zookeeper.ssl.trustStore.location", "unused");
     }
   }
 
   @Override
   protected void handleBackwardCompatibility() {
-    // The superclass copies the system properties here.
+    // Intentionally empty: the superclass would copy the system properties here.
   }
 
   @Override

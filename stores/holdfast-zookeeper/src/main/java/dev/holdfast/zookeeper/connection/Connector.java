@@ -41,7 +41,7 @@ public final class Connector {
   private volatile boolean closed;
 
   /**
-   * Does not connect.
+   * Creates a connector without connecting.
    *
    * @throws IllegalArgumentException if the certificates or the JAAS section are unusable
    */
@@ -60,7 +60,8 @@ public final class Connector {
         return;
       }
     } catch (SecurityException unreadable) {
-      // Not passed on: a syntax error quotes the file, which contains passwords.
+      // The cause is dropped, because a syntax error quotes the JAAS file, which contains
+      // passwords.
     }
     throw new IllegalArgumentException(
         "The JAAS section '"
@@ -77,7 +78,7 @@ public final class Connector {
    * Opens and authenticates a new session and checks the chroot, within the connect timeout.
    *
    * @param stateWatcher receives the session's state changes once it is open
-   * @return fails with a {@link HoldfastException}
+   * @return the session; on failure, the future completes with a {@link HoldfastException}
    */
   public CompletableFuture<SessionHandle> open(Duration ttl, Watcher stateWatcher) {
     return open(options.endpoints(), errors, ttl, stateWatcher, reply -> {});

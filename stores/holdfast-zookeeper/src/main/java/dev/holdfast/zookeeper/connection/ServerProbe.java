@@ -70,7 +70,7 @@ final class ServerProbe implements AutoCloseable {
 
   Reply query(InetSocketAddress address) throws IOException {
     int timeout = (int) options.connectTimeout().toMillis();
-    // Direct, like the Apache client, even if the JVM has a SOCKS proxy.
+    // Connects directly, like the Apache client, even if the JVM has a SOCKS proxy.
     try (Socket plain = new Socket(Proxy.NO_PROXY)) {
       sockets.add(plain);
       if (closed) {
@@ -85,7 +85,10 @@ final class ServerProbe implements AutoCloseable {
     }
   }
 
-  /** Stops after the last line of interest: the server may reset the connection when it closes. */
+  /**
+   * Reads only up to the last line needed, because the server may reset the connection when it
+   * closes it.
+   */
   private static String read(InputStream in) throws IOException {
     byte[] bytes = new byte[REPLY_MAX];
     int length = 0;
@@ -154,7 +157,7 @@ final class ServerProbe implements AutoCloseable {
       try {
         socket.close();
       } catch (IOException alreadyBroken) {
-        // Its reader has failed too.
+        // The thread that reads this socket fails in either case.
       }
     }
   }

@@ -20,7 +20,8 @@ import org.apache.zookeeper.client.StaticHostProvider;
  */
 final class ServerRotation implements HostProvider {
 
-  // The default is a second per round, on top of the client's random backoff of up to a second.
+  // The Apache client's default is one second per round, in addition to its random backoff of up to
+  // a second.
   private static final long ROUND_DELAY_MILLIS = 50;
 
   // A session is renewed three times per timeout, so its leases outlast one stalled attempt.
@@ -51,9 +52,10 @@ final class ServerRotation implements HostProvider {
   }
 
   /**
-   * The client uses this only to limit a connection attempt to the session timeout divided by it.
-   * With the true size, one unanswered handshake could cost the session, and a starting server can
-   * leave one unanswered.
+   * Returns a value that may exceed the number of servers. The Apache client uses it only to
+   * compute the timeout of a connection attempt: the session timeout divided by this value. With
+   * the real number, one unanswered handshake, as from a server that is starting, could last until
+   * the session expires.
    */
   @Override
   public int size() {
@@ -65,7 +67,10 @@ final class ServerRotation implements HostProvider {
     return (int) Math.max(attempts, Math.max(all.size(), ATTEMPTS_PER_SESSION_TIMEOUT_MIN));
   }
 
-  /** The first handshake can finish just before the client's constructor returns. */
+  /**
+   * Waits for {@link #useSessionTimeout}, because the first handshake can finish just before the
+   * Apache client's constructor returns.
+   */
   private int grantedMillis() {
     try {
       return sessionMillis.get(attemptMillis, TimeUnit.MILLISECONDS).getAsInt();
@@ -87,7 +92,10 @@ final class ServerRotation implements HostProvider {
     return withFixedName(current);
   }
 
-  /** SASL's reverse lookup would otherwise change the name that TLS verifies for an IP address. */
+  /**
+   * Fixes the host name of an address. Otherwise SASL's reverse lookup of an IP address would
+   * change the name that TLS verifies.
+   */
   private static InetSocketAddress withFixedName(InetSocketAddress server) {
     if (server.isUnresolved()) {
       return server;

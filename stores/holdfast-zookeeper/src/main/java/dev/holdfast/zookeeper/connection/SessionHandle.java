@@ -129,7 +129,7 @@ public final class SessionHandle {
                         + "'",
                     "");
               }
-              // The client holds the retry back until it has reconnected.
+              // The Apache client queues the retry until it has reconnected.
               return lost && !stopping.get()
                   ? checkAccess()
                   : CompletableFuture.failedFuture(failure);
@@ -176,7 +176,7 @@ public final class SessionHandle {
     return sessionTimeout;
   }
 
-  /** A time before the session was requested. */
+  /** A timestamp taken just before the session was requested. */
   public long openedAtNanos() {
     return openedAtNanos;
   }

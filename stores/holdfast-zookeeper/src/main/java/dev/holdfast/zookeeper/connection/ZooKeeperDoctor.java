@@ -22,7 +22,9 @@ import org.apache.zookeeper.KeeperException;
 import org.apache.zookeeper.KeeperException.Code;
 import org.apache.zookeeper.ZooDefs;
 
-/** One diagnosis, with a session at each server. Blocking calls run on threads of their own. */
+/**
+ * Runs one diagnosis, opening a session on each server. Blocking calls run on dedicated threads.
+ */
 final class ZooKeeperDoctor {
 
   private final Connector connector;

@@ -19,7 +19,7 @@ public final class ZooKeeperErrors {
   private final ZooKeeperOptions options;
   private final String description;
 
-  /** For failures of the ensemble as a whole. */
+  /** Creates a translator whose messages name the whole ensemble. */
   public ZooKeeperErrors(ZooKeeperOptions options) {
     this(options, options.description());
   }
@@ -110,7 +110,7 @@ public final class ZooKeeperErrors {
         lockName);
   }
 
-  /** A failure that a retry cannot fix. */
+  /** Creates a permanent failure, which a retry cannot fix. */
   public StoreRefusedException refused(String reason, String lockName) {
     return refused(reason, lockName, null);
   }
@@ -120,7 +120,9 @@ public final class ZooKeeperErrors {
         description + " refused: " + reason, lockName, options.address(), cause);
   }
 
-  /** A transient failure; {@code problem} continues "ZooKeeper at host". */
+  /**
+   * Creates a transient failure. The message is "ZooKeeper at host" followed by {@code problem}.
+   */
   public StoreUnavailableException unavailable(String problem, String lockName) {
     return new StoreUnavailableException(
         description + " " + problem, lockName, options.address(), null);

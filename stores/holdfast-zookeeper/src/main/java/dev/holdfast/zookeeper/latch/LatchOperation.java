@@ -19,8 +19,8 @@ import org.apache.zookeeper.KeeperException.Code;
 import org.apache.zookeeper.Op;
 
 /**
- * One latch request: reads the round, writes on condition that it is still the last, and starts
- * over on a conflict.
+ * Executes one latch request: reads the latest round, writes on condition that the round is
+ * unchanged, and retries on a conflict.
  */
 public final class LatchOperation {
   private final SessionCalls calls;
@@ -128,8 +128,8 @@ public final class LatchOperation {
   }
 
   /**
-   * A long cleanup continues in the background. Nodes that it misses are deleted after the next
-   * round.
+   * Deletes a finished round's count-down nodes. If that is slow, the request completes and the
+   * cleanup continues in the background. Any nodes left over are deleted after the next round.
    */
   private CompletableFuture<LatchAnswer> cleanUp(LatchRound round, LatchState state) {
     long waitNanos = (deadlineNanos - calls.context().time().nanos()) / 2;

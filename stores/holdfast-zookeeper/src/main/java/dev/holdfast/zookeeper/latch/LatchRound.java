@@ -21,9 +21,9 @@ import org.apache.zookeeper.CreateMode;
 import org.apache.zookeeper.Op;
 
 /**
- * A latch's last round. Its number is the czxid of the state node, and that node's version counts
- * the count-downs. ZooKeeper cannot compare a czxid, so transactions check a marker node whose name
- * is unique to the round.
+ * The latest round of a latch. The round number is the czxid of the state node, and the state
+ * node's version is the number of count-downs. A transaction cannot compare a czxid, so it
+ * identifies the round by checking a marker node with a unique name.
  *
  * @param node the state node
  */
@@ -38,12 +38,15 @@ public record LatchRound(Node node) {
         .thenApply(found -> found.map(LatchRound::new));
   }
 
-  /** The state of a latch with this last round. */
+  /** The state of a latch whose latest round is the given one, or that has no round. */
   public static LatchState stateOf(Optional<LatchRound> round) {
     return round.map(LatchRound::state).orElse(LatchState.NONE);
   }
 
-  /** The operations that begin a round. The last one returns its zxid. */
+  /**
+   * The operations that begin a round. The result of the last operation carries the zxid, which is
+   * the round number.
+   */
   static List<Op> createOps(SessionCalls calls, ResourceId latch, LatchText text) {
     String parent = calls.paths().of(latch);
     String marker = UUID.randomUUID().toString();
@@ -73,7 +76,9 @@ public record LatchRound(Node node) {
     return state().count() > 0;
   }
 
-  /** Waiters watch this node. A write to it means that the count has reached zero. */
+  /**
+   * The path of the node that waiters watch. A write to it means that the count has reached zero.
+   */
   String markerPath() {
     return sibling(
         "round~" + NodePaths.escape(KeyValueText.parse(node.text()).getOrDefault("marker", "")));
@@ -120,8 +125,8 @@ public record LatchRound(Node node) {
   }
 
   /**
-   * Deletes the count-downs of this round, which must be over, and of earlier ones, bucket by
-   * bucket.
+   * Deletes the count-down nodes of this round and of earlier rounds, bucket by bucket. This round
+   * must have ended.
    */
   CompletableFuture<Void> deleteCountDowns(SessionCalls calls) {
     return calls

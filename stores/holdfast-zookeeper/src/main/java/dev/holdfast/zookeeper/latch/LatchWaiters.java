@@ -24,9 +24,9 @@ import org.apache.zookeeper.Watcher;
 import org.apache.zookeeper.Watcher.Event.EventType;
 
 /**
- * Notifies a session's requests when the round that they await ends. Each has an ephemeral node,
- * which a later session of the client can take over. The engine's polling covers a notification
- * that fails. Thread-safe.
+ * Notifies a session's requests when the round that they await ends. Each waiter has an ephemeral
+ * node, which a later session of the client can take over. If a notification fails, the engine's
+ * polling detects the end of the round. Thread-safe.
  */
 public final class LatchWaiters implements Watcher {
   private record Wait(long round, String statePath, String marker, String path) {}
@@ -35,7 +35,8 @@ public final class LatchWaiters implements Watcher {
   private final NodeBudget budget;
   private final SessionListener events;
   private final Map<RequestId, Wait> waits = new ConcurrentHashMap<>();
-  // The keys of waits by their marker. A set changes only within compute.
+  // The waiting requests, by the path of the marker that they watch. Each set is modified only
+  // within a compute call on this map.
   private final Map<String, Set<RequestId>> byMarker = new ConcurrentHashMap<>();
 
   /** Creates the waiters of a session. */
@@ -45,7 +46,10 @@ public final class LatchWaiters implements Watcher {
     this.events = events;
   }
 
-  /** Makes a request await the open round, if any, and no other; false if that round is over. */
+  /**
+   * Registers a request as a waiter of the open round, if there is one, replacing any earlier
+   * registration. Returns false if that round has ended meanwhile.
+   */
   CompletableFuture<Boolean> await(RequestId id, Optional<LatchRound> open, long deadlineNanos) {
     Wait wait =
         open.map(
@@ -75,7 +79,8 @@ public final class LatchWaiters implements Watcher {
           ids.add(id);
           return ids;
         });
-    // The watch comes first: once its node exists, a waiter must be notified of the round's end.
+    // The watch is set before the waiter's node is created, so that a registered waiter cannot miss
+    // the end of the round.
     return calls
         .get(wait.marker(), this, deadlineNanos)
         .thenCompose(
@@ -160,7 +165,10 @@ public final class LatchWaiters implements Watcher {
     }
   }
 
-  /** After a disconnect, a deletion can hide the write that preceded it. */
+  /**
+   * Determines how the round ended. After a disconnect, only the marker's deletion may be reported,
+   * even if the count reached zero first, so a deletion is checked against the state node.
+   */
   private CompletableFuture<LatchEnd> endOf(Wait wait, WatchedEvent event, long deadlineNanos) {
     return event.getType() == EventType.NodeDataChanged
         ? completedFuture(LatchEnd.COUNTED_DOWN)

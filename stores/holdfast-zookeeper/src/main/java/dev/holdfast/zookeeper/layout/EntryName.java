@@ -6,13 +6,14 @@ import dev.holdfast.store.codec.KeyValueText;
 import java.util.Optional;
 
 /**
- * The name of a queue node, {@code v1~SESSION~UNITS~REQUEST~lock-COUNTER}, so that one listing
- * determines the holders. Any other name that ends in the word {@code lock-COUNTER}, such as
- * Curator's or a later version's, is an exclusive request.
+ * The name of a queue node, {@code v1~SESSION~UNITS~REQUEST~lock-COUNTER}. It carries enough
+ * information to determine the holders from one listing. Any other name that ends in the word
+ * {@code lock-COUNTER}, such as one written by Curator or a later Holdfast version, counts as an
+ * exclusive request.
  *
  * @param name the whole name
- * @param id the request
- * @param session the owner; 0 for a minimum hold or an unknown format
+ * @param id the request ID
+ * @param session the owning session; 0 for a minimum hold or an unknown format
  * @param units the units requested; the node's data may specify fewer
  * @param counter the suffix that ZooKeeper appended
  */

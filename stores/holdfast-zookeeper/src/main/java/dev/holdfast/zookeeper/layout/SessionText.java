@@ -17,10 +17,11 @@ import java.util.stream.Stream;
  */
 public record SessionText(String header, List<Notice> notices) {
   /**
-   * A revocation.
+   * A revocation notice.
    *
    * @param id the request to revoke
-   * @param version the node version that added it, so that a repetition is delivered again
+   * @param version the node version that added the notice, which lets a repeated revocation be
+   *     delivered again
    * @param text the encoded revocation
    */
   public record Notice(RequestId id, int version, String text) {}

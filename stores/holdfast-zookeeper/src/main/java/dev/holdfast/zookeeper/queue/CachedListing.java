@@ -21,25 +21,27 @@ import java.util.TreeMap;
 import java.util.function.Predicate;
 
 /**
- * The listing of a long queue, kept up to date by probing a few nodes instead of listing it again.
+ * The listing of a long queue, kept up to date by checking whether a few nodes still exist (a
+ * probe) instead of listing the queue again.
  *
- * <p>New entries join at the tail, so the listed entries that are not known to be deleted include
- * every entry ahead of a listed waiter. A waiter that is a holder among them is also a holder in
- * the real queue, with two exceptions that each probe rules out: a deleted holder has left a
- * minimum hold, or the permits have changed.
+ * <p>New entries join at the tail, so the cache, minus the entries known to be deleted, contains
+ * every entry that is ahead of a cached waiter. If a waiter holds according to the cache, it
+ * therefore also holds in the real queue. There are two exceptions, and each probe checks for both:
+ * a deleted holder has left a minimum hold, or the permits have changed.
  *
  * <p>Confined to the serial executor of {@link QueueWatches}.
  */
 final class CachedListing {
   private static final int PROBE_DEPTH_MIN = 1;
-  // Beyond this many departures that no watch has reported, listing is faster.
+  // If more entries than this were deleted without a watch event, a new listing is faster than
+  // probing.
   private static final int PROBE_DEPTH_MAX = 128;
   private static final int CHANGES_MAX = 128;
   private static final int OP_OVERHEAD_BYTES = 20;
 
   private final QueueListing listing;
   private final Optional<PermitsText> permits;
-  // The remaining entries by their index in the listing, and the other way round.
+  // The remaining entries: their paths by index in the listing, and their indexes by path.
   private final NavigableMap<Integer, String> paths = new TreeMap<>();
   private final Map<String, Integer> indexes = new HashMap<>();
   // Entries that may have been deleted since their last probe.
@@ -48,10 +50,10 @@ final class CachedListing {
   private int probeDepth = PROBE_DEPTH_MIN;
 
   /**
-   * The nodes that one request checks.
+   * The nodes that one probe checks.
    *
-   * @param entries the entries
-   * @param reported how many of them, from the first on, a watch has reported
+   * @param entries the paths of the queue entries
+   * @param reported the number of leading entries for which a watch has fired
    */
   record Probe(List<String> entries, int reported) {
     /** The entries and their minimum holds. */
@@ -75,7 +77,9 @@ final class CachedListing {
     }
   }
 
-  /** Empty if the names do not determine the queue. */
+  /**
+   * Creates a cache; empty if the node names alone do not determine the holders and their order.
+   */
   static Optional<CachedListing> of(QueueListing listing) {
     boolean permitsUnset =
         listing.resource().kind() == ResourceKind.SEMAPHORE && listing.permits().isEmpty();
@@ -160,8 +164,8 @@ final class CachedListing {
   }
 
   /**
-   * The head of the queue. For a lock it extends to one of the session's waiters, whose blocker may
-   * be anywhere.
+   * Returns the head of the queue. For a lock, the result extends at least to one of this session's
+   * waiters, because the entry that blocks that waiter may be at any position.
    *
    * @param loadedNodes nodes that were read before the last probe
    */

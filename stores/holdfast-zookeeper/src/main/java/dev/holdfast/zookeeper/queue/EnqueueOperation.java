@@ -29,13 +29,16 @@ import org.apache.zookeeper.data.Stat;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Creates a request's node and finds its position. Behind another waiter of the session in a long
- * queue, that is left to the queue's watch. The steps run one after the other.
+ * Creates a request's node and finds its position in the queue. If this session already has a
+ * waiter in a long queue, the position is not determined here; the {@link QueueWatch} reports the
+ * grant later. The steps run sequentially.
  */
 final class EnqueueOperation {
-  // Twice a typical name, so that a full queue can still be listed.
+  // Twice the size of a typical node name, so that the listing of a full queue still fits into one
+  // reply.
   private static final int BYTES_PER_ENTRY = 128;
-  // The permits and the marker.
+  // A semaphore has two children that are not queue entries: the permits node and the instance
+  // marker.
   private static final int OTHER_SEMAPHORE_NODES = 2;
 
   private final SessionCalls calls;
@@ -73,7 +76,10 @@ final class EnqueueOperation {
     this.deadlineNanos = deadlineNanos;
   }
 
-  /** Creates the node. If others are expected in the queue, the listing is pipelined behind it. */
+  /**
+   * Creates the node. If contention is expected, the listing request is pipelined behind the
+   * create.
+   */
   CompletableFuture<Position> create() {
     if (!budget.reserve(id, prefix)) {
       return CompletableFuture.failedFuture(budget.exhaustedFailure());
@@ -84,7 +90,8 @@ final class EnqueueOperation {
     if (!needsListing) {
       return createAndCount(null);
     }
-    // Curator's users own the parent's data.
+    // In Curator's layout, the parent's data belongs to the application, so the parent must not be
+    // touched.
     if (calls.paths().curator() || history.wasContended(resource)) {
       return createAndList();
     }
@@ -120,7 +127,8 @@ final class EnqueueOperation {
   }
 
   /**
-   * One request for a free lock: touching the parent returns the zxid and the number of children.
+   * Acquires a free lock in one round trip: the transaction also touches the parent, which returns
+   * the zxid and the number of children.
    */
   private CompletableFuture<Position> createAndCount(@Nullable OnlyChild last) {
     return calls
@@ -176,7 +184,10 @@ final class EnqueueOperation {
                     .thenCompose(result -> adopt(createdPath(result))));
   }
 
-  /** The parent's version lets a concurrent change of permits detect this arrival. */
+  /**
+   * Creates a semaphore entry. Touching the parent increments its version, so that a concurrent
+   * change of permits detects the new entry.
+   */
   private CompletableFuture<Position> createPermit() {
     Op isSet = Op.check(calls.paths().permits(resource), SessionCalls.ANY_VERSION);
     CompletableFuture<WriteResult> written =
@@ -242,7 +253,10 @@ final class EnqueueOperation {
     return calls.create(prefix, data, CreateMode.EPHEMERAL_SEQUENTIAL);
   }
 
-  /** A transaction's results include the chroot. */
+  /**
+   * Rebuilds the path from the node name, because the paths in a transaction's results include the
+   * chroot.
+   */
   private String createdPath(WriteResult result) {
     return parent
         + "/"

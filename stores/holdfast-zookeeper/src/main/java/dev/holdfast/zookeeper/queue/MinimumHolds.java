@@ -23,9 +23,9 @@ import org.apache.zookeeper.CreateMode;
 import org.apache.zookeeper.Op;
 
 /**
- * Stores a minimum hold as a persistent twin of the holder's node, with its end on the leader's
- * clock. Both nodes are always written together. Once the holder is gone and the end has passed,
- * any {@link QueueReader} deletes the twin. Thread-safe.
+ * Stores a minimum hold as a persistent hold node next to the holder's ephemeral node. The hold's
+ * end time refers to the leader's clock. Both nodes are always written together. Once the holder is
+ * gone and the end time has passed, any {@link QueueReader} deletes the hold node. Thread-safe.
  */
 public final class MinimumHolds {
   private final SessionCalls calls;
@@ -38,7 +38,7 @@ public final class MinimumHolds {
     this.calls = calls;
   }
 
-  /** Sets, replaces or, for zero, removes the hold of a granted entry. */
+  /** Sets or replaces the minimum hold of a granted entry. A zero duration removes it. */
   public CompletableFuture<HoldAnswer> set(QueueEntry entry, Duration minimum) {
     long deadlineNanos = calls.deadline();
     if (minimum.isZero()) {
@@ -88,7 +88,9 @@ public final class MinimumHolds {
             });
   }
 
-  /** Replaces a holder's data and makes its twin match; false if the entry has changed. */
+  /**
+   * Replaces a holder's data and updates its hold node to match; false if the entry has changed.
+   */
   public static CompletableFuture<Boolean> rewrite(
       SessionCalls calls, QueueEntry entry, EntryText text, long deadlineNanos) {
     String holdPath = EntryName.holdPath(entry.key());
@@ -112,13 +114,14 @@ public final class MinimumHolds {
         .thenApply(WriteResult::ok);
   }
 
-  /** When a hold ends on the leader's clock; never, if the data has no end time. */
+  /** The end time of a hold on the leader's clock; {@code Long.MAX_VALUE} if the data has none. */
   public static long endMillis(EntryText text) {
     return text.minimum().map(EntryText.StoredMinimumHold::endsMillis).orElse(Long.MAX_VALUE);
   }
 
   /**
-   * Schedules the deletion of a released request's twin, in case the lock is never requested again.
+   * Schedules the deletion of a released request's hold node, in case the lock is never requested
+   * again.
    */
   public void onReleased(ResourceId resource, RequestId id) {
     Long end = ends.remove(id);
@@ -150,7 +153,7 @@ public final class MinimumHolds {
                     calls.clock().nanosUntil(end)));
   }
 
-  /** Stops the timers. The holds stay. */
+  /** Cancels the cleanup timers. The hold nodes remain in the store. */
   public void close() {
     cleanups.values().forEach(Scheduler.Timer::cancel);
   }

@@ -11,12 +11,12 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * The requests of one session that may have a node. ZooKeeper deletes all of a session's nodes in
- * one transaction, which its servers cannot read if the paths exceed {@code jute.maxbuffer}.
- * Thread-safe.
+ * Limits the total path length of one session's ephemeral nodes. ZooKeeper deletes all of a
+ * session's nodes in one transaction, which its servers cannot read if the paths exceed {@code
+ * jute.maxbuffer}. Thread-safe.
  */
 public final class NodeBudget {
-  // The counter and the length field of a path.
+  // The bytes added to each path by its sequence counter and its length field.
   private static final int OVERHEAD_BYTES = 16;
 
   private final ZooKeeperOptions options;
@@ -57,7 +57,7 @@ public final class NodeBudget {
     return (options.chroot() + path).getBytes(UTF_8).length + OVERHEAD_BYTES;
   }
 
-  /** The refusal of a request that does not fit. */
+  /** Creates the exception for a request that exceeds the limit. */
   public CallException exhaustedFailure() {
     return CallException.refused(
         "this client holds or awaits %s locks and latches, as many as one session can with a jute.maxbuffer of %s bytes; use more clients, or raise the limit on all servers and here"

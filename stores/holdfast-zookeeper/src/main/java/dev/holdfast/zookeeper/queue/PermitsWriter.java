@@ -22,9 +22,10 @@ import org.apache.zookeeper.CreateMode;
 import org.apache.zookeeper.Op;
 
 /**
- * Applies one change of a semaphore's permits, atomically with the queue if it can. If the queue is
- * too busy or too long for that, it writes only the number and marks the existing entries as
- * unsettled; waiters that no longer fit then remove themselves.
+ * Applies one change of a semaphore's permits, if possible in one transaction that also removes the
+ * waiters that need more permits than remain. If the queue is too busy or too long for that, only
+ * the permit count is written and the existing entries are marked as unsettled; such waiters then
+ * remove themselves.
  */
 public final class PermitsWriter {
   private static final int ATOMIC_ATTEMPTS = 5;
@@ -87,7 +88,8 @@ public final class PermitsWriter {
               deadlineNanos);
     } else {
       int version = stored.get().version();
-      // Versions restart when a semaphore is deleted and created again.
+      // Node versions restart when a semaphore is deleted and created again, so the instance
+      // markers are checked too.
       List<Op> ops = new ArrayList<>();
       listing.markers().forEach(marker -> ops.add(Op.check(marker, SessionCalls.ANY_VERSION)));
       ops.addAll(
@@ -106,7 +108,10 @@ public final class PermitsWriter {
                 : attempt(conflicts + 1));
   }
 
-  /** The transaction fails if a request has arrived, or if a waiter may have been promoted. */
+  /**
+   * Builds a transaction that changes the permits and the queue together. It fails if a new request
+   * has arrived, or if a waiter may have become a holder.
+   */
   private List<Op> atomicOps(PermitsUpdate update, Node parent, int version, List<String> markers) {
     QueueSnapshot queue = update.queue();
     List<Op> ops = new ArrayList<>();
@@ -115,7 +120,8 @@ public final class PermitsWriter {
         .forEach(entry -> ops.add(Op.check(entry.key(), (int) entry.version())));
     List<QueueEntry> refused = update.refused();
     refused.forEach(entry -> ops.add(Op.delete(entry.key(), SessionCalls.ANY_VERSION)));
-    // Without the node every entry holds, so remaining waiters need a tombstone.
+    // Without a permits node, every entry would count as a holder. While waiters remain, the node
+    // is therefore only marked as deleted.
     boolean removes = update.newValue().deleted() && refused.size() == queue.waiters().size();
     ops.add(
         removes

@@ -9,13 +9,16 @@ import dev.holdfast.zookeeper.layout.EntryName;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-/** Lists a queue and loads only its oldest nodes. The result must not decide a grant. */
+/**
+ * Lists a queue and loads only its oldest nodes. The reads are not atomic, so the result must not
+ * be used to grant a request.
+ */
 public final class QueueHeadReader {
   private static final int ATTEMPTS = 5;
 
   private final QueueReader reader;
 
-  /** Prepares one read. */
+  /** Creates a reader for one resource. */
   public QueueHeadReader(SessionCalls calls, ResourceId resource, long deadlineNanos) {
     this.reader = new QueueReader(calls, resource, deadlineNanos);
   }
@@ -33,7 +36,8 @@ public final class QueueHeadReader {
                 QueuePrefix.read(nodes -> load(listing, nodes), nodesMax)
                     .thenCompose(
                         head -> {
-                          // A busy lock is not free just because the listed nodes are gone.
+                          // If all listed nodes were deleted before they were loaded, newer ones
+                          // may exist, so the queue is listed again.
                           boolean outdated =
                               head.queue().holders().isEmpty()
                                   && head.queue().waiters().isEmpty()
@@ -48,7 +52,8 @@ public final class QueueHeadReader {
     List<EntryName> names = listing.names();
     // After an overflow, the names do not give the order.
     int end = listing.overflowed() ? names.size() : Math.min(nodes, names.size());
-    // A minimum hold has its holder's counter, and without the holder would look detached.
+    // A minimum hold has the same counter as its holder. Both are loaded, or the hold would appear
+    // to have outlived the holder.
     while (end < names.size() && names.get(end).counter() == names.get(end - 1).counter()) {
       end++;
     }

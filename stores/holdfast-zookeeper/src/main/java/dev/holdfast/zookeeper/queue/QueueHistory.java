@@ -18,14 +18,17 @@ final class QueueHistory {
   /**
    * A node of this session that was its parent's only child.
    *
-   * @param path its path
+   * @param path the node's path
    * @param czxid the transaction that created it
-   * @param repeated whether it directly followed another such node, as the next one probably will
+   * @param repeated whether the previous child was also an only child of this session, which
+   *     suggests that no other client uses the lock
    */
   record OnlyChild(String path, long czxid, boolean repeated) {
     /**
-     * Whether a node is the next child of the same parent. Every create advances the counter, and a
-     * recreated parent needs one transaction per child to reach it, besides two deletions.
+     * Whether the given node is the next child of the same parent, with no other child created in
+     * between. Every create advances the parent's counter, so the counters must be consecutive. A
+     * parent that was deleted and recreated could reach the same counter, but only after two
+     * deletions and one transaction per child, which the zxid difference rules out.
      */
     boolean isFollowedBy(Node node) {
       long counter = EntryName.counterOf(path);

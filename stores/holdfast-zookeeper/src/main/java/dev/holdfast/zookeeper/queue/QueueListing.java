@@ -34,7 +34,10 @@ record QueueListing(
     List<String> markers) {
   static final String MARKER = "instance~";
 
-  /** As {@link PermitsText#uncertainUpTo}: every entry that is older than this write. */
+  /**
+   * A placeholder for {@link PermitsText#uncertainUpTo} that marks every entry created before this
+   * write of the permits node. Readers replace it with the zxid of that write.
+   */
   static final long UNSETTLED_UNTIL_WRITTEN = Token.SEQUENCE_MAX;
 
   static QueueListing of(
@@ -82,8 +85,9 @@ record QueueListing(
   }
 
   /**
-   * Derives the queue. After an overflow, all nodes but the newest must be among those loaded. The
-   * others are omitted, because their order is unknown.
+   * Builds the queue from the names and the loaded nodes. After a counter overflow, the order is
+   * known only for loaded nodes, so the others are omitted; the caller must have loaded all but the
+   * newest nodes.
    */
   QueueSnapshot snapshot(Map<String, Node> loaded) {
     List<QueueEntry> entries = new ArrayList<>(names.size());
@@ -123,7 +127,8 @@ record QueueListing(
     EntryText text = EntryText.parse(node.text());
     long czxid = node.stat().getCzxid();
     if (name.isHold()) {
-      // A hold has no session. Its czxid stands in, so that views can look up its remaining time.
+      // A hold has no session. Its czxid serves as the session ID, so that views can find its
+      // remaining time.
       return new QueueEntry(
           new RequestId("hold:" + name.id()),
           path,
@@ -132,7 +137,8 @@ record QueueListing(
           node.version(),
           text);
     }
-    // Servers with an id above 127 issue negative session ids, which the text parses as no owner.
+    // Servers with an ID above 127 issue negative session IDs, which EntryText parses as having no
+    // owner, so the owner comes from the node's metadata.
     long owner = node.stat().getEphemeralOwner();
     Optional<EntryText.StoredMinimumHold> minimum =
         text.minimum()

@@ -38,7 +38,7 @@ public final class QueueReader {
   private final String parent;
   private final long deadlineNanos;
 
-  /** Prepares one read. */
+  /** Creates a reader for one resource. */
   public QueueReader(SessionCalls calls, ResourceId resource, long deadlineNanos) {
     this.calls = calls;
     this.resource = resource;
@@ -70,7 +70,9 @@ public final class QueueReader {
     return list().thenCompose(listing -> resolve(listing, Map.of(), null)).thenAccept(queue -> {});
   }
 
-  /** Loads every entry. The reads are not atomic, so the result must not decide a grant. */
+  /**
+   * Loads every entry. The reads are not atomic, so the result must not be used to grant a request.
+   */
   public CompletableFuture<QueueSnapshot> readAll() {
     return readAll(VIEW_ATTEMPTS);
   }
@@ -82,7 +84,8 @@ public final class QueueReader {
                 loadAll(listing)
                     .thenCompose(
                         queue -> {
-                          // A busy lock is not free just because the listed nodes are gone.
+                          // If all listed nodes were deleted before they were loaded, newer ones
+                          // may exist, so the queue is listed again.
                           boolean outdated =
                               queue.holders().isEmpty()
                                   && queue.waiters().isEmpty()
@@ -106,9 +109,9 @@ public final class QueueReader {
   }
 
   /**
-   * Derives a queue that may decide a grant. Loading is always followed by another listing: units
-   * only shrink, so older data is safe, whereas newer data could be combined with a capacity that
-   * no longer applies.
+   * Builds a snapshot that is safe for granting requests. Whenever nodes are loaded, the queue is
+   * listed again afterwards. Node data older than the listing is safe, because an entry's units
+   * only shrink; newer data could be combined with a capacity that no longer applies.
    *
    * @param loadedNodes nodes that were read before the listing
    * @param request the request whose state must be exact, if any
@@ -133,7 +136,8 @@ public final class QueueReader {
       addRelevantPaths(queue, request, pathsToLoad);
     }
     if (!pathsToLoad.isEmpty()) {
-      // Later arrivals decide nothing, and following them might never end.
+      // Entries created after the first listing cannot affect the result, and loading them too
+      // might never end.
       pathsToLoad.retainAll(first.names().stream().map(first::path).collect(Collectors.toSet()));
     }
     for (EntryName name : listing.names()) {
@@ -155,7 +159,11 @@ public final class QueueReader {
         .thenCompose(next -> resolve(first, next, loaded, request));
   }
 
-  /** Names suffice unless an entry may have shrunk, or may hold from before a reduction. */
+  /**
+   * Adds the paths of the nodes whose data determines whether the request holds. A node's name is
+   * enough unless the entry may have shrunk, or may have been granted before the permits were
+   * reduced.
+   */
   private void addRelevantPaths(QueueSnapshot queue, RequestId request, Set<String> pathsToLoad) {
     Optional<QueueEntry> own = queue.find(request);
     own.filter(entry -> !entry.isLoaded()).ifPresent(entry -> pathsToLoad.add(entry.key()));
@@ -175,7 +183,10 @@ public final class QueueReader {
     return resource.kind() == ResourceKind.LOCK && entry.units() == Request.ALL;
   }
 
-  /** Only a hold that was read after its holder had gone is final. */
+  /**
+   * Returns the expired holds whose holder is gone. While the holder exists, it can still extend
+   * its hold.
+   */
   private List<Node> expiredHolds(QueueListing listing, Map<String, Node> nodes) {
     List<Node> expired = new ArrayList<>();
     for (EntryName name : listing.names()) {

@@ -39,7 +39,7 @@ import org.jspecify.annotations.Nullable;
 final class QueueWatch {
   private static final int SHORT_QUEUE_MAX = 32;
   private static final long RETRY_NANOS = Duration.ofMillis(200).toNanos();
-  // Polls within this time after a listing share it.
+  // Polls that arrive within this time after a listing do not trigger another listing.
   private static final long POLL_GAP_NANOS = Duration.ofSeconds(2).toNanos();
 
   private record ListingResult(QueueListing listing, QueueSnapshot queue) {}
@@ -52,7 +52,7 @@ final class QueueWatch {
   private final Observer observer;
   private final Map<RequestId, QueueEntry> waiters = new HashMap<>();
   private final NavigableMap<Long, QueueEntry> bySequence = new TreeMap<>();
-  // The reads that have set a watch. Each result is current until that watch fires.
+  // The reads that have set a watch, by path. Each result stays valid until its watch fires.
   private final Map<String, CompletableFuture<Optional<Node>>> watchedReads = new HashMap<>();
   private @Nullable CachedListing cache;
   private @Nullable ReleaseSignal signal;
@@ -89,7 +89,10 @@ final class QueueWatch {
     return isLong;
   }
 
-  /** Adds a waiter, or records its poll. */
+  /**
+   * Adds a waiter. If the waiter is already registered, the call is a poll and may trigger a new
+   * listing.
+   */
   void add(QueueEntry waiter, QueueSnapshot snapshot) {
     QueueEntry before = waiters.put(waiter.id(), waiter);
     if (before != null) {
@@ -107,7 +110,7 @@ final class QueueWatch {
     }
   }
 
-  /** Returns whether that was the last waiter. */
+  /** Removes a waiter, and returns whether it was the last one. */
   boolean remove(QueueEntry waiter) {
     QueueEntry known = waiters.remove(waiter.id());
     if (known != null) {
@@ -132,7 +135,8 @@ final class QueueWatch {
       signal = null;
       watchedReads.remove(expected.predecessor());
       markPossiblyDeleted(expected.predecessor());
-      // Not current: the signal does not show that the waiter's own node still exists.
+      // Reported as not current, because the signal does not prove that the waiter's own node still
+      // exists.
       observer.onQueue(expected.queue(), false);
     } else if (watchedReads.remove(path) != null) {
       markPossiblyDeleted(path);
@@ -152,9 +156,10 @@ final class QueueWatch {
   }
 
   /**
-   * Reports a queue and watches its blockers. If it is outdated, setting the watches shows that.
+   * Reports a snapshot to the observer, and watches the entries that block the oldest waiter. If
+   * the snapshot is outdated, the reads that set the watches detect this and trigger an update.
    *
-   * @param ordered whether no entry is omitted between those that it has
+   * @param ordered whether the snapshot has no gaps between its entries
    */
   private void reportAndWatch(QueueSnapshot queue, boolean current, boolean ordered) {
     observer.onQueue(queue, current);
@@ -167,12 +172,13 @@ final class QueueWatch {
       QueueEntry listed = queue.waiters().get(index);
       QueueEntry own = waiters.getOrDefault(listed.id(), listed);
       watchedWaiter = own;
-      // Only a request that had to wait signals its release.
+      // Only a holder that had to wait sends a release signal, so the predecessor must be a waiter.
       if (index > 0 && ordered && own.isSame(listed)) {
         watchReleaseSignal(queue.waiters().get(index - 1), own);
       }
     } else if (!current && queue.permits().isPresent() && !queue.waiters().isEmpty()) {
-      // Beyond the head of a semaphore's queue. All its waiters have the same blockers.
+      // This session's waiters are beyond the loaded head of a semaphore's queue. All waiters of a
+      // semaphore have the same blockers, so those of the first are watched.
       watchedWaiter = bySequence.firstEntry().getValue();
       index = 0;
     } else {
@@ -194,9 +200,9 @@ final class QueueWatch {
   }
 
   /**
-   * The entries of which one must change before a waiter can hold: a writer's predecessor, or the
-   * last writer ahead of a reader. Permits can come from any holder, or from the first waiter
-   * giving up.
+   * Returns the entries that block a waiter; at least one must change before the waiter can
+   * acquire. A writer is blocked by its predecessor, and a reader by the last writer ahead of it. A
+   * semaphore's waiter may be unblocked by any holder, or by the cancellation of the first waiter.
    */
   private List<QueueEntry> blockers(QueueSnapshot queue, int index) {
     List<QueueEntry> ahead = new ArrayList<>(queue.holders());
@@ -204,7 +210,7 @@ final class QueueWatch {
     boolean exclusive = QueueReader.isExclusive(resource, queue.waiters().get(index));
     for (int i = ahead.size() - 1; i >= 0; i--) {
       if (exclusive || QueueReader.isExclusive(resource, ahead.get(i))) {
-        // Next in line, it must see the lease times of all holders.
+        // The first waiter watches all holders, because it needs their lease times.
         return index == 0 ? ahead : List.of(ahead.get(i));
       }
     }
@@ -244,7 +250,10 @@ final class QueueWatch {
     }
   }
 
-  /** Whether a node's data adds nothing to what the queue was derived from. */
+  /**
+   * Whether a node's data is consistent with the entry in the snapshot, so that no update is
+   * needed.
+   */
   private boolean matches(QueueEntry entry, Node node) {
     return entry.isLoaded()
         ? entry.version() == node.version()
@@ -285,7 +294,7 @@ final class QueueWatch {
     update();
   }
 
-  /** Reads the queue, after the read in flight if there is one. */
+  /** Reads the queue again. If a read is in flight, the next one starts when it completes. */
   private void update() {
     updateRequested = readInFlight;
     if (readInFlight || ended) {
@@ -298,7 +307,8 @@ final class QueueWatch {
             read.exceptionally(failure -> Optional.empty())
                 .getNow(Optional.empty())
                 .ifPresent(node -> known.put(path, node)));
-    // For a lock's only waiter, one listing is faster than catching up with the queue.
+    // If a lock has only one waiter in this session, a single listing is faster than repeated
+    // probes.
     boolean readsRepeatedly = waiters.size() > 1 || resource.kind() == ResourceKind.SEMAPHORE;
     if (cache != null
         && !listingDue

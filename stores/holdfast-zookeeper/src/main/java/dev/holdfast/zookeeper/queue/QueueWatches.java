@@ -17,15 +17,15 @@ import org.apache.zookeeper.Watcher.Event.EventType;
 /**
  * The queue watches of one session.
  *
- * <p>Any thread may call. State changes only in tasks of the serial executor. One watcher object
- * serves all nodes, so that abandoned waits do not accumulate in the client.
+ * <p>Thread-safe: state changes only in tasks of the serial executor. All nodes share one watcher
+ * object, so that cancelled waits do not accumulate watchers in the Apache client.
  */
 final class QueueWatches implements Watcher {
   private final SessionCalls calls;
   private final Serial serial = new Serial();
-  // One at a time, since each reply may be as large as the buffer.
+  // Long queues are listed one at a time, because each reply may be as large as jute.maxbuffer.
   private final CallLimiter longListings = new CallLimiter(1);
-  // Several per path: in Curator's layout, "a" and "/a" are the same lock.
+  // A path can have several watches: in Curator's layout, "a" and "/a" are the same lock.
   private final Map<String, Map<ResourceId, QueueWatch>> byPath = new ConcurrentHashMap<>();
 
   QueueWatches(SessionCalls calls) {

@@ -16,24 +16,27 @@ import org.apache.zookeeper.CreateMode;
 import org.apache.zookeeper.Op;
 
 /**
- * Lets a waiter acquire without listing the queue again. The deletion of its predecessor proves
- * nothing, since that may have been a waiter too. So an exclusive holder also creates and deletes a
- * marker in the transaction that releases the lock. Without the signal, the waiter lists as usual.
+ * Lets a waiter acquire without listing the queue again. The deletion of its predecessor does not
+ * prove that the lock is free, because the predecessor may have been a cancelled waiter. An
+ * exclusive holder therefore also creates and deletes a marker node in the transaction that
+ * releases the lock. Without this signal, the waiter lists the queue as usual.
  *
  * @param predecessor the path of the entry directly ahead of the waiter
- * @param waiter the entry that holds once the marker has been created
+ * @param waiter the entry that becomes the holder once the marker has been created
  */
 record ReleaseSignal(String predecessor, QueueEntry waiter) {
   private static final String SUFFIX = "~released";
 
   /**
-   * Deletes a granted exclusive entry and signals it; false if nothing was done. Requiring version
-   * 0 rules out a minimum hold, which would stay in the queue.
+   * Deletes a granted exclusive entry and signals the release; false if nothing was changed. The
+   * delete requires version 0, which proves that the entry has no minimum hold that would stay in
+   * the queue.
    */
   static CompletableFuture<Boolean> send(
       SessionCalls calls, QueueEntry holder, long deadlineNanos) {
     String marker = holder.key() + SUFFIX;
-    // The marker comes first, so that its event arrives before the one that triggers a listing.
+    // The marker is created first, so that the waiter receives its event before the deletion event,
+    // which would trigger a listing.
     List<Op> ops =
         List.of(
             calls.create(marker, "", CreateMode.EPHEMERAL),

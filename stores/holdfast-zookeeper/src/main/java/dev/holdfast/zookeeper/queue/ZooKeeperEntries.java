@@ -35,7 +35,8 @@ public final class ZooKeeperEntries implements EntryStore {
   private final NodeBudget budget;
   private final QueueWatches watches;
   private final QueueHistory history = new QueueHistory();
-  // Requests that had to wait, or still may, and whose nodes are unchanged. Only a hint.
+  // Requests that send a release signal: they had to wait, or may still have to, and their nodes
+  // are unchanged. Only an optimization hint.
   private final Set<RequestId> signalOnRelease = ConcurrentHashMap.newKeySet();
   // Holders whose notification is not sent yet.
   private final Set<RequestId> pendingNotifications = ConcurrentHashMap.newKeySet();
@@ -76,7 +77,7 @@ public final class ZooKeeperEntries implements EntryStore {
     CompletableFuture<Position> position =
         findOwnNode(id, deadlineNanos)
             .thenCompose(path -> path.map(enqueue::adopt).orElseGet(enqueue::create));
-    // A refusal promises that nothing is left behind.
+    // A refused request must leave no node in the store.
     return position
         .thenApply(found -> recordContention(resource, id, found))
         .exceptionallyCompose(
@@ -145,7 +146,7 @@ public final class ZooKeeperEntries implements EntryStore {
     signalOnRelease.remove(id);
   }
 
-  /** Notes that a holder's node is about to change, after which a release signal would fail. */
+  /** Records that a holder's node is about to change, after which a release signal would fail. */
   public void beforeUpdate(RequestId id) {
     signalOnRelease.remove(id);
   }
@@ -165,7 +166,8 @@ public final class ZooKeeperEntries implements EntryStore {
     if (!watches.isLong(resource)) {
       return EntryStore.super.refresh(resource, entry, deadlineNanos);
     }
-    // After a reconnect every waiter is refreshed, so a long queue is left to its watch.
+    // After a reconnect every waiter is refreshed. To avoid listing a long queue for each, only the
+    // waiter's own node is checked; the queue's watch detects grants.
     return calls
         .get(entry.key(), deadlineNanos)
         .thenCombine(
@@ -215,7 +217,8 @@ public final class ZooKeeperEntries implements EntryStore {
   @Override
   public CompletableFuture<ReleaseAnswer> delete(
       ResourceId resource, QueueEntry entry, long deadlineNanos) {
-    // Counting the remaining children would slow every release, and only a failed one needs it.
+    // The remaining children are counted only if the node was missing, because counting would slow
+    // every release.
     return calls
         .delete(entry.key(), SessionCalls.ANY_VERSION, deadlineNanos)
         .thenCompose(
@@ -262,7 +265,7 @@ public final class ZooKeeperEntries implements EntryStore {
               calls.paths().contention(holder.session()),
               holder.id().value(),
               SessionCalls.ANY_VERSION);
-      // The next poll repeats a notification that fails.
+      // If the notification fails, the waiter's next poll sends it again.
       var unused =
           calls.background(
               deadlineNanos -> {

@@ -27,8 +27,8 @@ final class Heartbeat {
   private volatile Scheduler.Timer idleTimer = () -> {};
 
   /**
-   * The Apache client's pings keep a session alive forever, so {@code onIdle} must end one that is
-   * no longer renewed.
+   * Creates a heartbeat. The Apache client's pings would keep the session alive forever, so {@code
+   * onIdle} is called to end the session once the engine has stopped renewing it.
    */
   Heartbeat(SessionCalls calls, boolean standalone, Runnable onIdle) {
     this.calls = calls;
@@ -90,7 +90,8 @@ final class Heartbeat {
               } else if (failure != null
                   && !CallException.isRefusal(failure)
                   && sentNanos - connectedNanos > 0) {
-                // The client alone would wait two thirds of the timeout for a silent server.
+                // On its own, the Apache client would wait two thirds of the session timeout for an
+                // unresponsive server.
                 calls.handle().failover();
               }
             })

@@ -37,7 +37,7 @@ final class Inbox implements Watcher {
     unwatched.add(calls.paths().contention(calls.session()));
   }
 
-  /** Sets the watches that are not set. */
+  /** Sets any missing watches. */
   void watch() {
     for (String path : List.copyOf(unwatched)) {
       if (unwatched.remove(path)) {

@@ -7,17 +7,19 @@ import java.util.Deque;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The latest time at which the leader is known to have restarted a session's timeout.
+ * Computes the latest time at which the leader is known to have restarted a session's timeout.
  *
  * <p>A committed write proves that the session is alive, but does not extend it: a follower reports
  * its clients' activity only when the leader pings it, every half tick. A session timeout is at
- * least two ticks. A renewal is a sync and then a write, on the FIFO channel that also carries the
- * pings: the sync returns after the follower has responded to all earlier pings, and the write
- * commits after the leader has those responses. A renewal therefore proves that the leader knows of
- * all requests that completed a quarter of the timeout before it began. A reconnect restarts the
- * timeout at the leader directly.
+ * least two ticks, so the leader pings at least once per quarter of the timeout.
  *
- * <p>Called on the event thread and the timer; the monitor guards all state.
+ * <p>A renewal is a sync followed by a write, on the FIFO channel that also carries the pings. The
+ * sync returns after the follower has responded to all earlier pings, and the write commits after
+ * the leader has received those responses. A renewal therefore proves that the leader knows of all
+ * requests that completed at least a quarter of the timeout before the renewal began. A reconnect
+ * restarts the timeout at the leader directly.
+ *
+ * <p>Called on the event thread and the timer thread; the monitor guards all state.
  */
 final class LivenessProof {
   private record Activity(long sentNanos, long repliedNanos, long repliedWallMillis) {}
@@ -35,23 +37,30 @@ final class LivenessProof {
     this.connectionOpenedAfterNanos = openedNanos;
   }
 
-  /** Only a server without an ensemble, which expires sessions itself, has epoch 0. */
+  /**
+   * Whether a zxid comes from a standalone server, which expires sessions itself. Only standalone
+   * servers use epoch 0.
+   */
   static boolean isStandalone(long zxid) {
     return zxid >>> 32 == 0;
   }
 
-  /** The earliest time of the reconnect that any write sent from now on will follow. */
+  /** A lower bound on when the connection used by later writes was opened. */
   synchronized long connectionOpenedAfterNanos() {
     return connectionOpenedAfterNanos;
   }
 
-  /** Records that a request failed with its connection, so that the next one is opened later. */
+  /**
+   * Records that a request failed with a connection loss. The next connection is therefore opened
+   * after that request was sent.
+   */
   synchronized void recordConnectionLoss(long sentNanos) {
     connectionOpenedAfterNanos = later(connectionOpenedAfterNanos, sentNanos);
   }
 
   /**
-   * Records a committed write, given {@link #connectionOpenedAfterNanos} from before it was sent.
+   * Records a committed write. {@code reconnectNanos} is the value of {@link
+   * #connectionOpenedAfterNanos} from before the write was sent.
    */
   synchronized void recordCommit(long sentNanos, long reconnectNanos, long zxid) {
     if (isStandalone(zxid)) {
@@ -70,7 +79,10 @@ final class LivenessProof {
     unreported.addLast(now);
   }
 
-  /** The monotonic clock stops during a suspend, which makes earlier activity look too recent. */
+  /**
+   * Whether the machine was suspended between two writes. The monotonic clock stops during a
+   * suspend, so the earlier write would appear more recent than it is.
+   */
   private boolean suspendedBetween(Activity first, Activity second) {
     long wallNanos =
         TimeUnit.MILLISECONDS.toNanos(second.repliedWallMillis() - first.repliedWallMillis());

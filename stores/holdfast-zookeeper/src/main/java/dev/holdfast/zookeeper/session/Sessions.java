@@ -30,9 +30,9 @@ import org.apache.zookeeper.Watcher;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A store's ZooKeeper sessions. Queries borrow an open one; while there is none they share a spare,
- * so that a client normally has one connection. Thread-safe: the monitor guards the spare and its
- * users.
+ * A store's ZooKeeper sessions. Queries use any open session, so that a client normally has one
+ * connection. While no session is open, they share a spare session. Thread-safe: the monitor guards
+ * the spare session and its user count.
  */
 public final class Sessions {
   private static final System.Logger LOG = System.getLogger(Sessions.class.getName());
@@ -42,7 +42,7 @@ public final class Sessions {
 
   private final Function<SessionHandle, SessionCalls> wrap;
   private final Set<ZooKeeperSession> open = ConcurrentHashMap.newKeySet();
-  // Consecutive sessions that expired at their first write.
+  // The number of consecutive sessions that expired at their first write.
   private final AtomicInteger consecutiveExpiries = new AtomicInteger();
   private @Nullable CompletableFuture<SessionCalls> spare;
   private int spareUsers;
@@ -82,7 +82,10 @@ public final class Sessions {
                         }));
   }
 
-  /** Only the leader reports a local session as such. A follower reports it as expired. */
+  /**
+   * Translates a failure to create the session's nodes. If local sessions cannot be upgraded, only
+   * the leader returns a specific error; a follower reports the session as expired.
+   */
   private HoldfastException registrationFailed(SessionCalls calls, Throwable failure) {
     return CallException.isExpiry(failure) && consecutiveExpiries.incrementAndGet() > 1
         ? calls
@@ -120,7 +123,7 @@ public final class Sessions {
     open.remove(session);
   }
 
-  /** The requests of some open session. */
+  /** Returns the request interface of any open session. */
   public Optional<SessionCalls> anyOpen() {
     return open.stream().map(ZooKeeperSession::calls).filter(Sessions::isAlive).findAny();
   }
@@ -168,7 +171,7 @@ public final class Sessions {
     }
   }
 
-  /** A spare session that is still connecting is closed by the connector instead. */
+  /** Closes the spare session. If it is still connecting, the connector closes it instead. */
   private synchronized CompletableFuture<Void> closeSpare() {
     CompletableFuture<SessionCalls> closing = spare;
     spare = null;
@@ -183,7 +186,9 @@ public final class Sessions {
     return closeSpare().thenCompose(done -> connector.close());
   }
 
-  /** Holds back connection events, in order, until the session exists. Runs on the event thread. */
+  /**
+   * Buffers connection events, in order, until the session object exists. Runs on the event thread.
+   */
   private static final class StateRelay implements Watcher {
     final CompletableFuture<ZooKeeperSession> target = new CompletableFuture<>();
     private CompletableFuture<ZooKeeperSession> delivered = target;

@@ -42,9 +42,12 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeoutException;
 import org.apache.zookeeper.WatchedEvent;
 
-/** A Holdfast session on a ZooKeeper session of its own. Thread-safe. */
+/** A Holdfast session backed by a dedicated ZooKeeper session. Thread-safe. */
 public final class ZooKeeperSession extends OrderedSession {
-  /** Keeps the age of a {@link LivenessProof} below half of the timeout. */
+  /**
+   * Frequent enough that the time proven by {@link LivenessProof} is always less than half a
+   * timeout old.
+   */
   private static final int ENSEMBLE_RENEWALS_PER_TTL = 10;
 
   private final SessionCalls calls;
@@ -104,7 +107,10 @@ public final class ZooKeeperSession extends OrderedSession {
     events().onDetached();
   }
 
-  /** A call survives a short reconnect, so calls are held back only after a command timeout. */
+  /**
+   * Reports the store as unavailable only after a disconnect has lasted a full command timeout,
+   * because a call survives a short reconnect.
+   */
   @Override
   public Optional<HoldfastException> unavailable(String name) {
     OptionalLong since = disconnectedNanos;
@@ -119,7 +125,8 @@ public final class ZooKeeperSession extends OrderedSession {
 
   private void onReconnected() {
     disconnectedNanos = OptionalLong.empty();
-    // Each server renegotiates the timeout, and the lease clock relies on the first value.
+    // A reconnect renegotiates the timeout. Lease validity is computed from the original value, so
+    // a shorter timeout ends the session.
     if (calls.handle().zk().getSessionTimeout() < ttl.toMillis()) {
       expire();
       return;

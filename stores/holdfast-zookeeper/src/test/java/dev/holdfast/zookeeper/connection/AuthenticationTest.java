@@ -249,7 +249,7 @@ class AuthenticationTest {
     assertFails("zookeeper://127.0.0.1:" + TLS_PORT, "zookeepers://");
   }
 
-  /** Reconnections are not probed. */
+  /** Reconnects bypass {@link ServerProbe}, so the Apache client must verify the host name too. */
   @Test
   void apacheClient_verifiesTheHostNameItself() throws Exception {
     ZooKeeperOptions options =

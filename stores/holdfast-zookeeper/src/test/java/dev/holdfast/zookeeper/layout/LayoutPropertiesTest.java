@@ -83,7 +83,7 @@ class LayoutPropertiesTest {
         Arbitraries.integers().lessOrEqual(0).map(units -> "v1~a~" + units + "~r1"));
   }
 
-  /** As the server formats it. */
+  /** Formats a counter as the server does. */
   private static String suffix(int counter) {
     return String.format(Locale.ROOT, "%010d", counter);
   }

@@ -1,6 +1,6 @@
 package dev.holdfast.benchmarks.contestant;
 
-/** The two calls that are timed. The thread that acquires is the one that releases. */
+/** The two calls that are timed. Both must be made by the same thread. */
 public interface BenchLock {
 
   /** Acquires without a timeout, with renewal enabled if the library supports it. */

@@ -50,17 +50,17 @@ public enum ContestantKind {
     this.title = title;
   }
 
-  /** Its name on the command line and in the text report. */
+  /** The contestant's name on the command line and in the text report. */
   public String id() {
     return id;
   }
 
-  /** Its name in the published table and chart. */
+  /** The contestant's name in the published table and chart. */
   public String title() {
     return title;
   }
 
-  /** Whether it supports the case's store, primitive and contention. */
+  /** Whether this contestant supports the case's store, primitive and contention. */
   public boolean supports(BenchCase benchCase) {
     if (!(benchCase.scenario() instanceof Scenario.Cycles cycles)) {
       return this == HOLDFAST;
@@ -80,7 +80,10 @@ public enum ContestantKind {
     };
   }
 
-  /** The contestant whose JVMs this one runs in: a fair lock shares most of their warm code. */
+  /**
+   * The contestant whose JVMs are used to run this contestant. A fair lock reuses the JVMs of its
+   * non-fair variant, which have already compiled most of its code.
+   */
   public ContestantKind jvmGroup() {
     return switch (this) {
       case HOLDFAST_FAIR -> HOLDFAST;

@@ -13,7 +13,10 @@ import org.jspecify.annotations.Nullable;
 /** Holdfast with its defaults. */
 public final class HoldfastContestant implements Contestant {
 
-  /** A smoke run may share a busy machine. This affects only connecting, not the measurements. */
+  /**
+   * Long, because smoke tests may run on a busy machine. It affects only connecting, not the
+   * measurements.
+   */
   private static final String LONG_CONNECT_TIMEOUT = "?connectTimeout=60s";
 
   private final String uri;
@@ -80,7 +83,7 @@ public final class HoldfastContestant implements Contestant {
     clients.forEach(LockClient::close);
   }
 
-  /** Releases by closing what the acquiring call returned. */
+  /** A lock that is released by closing the handle returned by the acquire call. */
   private static final class HandleLock implements BenchLock {
 
     private final Callable<AutoCloseable> acquisition;

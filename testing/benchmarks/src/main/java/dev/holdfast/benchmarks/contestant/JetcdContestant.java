@@ -12,8 +12,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 
 /**
- * etcd's server-side lock, called through jetcd. Its owner is a lease, so each thread needs its own
- * lease for mutual exclusion. The leases are renewed, as in a real application.
+ * etcd's server-side lock, called through jetcd. etcd identifies the owner by its lease, so each
+ * thread needs its own lease for mutual exclusion. The leases are renewed, as in a real
+ * application.
  */
 final class JetcdContestant implements Contestant {
 

@@ -1,6 +1,6 @@
 package dev.holdfast.benchmarks.contestant;
 
-/** What a cycle acquires and releases. */
+/** The kind of synchronizer that a cycle acquires and releases. */
 public enum Primitive {
   LOCK("lock"),
   READ_LOCK("read lock"),

@@ -13,7 +13,7 @@ import java.util.Objects;
 import java.util.TreeMap;
 import org.HdrHistogram.Histogram;
 
-/** Runs a workload for one time slice at a time, with new threads on the same locks. */
+/** Runs a workload in time slices. Each slice uses new threads but the same locks. */
 final class SliceRunner {
 
   private static final String WORKER_GROUP = "worker";

@@ -117,7 +117,7 @@ public final class Environment {
     }
   }
 
-  /** From the jar's name, since not every manifest has it. */
+  /** Reads a library's version from its jar's name, since not every manifest contains it. */
   private static String version(Class<?> type) {
     Matcher jar =
         JAR_VERSION.matcher(type.getProtectionDomain().getCodeSource().getLocation().getPath());

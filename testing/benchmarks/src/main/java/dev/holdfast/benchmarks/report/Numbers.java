@@ -19,7 +19,7 @@ final class Numbers {
     return String.format(Locale.ROOT, "%,.0f", value);
   }
 
-  /** Without trailing zeros. */
+  /** Formats the value without rounding or trailing zeros. */
   static String formatExact(double value) {
     return BigDecimal.valueOf(value).stripTrailingZeros().toPlainString();
   }

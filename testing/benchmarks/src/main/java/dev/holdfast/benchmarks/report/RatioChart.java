@@ -3,8 +3,8 @@ package dev.holdfast.benchmarks.report;
 import java.util.List;
 
 /**
- * Draws ratios as bars from 1 on a logarithmic axis. The chart has its own background, because an
- * embedded image cannot detect whether the page around it is light or dark.
+ * Draws each ratio as a bar that starts at 1 on a logarithmic axis. The chart has its own
+ * background, because an embedded image cannot detect whether the page around it is light or dark.
  */
 final class RatioChart {
 

@@ -50,7 +50,9 @@ public final class Summary {
     this.recoveryTtl = recoveryTtl;
   }
 
-  /** Adds a case. A comparison without results keeps its row, so that the gap is visible. */
+  /**
+   * Adds the results of a case. A comparison without results is still listed, as "not measured".
+   */
   public void addCycles(BenchCase benchCase, List<ContestantResult> results) {
     for (Comparison comparison : benchCase.comparisons()) {
       Optional<Ratio> ratio = Ratio.of(benchCase, comparison, results);
@@ -112,7 +114,10 @@ public final class Summary {
     return figures.stream().map(Figure::line).toList();
   }
 
-  /** The comparison with peers, an empty line, and the comparison of stores. */
+  /**
+   * Returns two Markdown tables, separated by an empty line: the comparison with peers, and the
+   * comparison of stores.
+   */
   public List<String> markdown() {
     List<String> lines =
         new ArrayList<>(header("case", "Holdfast", "peer", "peer's cycles/s", "ratio", "target"));

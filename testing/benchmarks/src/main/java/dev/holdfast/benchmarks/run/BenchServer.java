@@ -22,10 +22,10 @@ interface BenchServer extends AutoCloseable {
     };
   }
 
-  /** Its address for clients. */
+  /** The server's address for clients. */
   String uri();
 
-  /** Its resource usage since it started. */
+  /** The server's resource usage since it started. */
   ServerUsage usage();
 
   /**

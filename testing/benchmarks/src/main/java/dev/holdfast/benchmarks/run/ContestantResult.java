@@ -26,7 +26,9 @@ public record ContestantResult(
     sentPerCycle = Map.copyOf(sentPerCycle);
   }
 
-  /** Whether its figures can be published: it did not fail, and no two holds overlapped. */
+  /**
+   * Whether the figures can be published: the contestant did not fail, and no two holds overlapped.
+   */
   public boolean isValid() {
     return failure.isEmpty() && total().handoffs().overlaps() == 0;
   }

@@ -25,8 +25,8 @@ import java.util.concurrent.TimeUnit;
 final class ContestantRun {
 
   /**
-   * A slice ends when every thread has finished its last cycle, which a lost notification can
-   * delay.
+   * The extra time allowed after a slice for all threads to finish their last cycle, which a lost
+   * notification can delay.
    */
   private static final Duration DRAIN_WAIT_MAX = Duration.ofSeconds(45);
 

@@ -12,7 +12,7 @@ import java.util.regex.Pattern;
 /** A single-member etcd. Usage comes from its metrics, which count calls but do not time them. */
 final class EtcdBenchServer implements BenchServer {
 
-  /** Messages that clients have sent, those of streams included. */
+  /** Matches the metric that counts messages from clients, including messages on streams. */
   private static final Pattern RECEIVED =
       Pattern.compile("grpc_server_msg_received_total\\{grpc_method=\"(\\w+)\".*");
 

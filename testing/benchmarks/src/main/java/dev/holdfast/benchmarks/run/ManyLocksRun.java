@@ -21,12 +21,14 @@ public final class ManyLocksRun {
   private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
 
   /**
-   * The figures. Times count from the call of {@code close()}.
+   * The measurements. Times are counted from the call of {@code close()}.
    *
-   * @param timeToRelease until another client had acquired an evenly spread sample of the locks
-   * @param timeToClose until {@code close()} returned
+   * @param timeToRelease the time until another client had acquired an evenly spread sample of the
+   *     locks
+   * @param timeToClose the time until {@code close()} returned
    * @param keysLeft how many more keys Redis had than before the locks were acquired
-   * @param timeToKeyCount until no keys were left, or the wait for that timed out
+   * @param timeToKeyCount the time until {@code keysLeft} was counted: when it reached zero, or at
+   *     the timeout
    */
   public record Result(
       int locks,

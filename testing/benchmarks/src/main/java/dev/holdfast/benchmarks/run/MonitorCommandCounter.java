@@ -41,7 +41,7 @@ final class MonitorCommandCounter implements BenchServer.CommandCounter {
   private final RawRedis control;
   private final Thread reader;
 
-  /** Confined to the reader thread until that has ended. */
+  /** Accessed only by the reader thread until that thread has ended. */
   private final Map<String, Long> sent = new TreeMap<>();
 
   private MonitorCommandCounter(Socket socket, BufferedReader lines, RawRedis control) {

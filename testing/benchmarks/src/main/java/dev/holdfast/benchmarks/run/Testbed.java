@@ -22,8 +22,9 @@ public final class Testbed implements AutoCloseable {
       List.of("-Xms128m", "-Xmx512m", "-XX:-UseDynamicNumberOfCompilerThreads");
 
   /**
-   * Added in cases with several JVMs. Each of them gets so few cycles that C2 would compete with
-   * the benchmark for many minutes, while C1 with low thresholds finishes in seconds.
+   * Options added in cases with several JVMs. Each JVM runs so few cycles that the C2 compiler
+   * would compete with the benchmark for many minutes, while C1 with low thresholds finishes in
+   * seconds.
    */
   public static final List<String> C1_ONLY_OPTIONS =
       List.of("-XX:TieredStopAtLevel=1", "-XX:CompileThresholdScaling=0.2");

@@ -13,8 +13,8 @@ import java.util.Optional;
 public record ClockStepWindow(long fromNanos, long untilNanos) {
 
   /**
-   * The token bits that count local handoffs. A lease that was handed off may stem from a grant
-   * before the step.
+   * The token bits that count local handoffs. A lease that was handed off may belong to a grant
+   * from before the clock step.
    */
   private static final long LOCAL_HANDOFF_MASK = 1_023;
 

@@ -140,7 +140,7 @@ public final class HistoryChecker {
           last = event.get();
           addToTrace(last, traces);
         } else if (next != null) {
-          report(Rule.READABLE, source + ": no event: " + line);
+          report(Rule.READABLE, source + ": malformed event: " + line);
         }
         line = next;
       }
@@ -167,7 +167,8 @@ public final class HistoryChecker {
     boolean wasKilled = killed.contains(client);
     if (!wasKilled && (last == null || last.kind() != Kind.END)) {
       report(
-          Rule.LOG_COMPLETE, client + ": the log has no end, and the run did not kill the process");
+          Rule.LOG_COMPLETE,
+          client + ": the log has no END event, although the process was not killed");
     }
     requests += traces.size();
     for (RequestTrace trace : traces.values()) {
@@ -185,7 +186,9 @@ public final class HistoryChecker {
   private void addLease(String client, ObservedLease lease) {
     if (forcedEnds.stream()
         .anyMatch(end -> end.client().equals(client) && end.isDetectedTooLateBy(lease))) {
-      report(Rule.FORCED_END_DETECTED, client + ": still believes in " + lease);
+      report(
+          Rule.FORCED_END_DETECTED,
+          client + ": did not detect the forced session end in time for " + lease);
     }
     Optional<ObservedLease> checkable = checkablePartOf(client, lease);
     checkable.ifPresent(leases::add);

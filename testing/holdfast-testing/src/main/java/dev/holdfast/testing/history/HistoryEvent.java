@@ -38,7 +38,8 @@ public record HistoryEvent(
     HELD,
 
     /**
-     * A unit of work has finished; the detail is the deadline that the lease reported before it.
+     * A unit of work has finished; the detail is the lease's validity deadline, as read before the
+     * work began.
      */
     WORKED,
 

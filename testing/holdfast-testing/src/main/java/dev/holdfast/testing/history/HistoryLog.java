@@ -120,7 +120,8 @@ public final class HistoryLog implements AutoCloseable {
   /**
    * Records that the calling thread has been working under a lease until now.
    *
-   * @param deadlineNanos {@link #now} before the work, plus the remaining validity read after that
+   * @param deadlineNanos the end of the lease's validity: {@link #now} plus the lease's remaining
+   *     time, read in that order before the work
    */
   public void worked(String name, long request, long token, long deadlineNanos) {
     write(now(), Kind.WORKED, name, request, token, Long.toString(deadlineNanos));

@@ -10,15 +10,15 @@ import java.util.stream.Collectors;
  *
  * @param violations the violated rules; empty if the history is correct
  * @param requests the number of requests
- * @param outcomes their outcomes; those of killed processes may be missing
- * @param checked leases that were observed as held, or released successfully, after their
- *     acquisition
- * @param shared read leases and permits that legally began while others were valid
- * @param exempt leases that a {@link ClockStepWindow} or {@link ForcedSessionEnd} exempts, wholly
- *     or in part
+ * @param outcomes the number of requests per outcome; outcomes of killed processes may be missing
+ * @param checked the number of leases that were observed as held, or released successfully, after
+ *     their acquisition
+ * @param shared the number of read leases and permits that legally began while others were valid
+ * @param exempt the number of leases that a {@link ClockStepWindow} or {@link ForcedSessionEnd}
+ *     exempts, wholly or in part
  * @param workIntervals the number of work intervals checked
- * @param workOverlaps how often work began during conflicting work, including work that outlasted
- *     its lease, which only a guard can make harmless
+ * @param workOverlaps the number of work intervals that began during conflicting work. This
+ *     includes work that continued after its lease had expired, which only a guard can make safe
  */
 public record HistoryReport(
     List<Violation> violations,

@@ -35,17 +35,17 @@ final class RequestTrace {
     this.violations = violations;
     this.requested = first;
     if (first.kind() != Kind.REQUEST) {
-      report(Rule.ORDER, "without a request before it", first);
+      report(Rule.ORDER, "without a request event before it", first);
     }
   }
 
   /** Adds an event after the first. */
   void add(HistoryEvent event) {
     if (!event.lock().equals(requested.lock())) {
-      report(Rule.ORDER, "names another lock than " + requested.source(), event);
+      report(Rule.ORDER, "lock name differs from " + requested.source(), event);
     }
     if (entered != null && event.token() != entered.token()) {
-      report(Rule.ORDER, "names another token than " + entered.source(), event);
+      report(Rule.ORDER, "token differs from " + entered.source(), event);
     }
     switch (event.kind()) {
       case OUTCOME -> outcome(event);
@@ -95,7 +95,7 @@ final class RequestTrace {
   private void onRelease(HistoryEvent event) {
     requireEntered(event);
     if (released != null) {
-      report(Rule.ORDER, "left twice", event);
+      report(Rule.ORDER, "released twice", event);
     }
     released = event;
     if (ReleaseStatus.valueOf(event.detail()) == ReleaseStatus.RELEASED) {
@@ -108,7 +108,7 @@ final class RequestTrace {
 
   private void requireEntered(HistoryEvent event) {
     if (entered == null) {
-      report(Rule.ORDER, "without having entered", event);
+      report(Rule.ORDER, "without a preceding ENTER event", event);
     }
   }
 
@@ -138,7 +138,7 @@ final class RequestTrace {
     return intervalTo(worked).filter(ObservedLease::confirmed);
   }
 
-  /** The part of the work that was within the validity that the lease had reported. */
+  /** The part of the work interval that ended before the lease's reported validity deadline. */
   Optional<ObservedLease> workWithinValidity() {
     return work().map(work -> work.truncatedAt(validWorkEndNanos));
   }

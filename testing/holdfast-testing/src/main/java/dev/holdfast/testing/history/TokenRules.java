@@ -32,7 +32,7 @@ final class TokenRules {
     for (ObservedLease lease : withToken) {
       @Nullable ObservedLease other = byToken.put(lease.token(), lease);
       if (other != null) {
-        report(Rule.TOKEN_UNIQUE, "twice the same token", other, lease);
+        report(Rule.TOKEN_UNIQUE, "duplicate token", other, lease);
       }
       if (lease.token() < 1) {
         report(Rule.TOKEN_UNIQUE, "a token below 1", lease, lease);
@@ -68,11 +68,14 @@ final class TokenRules {
         highest.add(byEnter.get(next));
         next++;
       }
-      highest.requireBelow(lease, "asked for later and has a lower token");
+      highest.requireBelow(lease, "requested later but has a lower token");
     }
   }
 
-  /** The highest tokens so far. Readers are not ordered among themselves. */
+  /**
+   * The leases with the highest tokens so far. Read leases need no token order relative to each
+   * other.
+   */
   private final class HighestTokens {
     private @Nullable ObservedLease overall;
     private @Nullable ObservedLease exclusiveOnly;

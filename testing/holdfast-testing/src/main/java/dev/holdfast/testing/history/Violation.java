@@ -23,7 +23,7 @@ public record Violation(Rule rule, String message) {
     /** The events of a request are in the order that {@link HistoryLog} specifies. */
     ORDER,
 
-    /** A lease that was seen lost is never seen held or released afterwards. */
+    /** A lease that was reported as lost is never reported as held or released afterwards. */
     LOSS_IS_FINAL,
 
     /** No two exclusive leases of a lock are valid at the same moment. */
@@ -36,8 +36,9 @@ public record Violation(Rule rule, String message) {
     PERMITS,
 
     /**
-     * The three rules above also hold for the intervals in which holders worked, up to the end of
-     * the validity that the lease reported before the work, whatever it reported afterwards.
+     * The three rules above also apply to the intervals in which holders worked. Each interval ends
+     * no later than the validity deadline that the lease reported before the work, regardless of
+     * what the lease reported afterwards.
      */
     WORK_OVERLAP,
 

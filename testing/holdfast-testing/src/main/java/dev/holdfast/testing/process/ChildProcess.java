@@ -90,7 +90,7 @@ public final class ChildProcess {
   public int awaitExit(Duration timeout) {
     try {
       if (!process.waitFor(timeout.toMillis(), TimeUnit.MILLISECONDS)) {
-        throw new AssertionError(name() + " has not ended within " + timeout);
+        throw new AssertionError(name() + " did not exit within " + timeout);
       }
       return process.exitValue();
     } catch (InterruptedException e) {

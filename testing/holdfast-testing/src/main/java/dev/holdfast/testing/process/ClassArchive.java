@@ -16,20 +16,20 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 
 /**
- * A class-data archive for child JVMs that use this JVM's class path. It nearly halves the CPU time
- * of a start, and takes as long to build as about six starts save.
+ * A class-data archive for child JVMs that use this JVM's class path. The archive nearly halves the
+ * CPU time of a JVM start, so the cost of building it is recovered after about six starts.
  *
  * <p>Children record the classes that they load. When enough of them have exited, the archive is
  * built in the background, and later children use it. It is rebuilt a few times, because later
  * tests load other classes, such as another store's driver. All state is in files, which the test
- * JVMs of a module share. Any thread may call.
+ * JVMs of a module share. Thread-safe.
  */
 public final class ClassArchive {
 
   /** Names a folder that lives for one test run. Without it, no archive is built. */
   private static final String FOLDER_VARIABLE = "HOLDFAST_TEST_CLASS_ARCHIVES";
 
-  /** How many children have exited before each build. */
+  /** The numbers of exited children at which the archive is built or rebuilt. */
   private static final List<Integer> BUILD_THRESHOLDS = List.of(1, 8, 30, 75);
 
   private static final String LIST = "list-pid";
@@ -93,7 +93,7 @@ public final class ClassArchive {
       return;
     }
     Files.write(merged(build), merge(lists), StandardCharsets.ISO_8859_1);
-    // Smaller growth is not worth a rebuild.
+    // The archive is rebuilt only if the class list has grown by more than 5%.
     if (Files.size(merged(build)) > archivedList().toFile().length() * 1.05) {
       dump(merged(build), jars, folder.resolve("partial-" + build));
     }

@@ -51,10 +51,11 @@ final class PackedClassPath {
       }
     }
     try {
-      // Never replaced: a JVM ignores an archive whose jars have changed.
+      // Unlike a move, a link never replaces an existing jar. A JVM ignores an archive whose jars
+      // have changed.
       Files.createLink(jar, partial);
     } catch (FileAlreadyExistsException packed) {
-      // Another JVM was faster.
+      // Another JVM has already created the jar.
     }
     Files.delete(partial);
   }

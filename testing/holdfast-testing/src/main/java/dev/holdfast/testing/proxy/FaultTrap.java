@@ -55,7 +55,8 @@ public final class FaultTrap {
     if (request != null && !matcher.filter().test(request)) {
       return false;
     }
-    // Negative if another trap was triggered by the message on which this one was due.
+    // May become negative: if two traps are due on the same message, only the first is triggered,
+    // and the other keeps counting.
     remaining--;
     return remaining <= 0;
   }

@@ -46,7 +46,8 @@ final class ProxyConnection {
   private volatile boolean cut;
 
   /**
-   * The client socket is closed, but the server socket stays open until {@code orphanEnded} opens.
+   * The client socket is closed, but the server socket stays open until {@code orphanEnded} is
+   * counted down.
    */
   private volatile boolean orphaned;
 
@@ -112,7 +113,10 @@ final class ProxyConnection {
     toServer.enqueueEndOfStream();
   }
 
-  /** A read that was blocked when the socket closed can still return bytes sent after that. */
+  /**
+   * Returns null once the client socket is closed, because a read that was already blocked can
+   * still return bytes sent after the close.
+   */
   private @Nullable Packet nextRequest() throws IOException {
     Packet packet = fromClient.next();
     return client.isClosed() ? null : packet;

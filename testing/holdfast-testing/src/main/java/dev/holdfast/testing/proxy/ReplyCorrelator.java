@@ -14,8 +14,8 @@ import org.jspecify.annotations.Nullable;
  * pushes.
  *
  * <p>A server sends one reply per request, in order, with one exception: a subscription is
- * confirmed once per channel, in RESP3 by push-type messages. In RESP2, published messages look
- * like replies; on a subscribed connection they are recognized by their first element.
+ * confirmed once per channel, in RESP3 by push-type messages. In RESP2, published messages have the
+ * same type as replies; on a subscribed connection they are recognized by their first element.
  *
  * <p>Shared by both directions of a connection.
  */

@@ -137,10 +137,10 @@ public final class TcpProxy implements AutoCloseable {
   }
 
   /**
-   * Waits for a server that is not listening yet, for clients that retry a refused connection but
-   * not a reset one.
+   * Makes new connections wait for a server that is not listening yet, instead of being reset. Some
+   * clients retry after a refused connection but not after a reset.
    *
-   * @param timeout applies per connection
+   * @param timeout the maximum wait of each connection
    */
   public void awaitServer(Duration timeout) {
     serverStartTimeout = timeout;

@@ -138,7 +138,10 @@ public enum DatabaseProgram {
       return Stream.concat(common, Stream.of(options)).toList();
     }
 
-    /** It is installed in the user's cache folder, which no other user may be able to read. */
+    /**
+     * MySQL is installed in the current user's cache folder, which other users may not be able to
+     * read.
+     */
     @Override
     boolean runsUnprivileged() {
       return false;
@@ -165,8 +168,8 @@ public enum DatabaseProgram {
   }
 
   /**
-   * Whether tests should use this server. Those that {@code dev/test} installs always count as
-   * available, so that a missing one fails its tests instead of skipping them.
+   * Whether tests should use this server. Servers that {@code dev/test} installs always count as
+   * available, so that their tests fail instead of being skipped if the server is missing.
    *
    * @return false only for an optional server that was not provided
    */
@@ -196,7 +199,10 @@ public enum DatabaseProgram {
     return stopSignal;
   }
 
-  /** On Debian, PostgreSQL's programs are not on the PATH, and MariaDB's are only on root's. */
+  /**
+   * Searches the PATH and Debian's install folders. On Debian, PostgreSQL's programs are not on the
+   * PATH, and MariaDB's are only on root's PATH.
+   */
   String findExecutable(String program) {
     Stream<Path> path =
         Stream.of(System.getenv("PATH").split(":", -1)).map(Path::of).map(Path::toAbsolutePath);

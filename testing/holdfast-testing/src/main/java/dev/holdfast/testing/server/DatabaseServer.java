@@ -107,7 +107,7 @@ public final class DatabaseServer implements AutoCloseable {
       int code = init.child().awaitExit(READY_TIMEOUT);
       if (code != 0) {
         throw new IllegalStateException(
-            "%s ended with %d:\n%s".formatted(initCommand, code, init.logTail()));
+            "%s exited with code %d:\n%s".formatted(initCommand, code, init.logTail()));
       }
     }
   }

@@ -32,7 +32,7 @@ public final class RawEtcd {
   private final String baseUrl;
   private final HttpClient http;
 
-  /** Does not connect. */
+  /** Creates a client without connecting. */
   RawEtcd(String baseUrl, @Nullable SSLContext tls) {
     this.baseUrl = baseUrl;
     HttpClient.Builder builder =

@@ -93,7 +93,7 @@ public final class RedisCluster implements AutoCloseable {
     for (int i = 0; i < PRIMARIES; i++) {
       addSlots(servers.get(i), i);
     }
-    // Every pair is introduced: gossip alone would take seconds.
+    // Sends CLUSTER MEET for every pair of servers, because discovery by gossip would take seconds.
     for (int i = 0; i < count; i++) {
       for (int j = i + 1; j < count; j++) {
         meet(servers.get(i), servers.get(j));

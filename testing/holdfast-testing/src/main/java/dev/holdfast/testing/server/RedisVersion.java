@@ -40,7 +40,10 @@ public enum RedisVersion {
     return this;
   }
 
-  /** A wrong path is an error: falling back would report results of another server. */
+  /**
+   * Reads an executable's path from an environment variable. An invalid path is an error, because a
+   * fallback would silently test a different server.
+   */
   static Optional<Path> fromVariable(String name) {
     String value = System.getenv().getOrDefault(name, "");
     if (value.isEmpty()) {

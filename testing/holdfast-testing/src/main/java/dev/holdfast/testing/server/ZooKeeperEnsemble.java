@@ -30,7 +30,10 @@ public final class ZooKeeperEnsemble implements AutoCloseable {
 
   private ZooKeeperEnsemble() {}
 
-  /** Starts the servers, with settings as for {@link ZooKeeperNode}, and waits until all serve. */
+  /**
+   * Starts the servers, with settings as for {@link ZooKeeperNode}, and waits until all accept
+   * sessions.
+   */
   public static ZooKeeperEnsemble start(String... settings) {
     return launch(false, settings);
   }
@@ -70,12 +73,13 @@ public final class ZooKeeperEnsemble implements AutoCloseable {
         }
       }
     }
-    // A server announces its election address, and its peer dials that, which would bypass the
-    // proxy. All ports have five digits, so the message keeps its length.
+    // A server announces its election address, and its peer would connect to that address directly,
+    // so the announcement is rewritten to the proxy's address. All ports have five digits, so the
+    // message keeps its length.
     for (PeerLink link : links) {
       String direct = HOST + ":" + ports[SIZE + link.from];
       String proxied = HOST + ":" + link(link.to, link.from).orElseThrow().election.port();
-      // Followers dial a new leader before it listens.
+      // Followers connect to a new leader before it is listening.
       link.quorum.awaitServer(Duration.ofSeconds(1));
       link.election.rewriteChunks(
           bytes ->
@@ -104,12 +108,15 @@ public final class ZooKeeperEnsemble implements AutoCloseable {
     return config;
   }
 
-  /** Waits until all three serve; killing another one earlier loses the quorum. */
+  /**
+   * Waits until all three members accept sessions. After a restart, call this before killing
+   * another member, or the quorum is lost.
+   */
   public void awaitReady() {
     members.forEach(ZooKeeperNode::awaitReady);
   }
 
-  /** All three, running or not. */
+  /** All three members, running or not. */
   public List<ZooKeeperNode> members() {
     return List.copyOf(members);
   }

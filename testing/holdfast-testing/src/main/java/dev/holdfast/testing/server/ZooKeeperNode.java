@@ -109,7 +109,10 @@ public final class ZooKeeperNode implements AutoCloseable {
     }
   }
 
-  /** Without a logging backend, which would dominate the server's CPU time. */
+  /**
+   * The server's class path. It omits the logging backend, which would dominate the server's CPU
+   * time.
+   */
   private static String classPath() {
     return Stream.of(System.getProperty("java.class.path").split(File.pathSeparator, -1))
         .map(entry -> Path.of(entry).toAbsolutePath().toString())
@@ -167,7 +170,7 @@ public final class ZooKeeperNode implements AutoCloseable {
     return client;
   }
 
-  /** The client port, which restarts keep. */
+  /** The client port, which stays the same across restarts. */
   public int port() {
     return port;
   }

@@ -224,7 +224,7 @@ class HistoryCheckerTest {
     log("a", lease(1, 0, 10, 20, 50).replace("HELD", "LOST"), END);
     log("b", lease(1, 30, 40, 50, 49).replace("HELD", "LOST"), END);
 
-    assertViolates(Rule.TOKEN_INCREASING, "asked for later and has a lower token", "a:3", "b:3");
+    assertViolates(Rule.TOKEN_INCREASING, "requested later but has a lower token", "a:3", "b:3");
   }
 
   @Test
@@ -290,7 +290,7 @@ class HistoryCheckerTest {
   void tokenChangeWithinARequest_isFound() throws IOException {
     log("a", LEASE_OF_A, "160 HELD main lock 1 51 - .\n", END);
 
-    assertViolates(Rule.ORDER, "a:5", "another token");
+    assertViolates(Rule.ORDER, "a:5", "token differs");
   }
 
   @Test

@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 class PortsTest {
   @Test
   void unboundPort_isNotAllocatedTwice() {
-    // Random picks alone would repeat about a dozen of these.
+    // Without reservations, about a dozen of 500 random ports would be duplicates.
     int[] ports = IntStream.generate(Ports::free).limit(500).toArray();
 
     assertThat(ports).doesNotHaveDuplicates();

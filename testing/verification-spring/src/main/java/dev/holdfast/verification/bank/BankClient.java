@@ -14,7 +14,7 @@ import java.util.concurrent.atomic.AtomicLong;
 /** Sends transfers, each exactly once, and records their outcomes. Thread-safe. */
 final class BankClient {
 
-  /** A transfer that was sent. Its outcome never completes exceptionally. */
+  /** A transfer that was sent. Its outcome future never completes exceptionally. */
   record Call(long id, CompletableFuture<Outcome> outcome) {
 
     boolean isDone() {

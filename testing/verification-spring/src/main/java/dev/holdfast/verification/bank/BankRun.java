@@ -71,7 +71,7 @@ final class BankRun {
       }
       Fault fault = round.get(count % round.size());
       if (fault == Fault.KILL) {
-        // The kill would destroy the evidence of a leak.
+        // Check first, because killing the process would hide a leaked connection or transaction.
         checkForLeaks(load, database);
         load.resume();
         injector.requireAllServing("after a check for leftovers");
@@ -88,7 +88,10 @@ final class BankRun {
     }
   }
 
-  /** Suspends the load and checks that the running instances hold nothing in the database. */
+  /**
+   * Suspends the load, and checks that the running instances hold no transactions, row locks or
+   * pooled connections.
+   */
   private void checkForLeaks(Load load, Database database) {
     if (!load.suspend()) {
       violations.add("BLOCKED: requests did not end although no fault was active");

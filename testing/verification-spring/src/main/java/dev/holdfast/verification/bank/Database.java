@@ -22,7 +22,10 @@ final class Database implements AutoCloseable {
   private static final int MAX_EXAMPLES = 10;
   private static final int QUERY_TIMEOUT_SECONDS = 60;
 
-  /** MariaDB refreshes its list of transactions only after 100 ms without a read. */
+  /**
+   * The pause before each query: MariaDB refreshes its transaction list only if the list has not
+   * been read for 100 ms.
+   */
   private static final Duration TRANSACTION_LIST_AGE = Duration.ofMillis(150);
 
   private final Connection connection;
@@ -45,7 +48,10 @@ final class Database implements AutoCloseable {
     }
   }
 
-  /** The transactions and row locks that remain although no request is running. */
+  /**
+   * Returns a violation for each transaction or row lock that remains although no request is
+   * running.
+   */
   List<String> findLeaks() {
     List<String> violations = new ArrayList<>();
     if (!Poll.eventually(() -> openTransactions().isEmpty())) {

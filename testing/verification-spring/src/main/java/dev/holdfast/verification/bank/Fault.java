@@ -3,7 +3,10 @@ package dev.holdfast.verification.bank;
 import dev.holdfast.verification.bank.service.Breakpoint;
 import java.util.Locale;
 
-/** What happens to one instance, and where its stalled transfers are at that moment. */
+/**
+ * A fault to inject into one instance, and the breakpoint at which that instance's transfers are
+ * stalled first.
+ */
 enum Fault {
   PAUSE(Breakpoint.NONE),
   PAUSE_BEFORE_FLUSH(Breakpoint.BEFORE_FLUSH),

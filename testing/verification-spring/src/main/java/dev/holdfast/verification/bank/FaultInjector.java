@@ -14,9 +14,9 @@ import java.util.stream.Stream;
 /**
  * Injects one fault at a time, and checks what the healthy instances do while it lasts.
  *
- * <p>A targeted fault first stalls transfers of its victim at a breakpoint. Once the victim's
- * session has had time to expire, a healthy instance gets a <i>successor</i> for each of them: a
- * transfer from the same account.
+ * <p>A targeted fault first stalls some of the victim's transfers at a breakpoint. Once the
+ * victim's session has had time to expire, a healthy instance receives a <i>successor</i> for each
+ * stalled transfer: another transfer from the same account.
  */
 final class FaultInjector {
 
@@ -24,7 +24,10 @@ final class FaultInjector {
   private enum Expectation {
     COMMIT,
     RESPONSE,
-    /** The victim may hold the account rows, and Holdfast does not bound the wait for those. */
+    /**
+     * No requirement: the victim may have locked the account rows, and Holdfast does not limit the
+     * wait for those rows.
+     */
     NONE
   }
 
@@ -67,7 +70,8 @@ final class FaultInjector {
     Poll.sleep(expiryWait);
     List<Call> successors =
         runSuccessors(successorInstance, stalled.size(), expectation(fault), description);
-    // Counted from here, when the successors hold all the locks and connections that they will use.
+    // Check progress only now, when the successors hold all the locks and connections that they
+    // will use.
     for (Instance instance : healthy) {
       requireServing(
           () -> load.privateAcknowledged(instance),
@@ -134,8 +138,8 @@ final class FaultInjector {
   }
 
   /**
-   * Uses a different payee, so that a lost update changes the total and later ones add to the
-   * error.
+   * Sends a successor transfer. Its payee differs from the stalled transfer's, so that a lost
+   * update changes the total balance and further lost updates cannot cancel it out.
    */
   private Call successor(Instance successorInstance, int index) {
     int payer = Accounts.firstForStalledTransfer(index);
@@ -221,7 +225,10 @@ final class FaultInjector {
     }
   }
 
-  /** Without a reset, the bytes that were held back arrive late. */
+  /**
+   * Restores the proxy. Without a reset, the bytes that it buffered during the fault are delivered
+   * late.
+   */
   private static void reconnect(TcpProxy proxy, boolean reset) {
     if (reset) {
       proxy.reset();

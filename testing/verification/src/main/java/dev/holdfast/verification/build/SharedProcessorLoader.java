@@ -7,8 +7,9 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Lets all compilations of one Maven run share their plugin classes. Otherwise javac loads Error
- * Prone again for each, and the JIT compiler starts over. See docs/decisions/0001-maven-and-static-checks.md.
+ * Lets all compilations of one Maven run share their plugin classes. Otherwise javac reloads Error
+ * Prone for each compilation, and the JIT-compiled code is lost. See
+ * docs/decisions/0001-maven-and-static-checks.md.
  *
  * <p>dev/test compiles this file alone, before Maven runs, so it may use only the JDK.
  */

@@ -41,8 +41,8 @@ import picocli.CommandLine.Option;
       "  dev/chaos --duration 20s --plant split      (must fail)",
       "  dev/chaos spring --duration 10m",
       "",
-      "Exit code: 0 if all is well, 1 if a fault was found, 64 for wrong arguments. After a fault",
-      "the logs of all processes are kept; the last line says where."
+      "Exit code: 0 on success, 1 if a check failed, 64 for invalid arguments. After a failure",
+      "the logs of all processes are kept; the last line gives their folder."
     })
 public final class Chaos implements Callable<Integer> {
 
@@ -57,14 +57,14 @@ public final class Chaos implements Callable<Integer> {
       paramLabel = "TIME",
       defaultValue = "60s",
       description =
-          "How long, such as 90s or 10m; longer if required faults are still missing."
+          "Run time, such as 90s or 10m; extended until all required faults have occurred."
               + " Default: ${DEFAULT-VALUE}.")
   private Duration duration = Duration.ZERO;
 
   @Option(
       names = "--seed",
       paramLabel = "N",
-      description = "Of all that is drawn. Default: another one each time, which is printed.")
+      description = "Seed for all random choices. Default: a random seed, which is printed.")
   private @Nullable Long seed;
 
   @Option(
@@ -84,21 +84,25 @@ public final class Chaos implements Callable<Integer> {
           "TTL of the sessions. Default: 2s; 5s on etcd and zookeeper; 6s on sentinel and cluster.")
   private @Nullable Duration ttl;
 
-  @Option(names = "--processes", paramLabel = "N", defaultValue = "4", description = "Default: 4.")
+  @Option(
+      names = "--processes",
+      paramLabel = "N",
+      defaultValue = "4",
+      description = "Number of worker processes. Default: 4.")
   private int processes;
 
   @Option(
       names = "--threads",
       paramLabel = "N",
       defaultValue = "8",
-      description = "In each process. Default: ${DEFAULT-VALUE}.")
+      description = "Threads per process. Default: ${DEFAULT-VALUE}.")
   private int threads;
 
   @Option(
       names = "--names",
       paramLabel = "N",
       defaultValue = "2",
-      description = "How many locks; multi-locks need two. Default: ${DEFAULT-VALUE}.")
+      description = "Number of locks; multi-locks need two. Default: ${DEFAULT-VALUE}.")
   private int names;
 
   @Option(
@@ -124,7 +128,7 @@ public final class Chaos implements Callable<Integer> {
   private boolean keepLogs;
 
   @SuppressWarnings("UnusedVariable") // Picocli reads the annotation.
-  @Option(names = "--help", usageHelp = true, description = "Show this.")
+  @Option(names = "--help", usageHelp = true, description = "Show this help.")
   private boolean help;
 
   private Chaos() {}
@@ -159,7 +163,7 @@ public final class Chaos implements Callable<Integer> {
   public Integer call() throws IOException {
     Duration ttl = this.ttl == null ? store.ttl() : this.ttl;
     if (ttl.compareTo(TTL_MIN) < 0 || ttl.compareTo(TTL_MAX) > 0) {
-      return usageError("--ttl " + DurationText.of(ttl) + " is outside of 500ms to 1m");
+      return usageError("--ttl " + DurationText.of(ttl) + " must be from 500ms to 1m");
     }
     if (processes < 1 || threads < 1 || names < 1) {
       return usageError("--processes, --threads and --names must be 1 or more");
@@ -195,13 +199,13 @@ public final class Chaos implements Callable<Integer> {
       if (!keepLogs) {
         delete(folder);
       }
-      System.out.println("No fault was found.");
+      System.out.println("All checks passed.");
       return 0;
     }
     failures.stream().limit(FAILURES_SHOWN_MAX).forEach(System.out::println);
     System.out.printf(
         Locale.ROOT,
-        "%d faults, seed %d. The logs are in %s%n",
+        "%d failures, seed %d. The logs are in %s%n",
         failures.size(),
         actualSeed,
         folder);
@@ -217,7 +221,7 @@ public final class Chaos implements Callable<Integer> {
     try {
       Duration duration = DurationText.parse("time", text);
       if (duration.isZero()) {
-        throw new IllegalArgumentException("time=" + text + " is nothing; it must be more");
+        throw new IllegalArgumentException("time=" + text + " must be greater than zero");
       }
       return duration;
     } catch (IllegalArgumentException e) {
@@ -229,7 +233,7 @@ public final class Chaos implements Callable<Integer> {
     List<String> labels = Stream.of(values).map(label).toList();
     if (!labels.contains(text)) {
       throw new CommandLine.TypeConversionException(
-          "'" + text + "' is none of " + String.join(", ", labels));
+          "'" + text + "' is not one of " + String.join(", ", labels));
     }
     return values[labels.indexOf(text)];
   }

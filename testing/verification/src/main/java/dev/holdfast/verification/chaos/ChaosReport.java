@@ -38,11 +38,11 @@ record ChaosReport(
     List<String> problems) {
 
   /**
-   * The guarded writes.
+   * The counts of guarded writes.
    *
-   * @param accepted how many the guard accepted; each should have added one to a counter
-   * @param rejected how many it rejected as stale
-   * @param lost how many accepted ones are missing from the counters
+   * @param accepted the writes that the guard accepted; each should have incremented a counter
+   * @param rejected the writes that the guard rejected as stale
+   * @param lost the accepted writes that are missing from the counters
    */
   record Writes(long accepted, long rejected, long lost) {}
 
@@ -95,7 +95,7 @@ record ChaosReport(
         "  handed off    " + workerStats.get(WorkerStats.HANDED_OFF),
         "leases lost     " + workerStats.get(WorkerStats.LOST),
         "leases exempt   " + history.exempt(),
-        "work intervals  %d checked; %d overlaps, counting work that outran its lease"
+        "work intervals  %d checked; %d overlaps, including work after lease expiry"
             .formatted(history.workIntervals(), history.workOverlaps()),
         "guarded writes  %d accepted, %d rejected as stale, %d lost"
             .formatted(writes.accepted(), writes.rejected(), writes.lost()),

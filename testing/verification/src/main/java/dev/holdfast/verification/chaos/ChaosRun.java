@@ -48,7 +48,10 @@ final class ChaosRun {
   /** The critical sections that each worker must complete per primitive before the run may end. */
   private static final int LEASES_MIN = 3;
 
-  /** The same minimum with a planted bug, which needs enough opportunities to show up. */
+  /**
+   * Replaces {@link #LEASES_MIN} in a run with a planted bug, which needs more leases to be
+   * exposed.
+   */
   private static final int PLANTED_LEASES_MIN = 30;
 
   private final List<WorkerSlot> slots = new ArrayList<>();
@@ -89,7 +92,7 @@ final class ChaosRun {
         progress.accept("Waiting until all faults and requests have ended.");
         recover(scheduler, servers);
       } catch (FaultSequence.StepTimeoutException e) {
-        // The logs may explain it, so they are still checked.
+        // The logs may explain the timeout, so they are still checked.
         problems.add(e.getMessage() + (e.getCause() == null ? "" : ": " + e.getCause()));
       } finally {
         Files.write(folder.resolve("faults.txt"), scheduler.timeline());
@@ -122,7 +125,7 @@ final class ChaosRun {
     }
   }
 
-  /** With long timeouts, because the speed of a busy machine is not under test. */
+  /** Connects with long timeouts, so that a busy machine does not fail the run. */
   private static LockClient connect(StoreServers servers) {
     return LockClient.connect(
         servers.uri() + "?connectTimeout=60s&timeout=30s" + servers.addressOptions());
@@ -187,7 +190,9 @@ final class ChaosRun {
     }
   }
 
-  /** Leaves the workers time to acquire locks between faults. */
+  /**
+   * Returns a random delay until the next fault, which leaves the workers time to acquire locks.
+   */
   private long faultIntervalNanos(Random random) {
     long ttlNanos = options.ttl().toNanos();
     return options.pace().toNanos() + ttlNanos / 20 + random.nextLong(ttlNanos / 2);
@@ -231,7 +236,7 @@ final class ChaosRun {
       return servers.leftovers();
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw new IllegalStateException("Interrupted while looking what is left", e);
+      throw new IllegalStateException("Interrupted while checking for leftover keys", e);
     } catch (RuntimeException e) {
       problems.add("After the run a lock was not free within " + timeout + ": " + e);
       return List.of();

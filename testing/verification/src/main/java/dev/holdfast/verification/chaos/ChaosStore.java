@@ -46,7 +46,9 @@ public enum ChaosStore {
     return ttl;
   }
 
-  /** Whether it queues requests, and so has fair locks, read-write locks and semaphores. */
+  /**
+   * Whether the store queues requests, and so supports fair locks, read-write locks and semaphores.
+   */
   boolean hasQueues() {
     return this != REDIS_PLAIN && this != REDLOCK;
   }

@@ -12,10 +12,13 @@ import java.util.List;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
 
-/** Three primaries, each with a replica that must confirm grants. Faults hit a shard in use. */
+/**
+ * A Redis Cluster of three primaries, each with a replica that must confirm grants. Faults target
+ * the shard of a lock that the workers use.
+ */
 final class ClusterServers implements StoreServers {
 
-  /** Redis abandons a manual failover after five seconds. */
+  /** Twice the five seconds after which Redis abandons a manual failover. */
   private static final Duration MANUAL_FAILOVER_TIMEOUT = Duration.ofSeconds(10);
 
   private final RedisCluster cluster =
@@ -25,7 +28,8 @@ final class ClusterServers implements StoreServers {
               server ->
                   server
                       .config("cluster-require-full-coverage no")
-                      // CLUSTER SLOTS lists a replica only once it has received something.
+                      // CLUSTER SLOTS lists a replica only after it has received replication data,
+                      // such as a ping.
                       .config("repl-ping-replica-period 1"))
           .start();
 

@@ -20,7 +20,7 @@ final class EtcdServers implements StoreServers {
   private final List<ForcedSessionEnd> forcedEnds = new ArrayList<>();
   private final long ttlNanos;
 
-  /** As of the last health check. */
+  /** The leader at the last health check. */
   private EtcdServer leader = cluster.members().get(0);
 
   EtcdServers(Duration ttl) {
@@ -106,7 +106,7 @@ final class EtcdServers implements StoreServers {
     return Stream.of("hf/lock/", "hf/semaphore/")
         .flatMap(prefix -> leader.raw().keys(prefix).stream())
         .map(RawEtcd.StoredKey::key)
-        // A semaphore's capacity stays.
+        // A semaphore's capacity key is permanent.
         .filter(key -> !key.endsWith("/"))
         .toList();
   }

@@ -12,7 +12,9 @@ import java.util.Set;
 enum FaultKind {
   /** A process is killed and replaced. */
   KILL(1),
-  /** A process gets SIGTERM while it works under a lease, and is replaced when it has exited. */
+  /**
+   * A process receives SIGTERM while it works under a lease, and is replaced when it has exited.
+   */
   TERM(2),
   /**
    * A process is paused between its validity check and its write, until another holder has written.
@@ -87,7 +89,7 @@ enum FaultKind {
     return all;
   }
 
-  /** Whether {@link StoreServers#plan} implements it. */
+  /** Whether {@link StoreServers#plan} implements this fault. */
   boolean isServerFault() {
     return compareTo(SERVER_PAUSE) >= 0;
   }
@@ -100,12 +102,12 @@ enum FaultKind {
     return isFailover() || this == SLOT_MOVE;
   }
 
-  /** Whether it makes a lock unavailable to all workers for about a TTL. */
+  /** Whether this fault makes a lock unavailable to all workers for about a TTL. */
   boolean isBlocking() {
     return this == TERM || this == PAUSE_BEFORE_WRITE || changesTopology();
   }
 
-  /** Whether a run that could inject it fails unless it did. */
+  /** Whether a run must complete this fault at least once, if the fault applies to the run. */
   boolean isRequired() {
     return this == KILL || isBlocking();
   }
@@ -116,7 +118,10 @@ enum FaultKind {
     this.weight = weight;
   }
 
-  /** Repeats each kind by its weight. Kinds that expose more bugs have higher weights. */
+  /**
+   * Returns a list that repeats each kind as many times as its weight. Kinds that expose more bugs
+   * have higher weights.
+   */
   static List<FaultKind> weighted(Set<FaultKind> kinds) {
     return kinds.stream().flatMap(kind -> Collections.nCopies(kind.weight, kind).stream()).toList();
   }

@@ -10,8 +10,8 @@ import java.util.Random;
  * @param kind the kind of fault
  * @param slot the target worker, if the fault has one
  * @param lock the target lock, if the fault has one
- * @param duration up to half a TTL
- * @param random for further choices
+ * @param duration the base duration of the fault, up to half a TTL
+ * @param random the source of any further random choices
  */
 record FaultParameters(
     FaultKind kind, WorkerSlot slot, String lock, Duration duration, Random random) {

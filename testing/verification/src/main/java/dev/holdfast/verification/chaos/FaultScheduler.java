@@ -22,7 +22,10 @@ import java.util.stream.Stream;
  */
 final class FaultScheduler {
 
-  /** Leases between two blocking faults, so that these cannot crowd out the work. */
+  /**
+   * The minimum number of leases between two blocking faults, so that the workers still make
+   * progress.
+   */
   private static final int COOLDOWN_LEASES = 20;
 
   /** A fault in progress. */
@@ -121,7 +124,7 @@ final class FaultScheduler {
     }
   }
 
-  /** Adds only the kinds that have run out, so that postponed kinds do not accumulate. */
+  /** Adds only the kinds that are no longer pending, so that postponed kinds do not accumulate. */
   private void refill() {
     List<FaultKind> additional = new ArrayList<>(FaultKind.weighted(applicable));
     additional.removeAll(pending);
@@ -130,8 +133,8 @@ final class FaultScheduler {
   }
 
   private Optional<FaultKind> startFirstPossible(List<FaultKind> candidates) {
-    // Usually an unaffected worker; sometimes any, so that paused or partitioned ones are killed
-    // too.
+    // Usually targets a worker without an active fault. Sometimes targets any worker, so that
+    // paused or partitioned workers are killed too.
     List<WorkerSlot> unaffected = slots.stream().filter(this::isUnaffected).toList();
     List<WorkerSlot> eligible =
         unaffected.size() <= slots.size() / 2 || random.nextInt(4) == 0 ? slots : unaffected;
@@ -140,7 +143,8 @@ final class FaultScheduler {
     Duration duration = Duration.ofNanos(random.nextLong(ttl.toNanos() / 2));
     for (FaultKind kind : candidates.stream().distinct().toList()) {
       if (isPossibleNow(kind, slot)) {
-        // Topology changes alternate between a held lease and ongoing handoffs.
+        // Topology changes alternate between two cases: while a worker holds one lease at a
+        // breakpoint, and while the lock is being handed off normally.
         boolean duringHeldLease =
             completed.getOrDefault(kind, 0L) % 2 == 0 && maySetBreakpoint(slot);
         start(new FaultParameters(kind, slot, lock, duration, random), duringHeldLease);
@@ -159,7 +163,7 @@ final class FaultScheduler {
       return (!busy || servers.faultsMayOverlap()) && FaultSequence.evaluate(servers::isHealthy);
     }
     return switch (kind) {
-      // One JVM starts at a time, or a busy machine would do little else.
+      // Only one replacement JVM starts at a time, because startups would saturate a busy machine.
       case KILL ->
           slots.stream().allMatch(WorkerSlot::hasCompletedLease)
               && faultsOn(slot).noneMatch(ActiveFault::usesBreakpoint);
@@ -228,7 +232,10 @@ final class FaultScheduler {
     active.add(new ActiveFault(params, usesBreakpoint, fault));
   }
 
-  /** The work sometimes outlasts a TTL, so the lease must be renewed during the shutdown. */
+  /**
+   * Sends SIGTERM to a working holder. The work sometimes outlasts a TTL, so the lease must be
+   * renewed during the shutdown.
+   */
   private void terminate(FaultParameters params, FaultSequence fault) {
     WorkerSlot slot = params.slot();
     fault
@@ -240,7 +247,10 @@ final class FaultScheduler {
         .run(slot::replaceTerminated);
   }
 
-  /** Once another holder has written, accepting the pending write would lose an update. */
+  /**
+   * Pauses a worker just before its write, until another holder has written. The guard must then
+   * reject the paused write, or an update is lost.
+   */
   private void pauseUntilNextHolderWrites(FaultParameters params, FaultSequence fault) {
     AtomicLong before = new AtomicLong();
     fault

@@ -78,7 +78,7 @@ final class RedisServers implements StoreServers {
       return;
     }
     fault.run(primary::kill).await("a failover", replaced);
-    // Polled, because an outgoing connection may have taken the port of the Cluster bus.
+    // Retried, because an outgoing connection may be using the server's Cluster bus port.
     fault.await(
         "the former primary to restart",
         () -> {

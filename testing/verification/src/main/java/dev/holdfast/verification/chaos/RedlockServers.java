@@ -90,8 +90,9 @@ final class RedlockServers implements StoreServers {
   }
 
   /**
-   * Tokens increase only if consecutive leases share a node that kept its data. So fewer nodes than
-   * a quorum may lose their data until later leases have restored their token counters.
+   * Records a data loss if one is allowed now. Tokens increase only if consecutive leases share a
+   * node that kept its data. Only a minority of the nodes may therefore lose their data within
+   * three TTLs, during which later leases restore the token counters.
    */
   private boolean tryReserveDataLoss() {
     long now = System.nanoTime();

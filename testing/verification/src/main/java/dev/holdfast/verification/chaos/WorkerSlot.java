@@ -116,7 +116,8 @@ final class WorkerSlot implements AutoCloseable {
     try {
       worker.send("continue");
     } catch (UncheckedIOException exited) {
-      // After SIGTERM it exits as soon as its lease is lost. Its exit code is checked anyway.
+      // After SIGTERM, the worker exits as soon as its lease is lost. Its exit code is still
+      // checked.
     }
   }
 
@@ -150,7 +151,7 @@ final class WorkerSlot implements AutoCloseable {
   String killAndReplace() {
     String killedName = name();
     if (hasExited()) {
-      problems.add(killedName + " exited by itself");
+      problems.add(killedName + " exited unexpectedly");
     }
     worker.close();
     paused = false;
@@ -181,7 +182,7 @@ final class WorkerSlot implements AutoCloseable {
         problems.add(name() + " ended with exit code " + code);
       }
     } catch (AssertionError e) {
-      problems.add(name() + " did not end: " + e.getMessage());
+      problems.add(name() + " did not exit: " + e.getMessage());
     }
     collectResults();
   }

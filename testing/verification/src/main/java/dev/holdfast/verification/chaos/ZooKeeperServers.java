@@ -17,7 +17,7 @@ final class ZooKeeperServers implements StoreServers {
 
   private final ZooKeeperEnsemble ensemble = ZooKeeperEnsemble.startPartitionable();
 
-  /** As of the last health check. */
+  /** The leader at the last health check. */
   private ZooKeeperNode leader = ensemble.leader();
 
   @Override

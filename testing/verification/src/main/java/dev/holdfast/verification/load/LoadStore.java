@@ -5,7 +5,10 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** The stores of the overload contract and of {@code dev/soak}. Each constant adds one to both. */
+/**
+ * The stores that the overload tests and {@code dev/soak} run against. A new constant adds a store
+ * to both.
+ */
 public enum LoadStore {
   REDIS(() -> RedisDeployment.independent("redis", 1), "", Features.ALL, 4_000, 100),
   SENTINEL(RedisDeployment::sentinel, "minReplicas=1", Features.ALL, 1_200, 50),
@@ -69,7 +72,7 @@ public enum LoadStore {
     return features.compareTo(needed) >= 0;
   }
 
-  /** The number of requests in the contract's larger runs. */
+  /** The number of requests in the larger run of each overload test. */
   public int burst() {
     return burst;
   }

@@ -35,15 +35,15 @@ public final class MeasuredJvm implements AutoCloseable {
    * The objects that survive a full collection.
    *
    * @param bytes their total size
-   * @param instances their number by class, without rare classes
+   * @param instances the instance counts by class name, omitting classes with few instances
    */
   public record Heap(long bytes, Counts instances) {}
 
   /**
    * Thread counts.
    *
-   * @param live now
-   * @param peak since the previous measurement
+   * @param live the current number of threads
+   * @param peak the highest number of threads since the previous measurement
    */
   public record Threads(long live, long peak) {}
 
@@ -63,7 +63,7 @@ public final class MeasuredJvm implements AutoCloseable {
             .options(
                 "-Xmx64m",
                 "-XX:+ExitOnOutOfMemoryError",
-                // Netty's bounded object pools would look like retention while they fill.
+                // Disables Netty's object pools, which would appear to be a leak while they fill.
                 "-Dio.netty.recycler.maxCapacityPerThread=0",
                 "-Dio.grpc.netty.shaded.io.netty.recycler.maxCapacityPerThread=0",
                 // Otherwise a full collection may leave dead objects in place.

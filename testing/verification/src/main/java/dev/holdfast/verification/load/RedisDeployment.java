@@ -38,7 +38,7 @@ final class RedisDeployment implements Deployment {
     this.stop = stop;
   }
 
-  /** Servers without replicas, which the address lists. */
+  /** Starts independent servers without replicas. The address lists all of them. */
   static Deployment independent(String scheme, int count) {
     List<RedisServer> servers = Stream.generate(RedisServer::start).limit(count).toList();
     return new RedisDeployment(
@@ -97,7 +97,8 @@ final class RedisDeployment implements Deployment {
     for (RedisServer server : primaries) {
       try (RawRedis raw = server.raw()) {
         for (String key : strings(raw, "KEYS", "*")) {
-          // The state of a minimum hold has the prefix twice, and ends with its lock.
+          // A minimum hold's key has the prefix twice. It is removed with its lock, so it counts as
+          // a lock key.
           if (key.startsWith(TOKEN_COUNTER) && !key.startsWith(TOKEN_COUNTER.repeat(2))) {
             expiring++;
           } else if (!SHARD_KEY.matcher(key).matches()) {

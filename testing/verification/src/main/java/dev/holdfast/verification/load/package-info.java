@@ -1,4 +1,4 @@
-/** Stores and measurements shared by the overload contract and {@code dev/soak}. */
+/** Stores and measurements shared by the overload tests and {@code dev/soak}. */
 @NullMarked
 package dev.holdfast.verification.load;
 

@@ -185,7 +185,7 @@ enum Operation {
   private static final Duration SHORT = Duration.ofMillis(500);
   private static final Duration WAIT = Duration.ofSeconds(3);
 
-  /** Longer than a run, so that anything kept until this time ends shows as growth. */
+  /** Longer than any run, so that anything retained until this timeout is reported as growth. */
   private static final Duration LONG = Duration.ofDays(7);
 
   private final Features requiredFeatures;

@@ -28,7 +28,7 @@ import picocli.CommandLine.TypeConversionException;
       "  dev/soak --store redis --duration 20m",
       "  dev/soak --duration 1m --plant-leak      (must fail)",
       "",
-      "Exit code: 0 without growth, 1 for growth or a run that did too little, 64 for wrong",
+      "Exit code: 0 without growth, 1 for growth or too few completed operations, 64 for invalid",
       "arguments."
     })
 public final class Soak implements Callable<Integer> {
@@ -50,7 +50,7 @@ public final class Soak implements Callable<Integer> {
       names = "--duration",
       paramLabel = "TIME",
       defaultValue = "5m",
-      description = "From 20s to 1d; samples add to it. Default: ${DEFAULT-VALUE}.")
+      description = "Run time, from 20s to 1d, excluding sampling. Default: ${DEFAULT-VALUE}.")
   private Duration duration = Duration.ZERO;
 
   @Option(
@@ -68,7 +68,7 @@ public final class Soak implements Callable<Integer> {
   private boolean plantLeak;
 
   @SuppressWarnings("UnusedVariable") // Picocli reads the annotation.
-  @Option(names = "--help", usageHelp = true, description = "Show this.")
+  @Option(names = "--help", usageHelp = true, description = "Show this help.")
   private boolean help;
 
   private Soak() {}
@@ -124,6 +124,6 @@ public final class Soak implements Callable<Integer> {
         .orElseThrow(
             () ->
                 new TypeConversionException(
-                    "'" + text + "' is none of " + List.of(LoadStore.values())));
+                    "'" + text + "' is not one of " + List.of(LoadStore.values())));
   }
 }

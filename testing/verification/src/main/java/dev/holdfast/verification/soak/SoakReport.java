@@ -15,11 +15,12 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * Evaluates a run. Its first quarter is warm-up. A metric grows if its minimum rises from the
- * second quarter to the third and again to the fourth: a backlog does not raise the minimum, and a
- * class that is loaded late raises it only once.
+ * Evaluates a soak run. The first quarter of the run is warm-up. A metric counts as growing if its
+ * minimum rises from the second quarter to the third, and again from the third to the fourth. A
+ * temporary backlog does not raise the minimum, and a class that is loaded late raises it only
+ * once.
  *
- * @param store the store
+ * @param store the store under test
  * @param elapsed the length of the run
  * @param outages the number of outages
  * @param samples {@link #SAMPLES} samples, oldest first
@@ -35,7 +36,8 @@ record SoakReport(LoadStore store, Duration elapsed, int outages, List<Sample> s
   private static final long THREADS_TOLERANCE = 1;
   private static final long KEYS_TOLERANCE = 5;
 
-  // Each ZooKeeper client has two caches of up to 1,024 names, which take minutes to fill.
+  // Each of the two ZooKeeper clients has two caches of up to 1,024 names, which take minutes to
+  // fill.
   private static final long CACHED_NAMES_MAX = 2 * 2 * 1_024;
   private static final long CACHED_NAME_BYTES = 400;
   private static final Pattern CACHE_TYPES =
@@ -51,11 +53,13 @@ record SoakReport(LoadStore store, Duration elapsed, int outages, List<Sample> s
         HEAP_BYTES_TOLERANCE + cached * CACHED_NAME_BYTES,
         problems);
     checkGrowth("threads", Sample::threads, THREADS_TOLERANCE, problems);
-    // Redis sweeps random samples, so the number of old keys varies with the number of all keys.
+    // Redis removes expired records by random sampling, so the number of old keys varies with the
+    // total number of keys.
     long keys = quarter(2).mapToLong(sample -> sample.keys().size()).max().orElseThrow();
     checkGrowth("old keys", this::oldKeys, KEYS_TOLERANCE + keys / 4, problems);
     Set<String> types = new TreeSet<>(last().heap().instances().values().keySet());
-    // The JVM keeps resolving string constants for minutes. The heap's size covers these two.
+    // The JVM keeps resolving string constants for minutes. Leaked strings and byte arrays are
+    // still detected by the heap size.
     types.removeAll(Set.of("java.lang.String", "[B"));
     for (String type : types) {
       long tolerance =
@@ -86,7 +90,10 @@ record SoakReport(LoadStore store, Duration elapsed, int outages, List<Sample> s
     return problems;
   }
 
-  /** The most names that the caches gained in a quarter; zero if they exceed their bound. */
+  /**
+   * The largest number of names added to the ZooKeeper caches in one quarter; zero if the caches
+   * exceed their size limit.
+   */
   private long cachedNamesAdded() {
     ToLongFunction<Sample> names =
         sample -> sample.heap().instances().get(ResourceId.class.getName());
@@ -107,7 +114,10 @@ record SoakReport(LoadStore store, Duration elapsed, int outages, List<Sample> s
     }
   }
 
-  /** The keys that also existed a quarter earlier. Redis sweeps expired records only later. */
+  /**
+   * Counts the keys that also existed a quarter of the run earlier. Newer keys are ignored, because
+   * Redis removes expired records with a delay.
+   */
   private long oldKeys(Sample sample) {
     Sample earlier = samples.get(sample.index() - SAMPLES / 4);
     return sample.keys().stream().filter(earlier.keys()::contains).count();

@@ -23,7 +23,10 @@ final class SoakRun {
 
   private static final Duration QUIET_MIN = Duration.ofSeconds(5);
 
-  /** The network is healthy for this multiple of each outage, so that most operations complete. */
+  /**
+   * After each outage, the network stays healthy for at least this multiple of the outage's
+   * duration, so that most operations complete.
+   */
   private static final int QUIET_FACTOR = 3;
 
   private static final List<Outage> OUTAGES = List.of(Outage.values());
@@ -70,7 +73,7 @@ final class SoakRun {
           TimeUnit.NANOSECONDS.sleep(outage.duration.toNanos());
           network.forEach(TcpProxy::restore);
           untilOutageNanos = outage.duration.multipliedBy(QUIET_FACTOR).plus(QUIET_MIN).toNanos();
-          // A sample waits for the clients to recover.
+          // Delays the next sample until the clients have had time to recover.
           untilSampleNanos =
               Math.max(untilSampleNanos - outage.duration.toNanos(), outage.duration.toNanos());
         }

@@ -74,7 +74,7 @@ final class Workload {
   private Counts execute(List<String> args) throws InterruptedException {
     if (args.contains(PAUSE)
         && !running.tryAcquire(WORKERS, PAUSE_TIMEOUT.toNanos(), TimeUnit.NANOSECONDS)) {
-      throw new IllegalStateException("An operation has not ended within " + PAUSE_TIMEOUT);
+      throw new IllegalStateException("An operation did not complete within " + PAUSE_TIMEOUT);
     }
     if (args.contains(RESUME)) {
       running.release(WORKERS);

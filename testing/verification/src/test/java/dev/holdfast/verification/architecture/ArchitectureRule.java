@@ -96,7 +96,7 @@ enum ArchitectureRule {
       StoreDependingOnOtherStore.class,
       MemoryStoreStub.class),
 
-  /** ArchUnit does not see {@code synchronized} blocks, so these can pass. */
+  /** ArchUnit cannot detect {@code synchronized} blocks, so this rule does not forbid them. */
   STORES_USE_NO_THREADS_OR_LOCKS(
       noClasses()
           .that(
@@ -156,7 +156,7 @@ enum ArchitectureRule {
           .resideInAnyPackage("io.grpc..", "com.google.."),
       StoreDependingOnGrpc.class),
 
-  /** The test servers use it too. */
+  /** The test servers may also use the Apache client. */
   ONLY_ZOOKEEPER_STORE_USES_APACHE_CLIENT(
       noClasses()
           .that()
@@ -227,7 +227,10 @@ enum ArchitectureRule {
           .resideInAnyPackage(Layer.STORES),
       ContractDependingOnStore.class),
 
-  /** The slices of the engine's cycle rule exclude the root package, which contains the client. */
+  /**
+   * The engine's root package contains the client. It needs a separate rule, because the cycle rule
+   * covers only subpackages.
+   */
   ONLY_THE_CLIENT_ASSEMBLES_THE_ENGINE(
       noClasses()
           .that()

@@ -23,7 +23,7 @@ final class Exemptions {
           "dev.holdfast.memory.MemorySpace",
           "It simulates the server, so it must serialize commands itself.",
           "dev.holdfast.memory.MemorySpaces",
-          "The registry of those servers, shared by all clients of the JVM.");
+          "It is the registry of the simulated servers, shared by all clients of the JVM.");
 
   /** Class name to reason. */
   static final Map<String, String> MAY_USE_A_STORE =
@@ -38,7 +38,7 @@ final class Exemptions {
           "dev.holdfast.zookeeper.connection.Tls",
           "It parses PEM files with Netty, which the Apache client also uses.",
           "dev.holdfast.spring.intercept.ReactiveCalls",
-          "Reactor, which the driver uses, is also what methods of Spring beans return.");
+          "Methods of Spring beans return Reactor types, which the Redis driver also uses.");
 
   private Exemptions() {}
 

@@ -18,13 +18,19 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Wherever an acquire is aborted, each key that it leaves is indexed for the sweep or constant. */
+/**
+ * At whatever step an acquire is aborted, every key that it leaves is either permanent or listed in
+ * the index that the sweep uses for cleanup.
+ */
 class AbortedAcquireTest {
 
   private static final Duration TTL = Duration.ofSeconds(2);
   private static final Duration WAIT = Duration.ofMillis(300);
 
-  /** The last two store semaphore capacities, which remain until they are deleted. */
+  /**
+   * Keys that the sweep never removes. The last two hold semaphore capacities, which remain until
+   * the semaphore is deleted.
+   */
   private static final Set<String> PERMANENT_KEYS =
       Set.of("{hf:0}:s", "{hf:0}:i", "{hf:0}:v", "{hf:0}:m:free", "{hf:0}:m:held");
 

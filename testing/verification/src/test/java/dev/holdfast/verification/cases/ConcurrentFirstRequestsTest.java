@@ -44,7 +44,7 @@ class ConcurrentFirstRequestsTest {
     }
   }
 
-  /** Counts the session descriptions, of which each session has one. */
+  /** Counts the sessions. Each session has one entry in the hash of client descriptions. */
   private static long sessions(RawRedis raw) {
     return (Long) raw.command("HLEN", "{hf:0}:i");
   }

@@ -13,8 +13,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * A disconnected waiter delays the next one by at most one TTL. On a plain lock, it does not delay
- * waiters that are already queued.
+ * A disconnected waiter delays the next waiter by at most one TTL. On a non-fair lock, it does not
+ * delay waiters that are already queued.
  */
 // Closing the client releases whatever a failed test still holds.
 @Tag("slow")
@@ -62,7 +62,8 @@ class DisconnectedWaiterTest {
   private static void lockAndDisconnectAWaiter(
       RedisFixture fixture, DistributedLock a, boolean fair) {
     TcpProxy network = fixture.network();
-    // The plain case does not wait for expiry, so the entry must last until the next waiter queues.
+    // The non-fair test does not wait for expiry, so use a long TTL to keep the entry until the
+    // next waiter queues.
     LockClient clientB = fixture.client(network, fair ? TTL : LONG_TTL);
     DistributedLock b = fair ? clientB.fairLock("k") : clientB.lock("k");
     a.lock();

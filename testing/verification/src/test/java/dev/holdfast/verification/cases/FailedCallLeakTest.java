@@ -62,7 +62,7 @@ class FailedCallLeakTest {
 
       try (RawRedis raw = fixture.server().raw()) {
         assertThat((Long) raw.command("HLEN", "{hf:0}:s"))
-            .as("sequence, holder and its lock")
+            .as("session table entries: the sequence counter, the holder's session and its lock")
             .isEqualTo(3);
       }
       assertThat(holder.lock("k").inspect().queue()).isEmpty();

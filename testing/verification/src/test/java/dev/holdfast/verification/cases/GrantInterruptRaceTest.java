@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 /** A grant that races with an interrupt is released immediately. */
 class GrantInterruptRaceTest {
 
-  /** Beyond the timeout, so that waiting for expiry fails the test. */
+  /** Longer than the test's timeout, so that the test fails if the lock is freed only by expiry. */
   private static final Duration TTL = Duration.ofHours(1);
 
   @Test

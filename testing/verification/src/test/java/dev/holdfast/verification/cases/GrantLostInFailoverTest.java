@@ -21,9 +21,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * A failover promotes a replica that lacks a grant. Without waiting for replicas, two clients can
- * briefly hold the lock. The former holder is notified once it finds the new primary, and fencing
- * tokens order the two. A client that waits for replicas is refused instead.
+ * A failover promotes a replica that lacks a grant. If clients do not wait for replication, two of
+ * them can briefly hold the lock: the former holder is notified once it finds the new primary, and
+ * the new holder has the higher fencing token. If a client waits for replication, its acquisition
+ * fails instead.
  */
 @Tag("slow")
 class GrantLostInFailoverTest {

@@ -13,7 +13,10 @@ import java.time.Duration;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Unlocking in an interrupted thread does not release the lock under the next local owner. */
+/**
+ * An unlock in an interrupted thread does not release the lock in the store after it was handed off
+ * to the next local owner.
+ */
 // Closing the client releases whatever a failed test still holds.
 @Tag("slow")
 @SuppressWarnings("LockNotBeforeTry")

@@ -16,7 +16,10 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** The first reply that shows another holder is final, and the lock is not reclaimed. */
+/**
+ * Once a renewal finds that the lock's record names another holder, the lease is permanently lost
+ * and the client does not reclaim the lock.
+ */
 @Tag("slow")
 class OverwrittenRecordTest {
 

@@ -44,7 +44,10 @@ class PartlyMigratedSlotTest {
 
   private static final int CLIENTS = 3;
 
-  /** Long enough to overlap with a second holder. */
+  /**
+   * How long each holder keeps the lock: long enough that a second, concurrent holder would be
+   * detected.
+   */
   private static final long WORK_NANOS = TimeUnit.MILLISECONDS.toNanos(3);
 
   @Parameter RedisVersion version;

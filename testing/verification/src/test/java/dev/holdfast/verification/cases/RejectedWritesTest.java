@@ -54,7 +54,8 @@ class RejectedWritesTest {
   void serverIsLoading_callsFail_untilItHasLoaded() throws Exception {
     RedisServer server =
         RedisServer.builder()
-            // Loading takes some seconds, and clients get a LOADING reply after every 2 MB.
+            // Slows loading to a few seconds. Meanwhile, the server replies LOADING to clients
+            // after every 2 MB of data.
             .config("key-load-delay 100")
             .config("rdbcompression no")
             .start();
@@ -88,7 +89,10 @@ class RejectedWritesTest {
     }
   }
 
-  /** Accepts an exception or success. A refusal would wrongly imply another holder. */
+  /**
+   * Asserts that {@code tryLock} throws or succeeds. Returning false would wrongly imply that the
+   * lock has another holder.
+   */
   private static boolean assertFailsOrAcquires(DistributedLock lock) {
     boolean acquired;
     try {
@@ -96,7 +100,7 @@ class RejectedWritesTest {
     } catch (HoldfastException failure) {
       return true;
     }
-    assertThat(acquired).as("nobody holds the lock").isTrue();
+    assertThat(acquired).as("tryLock on a free lock").isTrue();
     return true;
   }
 }

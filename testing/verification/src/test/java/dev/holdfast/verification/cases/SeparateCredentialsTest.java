@@ -86,8 +86,8 @@ class SeparateCredentialsTest {
         assertThat(raw.command("WAIT", "2", "10000")).isEqualTo(2L);
       }
       group.failOver();
-      // A last-moment grant of the old primary may be lost with it.
-      await("locks of the new primary")
+      // A grant made by the old primary just before the failover may be lost, so retry.
+      await("a lock from the new primary")
           .atMost(TestTimeouts.LONG)
           .ignoreException(ReleaseUnknownException.class)
           .until(() -> acquireAndRelease(client));
@@ -136,7 +136,8 @@ class SeparateCredentialsTest {
       throws Exception {
     RedisVersion.DISTRIBUTION.assumeAvailable();
     String name = Shards.name("k", 0);
-    // A manual failover can block writes for 10 s, and the TLS handshakes come after it.
+    // The TTL must cover a manual failover, which can block writes for 10 s, and the TLS handshakes
+    // that follow.
     Duration ttl = Duration.ofSeconds(30);
     TestCertificates certificates = TestCertificates.create(folder, "DNS:localhost");
     try (RedisCluster cluster =

@@ -29,7 +29,7 @@ import org.junit.jupiter.api.Test;
 @Tag("slow")
 class ServerDownTest {
 
-  /** Beyond the test's timeout, so that no call ends because the session expires. */
+  /** Longer than the test's timeout, so that no call ends because the session expires. */
   private static final Duration TTL = Duration.ofMinutes(10);
 
   private static final Duration SECOND = Duration.ofSeconds(1);
@@ -87,7 +87,10 @@ class ServerDownTest {
         both.acquire(TestTimeouts.LONG));
   }
 
-  /** Calls for the same name run concurrently. A local waiter must not make them report "busy". */
+  /**
+   * Lists the calls to run concurrently. Several use the same lock name, and must throw instead of
+   * reporting the lock as busy because of another local waiter.
+   */
   private static List<FailingCall> failingCalls(LockClient client, List<AutoCloseable> held) {
     DistributedLock lock = client.lock("k");
     DistributedReadWriteLock rw = client.readWriteLock("k");

@@ -32,8 +32,8 @@ class SlowRenewalTest {
   private static final Duration TTL = Duration.ofSeconds(9);
 
   /**
-   * One delay is below the command timeout of 2 s. The other forces a reconnect, and the lock would
-   * expire without another renewal.
+   * The first delay is below the command timeout of 2 s. The second forces a reconnect, and the
+   * lock would expire unless the renewal is retried.
    */
   private static final List<Duration> DELAYS =
       List.of(Duration.ofMillis(1_500), TTL.multipliedBy(3).dividedBy(4));
@@ -68,7 +68,7 @@ class SlowRenewalTest {
           RedisFixture.sleep(delay);
           renewal.release();
           assertThat(held.isHeld()).isTrue();
-          await("locks of other names").atMost(TTL).until(() -> cycles.get() > before);
+          await("another lock to be acquired").atMost(TTL).until(() -> cycles.get() > before);
         }
         stop.set(true);
         assertThat(others.result()).isTrue();
@@ -92,7 +92,7 @@ class SlowRenewalTest {
       minimum = remaining.compareTo(minimum) < 0 ? remaining : minimum;
       RedisFixture.sleep(SAMPLING_INTERVAL);
     }
-    System.out.println("least remaining: " + minimum);
+    System.out.println("minimum remaining: " + minimum);
     return minimum;
   }
 

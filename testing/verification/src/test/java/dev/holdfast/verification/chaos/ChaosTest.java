@@ -115,7 +115,8 @@ class ChaosTest {
   }
 
   private DynamicTest planted(PlantedBug plantedBug, Consumer<ChaosReport> check) {
-    // After SIGTERM the work lasts at least a quarter of the TTL, in which a successor must start.
+    // After SIGTERM, the holder works for at least a quarter of the TTL. The next holder must
+    // acquire the lock within that time.
     Duration ttl = Duration.ofSeconds(plantedBug == PlantedBug.CLOSE_ON_TERM ? 10 : 3);
     return start(
         ChaosReport.label(plantedBug),

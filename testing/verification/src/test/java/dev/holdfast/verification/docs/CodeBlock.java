@@ -33,7 +33,7 @@ record CodeBlock(
     return directives.contains(directive);
   }
 
-  /** The reason for not running it; empty if it is run. */
+  /** The reason why the block is not run; empty if it is run. */
   Optional<String> skipReason() {
     return directives.stream().filter(text -> text.startsWith(NOT_RUN)).findFirst();
   }

@@ -18,7 +18,10 @@ final class LauncherBuild {
 
   private LauncherBuild() {}
 
-  /** Does nothing unless the CLI was packaged in this run, so that no stale jar is used. */
+  /**
+   * Installs the jars into a source tree. Does nothing unless the CLI was packaged in this run, so
+   * that no stale jar is used.
+   */
   static void installInto(Path tree) throws IOException {
     Optional<Path> cliJar =
         Arrays.stream(System.getProperty("java.class.path").split(File.pathSeparator, -1))

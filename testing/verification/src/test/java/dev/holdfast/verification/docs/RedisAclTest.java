@@ -36,7 +36,7 @@ class RedisAclTest {
 
   private static final String SENTINEL_CHANNEL = "&+switch-master";
 
-  /** Returns the words of the first block whose first line matches. */
+  /** Returns the arguments of the command in the first block whose first line matches. */
   private static List<String> documentedAcl(Predicate<String> firstLine) {
     List<String> lines =
         Repository.page(PAGE).blocks().stream()

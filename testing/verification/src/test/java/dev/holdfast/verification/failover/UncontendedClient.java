@@ -15,7 +15,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 
 /**
  * A client that holds one lock throughout, and keeps requesting locks that no other client uses.
- * Those must never be reported as busy, whatever errors the servers return.
+ * These free locks must never be reported as busy, regardless of the errors that the servers
+ * return.
  */
 final class UncontendedClient implements AutoCloseable {
 

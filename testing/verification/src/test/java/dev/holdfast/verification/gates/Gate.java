@@ -16,7 +16,7 @@ enum Gate {
       "[DeadException]",
       """
         static void refuse() {
-          new IllegalStateException("made, and not thrown");
+          new IllegalStateException("created but not thrown");
         }
       """),
 
@@ -90,7 +90,7 @@ enum Gate {
     return members;
   }
 
-  /** The name of the module that contains that class. */
+  /** The name of the generated module that violates this check. */
   String module() {
     return "bad-" + name().toLowerCase(Locale.ROOT).replace('_', '-');
   }

@@ -24,11 +24,15 @@ import java.util.stream.Stream;
 
 /**
  * A store, the {@link OverloadedApplication} behind proxies, and a rival client with a direct
- * connection. Every command and wait checks the bystander lease. Not thread-safe.
+ * connection. Every command and wait checks that the application still holds its unrelated
+ * "bystander" lease. Not thread-safe.
  */
 final class OverloadFixture implements AutoCloseable {
 
-  /** Bounds each wait. A healthy client on an idle machine needs less than a tenth of it. */
+  /**
+   * The timeout of each wait. A healthy client on an idle machine needs less than a tenth of this
+   * time.
+   */
   static final Duration TIMEOUT = Duration.ofMinutes(3);
 
   private static final long RIVAL_INTERVAL_NANOS = Duration.ofSeconds(1).toNanos();
@@ -76,7 +80,9 @@ final class OverloadFixture implements AutoCloseable {
     network.forEach(fault);
   }
 
-  /** The peak of threads since the previous call, beyond those of the idle application. */
+  /**
+   * The peak thread count since the previous call, minus the thread count of the idle application.
+   */
   long addedThreads() {
     return application.threads().peak() - idleThreads;
   }
@@ -136,7 +142,9 @@ final class OverloadFixture implements AutoCloseable {
         counts -> counts.get(OverloadedApplication.PENDING) == 0);
   }
 
-  /** Waits until a new acquisition succeeds, which is after the earlier requests were sent. */
+  /**
+   * Waits until a new acquisition succeeds, which proves that all earlier requests have been sent.
+   */
   void awaitNewAcquisition() {
     long before = send(Command.STATUS).get(OverloadedApplication.PROBES_SERVED);
     await(

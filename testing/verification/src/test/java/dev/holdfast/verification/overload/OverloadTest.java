@@ -32,13 +32,17 @@ import org.junit.jupiter.params.provider.MethodSource;
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class OverloadTest {
 
-  /** The ratio of the sizes. Quadratic work multiplies the cost per request by this. */
+  /**
+   * The size of the larger run divided by that of the smaller. With quadratic cost, the cost per
+   * request would grow by this factor.
+   */
   private static final int SIZE_RATIO = 4;
 
-  /** How much more a request may cost in the larger run. */
+  /** The factor by which the cost per request may grow in the larger run. */
   private static final int COST_GROWTH_MAX = 2;
 
-  // A ratio misses work that saturates the store at both sizes, so the cost also has a ceiling.
+  // Comparing two runs cannot detect work that saturates the store in both, so the cost also has
+  // absolute limits.
   private static final long COMMANDS_PER_REQUEST_MAX = 100;
   private static final long BYTES_PER_REQUEST_MAX = 20_000;
 
@@ -51,10 +55,14 @@ class OverloadTest {
   private static final Set<Scenario> HOLD_MANY_LEASES =
       Set.of(Scenario.BURST, Scenario.STALL, Scenario.SLOW_LINK, Scenario.BLOCKING_CALLBACKS);
 
-  /** For each open connection. An outage needs one; discovery and a busy machine add some. */
+  /**
+   * The allowed reconnects per open connection. An outage causes one; server discovery and a busy
+   * machine add more.
+   */
   private static final int RECONNECTS_MAX = 10;
 
-  // A ZooKeeper client has two caches of up to 1,024 names, in any state after the smaller run.
+  // A ZooKeeper client has two caches of up to 1,024 names, which may be empty or full after the
+  // smaller run.
   private static final long CACHED_NAMES_MAX = 2 * 1_024;
   private static final Pattern CACHE_TYPES =
       Pattern.compile("\\[B|.*\\.(String|ResourceId|QueueHistory\\$.*|ConcurrentHashMap\\$Node)");
@@ -64,7 +72,7 @@ class OverloadTest {
   /** Short, because the bystander lease cannot be renewed meanwhile. */
   private static final Duration OUTAGE_SETTLE_TIMEOUT = Duration.ofSeconds(4);
 
-  /** All scenarios of a store share one client, unless one fails. */
+  /** Shared by all scenarios of a store, and recreated after a scenario fails. */
   private @Nullable OverloadFixture fixture;
 
   private @Nullable LoadStore fixtureStore;
@@ -242,7 +250,7 @@ class OverloadTest {
       LoadStore store, Scenario scenario, Cost small, Cost large, long connections) {
     String name = store + " " + scenario;
     SoftAssertions softly = new SoftAssertions();
-    // The floors cover background traffic in runs that send next to nothing.
+    // The lower bounds allow for background traffic in runs that send almost nothing.
     softly
         .assertThat(large.commands)
         .as("%s: commands, after %d in the smaller run", name, small.commands)

@@ -52,7 +52,9 @@ final class OverloadedApplication {
   static final String PROBES_SERVED = "probes-served";
   static final String BYSTANDER_MILLIS = "bystander-millis";
 
-  /** Longer than any test, so that neither a timeout nor a timer cleans up for the client. */
+  /**
+   * Longer than any test, so that an expiring timeout or timer cannot hide a leak in the client.
+   */
   private static final Duration LONG = Duration.ofHours(1);
 
   private static final int WORKERS = 16;
@@ -60,24 +62,27 @@ final class OverloadedApplication {
 
   enum Command {
     STATUS,
-    /** Requests new names at once. Each callback closes its lease asynchronously. */
+    /** Requests many new locks at once. Each callback closes its lease asynchronously. */
     BURST,
-    /** Requests new names at once. Each callback closes its lease, and blocks meanwhile. */
+    /** Requests many new locks at once. Each callback blocks while it closes its lease. */
     BLOCKING_BURST,
-    /** Requests new names at once. Worker threads close the leases. */
+    /** Requests many new locks at once. Worker threads close the leases. */
     REQUEST,
-    /** Acquires new names, a few at a time, and keeps them until {@link #RELEASE}. */
+    /** Acquires new locks, a few at a time, and holds them until {@link #RELEASE}. */
     HOLD,
     RELEASE,
-    /** Tries new names without waiting, and calls {@code tryLock()} on one name meanwhile. */
+    /**
+     * Requests new locks without waiting, while the worker threads call {@code tryLock()} on one
+     * shared lock.
+     */
     TRY,
-    /** Waits for a {@link ContendedPrimitive} primitive, until it is granted or {@link #CANCEL}. */
+    /** Waits for a {@link ContendedPrimitive} until it is granted or {@link #CANCEL} arrives. */
     WAIT,
-    /** Waits for a {@link ContendedPrimitive} primitive for two seconds. */
+    /** Waits for a {@link ContendedPrimitive} for two seconds. */
     WAIT_BRIEFLY,
     /** Cancels the waiters, newest first. */
     CANCEL,
-    /** Requests one new name, behind all earlier requests. */
+    /** Requests one new lock. The request is sent after all earlier requests. */
     PROBE
   }
 
@@ -206,7 +211,10 @@ final class OverloadedApplication {
             });
   }
 
-  /** Counts a request's outcome. {@code onGrant} must end its {@code PENDING} count. */
+  /**
+   * Counts a request's outcome. After a grant, {@code onGrant} must decrement the {@code PENDING}
+   * count.
+   */
   private <T> void track(CompletableFuture<T> request, Consumer<? super T> onGrant) {
     counters.add(REQUESTS);
     counters.add(PENDING);

@@ -9,10 +9,10 @@ import dev.holdfast.verification.load.LoadStore.Features;
 import dev.holdfast.verification.overload.OverloadedApplication.Command;
 import java.time.Duration;
 
-/** The kinds of overload. Each makes a number of requests that is proportional to its size. */
+/** The overload scenarios. Each sends a number of requests that is proportional to its size. */
 enum Scenario {
 
-  /** Many names at once, with lease times, released without blocking. */
+  /** Requests many locks with lease times at once, and releases them asynchronously. */
   BURST {
     @Override
     void run(OverloadFixture fixture, LoadStore store, int size) {
@@ -92,7 +92,8 @@ enum Scenario {
     }
 
     /**
-     * A quarter of the calls, which covers the bounded number of requests with an unknown outcome.
+     * Allows a quarter of the calls (up to eight waves of {@code size} each), because the client
+     * retains a bounded number of requests whose outcome is unknown.
      */
     @Override
     int retainedMax(int size) {
@@ -102,7 +103,7 @@ enum Scenario {
     @Override
     void assertOutcomes(Counts outcomes, int size) {
       assertThat(outcomes.get(OverloadedApplication.REFUSED))
-          .as("refused of %s", outcomes)
+          .as("refused requests in %s", outcomes)
           .isGreaterThanOrEqualTo(2L * size);
     }
   },
@@ -124,11 +125,11 @@ enum Scenario {
     @Override
     void assertOutcomes(Counts outcomes, int size) {
       assertThat(outcomes.get(OverloadedApplication.CANCELLED))
-          .as("cancelled of %s", outcomes)
+          .as("cancelled requests in %s", outcomes)
           .isGreaterThanOrEqualTo(size / 2);
-      // A request whose wait ends before the store has seen it is refused instead.
+      // A request that times out before it has reached the store counts as refused instead.
       assertThat(outcomes.get(OverloadedApplication.TIMED_OUT))
-          .as("timed out of %s", outcomes)
+          .as("timed-out requests in %s", outcomes)
           .isPositive();
     }
   },
@@ -180,10 +181,13 @@ enum Scenario {
     return 100;
   }
 
-  /** The sizes are below every documented limit, so a caller who keeps waiting is served. */
+  /**
+   * Asserts that every request was served. The sizes are below all documented limits, so no waiting
+   * caller may be refused.
+   */
   void assertOutcomes(Counts outcomes, int size) {
     assertThat(outcomes.get(OverloadedApplication.SERVED))
-        .as("served of %s", outcomes)
+        .as("served requests in %s", outcomes)
         .isEqualTo(outcomes.get(OverloadedApplication.REQUESTS));
   }
 

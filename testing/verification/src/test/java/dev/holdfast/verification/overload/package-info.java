@@ -1,4 +1,7 @@
-/** The overload contract: load may delay or refuse acquisitions, but never costs a held lease. */
+/**
+ * Tests the overload guarantee: load may delay or refuse acquisitions, but never causes the loss of
+ * a held lease.
+ */
 @NullMarked
 package dev.holdfast.verification.overload;
 

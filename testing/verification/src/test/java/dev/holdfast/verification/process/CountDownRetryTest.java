@@ -22,7 +22,10 @@ class CountDownRetryTest {
   private static final Duration TTL = Duration.ofSeconds(4);
   private static final String COUNT_DOWNS_KEY = "{hf:0}:dc:n";
 
-  /** The first request with this key is the initial read. */
+  /**
+   * Matches the count-down, which is the second request with this key. The first is the initial
+   * read.
+   */
   private static final MessageMatcher COUNT_DOWN =
       MessageMatcher.containing(COUNT_DOWNS_KEY).nth(2);
 
@@ -67,7 +70,8 @@ class CountDownRetryTest {
 
       // The proxy reports the fault slightly after the client notices it.
       trap.awaitTriggered(TestTimeouts.LONG);
-      // The script first checks whether the count-down was already applied.
+      // Each run of the script starts with SISMEMBER, to check whether the count-down was already
+      // applied.
       assertThat(raw.commandStats().get("sismember")).isEqualTo(fault.executedBeforeRetry + 1);
       assertThat(raw.commandStats().get("sadd")).isEqualTo(1);
       assertThat(direct.getCount()).isEqualTo(2);

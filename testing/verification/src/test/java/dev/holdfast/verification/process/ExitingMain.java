@@ -6,7 +6,10 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
 
-/** A process that uses the locks {@code owned} and {@code handle} when its JVM shuts down. */
+/**
+ * A child process that holds or awaits two locks when its JVM shuts down: {@code owned} through a
+ * thread, and {@code handle} through a lease.
+ */
 public final class ExitingMain {
 
   enum Scenario {
@@ -57,7 +60,10 @@ public final class ExitingMain {
     Runtime.getRuntime().addShutdownHook(new Thread(hook));
   }
 
-  /** Works until there is input, and needs one more lock to finish. */
+  /**
+   * Simulates work by blocking until there is input. Then acquires a nested lock and closes the
+   * handle.
+   */
   private static void work(LockClient client, Lease handle) {
     try (handle) {
       if (System.in.read() >= 0 && client.lock("nested").tryLock()) {

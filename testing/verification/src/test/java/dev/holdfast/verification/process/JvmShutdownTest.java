@@ -19,7 +19,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 @Tag("slow")
 class JvmShutdownTest {
 
-  /** As a TTL or a grace period: a test that waited for it would time out. */
+  /** Used as a TTL or grace period that is too long for a test to wait out. */
   private static final Duration HOUR = Duration.ofHours(1);
 
   private final RedisFixture fixture = RedisFixture.create();
@@ -90,9 +90,11 @@ class JvmShutdownTest {
     assertThat(start(scenario, HOUR, HOUR).awaitExit(TestTimeouts.LONG)).isZero();
 
     assertThat(other.lock("owned").isLocked())
-        .as("the caller of exit may have workers")
+        .as("stays locked after System.exit, because other threads may still be working")
         .isEqualTo(scenario == ExitingMain.Scenario.CALLS_EXIT);
-    assertThat(other.lock("handle").isLocked()).as("may be in use by another thread").isTrue();
+    assertThat(other.lock("handle").isLocked())
+        .as("stays locked, because another thread may be using the handle")
+        .isTrue();
   }
 
   @Test

@@ -26,7 +26,7 @@ class KilledWaitersTest {
 
   @Test
   void fairLock_nextWaiterAcquiresWithinOneTtl() throws Exception {
-    // One TTL for each dead waiter would exceed the wait for the result.
+    // If each dead waiter cost one TTL, the total delay would exceed the test's timeout.
     assertNextAcquires("k!fair", WAITERS, Duration.ofSeconds(10));
   }
 
@@ -59,7 +59,10 @@ class KilledWaitersTest {
     }
   }
 
-  /** The waiters of a plain lock in one client share one queue entry. */
+  /**
+   * Kills a process with waiting threads, and asserts that the next waiter acquires. All waiters of
+   * a non-fair lock in one client share one queue entry.
+   */
   private static void assertNextAcquires(String name, int entries, Duration ttl) throws Exception {
     try (RedisFixture fixture = RedisFixture.create()) {
       RemoteClient b = fixture.process(ttl);

@@ -20,7 +20,7 @@ class LatchProcessTest {
   private static final Duration TTL = Duration.ofSeconds(4);
 
   private static void awaitLatchWaiters(RedisFixture fixture, long count) {
-    await(count + " to await the latch")
+    await(count + " sessions to await the latch")
         .atMost(TestTimeouts.LONG)
         .until(
             () -> {

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 @SuppressWarnings("LockNotBeforeTry")
 class LostPushTest {
 
-  /** Puts the fallback poll beyond the timeout. */
+  /** So long that the fallback poll cannot occur before the test times out. */
   private static final Duration TTL = Duration.ofHours(1);
 
   @Test

@@ -27,7 +27,10 @@ class SharedByProcessesTest {
   private static final int ROUNDS = 40;
   private static final int ENDLESS = 1_000_000;
 
-  /** A writer weighs more than all readers together. */
+  /**
+   * The weight of a writer in the overlap check. It exceeds that of all readers together, so any
+   * overlap with a writer is detected.
+   */
   private static final int WRITER_UNITS = 1_000;
 
   private static final int PERMITS = 4;
@@ -113,7 +116,7 @@ class SharedByProcessesTest {
       try (Permits all = semaphore.acquire(PERMITS, TestTimeouts.LONG)) {
         assertThat(all.isHeld()).isTrue();
       }
-      await("all to be free")
+      await("all permits and locks to be released")
           .atMost(TestTimeouts.LONG)
           .until(() -> semaphore.availablePermits() == PERMITS && fixture.lockKeys().isEmpty());
     }

@@ -66,7 +66,10 @@ final class InstanceMain {
         : (Lock) call(client, "getLock", name);
   }
 
-  /** Until the next input line: increments a counter in a file, and logs each value and token. */
+  /**
+   * Repeatedly increments a counter in a file, and logs each value and token, until the next input
+   * line arrives.
+   */
   private void count(String folder) throws Exception {
     Lock lock = lock("counter");
     try (RandomAccessFile counter = new RandomAccessFile(new File(folder, "counter"), "rw")) {

@@ -78,7 +78,8 @@ class RedissonInteropTest {
     try (InstanceProcess redisson = InstanceProcess.withRedisson(major)) {
       assertLocksAreShared(redisson, CLUSTER.uri(), name -> CLUSTER.primaryOf(name).orElseThrow());
       if (major == 4) {
-        // Version 3.27 has no such setting, and uses either kind of message unpredictably.
+        // Redisson 3.27 has no sharding setting, and unpredictably uses either sharded or ordinary
+        // pub/sub.
         redisson.call("shutdown client");
         redisson.call("sharding OFF");
         assertLocksAreShared(

@@ -16,7 +16,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Two rolling deploys of three processes that increment an unguarded counter throughout. */
+/**
+ * Tests two rolling deployments, from Redisson to {@code layout=redisson} and then to the native
+ * layout, while three processes keep incrementing an unguarded counter.
+ */
 @Tag("slow")
 class RollingMigrationTest {
 
@@ -79,7 +82,10 @@ class RollingMigrationTest {
     assertThat(instance.process().awaitExit(InstanceProcess.WAIT)).isZero();
   }
 
-  /** Neither library starves the other. */
+  /**
+   * Waits until every instance has made more updates, which shows that neither library starves the
+   * other.
+   */
   private static void awaitProgress(List<InstanceProcess> running) {
     for (InstanceProcess instance : running) {
       long target = updates(instance).count() + UPDATES_PER_STEP;

@@ -103,7 +103,7 @@ class CommandCountTest {
         assertThat(otherLock.tryLock()).isFalse();
         raw.resetStats();
         assertThat(otherLock.tryLock()).isFalse();
-        assertThat(scriptCalls()).as("to be refused").isEqualTo(1);
+        assertThat(scriptCalls()).as("commands for a refused attempt").isEqualTo(1);
         assertThat(busy.isHeld()).isTrue();
       }
     }
@@ -158,7 +158,9 @@ class CommandCountTest {
       assertThat(scriptCalls()).isZero();
       held.close();
       waiting.get().close();
-      assertThat(scriptCalls()).as("release, and release of the waiter").isEqualTo(2);
+      assertThat(scriptCalls())
+          .as("commands for the holder's and the waiter's release")
+          .isEqualTo(2);
     }
   }
 
@@ -198,7 +200,8 @@ class CommandCountTest {
           .during(ttl)
           .atMost(ttl.multipliedBy(2))
           .until(() -> leases.get(0).isHeld() && leases.get(9_999).isHeld());
-      // Read first, because another renewal may occur between the two reads.
+      // Read this counter first, because another renewal may occur before the second counter is
+      // read.
       long recordReads = raw.commandStats().get("get");
       long renewals = scriptCalls();
       assertThat(renewals).as("renewals in one TTL").isBetween(2L, 4L);

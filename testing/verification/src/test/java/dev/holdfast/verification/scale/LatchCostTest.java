@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 /** The commands and messages that a latch costs, as counted by the server and the proxies. */
 class LatchCostTest {
 
-  /** The first poll comes after a third of this, long after these tests. */
+  /** The first poll occurs after a third of the TTL, long after these tests have finished. */
   private static final Duration TTL = Duration.ofMinutes(10);
 
   private static final int CLIENTS = 3;
@@ -85,7 +85,9 @@ class LatchCostTest {
       counting.countDown();
       awaited.get(10, TimeUnit.SECONDS);
       assertThat(raw.commandStats().get("publish")).isEqualTo(1);
-      assertThat(RedisFixture.scriptCalls(raw)).as("and two for each count-down").isEqualTo(5);
+      assertThat(RedisFixture.scriptCalls(raw))
+          .as("one command for the await and two for each count-down")
+          .isEqualTo(5);
     }
   }
 }

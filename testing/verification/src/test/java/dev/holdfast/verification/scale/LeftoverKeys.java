@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 
-/** Lists the keys of a Redis server, except for the documented constant ones. */
+/** Lists the keys of a Redis server, except for those documented as permanent. */
 final class LeftoverKeys {
 
   private static final Set<String> PERMANENT_KEYS = Set.of("{hf:0}:s", "{hf:0}:i", "{hf:0}:v");

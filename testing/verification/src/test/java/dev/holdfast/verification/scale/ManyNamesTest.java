@@ -30,10 +30,13 @@ class ManyNamesTest {
   private static final int NAMES = Integer.getInteger("names", 250_000);
   private static final int MAX_IN_FLIGHT = 256;
 
-  /** Of this many names, one is refused, one expires and one is only queried. */
+  /**
+   * In each group of this many names, one request is refused, one lease expires and one lock is
+   * only queried. The rest are acquired and released.
+   */
   private static final int PATTERN_LENGTH = 10;
 
-  /** Less than one map entry for each name would need. */
+  /** A leak of one map entry per name would exceed this limit. */
   private static final long MAX_HEAP_GROWTH_BYTES = 4L * 1024 * 1024;
 
   private static final Duration LONG = Duration.ofSeconds(30);

@@ -24,7 +24,9 @@ import java.util.function.Supplier;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Timeouts and simple queries cost the server the same behind a short and a long queue. */
+/**
+ * The server-side cost of a timeout or a simple query does not depend on the length of the queue.
+ */
 @Tag("slow")
 class TimeoutCostTest {
 
@@ -181,9 +183,9 @@ class TimeoutCostTest {
               counter,
               () ->
                   failures.add(expectNotAcquired(() -> semaphore.acquireAsync(1, Duration.ZERO))));
-      // The request itself is not part of this test: on etcd, it reads the queue.
+      // Subtract the cost of the request itself, which on etcd reads the whole queue.
       costs.put(
-          "detail of a timeout",
+          "holder details for a timeout",
           timeout - cost(counter, () -> assertThat(semaphore.tryAcquire()).isEmpty()));
 
       LockNotAcquiredException first = failures.get(0);
@@ -195,8 +197,8 @@ class TimeoutCostTest {
   }
 
   /**
-   * Returns the minimum of four measurements, because renewals and polls inflate some. From the
-   * fifth on, a timeout could reuse an earlier read.
+   * Returns the minimum of four measurements, because renewals and polls inflate some of them. With
+   * more than four, a timeout could reuse the result of an earlier read.
    */
   private static long cost(LongSupplier counter, Runnable call) {
     long minimum = Long.MAX_VALUE;

@@ -108,7 +108,8 @@ public final class RedisFixture implements AutoCloseable {
   }
 
   /**
-   * A client whose fallback poll comes after any test: only a notification or an expiry wakes it.
+   * Connects a client whose TTL is so long that it never polls during a test. Its waiters wake only
+   * on a notification or when a holder expires.
    */
   public LockClient clientThatNeverPolls() {
     return client(Duration.ofHours(1));

@@ -2,7 +2,7 @@ package dev.holdfast.verification.scenario;
 
 import java.time.Duration;
 
-/** Bounds a wait for an event, so that a test fails instead of hanging. */
+/** Timeouts for awaiting events, so that a test fails instead of hanging. */
 public final class TestTimeouts {
 
   /** Long enough for a busy machine. */

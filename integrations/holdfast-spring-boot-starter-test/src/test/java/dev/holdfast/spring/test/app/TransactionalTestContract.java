@@ -50,7 +50,7 @@ public abstract class TransactionalTestContract {
     service.addFenced(
         () -> {
           assertThat(isHeld()).isTrue();
-          assertThat(notes.count()).as("it sees the test's uncommitted note").isEqualTo(2);
+          assertThat(notes.count()).as("the method sees the test's uncommitted note").isEqualTo(2);
         });
     assertThat(isHeld()).isFalse();
     service.addFenced(() -> {});

@@ -90,7 +90,10 @@ final class Bank implements AutoCloseable {
       return this;
     }
 
-    /** Neither the data source nor the JPA factory is a bean, so Holdfast cannot proxy them. */
+    /**
+     * If enabled, neither the data source nor the JPA factory is a bean, so Holdfast cannot proxy
+     * them.
+     */
     Setup manuallyWired(boolean enabled) {
       manuallyWired = enabled;
       return this;
@@ -406,7 +409,10 @@ final class Bank implements AutoCloseable {
         });
   }
 
-  /** Where a {@code @TransactionalEventListener} runs; Spring only logs its exceptions. */
+  /**
+   * Runs work in the phase of a {@code @TransactionalEventListener}, where Spring only logs
+   * exceptions.
+   */
   static void afterCompletion(Runnable work) {
     TransactionSynchronizationManager.registerSynchronization(
         new TransactionSynchronization() {

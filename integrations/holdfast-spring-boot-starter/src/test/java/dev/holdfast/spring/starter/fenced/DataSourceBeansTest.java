@@ -153,7 +153,10 @@ class DataSourceBeansTest {
       return pool();
     }
 
-    /** Its type is unknown until it is created, which needs the data source. */
+    /**
+     * This bean's type is unknown until the factory is created, and creating it needs the data
+     * source.
+     */
     @Bean
     FactoryBean<?> untyped(DataSource source) {
       ListFactoryBean factory = new ListFactoryBean();

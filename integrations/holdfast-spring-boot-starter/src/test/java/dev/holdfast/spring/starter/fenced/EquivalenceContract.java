@@ -206,7 +206,7 @@ abstract class EquivalenceContract {
                     Bank.afterCompletion(
                         () -> bank.transaction(Propagation.REQUIRES_NEW, false, run::deposit))));
     for (Propagation inner : Propagation.values()) {
-      // Without a proxy this is refused: see FencingContract.
+      // Without a data source proxy, NOT_SUPPORTED is rejected; FencingContract tests that.
       if (manuallyWired && inner == Propagation.NOT_SUPPORTED) {
         continue;
       }
@@ -231,7 +231,8 @@ abstract class EquivalenceContract {
     Outcome plain = new Run(false, inView).call(method, body);
     Outcome fenced = new Run(true, inView).call(method, body);
     assertThat(fenced).usingRecursiveComparison().ignoringFields("connections").isEqualTo(plain);
-    // Without a proxy, fencing cannot wait to see whether a connection is needed at all.
+    // With manual wiring or open-in-view, fencing may use one connection even if the method needs
+    // none.
     assertThat(fenced.connections())
         .isLessThanOrEqualTo(Math.max(plain.connections(), manuallyWired || inView ? 1 : 0));
     return fenced;
@@ -358,7 +359,10 @@ abstract class EquivalenceContract {
     calls.forEach(call -> assertThat(call).succeedsWithin(Duration.ofSeconds(25)));
   }
 
-  /** The steps include fencing's own statements, and the commits of its token and of the work. */
+  /**
+   * The steps include fencing's own statements, the commit of the token, and the commit of the
+   * method's work.
+   */
   @TestFactory
   Stream<DynamicTest> faultAtAnyStep_isReportedAccurately() {
     Consumer<Run> deposit =

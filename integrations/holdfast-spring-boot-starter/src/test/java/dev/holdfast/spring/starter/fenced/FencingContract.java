@@ -232,7 +232,10 @@ abstract class FencingContract {
     }
   }
 
-  /** Simulates a fenced method of release 0.2, which also checks first and keeps the row locked. */
+  /**
+   * The other transaction checks the guard first and keeps its row locked, as fenced methods did in
+   * version 0.2.
+   */
   @Test
   void guardRowLockedByAnotherTransaction_timesOutWithARetryableException() throws SQLException {
     try (Connection paused = bank.externalJdbc.getDataSource().getConnection()) {
@@ -328,7 +331,7 @@ abstract class FencingContract {
                 }));
   }
 
-  /** To MariaDB's driver and H2, the read-only flag is only a hint. */
+  /** MariaDB's driver and H2 treat the read-only flag only as a hint, and allow writes. */
   @Test
   void writeInAReadOnlyTransaction_isFencedToo() {
     assertThatThrownBy(
@@ -581,7 +584,7 @@ abstract class FencingContract {
         });
   }
 
-  /** Lazy loading reaches the connection of a suspended transaction in this way. */
+  /** Simulates lazy loading, which can use the connection of a suspended transaction. */
   @Test
   void suspendedTransactionOfTheCaller_canBeRead_andStaysOpen() {
     assumeFalse(manuallyWired);

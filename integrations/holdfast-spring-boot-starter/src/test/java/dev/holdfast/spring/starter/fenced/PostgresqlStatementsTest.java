@@ -19,7 +19,10 @@ import org.postgresql.PGConnection;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.transaction.TransactionDefinition;
 
-/** Statements and connections that need more than a check before {@code commit()}. */
+/**
+ * Tests PostgreSQL statements and connections for which a check before {@code commit()} is not
+ * enough.
+ */
 @Tag("slow")
 class PostgresqlStatementsTest {
 

@@ -16,7 +16,10 @@ import org.hibernate.Session;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Collections that were loaded before the lock, and changed by its previous holder. */
+/**
+ * Tests collections that were loaded before the lock was acquired, and then changed by the lock's
+ * previous holder.
+ */
 class CollectionRefreshTest extends ShopFixture {
 
   private static final String ADD_LINE = "INSERT INTO line (wallet_id, amount) VALUES (1, 3)";

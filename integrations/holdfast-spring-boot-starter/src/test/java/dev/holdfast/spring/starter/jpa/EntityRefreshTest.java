@@ -23,7 +23,10 @@ import org.hibernate.Session;
 import org.junit.jupiter.api.Test;
 import org.springframework.dao.OptimisticLockingFailureException;
 
-/** Entities that were loaded before the lock, and changed by its previous holder. */
+/**
+ * Tests entities that were loaded before the lock was acquired, and then changed by the lock's
+ * previous holder.
+ */
 class EntityRefreshTest extends ShopFixture {
 
   @Test

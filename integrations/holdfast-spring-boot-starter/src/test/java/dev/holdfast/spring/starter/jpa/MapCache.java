@@ -11,7 +11,7 @@ import org.hibernate.cache.spi.support.StorageAccess;
 import org.hibernate.engine.spi.SessionFactoryImplementor;
 import org.hibernate.engine.spi.SharedSessionContractImplementor;
 
-/** A second-level cache that, like any local one, does not learn of other instances' writes. */
+/** A second-level cache that, like any local cache, does not see the writes of other instances. */
 final class MapCache extends RegionFactoryTemplate {
 
   private static final long serialVersionUID = 1L;

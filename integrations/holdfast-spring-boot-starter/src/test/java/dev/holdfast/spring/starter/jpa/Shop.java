@@ -31,7 +31,10 @@ import org.springframework.transaction.annotation.Transactional;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.transaction.support.TransactionTemplate;
 
-/** A JPA application with a pool of one connection, so that a request for a second one fails. */
+/**
+ * A JPA application whose pool has one connection, so that code that needs a second connection
+ * fails.
+ */
 final class Shop implements AutoCloseable {
 
   @EnableLocked

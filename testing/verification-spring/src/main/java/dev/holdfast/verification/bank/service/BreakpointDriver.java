@@ -15,7 +15,7 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 
 /**
  * Delegates to the real JDBC driver and implements {@link Breakpoint#BEFORE_COMMIT}. Holdfast wraps
- * the pool's connections, so only code below the pool runs after its last check.
+ * the pool's connections, so only code below the pool runs after Holdfast's last check.
  */
 public final class BreakpointDriver implements Driver {
 

@@ -6,8 +6,9 @@ import org.springframework.stereotype.Service;
 import org.springframework.transaction.annotation.Transactional;
 
 /**
- * Locks both accounts and books a transfer. Each lock needs a bean of its own, because only calls
- * through a proxy are locked; each bean exists twice, because {@code fenced} is a constant.
+ * Locks both accounts and books a transfer. Each lock needs its own bean, because only calls
+ * through a proxy are locked. Each bean has a fenced and an unfenced variant, because the
+ * annotation's {@code fenced} attribute cannot be configured at run time.
  */
 interface TransferService {
 

@@ -24,7 +24,7 @@ public final class Breakpoint {
   private final AtomicBoolean claimed = new AtomicBoolean();
   private volatile boolean cleared;
 
-  /** Parses {@code break ID PLACE LOCK FAULT}. */
+  /** Parses {@code break ID LOCATION LOCK FAULT}. */
   Breakpoint(String command) {
     String[] fields = command.split(" ", -1);
     this.id = fields[1];

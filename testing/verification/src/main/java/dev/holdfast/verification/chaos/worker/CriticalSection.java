@@ -11,8 +11,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Works under one lease in steps, checks the lease before each, and releases it. Confined to one
- * thread.
+ * Works under one lease in several steps, checks the lease before each step, and then releases it.
+ * Confined to one thread.
  */
 final class CriticalSection {
 
@@ -22,7 +22,10 @@ final class CriticalSection {
   private static final long SHORT_WORK_NANOS = TimeUnit.MICROSECONDS.toNanos(500);
   private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
-  /** Steps grow with the pace, so that a slower run is still contended. */
+  /**
+   * A step lasts up to the pace divided by this value, so that a run with longer idle times still
+   * has contention.
+   */
   private static final int STEPS_PER_PACE = 20;
 
   private final Worker worker;
@@ -105,7 +108,10 @@ final class CriticalSection {
     }
   }
 
-  /** An interrupt ends it early, and stays pending for the release. */
+  /**
+   * Sleeps to simulate work. An interrupt ends the sleep early, and the interrupt flag stays set
+   * during the release.
+   */
   private void simulateWork() {
     long usualNanos = SHORT_WORK_NANOS + worker.options().pace().toNanos() / STEPS_PER_PACE;
     long bound = random.nextInt(400) == 0 ? LONG_WORK_NANOS : usualNanos;

@@ -8,7 +8,10 @@ public enum PlantedBug {
   /** No bug. */
   NONE,
 
-  /** Workers do not check their lease, and keep working after it has expired. */
+  /**
+   * Workers ignore the loss of their lease, and keep working after it has expired. Named after the
+   * option value {@code --plant deaf}.
+   */
   DEAF,
 
   /** One process uses a different key prefix, so every lock can have two holders. */
@@ -36,7 +39,10 @@ public enum PlantedBug {
     return this == DEAF || this == FORGED_TOKEN;
   }
 
-  /** Whether a run with this bug uses a primitive. Using few exposes the bug quickly. */
+  /**
+   * Whether a run with this bug uses the given primitive. Such a run uses only the affected
+   * primitives, which exposes the bug sooner.
+   */
   public boolean uses(Primitive primitive) {
     return switch (this) {
       case NONE -> true;

@@ -135,8 +135,8 @@ public final class Worker {
   }
 
   /**
-   * Whether SIGTERM has arrived. Waits, because the client's shutdown hook may start before the
-   * worker's.
+   * Waits for SIGTERM and returns whether it arrived. The wait is needed because the client's
+   * shutdown hook may start before the worker's.
    */
   boolean awaitTerminating() {
     while (true) {
@@ -187,13 +187,14 @@ public final class Worker {
       try {
         thread.join(Math.max(1, (deadlineNanos - System.nanoTime()) / 1_000_000));
       } catch (InterruptedException e) {
-        throw new IllegalStateException("Nobody interrupts the main thread", e);
+        throw new IllegalStateException("The main thread was interrupted unexpectedly", e);
       }
       if (thread.isAlive()) {
         ended = false;
-        IllegalStateException stackTrace = new IllegalStateException(thread.getName() + " is here");
+        IllegalStateException stackTrace =
+            new IllegalStateException(thread.getName() + " is still running");
         stackTrace.setStackTrace(thread.getStackTrace());
-        reportProblem("A request has not ended within " + STOP_TIMEOUT, stackTrace);
+        reportProblem("A request did not complete within " + STOP_TIMEOUT, stackTrace);
       }
     }
     return ended;

@@ -48,7 +48,7 @@ public record WorkerOptions(
 
   static WorkerOptions parse(String[] arguments) {
     if (arguments.length != ARGUMENT_COUNT) {
-      throw new IllegalArgumentException("Started by dev/chaos, not by hand: dev/chaos --help");
+      throw new IllegalArgumentException("Workers are started by dev/chaos; see dev/chaos --help");
     }
     return new WorkerOptions(
         Path.of(arguments[0]),

@@ -19,8 +19,9 @@ public final class WorkerStats {
   /**
    * The counts at one moment.
    *
-   * @param counts by key: one of the constants; the name of a primitive, for its completed critical
-   *     sections; or the name of a fault, for leases that were held throughout it and then released
+   * @param counts the counts by key. A key is one of the constants above, a primitive's name
+   *     (counting its completed critical sections), or a fault's name (counting the leases that
+   *     were held throughout the fault and then released)
    */
   public record Snapshot(Map<String, Long> counts) {
 
