@@ -3,7 +3,6 @@ package dev.holdfast.redis.latch;
 import dev.holdfast.redis.layout.LatchKeys;
 import dev.holdfast.redis.layout.ShardKeys;
 import dev.holdfast.redis.script.LatchScripts;
-import dev.holdfast.redis.script.SessionScriptRunner;
 import dev.holdfast.spi.LatchAnswer;
 import dev.holdfast.spi.LatchRequest;
 import dev.holdfast.spi.ReleaseAnswer;

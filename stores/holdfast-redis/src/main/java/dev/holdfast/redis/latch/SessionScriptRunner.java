@@ -1,5 +1,8 @@
-package dev.holdfast.redis.script;
+package dev.holdfast.redis.latch;
 
+import dev.holdfast.redis.script.Caller;
+import dev.holdfast.redis.script.ScriptResult;
+import dev.holdfast.redis.script.ScriptRunner;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BiFunction;
 
