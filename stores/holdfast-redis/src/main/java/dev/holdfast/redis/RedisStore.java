@@ -40,7 +40,7 @@ import org.jspecify.annotations.Nullable;
 final class RedisStore implements LockStore {
 
   /**
-   * The TTL that older clients may set on this client's records. Refreshing a record removes that
+   * The TTL that clients of release 0.1 may set on these records. Refreshing a record removes that
    * TTL.
    */
   private static final Duration RECORD_TTL = Duration.ofDays(1);

@@ -127,7 +127,7 @@ class CommandCountTest {
                 "hset", 1L));
     assertThat(a.log.events()).containsExactly(new Event.Missing(Set.of(new RequestId("r42"))));
     assertThat(raw.command("PTTL", "{hf:0}:l:n7"))
-        .as("a TTL set by an older client is removed")
+        .as("a TTL set by release 0.1 is removed")
         .isEqualTo(-1L);
   }
 

@@ -100,9 +100,9 @@ class RedisAclTest {
   void readOnlyAcl_allowsOnlyInspection(RedisVersion version) throws Exception {
     try (RedisServer server = RedisServer.start(version.assumeAvailable())) {
       grant(server, documentedAcl());
-      grant(server, documentedAcl(line -> line.startsWith("ACL SETUSER holdfast-look ")));
+      grant(server, documentedAcl(line -> line.startsWith("ACL SETUSER holdfast-inspect ")));
       try (LockClient client = LockClient.connect(uri(server));
-          LockClient readOnly = LockClient.connect(uri(server, "holdfast-look"));
+          LockClient readOnly = LockClient.connect(uri(server, "holdfast-inspect"));
           Lease lease = client.lock("a").acquire();
           Lease reader = client.readWriteLock("b").readLock().acquire()) {
         assertThat(client.countDownLatch("a").trySetCount(2)).isTrue();
