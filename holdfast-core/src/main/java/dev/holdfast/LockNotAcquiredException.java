@@ -34,7 +34,7 @@ public final class LockNotAcquiredException extends HoldfastException {
    * @param lockName the lock concerned
    * @param store the store's address without secrets
    * @param head the first holders and waiters
-   * @param fullViewReader reads all holders and waiters when {@link #view} is first called; returns
+   * @param wholeView reads all holders and waiters when {@link #view} is first called; returns
    *     empty on failure
    */
   public LockNotAcquiredException(
