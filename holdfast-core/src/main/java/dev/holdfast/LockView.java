@@ -151,9 +151,11 @@ public record LockView(
      * @return the time, in whole seconds; empty if there is no minimum hold
      */
     public Optional<Instant> minimumHoldUntil() {
-      Matcher hold = MINIMUM_HOLD.matcher(party.note());
+      Matcher minimumHoldMatcher = MINIMUM_HOLD.matcher(party.note());
       try {
-        return hold.find() ? Optional.of(Instant.parse(hold.group(2))) : Optional.empty();
+        return minimumHoldMatcher.find()
+            ? Optional.of(Instant.parse(minimumHoldMatcher.group(2)))
+            : Optional.empty();
       } catch (DateTimeParseException notTimestamp) {
         return Optional.empty();
       }
@@ -165,8 +167,8 @@ public record LockView(
      * @return true if the holder has released the lock or its session has ended
      */
     public boolean minimumHoldOnly() {
-      Matcher hold = MINIMUM_HOLD.matcher(party.note());
-      return hold.find() && hold.group(1) != null;
+      Matcher minimumHoldMatcher = MINIMUM_HOLD.matcher(party.note());
+      return minimumHoldMatcher.find() && minimumHoldMatcher.group(1) != null;
     }
   }
 

@@ -30,21 +30,21 @@ public record QueueHead(
    * @return the first holders and waiters, with counts of those omitted
    */
   public static QueueHead of(LockView view) {
-    List<LockView.Holder> holders = first(view.holders());
-    List<LockView.Waiter> queue = first(view.queue());
+    List<LockView.Holder> holders = truncate(view.holders());
+    List<LockView.Waiter> queue = truncate(view.queue());
     return new QueueHead(
         new LockView(view.name(), view.kind(), view.capacity(), holders, queue),
         view.holders().size() - holders.size(),
-        units(view.holders()) - units(holders),
+        sumUnits(view.holders()) - sumUnits(holders),
         view.queue().size() - queue.size(),
         true);
   }
 
-  private static <T> List<T> first(List<T> all) {
+  private static <T> List<T> truncate(List<T> all) {
     return all.subList(0, Math.min(LISTED_MAX, all.size()));
   }
 
-  private static long units(List<LockView.Holder> holders) {
+  private static long sumUnits(List<LockView.Holder> holders) {
     return holders.stream().mapToLong(LockView.Holder::units).sum();
   }
 
@@ -63,7 +63,7 @@ public record QueueHead(
    * @return the units of the holders, listed or omitted
    */
   public long heldUnits() {
-    return units(view.holders()) + omittedUnits;
+    return sumUnits(view.holders()) + omittedUnits;
   }
 
   /**

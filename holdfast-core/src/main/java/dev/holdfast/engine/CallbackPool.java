@@ -23,9 +23,9 @@ import org.jspecify.annotations.Nullable;
  * tasks that block in one do not delay another.
  *
  * <p>A sub-pool runs {@link #PARALLELISM} tasks at a time. It adds a thread for each task that has
- * run for {@link #BLOCKED_NANOS}, and one more for every {@link #BACKLOG_NANOS} that the oldest
- * task has waited. There is no maximum, because tasks that wait for each other would deadlock on
- * reaching it.
+ * run for {@link #BLOCKED_THRESHOLD_NANOS}, and one more for every {@link
+ * #QUEUE_WAIT_PER_THREAD_NANOS} that the oldest task has waited. There is no maximum, because tasks
+ * that wait for each other would deadlock on reaching it.
  *
  * <p>Submitting only enqueues, because network threads submit. A supervisor thread starts the
  * workers, and the timer starts the supervisor. Workers and the supervisor exit when idle.
@@ -39,8 +39,8 @@ final class CallbackPool {
   static final int URGENT_PARALLELISM = 128;
 
   private static final Logger LOGGER = System.getLogger(CallbackPool.class.getName());
-  private static final long BLOCKED_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
-  private static final long BACKLOG_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+  private static final long BLOCKED_THRESHOLD_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+  private static final long QUEUE_WAIT_PER_THREAD_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
   private static final long CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
   private static final long IDLE_NANOS = TimeUnit.SECONDS.toNanos(10);
   private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -187,7 +187,7 @@ final class CallbackPool {
     try {
       long idleNanos = IDLE_NANOS;
       while (true) {
-        boolean backlog = false;
+        boolean tasksWaiting = false;
         for (int i = 0; i < subPools.size(); i++) {
           // Round robin over the sub-pools.
           subPoolIndex = (subPoolIndex + 1) % subPools.size();
@@ -197,9 +197,9 @@ final class CallbackPool {
             subPool.startingCount++;
             return new Worker(subPool, ++workersStarted);
           }
-          backlog |= subPool.needsWorker();
+          tasksWaiting |= subPool.needsWorker();
         }
-        if (backlog) {
+        if (tasksWaiting) {
           supervisorState = SupervisorState.BUSY;
           idleNanos = IDLE_NANOS;
           await(workersNeeded, CHECK_NANOS);
@@ -297,11 +297,12 @@ final class CallbackPool {
     boolean mayGrow() {
       long nowNanos = time.nanos();
       Iterator<Worker> workers = running.iterator();
-      while (workers.hasNext() && nowNanos - workers.next().taskStartNanos >= BLOCKED_NANOS) {
+      while (workers.hasNext()
+          && nowNanos - workers.next().taskStartNanos >= BLOCKED_THRESHOLD_NANOS) {
         workers.remove();
       }
-      long extra = (nowNanos - tasks.getFirst().queuedNanos()) / BACKLOG_NANOS;
-      return startingCount + idleCount + running.size() < parallelism + extra;
+      long extraThreads = (nowNanos - tasks.getFirst().queuedNanos()) / QUEUE_WAIT_PER_THREAD_NANOS;
+      return startingCount + idleCount + running.size() < parallelism + extraThreads;
     }
   }
 
@@ -320,7 +321,7 @@ final class CallbackPool {
 
     @Override
     public void run() {
-      for (boolean first = true; runNext(first); first = false) {
+      for (boolean firstTask = true; runNext(firstTask); firstTask = false) {
         // Clear the interrupt status, so that it does not leak into the next task.
         boolean unused = Thread.interrupted();
       }
@@ -332,18 +333,18 @@ final class CallbackPool {
     }
 
     /** A separate method, so that an idle worker keeps no reference to its last task. */
-    private boolean runNext(boolean first) {
-      Task task = takeTask(first);
+    private boolean runNext(boolean firstTask) {
+      Task task = takeTask(firstTask);
       if (task != null) {
         Callbacks.runLogged(task.action());
       }
       return task != null;
     }
 
-    private @Nullable Task takeTask(boolean first) {
+    private @Nullable Task takeTask(boolean firstTask) {
       mutex.lock();
       try {
-        subPool.startingCount -= first ? 1 : 0;
+        subPool.startingCount -= firstTask ? 1 : 0;
         subPool.running.remove(this);
         subPool.idleCount++;
         long idleNanos = IDLE_NANOS;

@@ -122,10 +122,10 @@ public final class ClientFactory {
     if (options.lazyConnect()) {
       return;
     }
-    long limit = Waits.checkedNanos(options.connectWait());
+    long connectWaitNanos = Waits.checkedNanos(options.connectWait());
     HoldfastException failure;
     try {
-      if (Blocking.await(connecting, limit, context.time())) {
+      if (Blocking.await(connecting, connectWaitNanos, context.time())) {
         return;
       }
       Optional<HoldfastException> connectFailure = store.missing(options.connectWait());

@@ -47,7 +47,7 @@ final class ClientLifecycle {
 
   private static final Logger LOGGER = System.getLogger(HoldfastClient.class.getName());
   private static final long CLOSE_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(3);
-  private static final long DISCONNECT_TIMEOUT_NANOS_MIN = TimeUnit.SECONDS.toNanos(1);
+  private static final long MIN_DISCONNECT_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   // Not the client's clock: an injected one may not advance, and the JVM must exit regardless.
   private final TimeSource time = new SystemTime();
@@ -60,7 +60,7 @@ final class ClientLifecycle {
   private final AtomicBoolean closed = new AtomicBoolean();
   private final CompletableFuture<Boolean> terminated = new CompletableFuture<>();
   // The leases left to expire at shutdown. Written by the thread that set {@code closed}.
-  private volatile Set<EngineLease> abandoned = Set.of();
+  private volatile Set<EngineLease> abandonedLeases = Set.of();
 
   ClientLifecycle(
       ClientComponents components,
@@ -88,12 +88,12 @@ final class ClientLifecycle {
   /** False if the client is draining and no holder can need this acquisition. */
   boolean admits(ResourceId resource, AcquireSpec spec) {
     Drain drain = draining.get();
-    return drain == null || drain.admission().test(resource, spec);
+    return drain == null || drain.admissionFilter().test(resource, spec);
   }
 
   /** Whether a lease was lost because it outlasted the grace period. */
   boolean abandoned(EngineLease lease) {
-    return abandoned.contains(lease);
+    return abandonedLeases.contains(lease);
   }
 
   void close() {
@@ -106,18 +106,18 @@ final class ClientLifecycle {
       shutdown(components.options().shutdownGrace());
     } else if (closed.compareAndSet(false, true)) {
       closingTasks.run();
-      long limitNanos = time.nanos() + CLOSE_TIMEOUT_NANOS;
+      long closeDeadlineNanos = time.nanos() + CLOSE_TIMEOUT_NANOS;
       ClosingReleases releases = new ClosingReleases(queues, components.context().time().nanos());
       List<CompletableFuture<?>> pending = new ArrayList<>(latches.close());
       sendQueuedCalls();
-      await("removing minimum holds", releases.flushMinimumHolds(), limitNanos);
+      await("removing minimum holds", releases.flushMinimumHolds(), closeDeadlineNanos);
       // Close the sessions right after sending the releases, to free any lock that was not
       // released.
       List<CompletableFuture<?>> sessions = releases.closeSessions();
       sessionManagers.forEach(sessionManager -> pending.add(sessionManager.close()));
       await("ending sessions", sessions, time.nanos() + CLOSE_TIMEOUT_NANOS);
       pending.addAll(releases.finish());
-      disconnect(pending, limitNanos);
+      disconnect(pending, closeDeadlineNanos);
     }
   }
 
@@ -159,7 +159,7 @@ final class ClientLifecycle {
     if (!closed.compareAndSet(false, true)) {
       long graceNanos = Math.max(0, deadlineNanos - time.nanos());
       Blocking.await(
-          terminated, graceNanos + CLOSE_TIMEOUT_NANOS + DISCONNECT_TIMEOUT_NANOS_MIN, time);
+          terminated, graceNanos + CLOSE_TIMEOUT_NANOS + MIN_DISCONNECT_TIMEOUT_NANOS, time);
       return;
     }
     closingTasks.run();
@@ -167,8 +167,8 @@ final class ClientLifecycle {
     List<CompletableFuture<?>> pending = new ArrayList<>(latches.close());
     // A lease may have been granted since the last check. No more are granted from here on.
     poll(() -> !drain.advance(), deadlineNanos);
-    long limitNanos = time.nanos() + CLOSE_TIMEOUT_NANOS;
-    awaitReleases(drain, limitNanos);
+    long closeDeadlineNanos = time.nanos() + CLOSE_TIMEOUT_NANOS;
+    awaitReleases(drain, closeDeadlineNanos);
     List<EngineLease> inUse = drain.inUse();
     // Closing a session frees all its locks, even a revoked one whose holder is still stopping.
     if (inUse.isEmpty() && drain.allReleasesConfirmed()) {
@@ -176,13 +176,13 @@ final class ClientLifecycle {
     } else {
       abandon(inUse, pending);
     }
-    disconnect(pending, limitNanos);
+    disconnect(pending, closeDeadlineNanos);
   }
 
-  private void awaitReleases(Drain drain, long limitNanos) {
+  private void awaitReleases(Drain drain, long closeDeadlineNanos) {
     sendQueuedCalls();
     queues.forEach(LocalQueue::flushMinimumHolds);
-    poll(drain::allReleasesConfirmed, limitNanos);
+    poll(drain::allReleasesConfirmed, closeDeadlineNanos);
   }
 
   /**
@@ -198,7 +198,7 @@ final class ClientLifecycle {
    * before the JVM halts.
    */
   private void abandon(List<EngineLease> inUse, List<CompletableFuture<?>> pending) {
-    abandoned = Set.copyOf(inUse);
+    abandonedLeases = Set.copyOf(inUse);
     LOGGER.log(
         Level.WARNING,
         "The lock client of {0} shuts down with {1}; they are left to expire within {2}",
@@ -221,8 +221,8 @@ final class ClientLifecycle {
     pending.addAll(components.context().callbacks().flush());
   }
 
-  private void disconnect(List<CompletableFuture<?>> pending, long limitNanos) {
-    long untilNanos = Math.max(limitNanos, time.nanos() + DISCONNECT_TIMEOUT_NANOS_MIN);
+  private void disconnect(List<CompletableFuture<?>> pending, long closeDeadlineNanos) {
+    long untilNanos = Math.max(closeDeadlineNanos, time.nanos() + MIN_DISCONNECT_TIMEOUT_NANOS);
     try {
       await("ending leases and sessions", pending, untilNanos);
       await(
@@ -247,9 +247,9 @@ final class ClientLifecycle {
     return components.context().store().address();
   }
 
-  private void await(String step, List<CompletableFuture<?>> stages, long limitNanos) {
+  private void await(String step, List<CompletableFuture<?>> stages, long closeDeadlineNanos) {
     CompletableFuture<?> all = CompletableFuture.allOf(stages.toArray(CompletableFuture[]::new));
-    long remaining = limitNanos - time.nanos();
+    long remaining = closeDeadlineNanos - time.nanos();
     try {
       if (Blocking.await(all, remaining, time)) {
         return;

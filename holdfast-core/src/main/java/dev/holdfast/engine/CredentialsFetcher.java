@@ -28,7 +28,7 @@ final class CredentialsFetcher implements CredentialsSource {
   private final Executor executor;
   private final Scheduler scheduler;
   private final String store;
-  private final AtomicReference<@Nullable CompletableFuture<Credentials>> latest =
+  private final AtomicReference<@Nullable CompletableFuture<Credentials>> latestFetch =
       new AtomicReference<>();
 
   CredentialsFetcher(
@@ -42,12 +42,12 @@ final class CredentialsFetcher implements CredentialsSource {
   @Override
   public CompletionStage<Credentials> fetch() {
     while (true) {
-      CompletableFuture<Credentials> pending = latest.get();
+      CompletableFuture<Credentials> pending = latestFetch.get();
       if (pending != null && !pending.isDone()) {
         return pending.copy();
       }
       CompletableFuture<Credentials> result = new CompletableFuture<>();
-      if (latest.compareAndSet(pending, result)) {
+      if (latestFetch.compareAndSet(pending, result)) {
         start(result);
         return result.copy();
       }

@@ -27,13 +27,13 @@ final class Drain {
   // shutdown began. A handle acquired later admits acquisitions only from the thread that acquired
   // it; otherwise a client under load would never become idle.
   private volatile List<EngineLease> initialHandles;
-  private final boolean lastThreadEnded;
+  private final boolean programEnded;
 
   Drain(Collection<LocalQueue> queues) {
     this.queues = queues;
     List<EngineLease> inUse = inUse();
     this.initialHandles = inUse.stream().filter(lease -> lease.spec().owner() == null).toList();
-    this.lastThreadEnded = !inUse.isEmpty() && ShutdownHook.programEnded();
+    this.programEnded = !inUse.isEmpty() && ShutdownHook.programEnded();
   }
 
   private Stream<EngineLease> leases() {
@@ -51,9 +51,9 @@ final class Drain {
    * under a handle, it also accepts an acquisition if a handle is open on a different resource. The
    * filter acquires no mutex.
    */
-  BiPredicate<ResourceId, AcquireSpec> admission() {
+  BiPredicate<ResourceId, AcquireSpec> admissionFilter() {
     Set<EngineLease> activeLeases =
-        leases().filter(lease -> !lease.partial()).collect(Collectors.toSet());
+        leases().filter(lease -> !lease.isAwaitingOtherLocks()).collect(Collectors.toSet());
     // By identity: a thread's hashCode may be application code, and this runs under a mutex.
     Set<Thread> holders = Collections.newSetFromMap(new IdentityHashMap<>());
     activeLeases.forEach(lease -> holders.add(lease.spec().caller()));
@@ -74,7 +74,7 @@ final class Drain {
    * @return whether a lease remains whose holder can be expected to release it
    */
   boolean advance() {
-    BiPredicate<ResourceId, AcquireSpec> admission = admission();
+    BiPredicate<ResourceId, AcquireSpec> admission = admissionFilter();
     queues.forEach(queue -> queue.reject(spec -> admission.test(queue.resource(), spec)));
     Map<Thread, Boolean> stoppedThreads = new HashMap<>();
     boolean releaseExpected = false;
@@ -92,7 +92,7 @@ final class Drain {
   }
 
   private boolean hasStopped(Thread thread) {
-    return thread.isAlive() ? ShutdownHook.calledExit(thread) : lastThreadEnded;
+    return thread.isAlive() ? ShutdownHook.calledExit(thread) : programEnded;
   }
 
   /** From now on, only threads that hold a lease may acquire. */

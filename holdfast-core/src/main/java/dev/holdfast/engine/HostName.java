@@ -21,8 +21,8 @@ final class HostName {
   }
 
   /** Prefers the kernel's name, because a variable may be inherited from another machine. */
-  static String fromKernelOrEnvironment(Path kernel, Map<String, String> environment) {
-    return read(kernel)
+  static String fromKernelOrEnvironment(Path kernelFile, Map<String, String> environment) {
+    return read(kernelFile)
         .or(() -> nonBlank(environment.getOrDefault("COMPUTERNAME", "")))
         .or(() -> nonBlank(environment.getOrDefault("HOSTNAME", "")))
         .orElse("");

@@ -42,17 +42,17 @@ final class ShutdownHook {
 
   /** Whether a thread is inside {@link System#exit}, which never returns. */
   static boolean calledExit(Thread thread) {
-    return inShutdown(thread.getStackTrace(), "exit");
+    return hasShutdownFrame(thread.getStackTrace(), "exit");
   }
 
   /** Whether the JVM exits because its last non-daemon thread has ended. */
   static boolean programEnded() {
     return jvmExiting()
         && Thread.getAllStackTraces().values().stream()
-            .anyMatch(stack -> inShutdown(stack, "shutdown"));
+            .anyMatch(stack -> hasShutdownFrame(stack, "shutdown"));
   }
 
-  private static boolean inShutdown(StackTraceElement[] stack, String method) {
+  private static boolean hasShutdownFrame(StackTraceElement[] stack, String method) {
     return Arrays.stream(stack)
         .anyMatch(
             frame ->

@@ -54,7 +54,7 @@ final class MemorySession implements StoreSession {
         "",
         command -> {
           RenewAnswer answer = command.model().renew(command.now(), id);
-          Set<RequestId> missing = command.model().missing(command.now(), held);
+          Set<RequestId> missing = command.model().findMissing(command.now(), held);
           if (answer == RenewAnswer.RENEWED && !missing.isEmpty()) {
             events.onMissing(missing);
           }
@@ -66,7 +66,8 @@ final class MemorySession implements StoreSession {
   public CompletionStage<RequestAnswer> request(Request request) {
     return call(
             request.resource().name(),
-            command -> command.model().request(command.now(), id, store.highestSeen(), request))
+            command ->
+                command.model().request(command.now(), id, store.highestSeenSequence(), request))
         .thenApply(this::recordSequence);
   }
 
@@ -81,7 +82,8 @@ final class MemorySession implements StoreSession {
   public CompletionStage<LatchAnswer> latch(LatchRequest request) {
     return call(
             request.latch().name(),
-            command -> command.model().latch(command.now(), id, store.highestSeen(), request))
+            command ->
+                command.model().latch(command.now(), id, store.highestSeenSequence(), request))
         .thenApply(this::recordSequence);
   }
 
@@ -102,7 +104,8 @@ final class MemorySession implements StoreSession {
             command ->
                 command
                     .model()
-                    .requestTogether(command.now(), id, store.highestSeen(), requests, allOrNone))
+                    .requestTogether(
+                        command.now(), id, store.highestSeenSequence(), requests, allOrNone))
         .thenApply(
             answers -> {
               answers.forEach(this::recordSequence);
@@ -115,7 +118,9 @@ final class MemorySession implements StoreSession {
     return call(
         resource.name(),
         command ->
-            command.model().release(command.now(), id, store.highestSeen(), resource, request));
+            command
+                .model()
+                .release(command.now(), id, store.highestSeenSequence(), resource, request));
   }
 
   @Override
@@ -141,14 +146,15 @@ final class MemorySession implements StoreSession {
         command ->
             command
                 .model()
-                .shrink(command.now(), id, store.highestSeen(), resource, request, units));
+                .shrink(command.now(), id, store.highestSeenSequence(), resource, request, units));
   }
 
   @Override
   public CompletionStage<PermitsAnswer> changePermits(PermitsChange change) {
     return call(
         change.semaphore().name(),
-        command -> command.model().changePermits(command.now(), id, store.highestSeen(), change));
+        command ->
+            command.model().changePermits(command.now(), id, store.highestSeenSequence(), change));
   }
 
   @Override

@@ -65,7 +65,7 @@ final class MemoryStore implements LockStore {
   private final Set<String> sessions = new HashSet<>();
 
   /** The highest sequence that this client has seen. Later grants get higher sequences. */
-  private final AtomicLong highestSeen = new AtomicLong();
+  private final AtomicLong highestSeenSequence = new AtomicLong();
 
   MemoryStore(StoreAddress address, StoreContext context) {
     this.address = address;
@@ -237,10 +237,10 @@ final class MemoryStore implements LockStore {
   }
 
   void observeSequence(long sequence) {
-    highestSeen.accumulateAndGet(sequence, Math::max);
+    highestSeenSequence.accumulateAndGet(sequence, Math::max);
   }
 
-  long highestSeen() {
-    return highestSeen.get();
+  long highestSeenSequence() {
+    return highestSeenSequence.get();
   }
 }

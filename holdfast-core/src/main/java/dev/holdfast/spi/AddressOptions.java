@@ -15,9 +15,9 @@ import java.util.Optional;
  */
 public final class AddressOptions {
 
-  private static final List<String> TLS_ONLY = List.of("ca", "cert", "key", "verify");
-  private static final Duration TIMEOUT = Duration.ofSeconds(2);
-  private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(5);
+  private static final List<String> TLS_ONLY_OPTIONS = List.of("ca", "cert", "key", "verify");
+  private static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(2);
+  private static final Duration DEFAULT_CONNECT_TIMEOUT = Duration.ofSeconds(5);
   private static final Duration TIMEOUT_MIN = Duration.ofMillis(50);
   private static final Duration TIMEOUT_MAX = Duration.ofMinutes(5);
 
@@ -27,8 +27,8 @@ public final class AddressOptions {
 
   private AddressOptions(Map<String, String> values) {
     this.values = values;
-    this.timeout = timeout("timeout", TIMEOUT);
-    this.connectTimeout = timeout("connectTimeout", CONNECT_TIMEOUT);
+    this.timeout = timeout("timeout", DEFAULT_TIMEOUT);
+    this.connectTimeout = timeout("connectTimeout", DEFAULT_CONNECT_TIMEOUT);
     if (text("cert").isPresent() != text("key").isPresent()) {
       throw new IllegalArgumentException(
           "The options cert and key must both be set (client certificate and private key)");
@@ -60,7 +60,7 @@ public final class AddressOptions {
                     store,
                     String.join(", ", known)));
       }
-      if (!encrypted && TLS_ONLY.contains(name)) {
+      if (!encrypted && TLS_ONLY_OPTIONS.contains(name)) {
         throw new IllegalArgumentException(
             "Option '%s' requires TLS; write %s:// instead of %s:// to use it"
                 .formatted(name, tlsScheme(address.scheme()), address.scheme()));

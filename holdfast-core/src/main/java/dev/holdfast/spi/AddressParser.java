@@ -43,7 +43,7 @@ final class AddressParser {
     end = position + stripped.length();
     Matcher start = SCHEME.matcher(text).region(position, end);
     if (!start.lookingAt()) {
-      rejectStray(position, indexOfAny(":"));
+      rejectStrayCharacters(position, indexOfAny(":"));
       throw missingScheme();
     }
     position = start.end();
@@ -60,12 +60,12 @@ final class AddressParser {
     if (!skip("//") && position < indexOfAny("?")) {
       throw missingSlashes();
     }
-    String[] login = login().split(":", 2);
-    String hosts = hosts();
-    String path = skip("/") ? path() : "";
+    String[] login = parseLogin().split(":", 2);
+    String hosts = parseHosts();
+    String path = skip("/") ? parsePath() : "";
     if (skip("?")) {
       do {
-        option();
+        parseOption();
       } while (skip("&"));
     }
     if (isSentinel()) {
@@ -78,7 +78,7 @@ final class AddressParser {
     return new StoreAddress(scheme, decode(login[0]), password, hosts, path, options);
   }
 
-  private String login() {
+  private String parseLogin() {
     int at = text.lastIndexOf('@');
     if (at > indexOfAny("/?#")) {
       throw new IllegalArgumentException(
@@ -90,36 +90,36 @@ final class AddressParser {
     return login;
   }
 
-  private String hosts() {
+  private String parseHosts() {
     int from = position;
     String hosts = consumeUpTo(indexOfAny("/?#"));
     if (strict) {
-      rejectStray(from, position);
+      rejectStrayCharacters(from, position);
       // Validated now, so that no StoreAddress prints a misplaced password as its hosts.
       var unused = Endpoint.parseAll(hosts, 1);
     }
     return hosts;
   }
 
-  private String path() {
+  private String parsePath() {
     int from = position;
     String path = consumeUpTo(indexOfAny("?#"));
     rejectMisplacedPassword(from - 1);
     if (!strict || isSentinel()) {
       return decode(path);
     }
-    rejectStray(from, position);
+    rejectStrayCharacters(from, position);
     return decode(path.replaceFirst("/$", ""));
   }
 
-  private void option() {
+  private void parseOption() {
     int from = position;
     if (from == indexOfAny("&#")) {
       return;
     }
     String name = decode(consumeUpTo(indexOfAny("=&#")));
     if (name.isEmpty() || (strict && !name.matches("[\\w.-]+")) || !skip("=")) {
-      rejectStray(from, position);
+      rejectStrayCharacters(from, position);
       throw new IllegalArgumentException(
           "The option at position "
               + (from + 1)
@@ -129,7 +129,7 @@ final class AddressParser {
     if (strict && !Secrets.isSecret(name)) {
       rejectMisplacedPassword(from);
       if (!FREE_TEXT_OPTIONS.contains(name)) {
-        rejectStray(from, position);
+        rejectStrayCharacters(from, position);
       }
     }
     if (position == end && name.equals("prefix") && scheme.matches("redlocks?|rediss?-plain")) {
@@ -153,7 +153,7 @@ final class AddressParser {
     if (skip("#")) {
       int from = position;
       String fragment = decode(consumeUpTo(indexOfAny("?&#")));
-      rejectStray(from, position);
+      rejectStrayCharacters(from, position);
       rejectMisplacedPassword(from);
       if (position < end) {
         throw new IllegalArgumentException("#MASTER must end the address; put options before it");
@@ -205,8 +205,8 @@ final class AddressParser {
     return found;
   }
 
-  private void rejectStray(int from, int to) {
-    Optional<String> stray = PastedText.stray(text, from, to);
+  private void rejectStrayCharacters(int from, int to) {
+    Optional<String> stray = PastedText.describeFirstStray(text, from, to);
     if (stray.isPresent()) {
       throw new IllegalArgumentException("The address has " + stray.get() + "; remove it");
     }
@@ -227,7 +227,7 @@ final class AddressParser {
   }
 
   private IllegalArgumentException missingSlashes() {
-    rejectStray(position, Math.min(end, position + 2));
+    rejectStrayCharacters(position, Math.min(end, position + 2));
     if (!strict && text.indexOf('@') >= 0) {
       return missingScheme();
     }

@@ -75,7 +75,7 @@ public final class DurationText {
     String stripped = PastedText.strip(text);
     String cause;
     try {
-      Duration duration = signed(stripped);
+      Duration duration = parseSigned(stripped);
       if (!duration.isNegative()) {
         return duration;
       }
@@ -86,13 +86,15 @@ public final class DurationText {
       cause =
           stripped.matches(NUMBER)
               ? ": it has no unit; write %ss or %sms".formatted(stripped, stripped)
-              : PastedText.stray(stripped, 0, stripped.length()).map(": it has "::concat).orElse("")
+              : PastedText.describeFirstStray(stripped, 0, stripped.length())
+                      .map(": it has "::concat)
+                      .orElse("")
                   + "; write 500ms, 1.5s, 1m30s, 2h or PT30S";
     }
     throw error.apply("is not a duration" + cause);
   }
 
-  private static Duration signed(String text) {
+  private static Duration parseSigned(String text) {
     if (text.matches("0+")) {
       return Duration.ZERO;
     }

@@ -39,7 +39,7 @@ public sealed interface LatchRequest {
      * @param latch the latch
      */
     public Look {
-      check(latch);
+      checkIsLatch(latch);
     }
   }
 
@@ -60,7 +60,7 @@ public sealed interface LatchRequest {
      * @param latch the latch
      */
     public Await {
-      check(latch);
+      checkIsLatch(latch);
     }
   }
 
@@ -85,7 +85,7 @@ public sealed interface LatchRequest {
      * @param count the count
      */
     public SetCount {
-      check(latch);
+      checkIsLatch(latch);
       if (round < 0 || count < 0 || count > DistributedCountDownLatch.COUNT_MAX) {
         throw new IllegalArgumentException("Invalid round or count: " + round + ", " + count);
       }
@@ -109,7 +109,7 @@ public sealed interface LatchRequest {
      * @param round the round
      */
     public CountDown {
-      check(latch);
+      checkIsLatch(latch);
       checkPositive(round);
     }
   }
@@ -131,12 +131,12 @@ public sealed interface LatchRequest {
      * @param round the round
      */
     public Delete {
-      check(latch);
+      checkIsLatch(latch);
       checkPositive(round);
     }
   }
 
-  private static void check(ResourceId latch) {
+  private static void checkIsLatch(ResourceId latch) {
     if (latch.kind() != ResourceKind.LATCH) {
       throw new IllegalArgumentException("Not a latch: " + latch);
     }

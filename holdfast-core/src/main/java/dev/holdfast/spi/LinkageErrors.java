@@ -8,7 +8,7 @@ import java.util.ServiceConfigurationError;
 public final class LinkageErrors {
 
   // Causes can form a cycle.
-  private static final int DEPTH_MAX = 32;
+  private static final int CAUSE_DEPTH_MAX = 32;
 
   private LinkageErrors() {}
 
@@ -24,7 +24,7 @@ public final class LinkageErrors {
   public static Optional<StoreRefusedException> explain(
       Throwable failure, String lockName, String store) {
     Throwable cause = failure;
-    for (int depth = 0; cause != null && depth < DEPTH_MAX; depth++) {
+    for (int depth = 0; cause != null && depth < CAUSE_DEPTH_MAX; depth++) {
       if (cause instanceof LinkageError || cause instanceof ServiceConfigurationError) {
         String message =
             "A class needed for "

@@ -17,7 +17,7 @@ public final class NamePattern {
 
   private NamePattern(String text) {
     this.text = text;
-    this.parts = parts(text);
+    this.parts = compile(text);
   }
 
   /**
@@ -30,17 +30,17 @@ public final class NamePattern {
     return new NamePattern(text);
   }
 
-  private static int[] parts(String text) {
-    int[] points = text.codePoints().toArray();
-    int[] parts = new int[points.length];
+  private static int[] compile(String text) {
+    int[] codePoints = text.codePoints().toArray();
+    int[] parts = new int[codePoints.length];
     int count = 0;
-    for (int i = 0; i < points.length; i++) {
-      boolean escapes = points[i] == '\\' && i + 1 < points.length;
+    for (int i = 0; i < codePoints.length; i++) {
+      boolean escapes = codePoints[i] == '\\' && i + 1 < codePoints.length;
       parts[count++] =
-          switch (points[i]) {
+          switch (codePoints[i]) {
             case '*' -> ANY_TEXT;
             case '?' -> ANY_CHARACTER;
-            default -> escapes ? points[++i] : points[i];
+            default -> escapes ? codePoints[++i] : codePoints[i];
           };
     }
     return Arrays.copyOf(parts, count);
@@ -54,21 +54,21 @@ public final class NamePattern {
    * @return whether it matches
    */
   public boolean matches(String name) {
-    int[] points = name.codePoints().toArray();
+    int[] codePoints = name.codePoints().toArray();
     int part = 0;
     int point = 0;
-    int partAfterStar = -1;
-    int starEnd = 0;
-    while (point < points.length) {
+    int partIndexAfterStar = -1;
+    int starMatchEnd = 0;
+    while (point < codePoints.length) {
       if (part < parts.length && parts[part] == ANY_TEXT) {
-        partAfterStar = ++part;
-        starEnd = point;
-      } else if (part < parts.length && matchesCharacter(parts[part], points[point])) {
+        partIndexAfterStar = ++part;
+        starMatchEnd = point;
+      } else if (part < parts.length && matchesCharacter(parts[part], codePoints[point])) {
         part++;
         point++;
-      } else if (partAfterStar >= 0) {
-        part = partAfterStar;
-        point = ++starEnd;
+      } else if (partIndexAfterStar >= 0) {
+        part = partIndexAfterStar;
+        point = ++starMatchEnd;
       } else {
         return false;
       }

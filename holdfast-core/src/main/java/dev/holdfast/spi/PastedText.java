@@ -27,7 +27,7 @@ final class PastedText {
   }
 
   /** Describes the first quote or invisible character in a range, other than a plain space. */
-  static Optional<String> stray(String text, int from, int to) {
+  static Optional<String> describeFirstStray(String text, int from, int to) {
     for (int i = from; i < to; i++) {
       char c = text.charAt(i);
       if (c != ' ' && (isInvisible(c) || isQuote(c))) {

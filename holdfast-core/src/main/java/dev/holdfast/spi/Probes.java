@@ -64,11 +64,13 @@ public final class Probes {
     return sampling.thenApply(
         done -> {
           Arrays.sort(nanos);
-          return rate(new StoreCheck("latency", server), nanos[SAMPLES / 2], ttl, timeout);
+          return evaluateLatency(
+              new StoreCheck("latency", server), nanos[SAMPLES / 2], ttl, timeout);
         });
   }
 
-  private static StoreFinding rate(StoreCheck check, long nanos, Duration ttl, Duration timeout) {
+  private static StoreFinding evaluateLatency(
+      StoreCheck check, long nanos, Duration ttl, Duration timeout) {
     String detail =
         String.format(
             Locale.ROOT,

@@ -24,8 +24,10 @@ final class Secrets {
   }
 
   /** Quotes an option's name, unless it may be the rest of a password with an unescaped '&amp;'. */
-  static String optionName(String name, Collection<String> inOrder) {
-    return inOrder.stream().takeWhile(each -> !each.equals(name)).anyMatch(Secrets::isSecret)
+  static String optionName(String name, Collection<String> allNamesInOrder) {
+    return allNamesInOrder.stream()
+            .takeWhile(each -> !each.equals(name))
+            .anyMatch(Secrets::isSecret)
         ? "after the password (in a password write '&' as %26)"
         : "'" + name + "'";
   }
@@ -33,16 +35,16 @@ final class Secrets {
   static String redact(String text) {
     int at = text.lastIndexOf('@');
     int optionValueStart = indexAfter(SECRET_OPTION, text);
-    int login = indexAfter(LOGIN_START, text);
-    if (login > at) {
+    int loginStart = indexAfter(LOGIN_START, text);
+    if (loginStart > at) {
       return maskFrom(text, Math.min(optionValueStart, indexAfter(UNFINISHED_LOGIN, text)));
     }
     if (optionValueStart <= at) {
       // Ambiguous: the '@' may be inside a password option's value, or the option's name may be
       // inside the login. Mask both.
-      return maskFrom(text, Math.min(login, optionValueStart));
+      return maskFrom(text, Math.min(loginStart, optionValueStart));
     }
-    return text.substring(0, login) + MASK + maskFrom(text, optionValueStart).substring(at);
+    return text.substring(0, loginStart) + MASK + maskFrom(text, optionValueStart).substring(at);
   }
 
   private static int indexAfter(Pattern pattern, String text) {

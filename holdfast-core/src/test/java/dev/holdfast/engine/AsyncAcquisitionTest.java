@@ -49,24 +49,24 @@ class AsyncAcquisitionTest {
   @Test
   void granted_dependentActionsRunOnTheCallbackExecutor() throws Exception {
     Lease otherLease = otherClient.lock("a").acquire();
-    CompletableFuture<String> thread =
+    CompletableFuture<String> threadName =
         client.lock("a").acquireAsync().thenApply(lease -> Thread.currentThread().getName());
 
     otherLease.close();
 
-    assertThat(thread.get(10, TimeUnit.SECONDS)).isEqualTo("application-executor");
+    assertThat(threadName.get(10, TimeUnit.SECONDS)).isEqualTo("application-executor");
   }
 
   @Test
   void notAcquired_dependentActionsRunOnTheCallbackExecutor() throws Exception {
     Lease otherLease = otherClient.lock("a").acquire();
-    CompletableFuture<String> thread =
+    CompletableFuture<String> threadName =
         client
             .lock("a")
             .acquireAsync(SHORT_WAIT)
             .handle((lease, failure) -> Thread.currentThread().getName());
 
-    assertThat(thread.get(10, TimeUnit.SECONDS)).isEqualTo("application-executor");
+    assertThat(threadName.get(10, TimeUnit.SECONDS)).isEqualTo("application-executor");
     otherLease.close();
   }
 

@@ -35,7 +35,7 @@ class CallbackPoolTest {
   }
 
   @Test
-  void submitting_startsNoThread() {
+  void submit_startsNoThreadUntilTheTimerRuns() {
     CompletableFuture<Void> task = CompletableFuture.runAsync(() -> {}, pool.newSubPool());
     assertThat(poolThreadCount()).isZero();
 
@@ -70,37 +70,37 @@ class CallbackPoolTest {
   void blockedSubPool_doesNotDelayAnother() {
     int backlog = 10_000;
     AtomicInteger started = new AtomicInteger();
-    Executor blocked = pool.newSubPool();
+    Executor blockedSubPool = pool.newSubPool();
     for (int i = 0; i < backlog; i++) {
-      blocked.execute(
+      blockedSubPool.execute(
           () -> {
             started.incrementAndGet();
             testEnded.join();
           });
     }
-    CompletableFuture<Integer> other =
+    CompletableFuture<Integer> startedBeforeOtherTask =
         CompletableFuture.supplyAsync(started::get, pool.newSubPool());
     timer.runDueTasks();
 
-    assertThat(other).succeedsWithin(TIMEOUT);
-    assertThat(other.join()).isLessThan(backlog / 10);
+    assertThat(startedBeforeOtherTask).succeedsWithin(TIMEOUT);
+    assertThat(startedBeforeOtherTask.join()).isLessThan(backlog / 10);
   }
 
   @Test
   void serialSubPool_preservesOrder_andClearsInterruptsBetweenTasks() {
     Executor subPool = pool.newSerialSubPool();
-    List<Integer> ran = new CopyOnWriteArrayList<>();
-    List<Integer> all = IntStream.range(0, 1_000).boxed().toList();
-    for (int number : all) {
+    List<Integer> executionOrder = new CopyOnWriteArrayList<>();
+    List<Integer> submissionOrder = IntStream.range(0, 1_000).boxed().toList();
+    for (int number : submissionOrder) {
       subPool.execute(
           () -> {
-            ran.add(Thread.currentThread().isInterrupted() ? -1 : number);
+            executionOrder.add(Thread.currentThread().isInterrupted() ? -1 : number);
             Thread.currentThread().interrupt();
           });
     }
     timer.runDueTasks();
 
-    await().atMost(TIMEOUT).until(() -> ran.size() == all.size());
-    assertThat(ran).isEqualTo(all);
+    await().atMost(TIMEOUT).until(() -> executionOrder.size() == submissionOrder.size());
+    assertThat(executionOrder).isEqualTo(submissionOrder);
   }
 }

@@ -90,7 +90,7 @@ class CallbackThreadsTest {
         .connect();
   }
 
-  private static long callbackThreads(String client) {
+  private static long callbackThreadCount(String client) {
     return Thread.getAllStackTraces().keySet().stream()
         .filter(thread -> thread.getName().startsWith("holdfast-callback-" + client + "-"))
         .count();
@@ -147,14 +147,14 @@ class CallbackThreadsTest {
   }
 
   @Test
-  void blockingLossAction_doesNotDelayOthers() throws Exception {
+  void blockingOnLostCallback_doesNotDelayOtherCallbacks() throws Exception {
     try (LockClient client = client("losses", Runnable::run)) {
       DistributedLock lock = client.lock("k").leaseTime(Duration.ofMillis(50));
-      CountDownLatch second = new CountDownLatch(1);
+      CountDownLatch secondCallbackRan = new CountDownLatch(1);
       Lease lease = lock.acquire(TIMEOUT);
       lease.onLost(this::block);
-      lease.onLost(second::countDown);
-      assertThat(second.await(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)).isTrue();
+      lease.onLost(secondCallbackRan::countDown);
+      assertThat(secondCallbackRan.await(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)).isTrue();
     }
   }
 
@@ -167,7 +167,7 @@ class CallbackThreadsTest {
       }
       awaitRenewals(1);
       // One blocked thread, and a few for the other listener, rather than one per event.
-      assertThat(callbackThreads("pool")).isBetween(1L, 100L);
+      assertThat(callbackThreadCount("pool")).isBetween(1L, 100L);
     }
   }
 
@@ -212,9 +212,9 @@ class CallbackThreadsTest {
   void close_doesNotWaitForCallbacks_andLeaksNoThread() throws Exception {
     LockClient client = client("closing");
     client.lock("k").acquire(TIMEOUT).close();
-    await().atMost(TIMEOUT).until(() -> callbackThreads("closing") > 0);
+    await().atMost(TIMEOUT).until(() -> callbackThreadCount("closing") > 0);
     client.close();
     testEnded.countDown();
-    await().atMost(Duration.ofSeconds(5)).until(() -> callbackThreads("closing") == 0);
+    await().atMost(Duration.ofSeconds(5)).until(() -> callbackThreadCount("closing") == 0);
   }
 }

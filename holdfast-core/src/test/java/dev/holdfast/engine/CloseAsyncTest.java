@@ -31,8 +31,8 @@ class CloseAsyncTest {
   private final SteppedTime time = new SteppedTime();
   private final LockClient client =
       time.configure(LockClient.builder("memory://" + UUID.randomUUID())).connect();
-  private final DistributedLock a = client.lock("a");
-  private final DistributedLock b = client.lock("b");
+  private final DistributedLock lockA = client.lock("a");
+  private final DistributedLock lockB = client.lock("b");
 
   @AfterEach
   void close() {
@@ -48,10 +48,10 @@ class CloseAsyncTest {
   }
 
   @Test
-  void lease_endsAtOnce_andTheFutureAwaitsTheStore() {
-    assertFree(a);
+  void lease_endsImmediately_andFutureCompletesWhenStoreConfirms() {
+    assertFree(lockA);
     int idleTimers = time.timerCount();
-    Lease lease = time.get(a.acquireAsync());
+    Lease lease = time.get(lockA.acquireAsync());
 
     CompletableFuture<Void> closed = lease.closeAsync();
 
@@ -60,13 +60,13 @@ class CloseAsyncTest {
     assertThat(lease.closeAsync()).isCompleted();
     time.get(closed);
     assertThat(time.timerCount()).isEqualTo(idleTimers);
-    assertFree(a);
+    assertFree(lockA);
   }
 
   @Test
-  void localHandoff_isCompleteOnReturn() {
-    Lease lease = time.get(a.acquireAsync());
-    CompletableFuture<Lease> next = a.acquireAsync();
+  void handoffToWaiterOfSameClient_returnsCompletedFuture() {
+    Lease lease = time.get(lockA.acquireAsync());
+    CompletableFuture<Lease> next = lockA.acquireAsync();
 
     assertThat(lease.closeAsync()).isCompleted();
     assertThat(time.get(next).isHeld()).isTrue();
@@ -74,17 +74,17 @@ class CloseAsyncTest {
 
   @Test
   void cancelling_doesNotStopTheRelease() {
-    assertThat(time.get(a.acquireAsync()).closeAsync().cancel(true)).isTrue();
+    assertThat(time.get(lockA.acquireAsync()).closeAsync().cancel(true)).isTrue();
     time.runDueTasks();
 
-    assertFree(a);
+    assertFree(lockA);
   }
 
   @Test
-  void lostLease_failsOnce_andNamesTheNewHolder() {
-    Lease lease = time.get(a.leaseTime(SECOND).acquireAsync());
+  void lostLease_firstCloseFailsWithReasonTaken_andSecondSucceeds() {
+    Lease lease = time.get(lockA.leaseTime(SECOND).acquireAsync());
     time.advance(SECOND);
-    time.get(a.acquireAsync());
+    time.get(lockA.acquireAsync());
 
     assertThat(failure(lease.closeAsync()))
         .isInstanceOfSatisfying(
@@ -94,7 +94,7 @@ class CloseAsyncTest {
 
   @Test
   void unresponsiveStore_failsWithReleaseUnknown() {
-    Lease lease = time.get(a.acquireAsync());
+    Lease lease = time.get(lockA.acquireAsync());
     CompletableFuture<Void> closed = time.withDelayedResponses(lease::closeAsync);
     time.advance(SECOND.multipliedBy(2));
     assertThat(closed).isNotDone();
@@ -104,8 +104,8 @@ class CloseAsyncTest {
   }
 
   @Test
-  void clientClosedDuringRelease_stillConfirms() throws Exception {
-    CompletableFuture<Void> closed = time.get(a.acquireAsync()).closeAsync();
+  void clientClosedDuringRelease_futureStillCompletes() throws Exception {
+    CompletableFuture<Void> closed = time.get(lockA.acquireAsync()).closeAsync();
     Thread closing = new Thread(client::close);
     closing.start();
     await().until(() -> closing.getState() == Thread.State.TIMED_WAITING);
@@ -116,14 +116,14 @@ class CloseAsyncTest {
   }
 
   @Test
-  void multiLease_releasesEveryMember_andReportsALoss() {
-    Lease lease = time.get(client.multiLock(a, b.leaseTime(SECOND)).acquireAsync());
+  void multiLockLease_releasesEveryLock_andReportsTheLostOne() {
+    Lease lease = time.get(client.multiLock(lockA, lockB.leaseTime(SECOND)).acquireAsync());
     assertThat(failure(lease.members().get(0).closeAsync()))
         .isInstanceOf(UnsupportedOperationException.class);
     time.advance(SECOND);
 
     assertThat(failure(lease.closeAsync())).isInstanceOf(LockLostException.class);
-    assertFree(client.multiLock(a, b));
+    assertFree(client.multiLock(lockA, lockB));
   }
 
   @Test
@@ -144,7 +144,7 @@ class CloseAsyncTest {
   }
 
   @Test
-  void permits_endAtOnce_andTheFutureAwaitsTheStore() {
+  void permits_endImmediately_andFutureCompletesWhenStoreConfirms() {
     DistributedSemaphore semaphore = client.semaphore("s");
     time.run(() -> semaphore.trySetPermits(2));
     Permits permits = time.get(semaphore.acquireAsync(2));

@@ -22,25 +22,25 @@ class CloseManyLocksTest {
   private static final Duration ONE_MINUTE = Duration.ofMinutes(1);
 
   @Test
-  void close_freesAllButMinimumHolds_andHoldersCanStillRelease() throws Exception {
+  void close_releasesAllLocksWithoutMinimumHoldTime_andLaterUnlocksDoNotThrow() throws Exception {
     String uri = "memory://" + UUID.randomUUID();
     LockClient client = LockClient.connect(uri);
     try (LockClient other = LockClient.connect(uri)) {
-      DistributedLock read = client.readWriteLock("read").readLock();
+      DistributedLock readLock = client.readWriteLock("read").readLock();
       List<Lease> leases =
           Stream.concat(
                   IntStream.range(0, 1100).mapToObj(i -> client.lock("k" + i)),
-                  Stream.of(read, read, client.lock("minimum").atLeast(ONE_MINUTE)))
+                  Stream.of(readLock, readLock, client.lock("minimum").atLeast(ONE_MINUTE)))
               .map(lock -> lock.acquireAsync(ONE_MINUTE).join())
               .toList();
       assertThat(client.lock("owned").tryLock()).isTrue();
-      CompletableFuture<Lease> local = client.lock("k1").acquireAsync(ONE_MINUTE);
-      CompletableFuture<Lease> remote = other.lock("k2").acquireAsync(ONE_MINUTE);
+      CompletableFuture<Lease> sameClientWaiter = client.lock("k1").acquireAsync(ONE_MINUTE);
+      CompletableFuture<Lease> otherClientWaiter = other.lock("k2").acquireAsync(ONE_MINUTE);
 
       client.close();
 
-      remote.join().close();
-      assertThat(local).failsWithin(ONE_MINUTE);
+      otherClientWaiter.join().close();
+      assertThat(sameClientWaiter).failsWithin(ONE_MINUTE);
       assertThat(other.list("*").map(lock -> lock.name())).containsExactly("minimum");
       assertThat(leases).noneMatch(Lease::isHeld);
       leases.forEach(Lease::close);

@@ -18,10 +18,10 @@ import org.junit.jupiter.api.Test;
 class CredentialsFetcherTest {
 
   private final ManualTime time = new ManualTime();
-  private final Deque<Runnable> calls = new ArrayDeque<>();
+  private final Deque<Runnable> poolTasks = new ArrayDeque<>();
 
   private CredentialsFetcher fetcher(CredentialsSupplier supplier) {
-    return new CredentialsFetcher(supplier, calls::add, time, "redis://cache");
+    return new CredentialsFetcher(supplier, poolTasks::add, time, "redis://cache");
   }
 
   @Test
@@ -30,9 +30,9 @@ class CredentialsFetcherTest {
     var fetcher = fetcher(() -> Credentials.ofPassword("token-" + count.incrementAndGet()));
     var first = fetcher.fetch();
     var second = fetcher.fetch();
-    calls.remove().run();
+    poolTasks.remove().run();
     var third = fetcher.fetch();
-    calls.remove().run();
+    poolTasks.remove().run();
 
     assertThat(first).isCompletedWithValue(Credentials.ofPassword("token-1"));
     assertThat(second).isCompletedWithValue(Credentials.ofPassword("token-1"));
@@ -45,7 +45,7 @@ class CredentialsFetcherTest {
     var hanging = fetcher.fetch().toCompletableFuture();
     time.advance(CredentialsFetcher.TIMEOUT);
     var retry = fetcher.fetch();
-    calls.removeLast().run();
+    poolTasks.removeLast().run();
 
     assertThatThrownBy(() -> hanging.getNow(null)).hasMessageContaining("within 10s");
     assertThat(retry).isCompletedWithValue(Credentials.ofPassword("token"));
@@ -59,12 +59,12 @@ class CredentialsFetcherTest {
             () -> {
               time.advance(CredentialsFetcher.TIMEOUT);
               interrupted.add(Thread.interrupted());
-              calls.forEach(Runnable::run);
+              poolTasks.forEach(Runnable::run);
               interrupted.add(Thread.interrupted());
               return Credentials.ofPassword("late");
             });
     fetcher.fetch();
-    calls.remove().run();
+    poolTasks.remove().run();
 
     assertThat(interrupted).containsExactly(false, true);
   }
@@ -78,7 +78,7 @@ class CredentialsFetcherTest {
                 })
             .fetch()
             .toCompletableFuture();
-    calls.remove().run();
+    poolTasks.remove().run();
 
     assertThatThrownBy(() -> fetched.getNow(null))
         .cause()

@@ -28,22 +28,22 @@ class EndedSessionTest {
 
   private final AtomicBoolean requested = new AtomicBoolean();
   private final CompletableFuture<RequestAnswer> delayedResponse = new CompletableFuture<>();
-  private final CompletableFuture<RequestAnswer> granted = new CompletableFuture<>();
+  private final CompletableFuture<RequestAnswer> storeResponse = new CompletableFuture<>();
 
   /** Delays the first response until the session ends. */
   private CompletionStage<RequestAnswer> delayFirstResponse(CompletionStage<RequestAnswer> answer) {
     if (requested.getAndSet(true)) {
       return answer;
     }
-    var unused = answer.thenAccept(granted::complete);
+    var unused = answer.thenAccept(storeResponse::complete);
     return delayedResponse;
   }
 
-  private final class DeliverOnSessionLoss implements LockListener {
+  private final class DelayedResponseDeliverer implements LockListener {
 
     @Override
     public void onSessionLost(LossReason reason) {
-      delayedResponse.complete(granted.join());
+      delayedResponse.complete(storeResponse.join());
     }
   }
 
@@ -51,15 +51,15 @@ class EndedSessionTest {
   @ValueSource(booleans = {false, true})
   void grantOfAnEndedSession_isDiscarded_andRequestedAgain(boolean fair) {
     String name = "EndedSessionTest-" + fair;
-    try (MemorySpaceView space = MemorySpaceView.open(name, new SystemTime());
+    try (MemorySpaceView memoryStore = MemorySpaceView.open(name, new SystemTime());
         LockClient client =
             InterceptedClients.client(
-                name, TTL, this::delayFirstResponse, new DeliverOnSessionLoss())) {
+                name, TTL, this::delayFirstResponse, new DelayedResponseDeliverer())) {
       CompletableFuture<Lease> acquisition =
           (fair ? client.fairLock("k") : client.lock("k")).acquireAsync(TIMEOUT);
-      await().until(granted::isDone);
+      await().until(storeResponse::isDone);
 
-      space.sessions().forEach(space::endSession);
+      memoryStore.sessions().forEach(memoryStore::endSession);
       // The response to this call reveals that the session has ended.
       assertThat(client.lock("other").tryLock()).isTrue();
 

@@ -44,7 +44,7 @@ final class InterceptedClients {
       UnaryOperator<CompletionStage<RequestAnswer>> interceptor,
       TimeSource time,
       Scheduler timer,
-      List<Runnable> closers,
+      List<Runnable> closeActions,
       LockListener... listeners) {
     LockStore store =
         new MemoryStoreProvider()
@@ -72,7 +72,7 @@ final class InterceptedClients {
             Optional.empty());
     EngineContext context =
         new EngineContext(intercept(store, interceptor), time, timer, callbacks);
-    return new HoldfastClient(new ClientComponents(context, options, ttl, closers));
+    return new HoldfastClient(new ClientComponents(context, options, ttl, closeActions));
   }
 
   private static LockStore intercept(
@@ -100,15 +100,18 @@ final class InterceptedClients {
     Object apply(Object result);
   }
 
-  private static <T> T intercept(Class<T> type, T real, String method, Interceptor interceptor) {
+  private static <T> T intercept(
+      Class<T> type, T delegate, String methodName, Interceptor interceptor) {
     return type.cast(
         Proxy.newProxyInstance(
             type.getClassLoader(),
             new Class<?>[] {type},
-            (proxy, called, arguments) -> {
+            (proxy, invokedMethod, arguments) -> {
               try {
-                Object result = called.invoke(real, arguments);
-                return called.getName().equals(method) ? interceptor.apply(result) : result;
+                Object result = invokedMethod.invoke(delegate, arguments);
+                return invokedMethod.getName().equals(methodName)
+                    ? interceptor.apply(result)
+                    : result;
               } catch (InvocationTargetException failed) {
                 throw failed.getCause();
               }

@@ -36,7 +36,7 @@ class InterruptOnLossTest {
   private final LockClient operator = LockClient.connect(address);
   private final DistributedLock lock = client.lock("a");
   private final CompletableFuture<Long> token = new CompletableFuture<>();
-  private final CompletableFuture<Boolean> interrupting = new CompletableFuture<>();
+  private final CompletableFuture<Boolean> interruptStarted = new CompletableFuture<>();
   private final CompletableFuture<Boolean> unblocked = new CompletableFuture<>();
 
   @AfterEach
@@ -56,7 +56,7 @@ class InterruptOnLossTest {
 
   private void revoke() throws Exception {
     operator.revoke("a", token.get(20, TimeUnit.SECONDS), RevokeMode.FORCE, Duration.ZERO);
-    assertThat(interrupting).succeedsWithin(TIMEOUT);
+    assertThat(interruptStarted).succeedsWithin(TIMEOUT);
   }
 
   @Test
@@ -77,54 +77,54 @@ class InterruptOnLossTest {
 
           @Override
           public void close() {
-            interrupting.complete(true);
+            interruptStarted.complete(true);
             unblocked.join();
           }
         };
-    FutureTask<Throwable> owner =
+    FutureTask<Throwable> holderTask =
         taskUnderLock(
             () ->
                 catchThrowable(
                     () -> Channels.newChannel(blockingStream).read(ByteBuffer.allocate(1))));
-    new Thread(owner).start();
+    new Thread(holderTask).start();
     revoke();
 
     CompletableFuture<Boolean> next = CompletableFuture.supplyAsync(lock::tryLock);
     assertThat(next).succeedsWithin(TIMEOUT).isEqualTo(true);
 
     unblocked.complete(true);
-    assertThat(owner).succeedsWithin(TIMEOUT).isInstanceOf(ClosedByInterruptException.class);
+    assertThat(holderTask).succeedsWithin(TIMEOUT).isInstanceOf(ClosedByInterruptException.class);
   }
 
   @Test
   void unlock_awaitsAnInterruptInProgress() throws Exception {
-    Semaphore unlock = new Semaphore(0);
+    Semaphore mayUnlock = new Semaphore(0);
     CompletableFuture<Boolean> unlocking = new CompletableFuture<>();
-    FutureTask<Boolean> owner =
+    FutureTask<Boolean> holderTask =
         taskUnderLock(
             () -> {
               token.complete(lock.currentLease().orElseThrow().fencingToken());
-              unlock.acquireUninterruptibly();
+              mayUnlock.acquireUninterruptibly();
               unlocking.complete(true);
               assertThat(catchThrowable(lock::unlock)).isInstanceOf(LockLostException.class);
               return Thread.interrupted();
             });
     Thread thread =
-        new Thread(owner) {
+        new Thread(holderTask) {
           @Override
           public void interrupt() {
-            interrupting.complete(true);
+            interruptStarted.complete(true);
             unblocked.join();
             super.interrupt();
           }
         };
     thread.start();
     revoke();
-    unlock.release();
+    mayUnlock.release();
     await().until(() -> unlocking.isDone() && thread.getState() != Thread.State.RUNNABLE);
 
-    assertThat(owner).isNotDone();
+    assertThat(holderTask).isNotDone();
     unblocked.complete(true);
-    assertThat(owner).succeedsWithin(TIMEOUT).isEqualTo(true);
+    assertThat(holderTask).succeedsWithin(TIMEOUT).isEqualTo(true);
   }
 }

@@ -16,11 +16,11 @@ class InterruptedMultiLockTest {
   private static final int ACQUIRED = -1;
 
   @Test
-  void interruptAfterAnyStep_leavesTheThreadWithoutHolds() throws Exception {
+  void interruptAtAnyPoint_leavesNoLockHeld() throws Exception {
     int steps = 0;
-    for (int holds = holdsAfterInterrupt(0); holds != ACQUIRED; ) {
-      assertThat(holds).as("holds after %d steps", steps).isZero();
-      holds = holdsAfterInterrupt(++steps);
+    for (int holdCount = holdCountAfterInterrupt(0); holdCount != ACQUIRED; ) {
+      assertThat(holdCount).as("holds after %d steps", steps).isZero();
+      holdCount = holdCountAfterInterrupt(++steps);
     }
     assertThat(steps)
         .as("steps, including the grants and both minimum hold calls")
@@ -32,21 +32,21 @@ class InterruptedMultiLockTest {
    * #ACQUIRED}. The store does not respond after the interrupt, so the rollback cannot depend on
    * it.
    */
-  private static int holdsAfterInterrupt(int steps) throws Exception {
+  private static int holdCountAfterInterrupt(int steps) throws Exception {
     SteppedTime time = new SteppedTime();
     LockClient client =
         time.configure(LockClient.builder("memory://" + UUID.randomUUID())).connect();
     DistributedLock a = client.lock("a");
     DistributedLock b = client.lock("b");
-    CompletableFuture<Integer> holds = new CompletableFuture<>();
+    CompletableFuture<Integer> holdCount = new CompletableFuture<>();
     Thread thread =
         new Thread(
             () -> {
               try {
                 client.multiLock(a, b).atLeast(Duration.ofMinutes(1)).lockInterruptibly();
-                holds.complete(ACQUIRED);
+                holdCount.complete(ACQUIRED);
               } catch (InterruptedException expected) {
-                holds.complete(a.getHoldCount() + b.getHoldCount());
+                holdCount.complete(a.getHoldCount() + b.getHoldCount());
               }
             });
     thread.start();
@@ -56,7 +56,7 @@ class InterruptedMultiLockTest {
         time.step();
       }
       thread.interrupt();
-      return holds.get(20, TimeUnit.SECONDS);
+      return holdCount.get(20, TimeUnit.SECONDS);
     } finally {
       time.run(client::close);
     }

@@ -27,13 +27,13 @@ class LeaseTimersTest {
   private final LockClient client =
       time.configure(LockClient.builder("memory://" + UUID.randomUUID())).connect();
   private final DistributedLock lock = client.lock("a");
-  private int idleTimers;
+  private int idleTimerCount;
 
   @BeforeEach
   void openSession() {
     time.run(time.get(lock.acquireAsync())::close);
     time.runDueTasks();
-    idleTimers = time.timerCount();
+    idleTimerCount = time.timerCount();
   }
 
   @AfterEach
@@ -43,7 +43,7 @@ class LeaseTimersTest {
 
   private void assertNoTimerIsLeft() {
     time.runDueTasks();
-    assertThat(time.timerCount()).isEqualTo(idleTimers);
+    assertThat(time.timerCount()).isEqualTo(idleTimerCount);
   }
 
   private void revoke(Lease lease, RevokeMode mode) {

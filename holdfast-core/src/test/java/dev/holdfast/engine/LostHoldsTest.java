@@ -36,22 +36,22 @@ class LostHoldsTest {
     client.close();
   }
 
-  private DistributedLock lock(int number) {
-    return client.lock("lock-" + number);
+  private DistributedLock lock(int lockIndex) {
+    return client.lock("lock-" + lockIndex);
   }
 
-  private void lockAndAwaitLoss(int number) {
-    lock(number).leaseTime(LEASE_TIME).lock();
-    await().pollInSameThread().pollInterval(Duration.ofMillis(1)).until(() -> isLost(number));
+  private void lockAndAwaitLoss(int lockIndex) {
+    lock(lockIndex).leaseTime(LEASE_TIME).lock();
+    await().pollInSameThread().pollInterval(Duration.ofMillis(1)).until(() -> isLost(lockIndex));
   }
 
-  private boolean isLost(int number) {
-    return !lock(number).isHeldByCurrentThread();
+  private boolean isLost(int lockIndex) {
+    return !lock(lockIndex).isHeldByCurrentThread();
   }
 
-  private long countTracked(int count) {
+  private long countTrackedLocks(int count) {
     return IntStream.range(0, count)
-        .mapToObj(number -> new ResourceId(ResourceKind.LOCK, "lock-" + number))
+        .mapToObj(lockIndex -> new ResourceId(ResourceKind.LOCK, "lock-" + lockIndex))
         .filter(resource -> client.queue(resource) != null)
         .count();
   }
@@ -67,16 +67,17 @@ class LostHoldsTest {
     CountDownLatch allLost = new CountDownLatch(count);
     List<FutureTask<Boolean>> threads = new ArrayList<>();
     for (int i = 0; i < count; i++) {
-      int number = i;
+      int lockIndex = i;
       threads.add(
           start(
               new FutureTask<>(
                   () -> {
-                    lockAndAwaitLoss(number);
+                    lockAndAwaitLoss(lockIndex);
                     allLost.countDown();
                     allLost.await();
-                    assertThatThrownBy(lock(number)::unlock).isInstanceOf(LockLostException.class);
-                    return lock(number).tryLock();
+                    assertThatThrownBy(lock(lockIndex)::unlock)
+                        .isInstanceOf(LockLostException.class);
+                    return lock(lockIndex).tryLock();
                   })));
     }
     for (FutureTask<Boolean> thread : threads) {
@@ -88,27 +89,27 @@ class LostHoldsTest {
   void threadThatNeverUnlocks_evictsOnlyItsOwnOldestHolds() throws Exception {
     CountDownLatch otherMayContinue = new CountDownLatch(1);
     CountDownLatch otherHasLost = new CountDownLatch(1);
-    int otherNumber = LostHolds.KEPT_MAX + 500;
+    int otherLockIndex = LostHolds.KEPT_MAX + 500;
     FutureTask<Boolean> other =
         start(
             new FutureTask<>(
                 () -> {
-                  lockAndAwaitLoss(otherNumber);
+                  lockAndAwaitLoss(otherLockIndex);
                   otherHasLost.countDown();
                   otherMayContinue.await();
-                  assertThatThrownBy(lock(otherNumber)::unlock)
+                  assertThatThrownBy(lock(otherLockIndex)::unlock)
                       .isInstanceOf(LockLostException.class);
                   return true;
                 }));
     otherHasLost.await();
     int count = LostHolds.KEPT_MAX + 100;
-    for (int number = 0; number < count; number++) {
-      lockAndAwaitLoss(number);
+    for (int lockIndex = 0; lockIndex < count; lockIndex++) {
+      lockAndAwaitLoss(lockIndex);
     }
     otherMayContinue.countDown();
 
     assertThat(other.get(60, TimeUnit.SECONDS)).isTrue();
-    await().until(() -> countTracked(count) <= LostHolds.KEPT_MAX);
+    await().until(() -> countTrackedLocks(count) <= LostHolds.KEPT_MAX);
     assertThatThrownBy(lock(0)::unlock).isInstanceOf(NotHeldException.class);
     assertThatThrownBy(lock(count - 1)::unlock).isInstanceOf(LockLostException.class);
   }
@@ -118,21 +119,21 @@ class LostHoldsTest {
   void holdsOfTerminatedThreads_areEvicted() throws Exception {
     int count = 3 * LostHolds.KEPT_MAX;
     for (int i = 0; i < count; i++) {
-      int number = i;
-      Thread thread = new Thread(() -> lockAndAwaitLoss(number));
+      int lockIndex = i;
+      Thread thread = new Thread(() -> lockAndAwaitLoss(lockIndex));
       thread.start();
       thread.join();
     }
-    await().until(() -> countTracked(count) <= 2 * LostHolds.KEPT_MAX);
+    await().until(() -> countTrackedLocks(count) <= 2 * LostHolds.KEPT_MAX);
   }
 
   @Test
   void unlockedHolds_doNotCountTowardsTheLimit() {
     int count = 2 * LostHolds.KEPT_MAX;
     lockAndAwaitLoss(count);
-    for (int number = 0; number < count; number++) {
-      lockAndAwaitLoss(number);
-      assertThatThrownBy(lock(number)::unlock).isInstanceOf(LockLostException.class);
+    for (int lockIndex = 0; lockIndex < count; lockIndex++) {
+      lockAndAwaitLoss(lockIndex);
+      assertThatThrownBy(lock(lockIndex)::unlock).isInstanceOf(LockLostException.class);
     }
     assertThatThrownBy(lock(count)::unlock)
         .as("the oldest hold was not evicted")

@@ -18,12 +18,12 @@ import java.util.function.Supplier;
  */
 final class SteppedTime implements TimeSource, Scheduler {
 
-  private record DueTime(long nanos, long number) {}
+  private record DueTime(long nanos, long scheduleOrder) {}
 
   private final ConcurrentSkipListMap<DueTime, Runnable> tasks =
       new ConcurrentSkipListMap<>(
-          Comparator.comparingLong(DueTime::nanos).thenComparingLong(DueTime::number));
-  private final AtomicLong sequence = new AtomicLong();
+          Comparator.comparingLong(DueTime::nanos).thenComparingLong(DueTime::scheduleOrder));
+  private final AtomicLong scheduledCount = new AtomicLong();
   private final AtomicLong nanos = new AtomicLong();
 
   LockClientBuilder configure(LockClientBuilder builder) {
@@ -42,7 +42,7 @@ final class SteppedTime implements TimeSource, Scheduler {
 
   @Override
   public Timer schedule(Runnable task, long delayNanos) {
-    DueTime due = new DueTime(nanos() + Math.max(0, delayNanos), sequence.incrementAndGet());
+    DueTime due = new DueTime(nanos() + Math.max(0, delayNanos), scheduledCount.incrementAndGet());
     tasks.put(due, task);
     return () -> tasks.remove(due);
   }

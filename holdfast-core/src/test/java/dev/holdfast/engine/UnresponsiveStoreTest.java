@@ -23,10 +23,10 @@ class UnresponsiveStoreTest {
   @ParameterizedTest
   @CsvSource({"0, 2000", "1000, 2000", "5000, 5000"})
   void callsTimeOut_acquisitionFailsAtItsDeadlineOrTheFirstTimeout(
-      long waitMillis, long endMillis) {
+      long waitMillis, long expectedFailureMillis) {
     assertFailsAt(
         waitMillis,
-        endMillis,
+        expectedFailureMillis,
         () -> {
           CompletableFuture<Void> call = new CompletableFuture<>();
           var unused =
@@ -39,15 +39,16 @@ class UnresponsiveStoreTest {
 
   @ParameterizedTest
   @CsvSource({"0, 4500", "1000, 5500"})
-  void callNeverEnds_acquisitionFailsAfterTheGracePeriod(long waitMillis, long endMillis) {
-    assertFailsAt(waitMillis, endMillis, CompletableFuture::new);
+  void callNeverEnds_acquisitionFailsAfterTheGracePeriod(
+      long waitMillis, long expectedFailureMillis) {
+    assertFailsAt(waitMillis, expectedFailureMillis, CompletableFuture::new);
   }
 
   private void assertFailsAt(
-      long waitMillis, long endMillis, Supplier<CompletableFuture<Void>> call) {
+      long waitMillis, long expectedFailureMillis, Supplier<CompletableFuture<Void>> call) {
     LockClient client =
         InterceptedClients.client(
-            "silent-" + waitMillis + "-" + endMillis,
+            "silent-" + waitMillis + "-" + expectedFailureMillis,
             Duration.ofMinutes(10),
             answer -> call.get().thenCompose(arrived -> answer),
             time,
@@ -55,7 +56,7 @@ class UnresponsiveStoreTest {
             List.of());
     CompletableFuture<Lease> lease = client.lock("k").acquireAsync(Duration.ofMillis(waitMillis));
 
-    time.advance(Duration.ofMillis(endMillis - 1));
+    time.advance(Duration.ofMillis(expectedFailureMillis - 1));
     assertThat(lease).isNotDone();
     time.advance(Duration.ofMillis(1));
 

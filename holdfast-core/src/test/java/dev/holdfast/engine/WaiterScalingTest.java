@@ -21,20 +21,20 @@ import org.junit.jupiter.api.Test;
 class WaiterScalingTest {
 
   private static final Duration HOUR = Duration.ofHours(1);
-  private static final int MANY = 100_000;
-  private static final int FEW = 2_000;
+  private static final int MANY_WAITERS = 100_000;
+  private static final int FEW_WAITERS = 2_000;
 
   private final String address = "memory://" + UUID.randomUUID();
   private final SteppedTime time = new SteppedTime();
   private final LockClient client =
-      time.configure(LockClient.builder(address)).maxBacklog(2 * MANY).connect();
+      time.configure(LockClient.builder(address)).maxBacklog(2 * MANY_WAITERS).connect();
   private final LockClient other = time.configure(LockClient.builder(address)).connect();
 
   private final List<CompletableFuture<Lease>> waiters = new ArrayList<>();
 
   @AfterEach
   void close() {
-    withdraw(waiters);
+    cancelWaiters(waiters);
     time.run(client::close);
     time.run(other::close);
   }
@@ -46,7 +46,7 @@ class WaiterScalingTest {
     time.runDueTasks();
   }
 
-  private static void withdraw(List<CompletableFuture<Lease>> futures) {
+  private static void cancelWaiters(List<CompletableFuture<Lease>> futures) {
     // Unlike cancel(), this creates no stack traces, which would outweigh the queue's work.
     RuntimeException cancellation = new RuntimeException();
     futures.forEach(waiter -> waiter.completeExceptionally(cancellation));
@@ -75,23 +75,24 @@ class WaiterScalingTest {
   @Test
   void cancellingNewestWaiters_costsAboutAsMuchAsCancellingOldest() {
     time.get(other.lock("a").acquireAsync());
-    enqueue(client.lock("a"), MANY);
+    enqueue(client.lock("a"), MANY_WAITERS);
 
-    long oldest = cpuNanos(() -> withdraw(waiters.subList(0, FEW)));
+    long oldestCpuNanos = cpuNanos(() -> cancelWaiters(waiters.subList(0, FEW_WAITERS)));
     Collections.reverse(waiters);
-    long newest = cpuNanos(() -> withdraw(waiters.subList(0, FEW)));
+    long newestCpuNanos = cpuNanos(() -> cancelWaiters(waiters.subList(0, FEW_WAITERS)));
     Collections.reverse(waiters);
 
-    assertThat(client.status().waiting().get(0).waiters()).isEqualTo(MANY - 2 * FEW);
-    assertThat(newest).isLessThan(5 * oldest);
+    assertThat(client.status().waiting().get(0).waiters())
+        .isEqualTo(MANY_WAITERS - 2 * FEW_WAITERS);
+    assertThat(newestCpuNanos).isLessThan(5 * oldestCpuNanos);
   }
 
   @Test
   void pollingTheStore_doesNotVisitTheWaiters() {
     time.get(other.lock("a").acquireAsync());
-    enqueue(client.lock("a"), FEW);
+    enqueue(client.lock("a"), FEW_WAITERS);
     long bytesWithFewWaiters = bytesPerMinute();
-    enqueue(client.lock("a"), MANY);
+    enqueue(client.lock("a"), MANY_WAITERS);
 
     assertThat(bytesPerMinute()).isLessThan(2 * bytesWithFewWaiters);
   }

@@ -26,8 +26,12 @@ class LatchStateTest {
     "0, 0, 0, 9, LOST"
   })
   void previouslySeenRound_isClassifiedAsOpenEndedOrLost(
-      long round, long earliestKnownRound, long count, long seen, Standing expected) {
-    assertThat(new LatchState(round, earliestKnownRound, count).standingOf(seen))
+      long latestRound,
+      long earliestKnownRound,
+      long count,
+      long observedRound,
+      Standing expected) {
+    assertThat(new LatchState(latestRound, earliestKnownRound, count).standingOf(observedRound))
         .isEqualTo(expected);
   }
 

@@ -44,16 +44,16 @@ class ParserPropertiesTest {
       @ForAll("syntax") String before,
       @ForAll("syntax") String after,
       @ForAll("syntax") String rest) {
-    String shown;
+    String displayedText;
     try {
       StoreAddress address =
           StoreAddress.parse("redis://app:" + before + "SECRET" + after + "@host" + rest);
-      shown = address + " " + address.endpoints(6379);
+      displayedText = address + " " + address.endpoints(6379);
     } catch (IllegalArgumentException rejected) {
       assertThat(rejected).isExactlyInstanceOf(IllegalArgumentException.class).hasNoCause();
-      shown = rejected.getMessage();
+      displayedText = rejected.getMessage();
     }
-    assertThat(shown).isNotBlank().doesNotContain("SECRET");
+    assertThat(displayedText).isNotBlank().doesNotContain("SECRET");
   }
 
   @Property(seed = "3")

@@ -18,13 +18,13 @@ class SerialTest {
     int threads = 4;
     int tasks = 20_000;
     // Unsynchronized lists, which concurrent execution would corrupt.
-    List<List<Integer>> seen = new ArrayList<>();
+    List<List<Integer>> resultsByThread = new ArrayList<>();
     List<Integer> all = new ArrayList<>();
     ExecutorService executor = Executors.newFixedThreadPool(threads);
     CountDownLatch done = new CountDownLatch(threads * tasks);
     for (int t = 0; t < threads; t++) {
       List<Integer> perThread = new ArrayList<>();
-      seen.add(perThread);
+      resultsByThread.add(perThread);
       executor.execute(
           () -> {
             for (int i = 0; i < tasks; i++) {
@@ -41,7 +41,7 @@ class SerialTest {
     assertThat(done.await(60, TimeUnit.SECONDS)).isTrue();
     executor.shutdown();
     assertThat(all).hasSize(threads * tasks);
-    for (List<Integer> perThread : seen) {
+    for (List<Integer> perThread : resultsByThread) {
       assertThat(perThread).isSorted().hasSize(tasks);
     }
   }

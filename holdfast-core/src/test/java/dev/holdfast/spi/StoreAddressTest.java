@@ -146,7 +146,7 @@ class StoreAddressTest {
     "redis://[::1]:1, redis://[::1]:1",
     "deploy@h:dir, deploy@h:dir"
   })
-  void redact_keepsNonSecretText(String text, String shown) {
-    assertThat(StoreAddress.redact(text)).isEqualTo(shown);
+  void redact_keepsNonSecretText(String text, String redacted) {
+    assertThat(StoreAddress.redact(text)).isEqualTo(redacted);
   }
 }

@@ -27,7 +27,7 @@ public final class Holdfast implements Runnable {
   static final String RUN = "run";
 
   /** The character that Java substitutes for bytes that it cannot decode. */
-  private static final char REPLACEMENT = '\uFFFD';
+  private static final char REPLACEMENT_CHARACTER = '\uFFFD';
 
   @Spec
   @SuppressWarnings("NullAway.Init") // Set by picocli.
@@ -50,8 +50,8 @@ public final class Holdfast implements Runnable {
                 ? new CommandLine(new RunCommand(runArguments, environment))
                 : allCommands(runArguments, environment));
     try {
-      int rawArgumentCount = Math.max(0, runArguments.command().size() - 1);
-      rejectUndecodable(line, arguments.subList(0, arguments.size() - rawArgumentCount));
+      int childArgumentCount = Math.max(0, runArguments.command().size() - 1);
+      rejectUndecodable(line, arguments.subList(0, arguments.size() - childArgumentCount));
       if (isRunCommand) {
         runArguments.requireSeparator(line);
       } else {
@@ -83,7 +83,7 @@ public final class Holdfast implements Runnable {
 
   private static void rejectUndecodable(CommandLine line, List<String> arguments) {
     for (String argument : arguments) {
-      if (argument.indexOf(REPLACEMENT) >= 0) {
+      if (argument.indexOf(REPLACEMENT_CHARACTER) >= 0) {
         throw new ParameterException(
             line,
             "an argument is not valid %s text and cannot be passed on unchanged: %s"

@@ -62,8 +62,8 @@ final class ManPage {
     return String.join("\n", command.usageMessage().description()).strip();
   }
 
-  private void add(String request, String text) {
-    roff.append(request).append('\n');
+  private void add(String roffRequest, String text) {
+    roff.append(roffRequest).append('\n');
     text.strip().lines().forEach(line -> roff.append(escape(line)).append('\n'));
   }
 

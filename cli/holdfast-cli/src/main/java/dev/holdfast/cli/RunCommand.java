@@ -203,7 +203,7 @@ final class RunCommand implements Callable<Integer> {
     check(
         atLeast.isZero() || !store.orElse("").matches("(?is).*[?&]layout=curator\\b.*"),
         "--at-least is not supported with layout=curator, whose locks end when holdfast exits");
-    if (!Printable.masked(name).equals(name)) {
+    if (!Printable.maskPasswords(name).equals(name)) {
       notices.exclusionWarning(
           "NAME contains a password, which every client of the store can read. To select a store,"
               + " use --url");

@@ -145,7 +145,7 @@ public final class DemoRunner implements Demos {
       Path file = folder.get().resolve(demo.name() + ".svg");
       Files.writeString(file, result.svg());
       out.printf("%nThe picture: %s%n", file);
-      out.println(verdict(result.passed(), demo.name(), request.guarded()));
+      out.println(formatVerdict(result.passed(), demo.name(), request.guarded()));
       if (!result.passed()) {
         failedDemos.add(demo.name());
       }
@@ -153,7 +153,7 @@ public final class DemoRunner implements Demos {
     return (failedDemos.isEmpty() ? ExitCode.OK : ExitCode.DEMO_FAILED).code();
   }
 
-  private static String verdict(boolean passed, String name, boolean guarded) {
+  private static String formatVerdict(boolean passed, String name, boolean guarded) {
     if (passed) {
       return name + ": passed with Holdfast.";
     }

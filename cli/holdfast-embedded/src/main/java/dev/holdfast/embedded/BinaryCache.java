@@ -34,7 +34,7 @@ final class BinaryCache {
     this.folder = folder;
   }
 
-  Path find(BinaryResource resource) throws IOException {
+  Path findOrUnpack(BinaryResource resource) throws IOException {
     Path executable = folder.resolve(resource.folder()).resolve("redis-server");
     if (!Files.isExecutable(executable)) {
       unpack(resource, executable);
@@ -45,9 +45,9 @@ final class BinaryCache {
   private static void unpack(BinaryResource resource, Path executable) throws IOException {
     Path parent = executable.getParent();
     Files.createDirectories(parent, OWNER_ONLY);
-    Path part = Files.createTempFile(parent, "redis-server-", ".part", OWNER_ONLY);
+    Path partialFile = Files.createTempFile(parent, "redis-server-", ".part", OWNER_ONLY);
     try {
-      String digest = copy(resource, part);
+      String digest = copy(resource, partialFile);
       if (!digest.equals(resource.sha256())) {
         throw new EmbeddedRedisException(
             "The embedded Redis %s has the digest %s instead of %s: its jar was modified. %s"
@@ -55,14 +55,14 @@ final class BinaryCache {
                     resource.path(), digest, resource.sha256(), BinaryResource.EXTERNAL_REDIS_HINT),
             null);
       }
-      ExecutableCheck.run(part);
-      Files.move(part, executable, StandardCopyOption.ATOMIC_MOVE);
+      ExecutableCheck.run(partialFile);
+      Files.move(partialFile, executable, StandardCopyOption.ATOMIC_MOVE);
     } finally {
-      Files.deleteIfExists(part);
+      Files.deleteIfExists(partialFile);
     }
   }
 
-  private static String copy(BinaryResource resource, Path part) throws IOException {
+  private static String copy(BinaryResource resource, Path partialFile) throws IOException {
     MessageDigest sha256 = sha256();
     try (InputStream in = BinaryCache.class.getResourceAsStream(resource.path())) {
       if (in == null) {
@@ -72,7 +72,7 @@ final class BinaryCache {
                 .formatted(resource.path(), BinaryResource.EXTERNAL_REDIS_HINT),
             null);
       }
-      try (FileChannel channel = FileChannel.open(part, StandardOpenOption.WRITE);
+      try (FileChannel channel = FileChannel.open(partialFile, StandardOpenOption.WRITE);
           OutputStream out = Channels.newOutputStream(channel)) {
         new DigestInputStream(in, sha256).transferTo(out);
         channel.force(true);

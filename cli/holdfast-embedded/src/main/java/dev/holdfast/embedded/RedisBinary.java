@@ -49,7 +49,7 @@ public final class RedisBinary {
   static Path locate(BinaryResource resource, Path cache) {
     BinaryCache binaries = new BinaryCache(cache);
     try {
-      return binaries.find(resource);
+      return binaries.findOrUnpack(resource);
     } catch (IOException e) {
       throw new EmbeddedRedisException(
           ("The embedded Redis could not be unpacked into %s (%s). Set XDG_CACHE_HOME"

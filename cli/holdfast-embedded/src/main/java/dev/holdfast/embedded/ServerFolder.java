@@ -28,7 +28,7 @@ import java.util.stream.Stream;
  * </pre>
  *
  * <p>Files are written by the holder of the {@link StartLock}. {@code supervise.sh} creates and
- * removes {@code presencePipe} and {@code users}, and finally removes the whole folder.
+ * removes {@code keepAlivePipe} and {@code users}, and finally removes the whole folder.
  *
  * <p>The append-only file survives a crash of the server, though not of the machine. A killed
  * server therefore restarts with all sessions and locks, and grants nothing that is still held.
@@ -47,7 +47,7 @@ final class ServerFolder {
     return folder;
   }
 
-  Path presencePipe() {
+  Path keepAlivePipe() {
     return folder.resolve("presence");
   }
 
@@ -158,7 +158,7 @@ final class ServerFolder {
   /** Moves the folder of a stopped server. Its supervisor may have done so already. */
   void moveTo(ServerFolder target) throws IOException {
     try {
-      Files.deleteIfExists(presencePipe());
+      Files.deleteIfExists(keepAlivePipe());
       Files.deleteIfExists(log());
       Files.move(folder, target.folder, StandardCopyOption.ATOMIC_MOVE);
     } catch (NoSuchFileException e) {

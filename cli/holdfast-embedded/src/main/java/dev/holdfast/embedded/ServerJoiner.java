@@ -114,9 +114,9 @@ final class ServerJoiner {
 
   /** Null if the server ended meanwhile. */
   private @Nullable SharedRedis joinExisting() throws IOException, InterruptedException {
-    Optional<PresencePipe> presence = PresencePipe.open(folder.presencePipe(), READER_WAIT);
-    if (presence.isPresent()) {
-      @Nullable SharedRedis joined = join(presence.get(), false);
+    Optional<KeepAlivePipe> keepAlivePipe = KeepAlivePipe.open(folder.keepAlivePipe(), READER_WAIT);
+    if (keepAlivePipe.isPresent()) {
+      @Nullable SharedRedis joined = join(keepAlivePipe.get(), false);
       if (joined == null) {
         awaitShutdown();
       }
@@ -136,28 +136,28 @@ final class ServerJoiner {
     return join(startSupervisor(), true);
   }
 
-  private PresencePipe startSupervisor() throws IOException, InterruptedException {
+  private KeepAlivePipe startSupervisor() throws IOException, InterruptedException {
     try (Supervisor supervisor = Supervisor.start(folder, redisServer)) {
-      return PresencePipe.open(folder.presencePipe(), SUPERVISOR_WAIT)
-          .orElseThrow(() -> new IOException("No process is reading " + folder.presencePipe()));
+      return KeepAlivePipe.open(folder.keepAlivePipe(), SUPERVISOR_WAIT)
+          .orElseThrow(() -> new IOException("No process is reading " + folder.keepAlivePipe()));
     }
   }
 
-  private @Nullable SharedRedis join(PresencePipe presence, boolean startedHere)
+  private @Nullable SharedRedis join(KeepAlivePipe keepAlivePipe, boolean startedHere)
       throws IOException, InterruptedException {
     Path userFile = folder.users().resolve(ProcessHandle.current().pid() + "-" + UUID.randomUUID());
     boolean joined = false;
     try {
       Files.createFile(userFile);
-      Endpoint endpoint = awaitServer(presence);
+      Endpoint endpoint = awaitServer(keepAlivePipe);
       joined = true;
-      return new SharedRedis(endpoint, startedHere, presence, userFile, folder);
+      return new SharedRedis(endpoint, startedHere, keepAlivePipe, userFile, folder);
     } catch (NoSuchFileException e) {
       return null; // The supervisor has removed users/ and is shutting down.
     } finally {
       if (!joined) {
         Files.deleteIfExists(userFile);
-        presence.close();
+        keepAlivePipe.close();
       }
     }
   }
@@ -167,7 +167,8 @@ final class ServerJoiner {
    * example because another process has bound the port, the server is moved to a new port. It keeps
    * its data, so locks held by users of the old port are not granted to others.
    */
-  private Endpoint awaitServer(PresencePipe presence) throws IOException, InterruptedException {
+  private Endpoint awaitServer(KeepAlivePipe keepAlivePipe)
+      throws IOException, InterruptedException {
     Optional<Endpoint> current = folder.endpoint();
     if (current.isPresent() && ServerProbe.awaitResponse(current.get(), START_WAIT)) {
       return current.get();
@@ -175,7 +176,7 @@ final class ServerJoiner {
     for (int attempt = 0; attempt < START_ATTEMPTS; attempt++) {
       Endpoint moved = Endpoint.allocate();
       folder.write(moved);
-      presence.requestRestart();
+      keepAlivePipe.requestRestart();
       if (ServerProbe.awaitResponse(moved, START_WAIT)) {
         return moved;
       }

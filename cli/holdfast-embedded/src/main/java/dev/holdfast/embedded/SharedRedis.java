@@ -22,19 +22,19 @@ public final class SharedRedis implements AutoCloseable {
 
   private final Endpoint endpoint;
   private final boolean startedHere;
-  private final PresencePipe presence;
+  private final KeepAlivePipe keepAlivePipe;
   private final Path userFile;
   private final ServerFolder folder;
 
   SharedRedis(
       Endpoint endpoint,
       boolean startedHere,
-      PresencePipe presence,
+      KeepAlivePipe keepAlivePipe,
       Path userFile,
       ServerFolder folder) {
     this.endpoint = endpoint;
     this.startedHere = startedHere;
-    this.presence = presence;
+    this.keepAlivePipe = keepAlivePipe;
     this.userFile = userFile;
     this.folder = folder;
   }
@@ -138,8 +138,8 @@ public final class SharedRedis implements AutoCloseable {
    *
    * @return the pipe; do not read from it or write to it
    */
-  public Path presencePipe() {
-    return folder.presencePipe();
+  public Path keepAlivePipe() {
+    return folder.keepAlivePipe();
   }
 
   /**
@@ -163,7 +163,7 @@ public final class SharedRedis implements AutoCloseable {
   public void close() {
     try {
       Files.deleteIfExists(userFile);
-      presence.close();
+      keepAlivePipe.close();
     } catch (IOException e) {
       throw new EmbeddedRedisException("Cannot detach from the embedded Redis: " + e, e);
     }

@@ -305,8 +305,8 @@ class SharedRedisTest {
     UserProcess user = startUser();
     user.uri();
     long server = serverPid();
-    ProcessHandle restarter = ProcessHandle.of(server).orElseThrow().parent().orElseThrow();
-    kill(restarter.parent().orElseThrow().pid());
+    ProcessHandle restartLoop = ProcessHandle.of(server).orElseThrow().parent().orElseThrow();
+    kill(restartLoop.parent().orElseThrow().pid());
     await().atMost(TIMEOUT).until(() -> processesIn(tempFolder), List::isEmpty);
     user.kill();
     // No process remains to clean up, so the next join has to.
@@ -367,13 +367,13 @@ class SharedRedisTest {
 
   @Test
   void stateFolder_doesNotDependOnTheLoginSession() {
-    Path plain = StateFolder.find(Map.of(), "/home/ann");
-    assertThat(plain.toString()).startsWith("/home/ann/.cache/holdfast/shared-redis-");
+    Path defaultFolder = StateFolder.find(Map.of(), "/home/ann");
+    assertThat(defaultFolder.toString()).startsWith("/home/ann/.cache/holdfast/shared-redis-");
     assertThat(
             StateFolder.find(
                 Map.of("XDG_RUNTIME_DIR", "/run/user/1000", "HOME", "/elsewhere"), "/home/ann"))
-        .isEqualTo(plain);
-    assertThat(StateFolder.find(Map.of("HOME", "/home/ann"), "?")).isEqualTo(plain);
+        .isEqualTo(defaultFolder);
+    assertThat(StateFolder.find(Map.of("HOME", "/home/ann"), "?")).isEqualTo(defaultFolder);
     assertThat(StateFolder.find(Map.of("HOLDFAST_STATE_DIR", "/srv/x"), "/home/ann"))
         .isEqualTo(Path.of("/srv/x"));
     assertThatThrownBy(() -> StateFolder.find(Map.of(), "?"))

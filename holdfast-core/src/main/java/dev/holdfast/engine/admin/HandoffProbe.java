@@ -38,7 +38,7 @@ final class HandoffProbe implements AutoCloseable {
   private final LockStore store;
   private final Diagnosis diagnosis;
   private final ResourceId lock;
-  private final CompletableFuture<Grant> notified = new CompletableFuture<>();
+  private final CompletableFuture<Grant> grantNotification = new CompletableFuture<>();
   private final Deque<Supplier<? extends CompletionStage<?>>> cleanupSteps = new ArrayDeque<>();
 
   /** Both sessions held the lock. */
@@ -56,28 +56,29 @@ final class HandoffProbe implements AutoCloseable {
     long startNanos = client.nanos();
     StoreSession holder = openSession();
     StoreSession waiter = openSession();
-    RequestId held = client.nextRequestId();
+    RequestId holderRequestId = client.nextRequestId();
     expect(
-        request(holder, held, false) instanceof RequestAnswer.Granted,
+        request(holder, holderRequestId, false) instanceof RequestAnswer.Granted,
         "a free lock was not granted");
-    RequestAnswer second = request(waiter, client.nextRequestId(), true);
+    RequestAnswer waiterResponse = request(waiter, client.nextRequestId(), true);
     expect(
         client.nanos() - startNanos < holder.ttl().toNanos(),
         "acquiring took longer than the session TTL");
-    if (second instanceof RequestAnswer.Granted) {
+    if (waiterResponse instanceof RequestAnswer.Granted) {
       throw new GrantedTwiceException();
     }
-    expect(second instanceof RequestAnswer.Queued, "a second request was not queued");
+    expect(waiterResponse instanceof RequestAnswer.Queued, "a second request was not queued");
     RenewAnswer renewal =
-        diagnosis.await(holder.renew(List.of(new SessionListener.Known(held, lock, true))));
+        diagnosis.await(
+            holder.renew(List.of(new SessionListener.Known(holderRequestId, lock, true))));
     expect(renewal == RenewAnswer.RENEWED, "the session ended before its first renewal");
-    diagnosis.await(holder.release(lock, held));
+    diagnosis.await(holder.release(lock, holderRequestId));
 
     // Wait less than the TTL, because after the TTL a waiter may find the lock free without being
     // notified.
     Duration wait = Collections.min(List.of(store.commandTimeout(), holder.ttl().dividedBy(2)));
     expect(
-        Blocking.await(notified, wait.toNanos(), client.context().time()),
+        Blocking.await(grantNotification, wait.toNanos(), client.context().time()),
         "the waiter was not notified within " + DurationText.of(wait) + " of the release");
   }
 
@@ -121,7 +122,7 @@ final class HandoffProbe implements AutoCloseable {
   private final class GrantListener implements SessionListener {
     @Override
     public void onGrant(RequestId id, ResourceId resource, Grant grant) {
-      notified.complete(grant);
+      grantNotification.complete(grant);
     }
 
     @Override

@@ -33,16 +33,18 @@ public final class LockAdmin {
     this.client = client;
   }
 
-  private boolean hasAllKinds() {
+  private boolean supportsSemaphoresAndLatches() {
     return client.context().store().sharesUnits();
   }
 
   private List<ResourceKind> kinds() {
-    return hasAllKinds() ? List.of(ResourceKind.values()) : List.of(ResourceKind.LOCK);
+    return supportsSemaphoresAndLatches()
+        ? List.of(ResourceKind.values())
+        : List.of(ResourceKind.LOCK);
   }
 
   private List<ResourceKind> kindsWithHolders() {
-    return hasAllKinds()
+    return supportsSemaphoresAndLatches()
         ? List.of(ResourceKind.LOCK, ResourceKind.SEMAPHORE)
         : List.of(ResourceKind.LOCK);
   }

@@ -22,15 +22,15 @@ import java.util.concurrent.CompletableFuture;
  */
 final class LockIterator implements Iterator<LockSummary> {
 
-  private static final int NAMES_MAX = 100_000;
-  private static final int TIMEOUTS_PER_PAGE = 10;
+  private static final int REMEMBERED_NAMES_MAX = 100_000;
+  private static final int COMMAND_TIMEOUTS_PER_PAGE = 10;
 
   private record Key(Enum<?> kind, String name) {}
 
   private final SessionServices client;
   private final NamePattern pattern;
   private final Queue<LockSummary> page = new ArrayDeque<>();
-  private final Set<Key> seen = new HashSet<>();
+  private final Set<Key> returnedKeys = new HashSet<>();
   private Optional<String> cursor = Optional.of("");
 
   LockIterator(SessionServices client, NamePattern pattern) {
@@ -50,7 +50,9 @@ final class LockIterator implements Iterator<LockSummary> {
 
   private boolean isNew(LockSummary found) {
     Key key = new Key(found.kind(), found.name());
-    return seen.size() < NAMES_MAX ? seen.add(key) : !seen.contains(key);
+    return returnedKeys.size() < REMEMBERED_NAMES_MAX
+        ? returnedKeys.add(key)
+        : !returnedKeys.contains(key);
   }
 
   @Override
@@ -66,7 +68,8 @@ final class LockIterator implements Iterator<LockSummary> {
     client.checkOpen();
     CompletableFuture<ListPage> response =
         RetryingQuery.run(client, () -> client.context().store().list(pattern, pageCursor));
-    Duration limit = client.context().store().commandTimeout().multipliedBy(TIMEOUTS_PER_PAGE);
+    Duration limit =
+        client.context().store().commandTimeout().multipliedBy(COMMAND_TIMEOUTS_PER_PAGE);
     return StoreQueries.await(client, response, limit);
   }
 }

@@ -33,7 +33,7 @@ final class RevokeOperation {
   private static final Logger LOGGER = System.getLogger(RevokeOperation.class.getName());
   private static final long PAUSE_NANOS_MIN = TimeUnit.MILLISECONDS.toNanos(10);
   private static final long PAUSE_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(500);
-  private static final int TIMES_RECORDED_MAX = 3;
+  private static final int TIMES_RECORDED_AFTER_HANDOFF = 3;
 
   private final SessionServices client;
   private final EngineContext context;
@@ -68,10 +68,11 @@ final class RevokeOperation {
     if (result.isDone()) {
       return;
     }
-    OptionalLong lease = mode == RevokeMode.LEASE ? OptionalLong.of(token) : OptionalLong.empty();
+    OptionalLong leaseToken =
+        mode == RevokeMode.LEASE ? OptionalLong.of(token) : OptionalLong.empty();
     context
         .store()
-        .revoke(resource, Token.sequence(token), lease, mode == RevokeMode.FORCE)
+        .revoke(resource, Token.sequence(token), leaseToken, mode == RevokeMode.FORCE)
         .whenComplete(this::onAnswer);
   }
 
@@ -109,7 +110,7 @@ final class RevokeOperation {
     }
     if (mode == RevokeMode.FORCE) {
       release(recorded.holder());
-    } else if (timesRecorded >= TIMES_RECORDED_MAX) {
+    } else if (timesRecorded >= TIMES_RECORDED_AFTER_HANDOFF) {
       result.complete(RevokeOutcome.HANDED_ON);
     } else {
       retry();

@@ -96,7 +96,7 @@ public final class Candidate implements LeaderElection {
       return started.elected().get();
     } catch (InterruptedException interrupt) {
       started.cancel();
-      Rollback.awaitLocal(started.elected());
+      Rollback.awaitAttemptEnd(started.elected());
       throw interrupt;
     } catch (ExecutionException failed) {
       if (failed.getCause() instanceof HoldfastException failure) {
@@ -131,8 +131,8 @@ public final class Candidate implements LeaderElection {
     mutex.lock();
     try {
       checkOpen();
-      LeaseHandle last = term;
-      if (campaign != null || (last != null && !last.hasEnded())) {
+      LeaseHandle lastTerm = term;
+      if (campaign != null || (lastTerm != null && !lastTerm.hasEnded())) {
         throw new IllegalStateException(
             "This candidate of '"
                 + name()
@@ -237,13 +237,13 @@ public final class Candidate implements LeaderElection {
 
   @Override
   public Optional<Leader> leader() {
-    return LeaderPoller.leader(StoreQueries.anyHolder(client, resource));
+    return LeaderPoller.findLeader(StoreQueries.anyHolder(client, resource));
   }
 
   @Override
   public Observation observe(LeaderListener listener) {
-    Duration third = client.sessionTtl().dividedBy(3);
-    return observe(third.compareTo(INTERVAL_MAX) < 0 ? third : INTERVAL_MAX, listener);
+    Duration thirdOfTtl = client.sessionTtl().dividedBy(3);
+    return observe(thirdOfTtl.compareTo(INTERVAL_MAX) < 0 ? thirdOfTtl : INTERVAL_MAX, listener);
   }
 
   @Override

@@ -62,7 +62,7 @@ final class LeaderPoller implements LeaderElection.Observation {
     poll();
   }
 
-  static Optional<Leader> leader(LockView view) {
+  static Optional<Leader> findLeader(LockView view) {
     return view.holders().stream()
         // A reader of the same lock is not a leader.
         .filter(holder -> holder.units() == LockView.ALL_UNITS)
@@ -70,8 +70,8 @@ final class LeaderPoller implements LeaderElection.Observation {
         .map(
             holder -> {
               LockView.Party party = holder.party();
-              String name = party.client().isEmpty() ? party.toString() : party.client();
-              String candidate = party.note().isEmpty() ? name : party.note();
+              String clientName = party.client().isEmpty() ? party.toString() : party.client();
+              String candidate = party.note().isEmpty() ? clientName : party.note();
               return new Leader(candidate, party, holder.since(), holder.fencingToken());
             });
   }
@@ -108,7 +108,7 @@ final class LeaderPoller implements LeaderElection.Observation {
       }
       return;
     }
-    Optional<Leader> leader = leader(view);
+    Optional<Leader> leader = findLeader(view);
     LeaderState current = new LeaderState(true, leader.map(Leader::fencingToken));
     if (current.equals(lastReported)) {
       return;

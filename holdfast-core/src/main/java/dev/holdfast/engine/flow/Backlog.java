@@ -6,7 +6,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 /** Counts a client's pending acquisitions and latch calls against its limit. Thread-safe. */
 public final class Backlog {
 
-  private static final int HEAP_BYTES_PER_ENTRY = 8 * 1024;
+  private static final int HEAP_BYTES_PER_CALL = 8 * 1024;
 
   private final int max;
   private final String store;
@@ -20,7 +20,7 @@ public final class Backlog {
   /** The default limit, which is sized to leave most of the heap to the application. */
   public static int defaultMax() {
     long heapBytes = Runtime.getRuntime().maxMemory();
-    return (int) Math.min(Integer.MAX_VALUE / 2, heapBytes / HEAP_BYTES_PER_ENTRY);
+    return (int) Math.min(Integer.MAX_VALUE / 2, heapBytes / HEAP_BYTES_PER_CALL);
   }
 
   /** Adds an entry, which must be removed once. False if the backlog is full. */

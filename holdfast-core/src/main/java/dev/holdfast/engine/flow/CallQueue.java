@@ -70,13 +70,13 @@ public final class CallQueue {
   }
 
   /** Queues a call. Completing or cancelling the result withdraws it, unless it has been sent. */
-  public <T> CompletableFuture<T> submit(Priority priority, Supplier<CompletionStage<T>> start) {
+  public <T> CompletableFuture<T> submit(Priority priority, Supplier<CompletionStage<T>> sender) {
     CompletableFuture<T> result = new CompletableFuture<>();
     QueuedCall<T> call =
         new QueuedCall<>(
             priority,
             true,
-            sentNanos -> start.get(),
+            sentNanos -> sender.get(),
             (value, failure) -> {
               if (failure == null) {
                 result.complete(value);
@@ -97,14 +97,14 @@ public final class CallQueue {
 
   /** Sends a call now or queues it. It fails with {@link NotSentException} if it is dropped. */
   public void submit(QueuedCall<?> call) {
-    boolean direct;
+    boolean sendNow;
     mutex.lock();
     try {
       if (call.state != State.NEW) {
         return;
       }
-      direct = queued == 0 && !draining && hasSlot(call.priority);
-      if (direct) {
+      sendNow = queued == 0 && !draining && hasSlot(call.priority);
+      if (sendNow) {
         markDispatched(call);
       } else {
         call.state = State.QUEUED;
@@ -114,7 +114,7 @@ public final class CallQueue {
     } finally {
       mutex.unlock();
     }
-    if (direct) {
+    if (sendNow) {
       send(call);
     } else {
       drain();

@@ -13,11 +13,11 @@ final class CallWindow {
   static final int SIZE_INITIAL = 64;
   static final int SIZE_MAX = 512;
 
-  private final long targetNanos;
+  private final long targetLatencyNanos;
   private double size = SIZE_INITIAL;
 
   CallWindow(Duration commandTimeout, Duration ttl) {
-    this.targetNanos = Math.min(commandTimeout.toNanos(), ttl.toNanos() / 6) / 4;
+    this.targetLatencyNanos = Math.min(commandTimeout.toNanos(), ttl.toNanos() / 6) / 4;
   }
 
   int size() {
@@ -30,14 +30,14 @@ final class CallWindow {
    * @param inFlight the calls in flight when it was sent, itself included
    */
   void adapt(int inFlight, long latencyNanos, boolean responded) {
-    if (latencyNanos > targetNanos) {
+    if (latencyNanos > targetLatencyNanos) {
       // By Little's law, this number of calls in flight would have met the target latency.
-      double sizeAtTarget = (double) inFlight * targetNanos / latencyNanos;
+      double sizeAtTarget = (double) inFlight * targetLatencyNanos / latencyNanos;
       size = Math.max(SIZE_MIN, Math.min(size, sizeAtTarget));
     } else if (responded && 2 * inFlight >= size) {
       // The window doubles per round trip, or grows by an eighth if doubling could overshoot the
       // target latency.
-      size = Math.min(SIZE_MAX, size + (latencyNanos <= targetNanos / 2 ? 1 : 0.125));
+      size = Math.min(SIZE_MAX, size + (latencyNanos <= targetLatencyNanos / 2 ? 1 : 0.125));
     }
   }
 }

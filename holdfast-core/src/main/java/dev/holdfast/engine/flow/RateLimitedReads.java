@@ -32,7 +32,7 @@ public final class RateLimitedReads<T> {
   private final Map<Object, Read<T>> reads = new HashMap<>();
   // The number of reads that started in this window or were in flight at its start; 0 while no
   // window is open.
-  private int total;
+  private int readsInWindow;
 
   RateLimitedReads(int perKeyMax, int totalMax) {
     this.perKeyMax = perKeyMax;
@@ -48,14 +48,14 @@ public final class RateLimitedReads<T> {
     try {
       Read<T> last = reads.get(key);
       if (last != null
-          && (!last.result().isDone() || last.count() >= perKeyMax || total >= totalMax)) {
+          && (!last.result().isDone() || last.count() >= perKeyMax || readsInWindow >= totalMax)) {
         return last.result().copy();
       }
-      if (total >= totalMax) {
+      if (readsInWindow >= totalMax) {
         return CompletableFuture.completedFuture(Optional.empty());
       }
       reads.put(key, new Read<>(result, last == null ? 1 : last.count() + 1));
-      opensWindow = total++ == 0;
+      opensWindow = readsInWindow++ == 0;
     } finally {
       mutex.unlock();
     }
@@ -80,8 +80,8 @@ public final class RateLimitedReads<T> {
     try {
       reads.values().removeIf(read -> read.result().isDone());
       reads.replaceAll((key, read) -> new Read<>(read.result(), 1));
-      total = reads.size();
-      if (total == 0) {
+      readsInWindow = reads.size();
+      if (readsInWindow == 0) {
         return;
       }
     } finally {

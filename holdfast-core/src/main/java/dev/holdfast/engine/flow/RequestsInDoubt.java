@@ -8,11 +8,11 @@ import org.jspecify.annotations.Nullable;
 /**
  * Counts a shard's requests that were sent but got no response. Each must be kept until the store
  * is reachable again, even if its caller has stopped waiting. To bound their number, new requests
- * are rejected once {@link #MAX} is reached. Thread-safe.
+ * are rejected once {@link #MAX_REQUESTS} is reached. Thread-safe.
  */
 public final class RequestsInDoubt {
 
-  static final int MAX = 1000;
+  static final int MAX_REQUESTS = 1000;
 
   private final AtomicInteger count = new AtomicInteger();
   // Written by any thread: the failure of the latest request in doubt.
@@ -29,6 +29,6 @@ public final class RequestsInDoubt {
 
   /** The failure of a new request, if the limit is reached. */
   public Optional<HoldfastException> refusal() {
-    return count.get() < MAX ? Optional.empty() : Optional.ofNullable(lastFailure);
+    return count.get() < MAX_REQUESTS ? Optional.empty() : Optional.ofNullable(lastFailure);
   }
 }

@@ -36,18 +36,20 @@ public final class RetryBatcher {
    */
   public void add(int failures, LongUnaryOperator jitter, Runnable retry) {
     int doublings = Math.min(DOUBLINGS_MAX, failures);
-    boolean first;
+    boolean startsBatch;
     mutex.lock();
     try {
       List<Runnable> batch = batches.computeIfAbsent(doublings, key -> new ArrayList<>());
-      first = batch.isEmpty();
+      startsBatch = batch.isEmpty();
       batch.add(retry);
     } finally {
       mutex.unlock();
     }
-    if (first) {
-      long half = (DELAY_NANOS_MIN << doublings) / 2;
-      var unused = scheduler.schedule(() -> run(doublings), half + jitter.applyAsLong(half + 1));
+    if (startsBatch) {
+      long halfDelayNanos = (DELAY_NANOS_MIN << doublings) / 2;
+      var unused =
+          scheduler.schedule(
+              () -> run(doublings), halfDelayNanos + jitter.applyAsLong(halfDelayNanos + 1));
     }
   }
 

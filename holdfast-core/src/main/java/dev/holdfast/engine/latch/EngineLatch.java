@@ -110,7 +110,8 @@ public final class EngineLatch implements DistributedCountDownLatch {
 
   @Override
   public CompletableFuture<Void> countDownAsync() {
-    return deliver(startCommand(new LatchOperation.CountDown()).outcome(), outcome -> null);
+    return mapOnCallbackExecutor(
+        startCommand(new LatchOperation.CountDown()).outcome(), outcome -> null);
   }
 
   // ---- awaiting ----------------------------------------------------------------------------
@@ -170,7 +171,7 @@ public final class EngineLatch implements DistributedCountDownLatch {
     long round = startedRound.get();
     Wait wait = beginWait(round, waitNanos);
     CompletableFuture<T> result =
-        deliver(
+        mapOnCallbackExecutor(
             wait.done(),
             ended -> {
               clearRoundIfEnded(ended, round);
@@ -196,17 +197,17 @@ public final class EngineLatch implements DistributedCountDownLatch {
     Runnable onSendDeadline =
         () -> {
           watch.failIfBacklogged(awaiter);
-          timer.schedule(() -> watch.fail(awaiter), client.graceNanos() - client.sendingNanos());
+          timer.schedule(() -> watch.fail(awaiter), client.graceNanos() - client.sendWindowNanos());
         };
     Runnable onDeadline =
         () -> {
           if (!watch.timeOut(awaiter)) {
-            timer.schedule(onSendDeadline, client.sendingNanos());
+            timer.schedule(onSendDeadline, client.sendWindowNanos());
           }
         };
     if (waitNanos == 0) {
       onDeadline.run();
-    } else if (!awaiter.unlimited()) {
+    } else if (!awaiter.untimed()) {
       timer.schedule(onDeadline, waitNanos);
     }
     return new Wait(
@@ -218,7 +219,7 @@ public final class EngineLatch implements DistributedCountDownLatch {
   }
 
   /** Completes on the callback executor. */
-  private <S, T extends @Nullable Object> CompletableFuture<T> deliver(
+  private <S, T extends @Nullable Object> CompletableFuture<T> mapOnCallbackExecutor(
       CompletableFuture<S> source, Function<S, T> mapper) {
     CompletableFuture<T> result = new CompletableFuture<>();
     var unused =

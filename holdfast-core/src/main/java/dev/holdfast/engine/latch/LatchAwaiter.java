@@ -13,7 +13,7 @@ import java.util.concurrent.CompletableFuture;
  */
 public final class LatchAwaiter {
 
-  private final boolean unlimited;
+  private final boolean untimed;
   // Completed on a store or timer thread: true if the round ended, false on timeout. Dependent
   // actions must only forward the result.
   private final CompletableFuture<Boolean> done = new CompletableFuture<>();
@@ -27,11 +27,11 @@ public final class LatchAwaiter {
    * Creates a waiter.
    *
    * @param round the round to await; 0 for the one that is open
-   * @param unlimited whether the wait has no timeout
+   * @param untimed whether the wait has no timeout
    */
-  public LatchAwaiter(long round, boolean unlimited) {
+  public LatchAwaiter(long round, boolean untimed) {
     this.round = round;
-    this.unlimited = unlimited;
+    this.untimed = untimed;
   }
 
   /** Completes when the wait has ended; never after {@link LatchWatch#withdraw}. */
@@ -72,12 +72,12 @@ public final class LatchAwaiter {
     return timedOut;
   }
 
-  boolean unlimited() {
-    return unlimited;
+  boolean untimed() {
+    return untimed;
   }
 
-  void end(boolean ended, Effects effects) {
-    effects.add(() -> done.complete(ended));
+  void end(boolean roundEnded, Effects effects) {
+    effects.add(() -> done.complete(roundEnded));
   }
 
   void fail(HoldfastException failure, Effects effects) {

@@ -53,7 +53,7 @@ public final class LatchCommand implements LatchRequestDriver.Handler {
   private final CompletableFuture<Outcome> outcome = new CompletableFuture<>();
 
   private long round = UNKNOWN_ROUND;
-  private boolean foundOpen;
+  private boolean roundWasOpen;
   // How often the operation was sent for this round.
   private int attempts;
   private boolean ended;
@@ -108,10 +108,10 @@ public final class LatchCommand implements LatchRequestDriver.Handler {
       onRoundRead(applied.state(), effects);
     } else if (answer instanceof LatchAnswer.Applied applied) {
       // A deletion reports true only if a round was open.
-      boolean changed = !(operation instanceof LatchOperation.Delete) || foundOpen;
+      boolean changed = !(operation instanceof LatchOperation.Delete) || roundWasOpen;
       complete(changed, applied.state(), effects);
     } else if (answer instanceof LatchAnswer.Other other) {
-      onOtherRound(other.state(), effects);
+      onRoundMismatch(other.state(), effects);
     }
   }
 
@@ -125,12 +125,12 @@ public final class LatchCommand implements LatchRequestDriver.Handler {
       complete(false, state, effects);
     } else {
       round = state.round();
-      foundOpen = open;
+      roundWasOpen = open;
       attempts = 0;
     }
   }
 
-  private void onOtherRound(LatchState state, Effects effects) {
+  private void onRoundMismatch(LatchState state, Effects effects) {
     boolean firstAttempt = attempts == 1;
     boolean lost = state.standingOf(round) == Standing.LOST;
     boolean storeRoundIsOlder = state.round() < round;
@@ -142,7 +142,7 @@ public final class LatchCommand implements LatchRequestDriver.Handler {
         && (operation instanceof LatchOperation.SetCount || !storeRoundIsOlder)) {
       onRoundRead(state, effects);
     } else {
-      complete(operation instanceof LatchOperation.Delete && foundOpen, state, effects);
+      complete(operation instanceof LatchOperation.Delete && roundWasOpen, state, effects);
     }
   }
 

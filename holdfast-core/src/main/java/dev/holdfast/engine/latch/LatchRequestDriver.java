@@ -163,7 +163,7 @@ final class LatchRequestDriver extends RequestDriver implements SessionMember {
   }
 
   private void sendRequest(LatchRequest request, Effects effects) {
-    if (!joined()) {
+    if (!hasJoinedSession()) {
       openSession(effects);
       return;
     }

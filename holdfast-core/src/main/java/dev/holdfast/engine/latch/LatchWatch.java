@@ -140,9 +140,9 @@ final class LatchWatch implements LatchRequestDriver.Handler {
         effects -> failAll(waiter -> true, client.closedFailure(latch.name()), effects));
   }
 
-  private void end(LatchAwaiter awaiter, boolean ended, Effects effects) {
+  private void end(LatchAwaiter awaiter, boolean roundEnded, Effects effects) {
     remove(awaiter);
-    awaiter.end(ended, effects);
+    awaiter.end(roundEnded, effects);
     retireIfEmpty(effects);
   }
 
@@ -205,12 +205,12 @@ final class LatchWatch implements LatchRequestDriver.Handler {
     }
     // Every new waiter triggers a response. If the round is unchanged, evaluate only the new
     // waiters, to avoid quadratic cost.
-    boolean unchanged = subscribedRound != 0 && subscribedRound == openRound;
+    boolean sameRound = subscribedRound != 0 && subscribedRound == openRound;
     openRound = subscribedRound;
-    for (LatchAwaiter awaiter : List.copyOf(unchanged ? waitersWithoutResponse : waiters)) {
+    for (LatchAwaiter awaiter : List.copyOf(sameRound ? waitersWithoutResponse : waiters)) {
       if (awaiter.acceptResponse(requestsSent)) {
         waitersWithoutResponse.remove(awaiter);
-        evaluate(awaiter, state, effects);
+        endWaitIfDecided(awaiter, state, effects);
       }
     }
     if (!waiters.isEmpty() && !requestNeeded) {
@@ -218,7 +218,7 @@ final class LatchWatch implements LatchRequestDriver.Handler {
     }
   }
 
-  private void evaluate(LatchAwaiter awaiter, LatchState state, Effects effects) {
+  private void endWaitIfDecided(LatchAwaiter awaiter, LatchState state, Effects effects) {
     if (awaiter.round() == 0) {
       if (state.count() == 0) {
         end(awaiter, true, effects);
@@ -277,7 +277,7 @@ final class LatchWatch implements LatchRequestDriver.Handler {
     } else {
       boolean outageLimitExceeded = driver.outage().limitExceeded(nowNanos);
       failAll(
-          waiter -> waiter.timedOut() || (waiter.unlimited() && outageLimitExceeded),
+          waiter -> waiter.timedOut() || (waiter.untimed() && outageLimitExceeded),
           driver.unavailableFailure(),
           effects);
     }
@@ -286,7 +286,7 @@ final class LatchWatch implements LatchRequestDriver.Handler {
   @Override
   public void onStillDetached(Effects effects) {
     if (driver.outage().limitExceeded(client.nanos())) {
-      failAll(LatchAwaiter::unlimited, driver.unavailableFailure(), effects);
+      failAll(LatchAwaiter::untimed, driver.unavailableFailure(), effects);
     }
   }
 

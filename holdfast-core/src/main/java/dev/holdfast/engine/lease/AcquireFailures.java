@@ -35,15 +35,15 @@ public final class AcquireFailures {
     head.ifPresent(queueHead -> describe(resource, spec, queueHead, text));
     text.append(extraDetail).append(". Wait longer, or try again later.");
     String message = text.toString();
-    LockView listed = head.map(QueueHead::view).orElse(null);
-    if (listed == null || head.orElseThrow().isComplete()) {
-      return new LockNotAcquiredException(message, resource.name(), client.store(), listed);
+    LockView partialView = head.map(QueueHead::view).orElse(null);
+    if (partialView == null || head.orElseThrow().isComplete()) {
+      return new LockNotAcquiredException(message, resource.name(), client.store(), partialView);
     }
     return new LockNotAcquiredException(
         message,
         resource.name(),
         client.store(),
-        listed,
+        partialView,
         () -> FailureDetails.view(client, resource));
   }
 

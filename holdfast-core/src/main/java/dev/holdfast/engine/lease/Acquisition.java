@@ -54,7 +54,8 @@ public abstract class Acquisition {
     this.spec = spec;
     this.startNanos = client.nanos();
     this.phase = spec.mayWait() ? Phase.WAITING : Phase.SENDING;
-    this.deadlineNanos = spec.mayWait() ? spec.deadlineNanos() : startNanos + client.sendingNanos();
+    this.deadlineNanos =
+        spec.mayWait() ? spec.deadlineNanos() : startNanos + client.sendWindowNanos();
   }
 
   abstract Waiter waiter();
@@ -75,13 +76,13 @@ public abstract class Acquisition {
       case WAITING -> {
         if (!queue.timeOut(waiter())) {
           phase = Phase.SENDING;
-          deadlineNanos = client.nanos() + client.sendingNanos();
+          deadlineNanos = client.nanos() + client.sendWindowNanos();
         }
       }
       case SENDING -> {
         queue.failIfBacklogged(waiter());
         phase = Phase.RESPONDING;
-        deadlineNanos += client.graceNanos() - client.sendingNanos();
+        deadlineNanos += client.graceNanos() - client.sendWindowNanos();
       }
       case RESPONDING -> queue.fail(waiter());
     }

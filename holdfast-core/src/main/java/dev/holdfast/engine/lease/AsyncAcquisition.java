@@ -22,7 +22,7 @@ import java.util.function.Function;
 public final class AsyncAcquisition<T> {
 
   private final LeaseServices client;
-  private final Executor callbacks;
+  private final Executor callbackExecutor;
   private final ResourceId resource;
   private final AcquireSpec spec;
   private final Function<EngineLease, T> handleFactory;
@@ -35,7 +35,7 @@ public final class AsyncAcquisition<T> {
       AcquireSpec spec,
       Function<EngineLease, T> handleFactory) {
     this.client = client;
-    this.callbacks = client::deliver;
+    this.callbackExecutor = client::deliver;
     this.resource = resource;
     this.spec = spec;
     this.handleFactory = handleFactory;
@@ -62,18 +62,18 @@ public final class AsyncAcquisition<T> {
           client
               .minimumHolds()
               .store(waiter.lease())
-              .thenAccept(failure -> callbacks.execute(() -> onGranted(failure)));
+              .thenAccept(failure -> callbackExecutor.execute(() -> onGranted(failure)));
     } else if (waiter.state() == Waiter.State.WITHDRAWN) {
       acquisition.report();
     } else {
-      callbacks.execute(() -> onNotGranted(waiter));
+      callbackExecutor.execute(() -> onNotGranted(waiter));
     }
   }
 
-  private void onGranted(Optional<HoldfastException> minimumFailure) {
-    if (minimumFailure.isPresent()) {
+  private void onGranted(Optional<HoldfastException> minimumHoldFailure) {
+    if (minimumHoldFailure.isPresent()) {
       var unused = acquisition.rollBack(AcquireOutcome.FAILED);
-      result.completeExceptionally(Failures.forCaller(minimumFailure.get(), resource));
+      result.completeExceptionally(Failures.forCaller(minimumHoldFailure.get(), resource));
     } else if (result.complete(handleFactory.apply(acquisition.lease()))) {
       acquisition.report();
     } else {
@@ -90,7 +90,7 @@ public final class AsyncAcquisition<T> {
     } else if (waiter.state() == Waiter.State.NOT_ACQUIRED) {
       var unused =
           FailureDetails.headAsync(client, resource)
-              .thenAccept(head -> callbacks.execute(() -> failNotAcquired(head)));
+              .thenAccept(head -> callbackExecutor.execute(() -> failNotAcquired(head)));
     }
   }
 

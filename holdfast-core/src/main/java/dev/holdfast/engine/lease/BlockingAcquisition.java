@@ -48,10 +48,10 @@ public final class BlockingAcquisition extends Acquisition {
     }
     CompletableFuture<?> withdrawal = waiter.pendingWithdrawal();
     if (withdrawal != null) {
-      Blocking.await(withdrawal, Rollback.WITHDRAWAL_NANOS, client.context().time());
+      Blocking.await(withdrawal, Rollback.WITHDRAWAL_TIMEOUT_NANOS, client.context().time());
     }
     if (waiter.state() == Waiter.State.GRANTED && !spec.options().atLeast().isZero()) {
-      storeMinimum(queue, interruptible);
+      storeMinimumHold(queue, interruptible);
     }
     report();
     HoldfastException failure = waiter.failure();
@@ -61,7 +61,8 @@ public final class BlockingAcquisition extends Acquisition {
     return waiter;
   }
 
-  private void storeMinimum(LocalQueue queue, boolean interruptible) throws InterruptedException {
+  private void storeMinimumHold(LocalQueue queue, boolean interruptible)
+      throws InterruptedException {
     CompletableFuture<Optional<HoldfastException>> stored =
         client.minimumHolds().store(waiter.lease());
     Optional<HoldfastException> failure;
@@ -78,7 +79,9 @@ public final class BlockingAcquisition extends Acquisition {
     }
     if (failure.isPresent()) {
       Blocking.await(
-          rollBack(AcquireOutcome.FAILED), Rollback.WITHDRAWAL_NANOS, client.context().time());
+          rollBack(AcquireOutcome.FAILED),
+          Rollback.WITHDRAWAL_TIMEOUT_NANOS,
+          client.context().time());
       throw Failures.forCaller(failure.get(), resource);
     }
   }

@@ -26,9 +26,9 @@ final class CloseDeadline {
   }
 
   void cancel() {
-    Timer started = timer;
-    if (started != null) {
-      started.cancel();
+    Timer scheduledTimer = timer;
+    if (scheduledTimer != null) {
+      scheduledTimer.cancel();
     }
   }
 }

@@ -146,8 +146,8 @@ public final class LeaseHandle implements Lease, StoreLease {
   public void close() {
     if (markClosed()) {
       lease.queue().yieldToPreviousHolder();
-      long limit = LeaseRelease.limitNanos(lease, client.context().time());
-      LeaseRelease.await(client, lease, lease.queue().release(lease), limit);
+      long timeoutNanos = LeaseRelease.timeoutNanos(lease, client.context().time());
+      LeaseRelease.await(client, lease, lease.queue().release(lease), timeoutNanos);
     }
   }
 
@@ -169,7 +169,7 @@ public final class LeaseHandle implements Lease, StoreLease {
 
   @Override
   public Optional<OwnRequest> ownRequest() {
-    return lease.queue().ownRequest(lease);
+    return lease.queue().exposeRequest(lease);
   }
 
   @Override
@@ -186,7 +186,7 @@ public final class LeaseHandle implements Lease, StoreLease {
       return () -> {};
     }
     TimeSource time = client.context().time();
-    long untilNanos = time.nanos() + LeaseRelease.limitNanos(lease, time);
+    long untilNanos = time.nanos() + LeaseRelease.timeoutNanos(lease, time);
     CompletableFuture<ReleaseOutcome> release = lease.queue().release(lease);
     return () -> LeaseRelease.await(client, lease, release, untilNanos - time.nanos());
   }

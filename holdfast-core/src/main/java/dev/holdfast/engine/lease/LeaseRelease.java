@@ -25,8 +25,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class LeaseRelease {
 
-  public static final long LIMIT_NANOS = TimeUnit.SECONDS.toNanos(3);
-  private static final long LIMIT_NANOS_MIN = TimeUnit.MILLISECONDS.toNanos(50);
+  public static final long MAX_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(3);
+  private static final long MIN_TIMEOUT_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
   private LeaseRelease() {}
 
@@ -34,16 +34,16 @@ public final class LeaseRelease {
    * Computes the timeout of a release; call it before starting the release. Pass a null lease when
    * joining a release that is already in progress.
    */
-  public static long limitNanos(@Nullable EngineLease lease, TimeSource time) {
+  public static long timeoutNanos(@Nullable EngineLease lease, TimeSource time) {
     if (lease == null) {
-      return LIMIT_NANOS;
+      return MAX_TIMEOUT_NANOS;
     }
     long remaining = lease.remainingNanos(time.nanos());
     // Zero validity may mean that the closing client is already releasing the lease, so allow the
     // full timeout.
     return remaining == 0
-        ? LIMIT_NANOS
-        : Math.max(LIMIT_NANOS_MIN, Math.min(LIMIT_NANOS, remaining));
+        ? MAX_TIMEOUT_NANOS
+        : Math.max(MIN_TIMEOUT_NANOS, Math.min(MAX_TIMEOUT_NANOS, remaining));
   }
 
   /** Awaits a handle's release, and throws unless it succeeded. */
@@ -51,8 +51,8 @@ public final class LeaseRelease {
       LeaseServices client,
       EngineLease lease,
       CompletableFuture<ReleaseOutcome> release,
-      long limit) {
-    if (lease.lossReason() == null && !awaitConfirmation(client, release, limit)) {
+      long timeoutNanos) {
+    if (lease.lossReason() == null && !awaitConfirmation(client, release, timeoutNanos)) {
       throw unconfirmedFailure(client, lease);
     }
     report(client, lease, release.getNow(ReleaseOutcome.UNKNOWN));
@@ -63,12 +63,12 @@ public final class LeaseRelease {
    * completes on an engine thread.
    */
   public static CompletableFuture<Void> start(LeaseServices client, EngineLease lease) {
-    long limitNanos = limitNanos(lease, client.context().time());
+    long timeoutNanos = timeoutNanos(lease, client.context().time());
     CompletableFuture<ReleaseOutcome> release = lease.queue().release(lease);
     if (lease.lossReason() != null) {
       return reportAsync(client, lease, ReleaseOutcome.UNKNOWN);
     }
-    return within(client, release, limitNanos)
+    return whenDoneOrTimedOut(client, release, timeoutNanos)
         .thenCompose(
             finished -> {
               if (!release.isDone()) {
@@ -82,18 +82,18 @@ public final class LeaseRelease {
    * Completes when the stage completes or the time limit passes, even if the client is closed in
    * between.
    */
-  static CompletableFuture<?> within(
-      LeaseServices client, CompletableFuture<?> stage, long limitNanos) {
+  static CompletableFuture<?> whenDoneOrTimedOut(
+      LeaseServices client, CompletableFuture<?> stage, long timeoutNanos) {
     if (stage.isDone()) {
       return CompletableFuture.completedFuture(true);
     }
     CompletableFuture<Boolean> finished = stage.handle((value, failure) -> true);
     var unused =
-        Rollback.within(client, finished, limitNanos)
+        Rollback.whenDoneOrTimedOut(client, finished, timeoutNanos)
             .thenRun(
                 () -> {
                   if (client.closed() && !finished.isDone()) {
-                    completeWithoutTimer(client, finished, limitNanos);
+                    completeWithoutTimer(client, finished, timeoutNanos);
                   } else {
                     finished.complete(true);
                   }
@@ -106,9 +106,9 @@ public final class LeaseRelease {
    * but its timer may stop before they arrive.
    */
   private static void completeWithoutTimer(
-      LeaseServices client, CompletableFuture<Boolean> finished, long limitNanos) {
+      LeaseServices client, CompletableFuture<Boolean> finished, long timeoutNanos) {
     TimeSource time = new SystemTime();
-    long untilNanos = time.nanos() + limitNanos;
+    long untilNanos = time.nanos() + timeoutNanos;
     Runnable wait =
         () -> {
           Blocking.await(finished, untilNanos - time.nanos(), time);
@@ -119,13 +119,13 @@ public final class LeaseRelease {
 
   /** Waits for a release; returns false on timeout. */
   public static boolean awaitConfirmation(
-      LeaseServices client, CompletableFuture<ReleaseOutcome> release, long limitNanos) {
-    return release.isDone() || Blocking.await(release, limitNanos, client.context().time());
+      LeaseServices client, CompletableFuture<ReleaseOutcome> release, long timeoutNanos) {
+    return release.isDone() || Blocking.await(release, timeoutNanos, client.context().time());
   }
 
   /** Throws unless the lease was held until its release. */
   public static void report(LeaseServices client, EngineLease lease, ReleaseOutcome outcome) {
-    LossReason lossReason = notifyListeners(client, lease, outcome);
+    LossReason lossReason = reportOutcome(client, lease, outcome);
     if (lossReason != null) {
       throw LossFailures.ofRelease(client, lease, lossReason);
     }
@@ -134,7 +134,7 @@ public final class LeaseRelease {
   /** Like {@link #report}, for threads that must not block. */
   static CompletableFuture<Void> reportAsync(
       LeaseServices client, EngineLease lease, ReleaseOutcome outcome) {
-    LossReason lossReason = notifyListeners(client, lease, outcome);
+    LossReason lossReason = reportOutcome(client, lease, outcome);
     return lossReason == null
         ? CompletableFuture.completedFuture(null)
         : LossFailures.ofReleaseAsync(client, lease, lossReason)
@@ -144,7 +144,7 @@ public final class LeaseRelease {
   /**
    * Returns the loss reason, or null if the lease was not lost. Throws if the outcome is unknown.
    */
-  private static @Nullable LossReason notifyListeners(
+  private static @Nullable LossReason reportOutcome(
       LeaseServices client, EngineLease lease, ReleaseOutcome outcome) {
     ResourceId resource = lease.queue().resource();
     LossReason lossReason = lease.lossReason();

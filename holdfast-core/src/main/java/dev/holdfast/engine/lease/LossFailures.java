@@ -21,7 +21,7 @@ public final class LossFailures {
   private static final String CONNECTION_ADVICE =
       ", and verify the connection to the store or choose a longer sessionTtl";
 
-  private static final long QUERY_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+  private static final long HOLDER_QUERY_TIMEOUT_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
   private LossFailures() {}
 
@@ -49,7 +49,7 @@ public final class LossFailures {
     CompletableFuture<Optional<LockView>> view =
         FailureDetails.freshHeadAsync(client, lease.queue().resource())
             .thenApply(head -> head.map(QueueHead::view));
-    return LeaseRelease.within(client, view, QUERY_NANOS)
+    return LeaseRelease.whenDoneOrTimedOut(client, view, HOLDER_QUERY_TIMEOUT_NANOS)
         .thenApply(
             finished -> ofRelease(client, lease, knownReason, view.getNow(Optional.empty())));
   }
@@ -76,9 +76,10 @@ public final class LossFailures {
           client.store(),
           knownReason);
     }
-    Optional<LockView.Holder> other = view.flatMap(snapshot -> findOtherHolder(lease, snapshot));
-    LossReason reason = other.isPresent() ? LossReason.TAKEN : knownReason;
-    String holder = other.map(next -> ": " + next.party()).orElse("");
+    Optional<LockView.Holder> otherHolder =
+        view.flatMap(snapshot -> findOtherHolder(lease, snapshot));
+    LossReason reason = otherHolder.isPresent() ? LossReason.TAKEN : knownReason;
+    String holder = otherHolder.map(next -> ": " + next.party()).orElse("");
     return new LockLostException(
         LeaseRelease.messagePrefix(resource)
             + ": the lease was lost: "
@@ -116,7 +117,7 @@ public final class LossFailures {
   }
 
   /** Builds the exception for a call that requires a hold which has been lost. */
-  public static LockLostException ofHold(
+  public static LockLostException ofThreadHold(
       LeaseServices client, ResourceId resource, LossReason reason) {
     return new LockLostException(
         "Lock '"

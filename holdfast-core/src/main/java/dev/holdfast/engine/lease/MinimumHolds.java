@@ -28,7 +28,7 @@ public final class MinimumHolds {
   private static final Logger LOGGER = System.getLogger(MinimumHolds.class.getName());
 
   private final SessionServices client;
-  private final AtomicBoolean warned = new AtomicBoolean();
+  private final AtomicBoolean unsupportedWarningLogged = new AtomicBoolean();
 
   public MinimumHolds(SessionServices client) {
     this.client = client;
@@ -48,7 +48,8 @@ public final class MinimumHolds {
   /** Replaces the minimum of a lease in use, and blocks; false if the lease has ended. */
   boolean replace(EngineLease lease, Duration minimum) {
     try {
-      return send(lease, Waits.checkedMinimum(minimum, lease.spec().options().leaseTime())).join();
+      return send(lease, Waits.checkedMinimumHold(minimum, lease.spec().options().leaseTime()))
+          .join();
     } catch (CompletionException failed) {
       throw Failures.forCaller(failure(lease, failed), lease.queue().resource());
     }
@@ -58,7 +59,8 @@ public final class MinimumHolds {
   private CompletableFuture<Boolean> send(EngineLease lease, Duration minimum) {
     CompletableFuture<HoldAnswer> call =
         RetryingQuery.run(client, () -> MinimumHold.store(lease, minimum));
-    return Rollback.within(client, call.handle((answer, failure) -> true), client.graceNanos())
+    return Rollback.whenDoneOrTimedOut(
+            client, call.handle((answer, failure) -> true), client.graceNanos())
         .thenApply(
             finished -> {
               if (!call.isDone() && lease.lossReason() == null) {
@@ -69,7 +71,8 @@ public final class MinimumHolds {
                     null);
               }
               HoldAnswer answer = call.getNow(HoldAnswer.NOT_HOLDING);
-              if (answer == HoldAnswer.UNSUPPORTED && warned.compareAndSet(false, true)) {
+              if (answer == HoldAnswer.UNSUPPORTED
+                  && unsupportedWarningLogged.compareAndSet(false, true)) {
                 LOGGER.log(
                     Level.WARNING,
                     "{0} cannot enforce the minimum hold time of ''{1}'': it is guaranteed only while this client is open",

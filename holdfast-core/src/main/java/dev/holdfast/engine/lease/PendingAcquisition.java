@@ -68,9 +68,9 @@ public final class PendingAcquisition extends Acquisition {
   }
 
   private void onWaiterEnded() {
-    BatchRequest.Part part = spec.part();
-    if (part != null) {
-      part.leave();
+    BatchRequest.Part batchPart = spec.batchPart();
+    if (batchPart != null) {
+      batchPart.leave();
     }
     timer.close();
     CompletableFuture<?> withdrawal = waiter.pendingWithdrawal();
@@ -78,7 +78,7 @@ public final class PendingAcquisition extends Acquisition {
       ended.complete(waiter);
     } else {
       var unused =
-          Rollback.within(client, withdrawal, Rollback.WITHDRAWAL_NANOS)
+          Rollback.whenDoneOrTimedOut(client, withdrawal, Rollback.WITHDRAWAL_TIMEOUT_NANOS)
               .thenRun(() -> ended.complete(waiter));
     }
   }

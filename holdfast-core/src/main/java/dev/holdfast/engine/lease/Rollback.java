@@ -16,37 +16,38 @@ import java.util.stream.Stream;
 
 /**
  * Releases the grants of an unsuccessful acquisition, and tracks the store's confirmations.
- * Thread-safe; only {@link #awaitLocal} blocks.
+ * Thread-safe; only {@link #awaitAttemptEnd} blocks.
  */
 public final class Rollback {
 
   /**
    * How long a caller that has timed out still waits for its request to be removed from the store.
    */
-  public static final long WITHDRAWAL_NANOS = TimeUnit.SECONDS.toNanos(1);
+  public static final long WITHDRAWAL_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   /**
-   * The timeout of {@link #awaitLocal}. An acquisition step never waits for the store, so this is
-   * reached only if its thread is stuck.
+   * The timeout of {@link #awaitAttemptEnd}. An acquisition step never waits for the store, so this
+   * is reached only if its thread is stuck.
    */
-  private static final long STEP_NANOS_MAX = TimeUnit.SECONDS.toNanos(30);
+  private static final long ATTEMPT_END_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(30);
 
-  private final Map<PendingAcquisition, CompletableFuture<?>> inFlight = new ConcurrentHashMap<>();
+  private final Map<PendingAcquisition, CompletableFuture<?>> releasesInFlight =
+      new ConcurrentHashMap<>();
 
   /**
    * Completes when the stage completes, the time limit passes, or the client and its timer are
    * closed.
    */
-  static CompletableFuture<?> within(
-      SessionServices client, CompletableFuture<?> stage, long limitNanos) {
+  static CompletableFuture<?> whenDoneOrTimedOut(
+      SessionServices client, CompletableFuture<?> stage, long timeoutNanos) {
     CompletableFuture<Boolean> finished = new CompletableFuture<>();
     Runnable finish = () -> finished.complete(true);
-    Timer limit = client.context().waitTimer().schedule(finish, limitNanos);
+    Timer timeoutTimer = client.context().waitTimer().schedule(finish, timeoutNanos);
     client.closingTasks().add(finish);
     var unused = stage.thenRun(finish);
     return finished.thenRun(
         () -> {
-          limit.cancel();
+          timeoutTimer.cancel();
           client.closingTasks().remove(finish);
         });
   }
@@ -55,36 +56,40 @@ public final class Rollback {
    * Blocks an interrupted caller until its cancelled attempt has ended. Another thread may be in
    * the middle of a step, and would otherwise roll back during the caller's next acquisition.
    */
-  public static void awaitLocal(CompletableFuture<?> ended) {
-    Blocking.await(ended.handle((value, failure) -> true), STEP_NANOS_MAX, new SystemTime());
+  public static void awaitAttemptEnd(CompletableFuture<?> ended) {
+    Blocking.await(
+        ended.handle((value, failure) -> true), ATTEMPT_END_TIMEOUT_NANOS, new SystemTime());
   }
 
   /** Starts releasing a granted member. */
   public void add(PendingAcquisition granted) {
-    inFlight.values().removeIf(CompletableFuture::isDone);
-    inFlight.put(granted, granted.rollBack(AcquireOutcome.CANCELLED));
+    releasesInFlight.values().removeIf(CompletableFuture::isDone);
+    releasesInFlight.put(granted, granted.rollBack(AcquireOutcome.CANCELLED));
   }
 
   /**
    * Completes within the limit: empty if every release is confirmed, otherwise with the failure.
    */
-  public CompletableFuture<Optional<HoldfastException>> whenConfirmed(long limitNanos) {
+  public CompletableFuture<Optional<HoldfastException>> whenConfirmed(long timeoutNanos) {
     return CompletableFuture.allOf(
             unconfirmed()
-                .map(release -> within(release.getKey().client, release.getValue(), limitNanos))
+                .map(
+                    release ->
+                        whenDoneOrTimedOut(
+                            release.getKey().client, release.getValue(), timeoutNanos))
                 .toArray(CompletableFuture<?>[]::new))
         .thenApply(finished -> unconfirmed().findAny().map(release -> failure(release.getKey())));
   }
 
   private Stream<Map.Entry<PendingAcquisition, CompletableFuture<?>>> unconfirmed() {
-    return inFlight.entrySet().stream().filter(release -> !release.getValue().isDone());
+    return releasesInFlight.entrySet().stream().filter(release -> !release.getValue().isDone());
   }
 
-  private static HoldfastException failure(PendingAcquisition member) {
-    String name = member.lease().queue().resource().name();
-    String store = member.client.store();
-    if (member.client.closed()) {
-      return member.client.closedFailure(name);
+  private static HoldfastException failure(PendingAcquisition acquisition) {
+    String name = acquisition.lease().queue().resource().name();
+    String store = acquisition.client.store();
+    if (acquisition.client.closed()) {
+      return acquisition.client.closedFailure(name);
     }
     return new StoreUnavailableException(
         "It was not acquired, and the store has not confirmed the release of '"
@@ -92,6 +97,6 @@ public final class Rollback {
             + "', which was acquired with it. The client retries in the background.",
         name,
         store,
-        member.lease().releaseFailure());
+        acquisition.lease().releaseFailure());
   }
 }

@@ -212,9 +212,9 @@ public final class EngineLock extends AbstractLock {
 
   // ---- acquisition parameters -----------------------------------------------------------------
 
-  public AcquireSpec spec(long waitNanos, LockOptions effective, boolean owned) {
+  public AcquireSpec spec(long waitNanos, LockOptions effectiveOptions, boolean threadOwned) {
     int units = mode == LockMode.WRITE ? Request.ALL : READER_UNITS;
-    return AcquireSpec.of(units, waitNanos, client.nanos(), effective, owned);
+    return AcquireSpec.of(units, waitNanos, client.nanos(), effectiveOptions, threadOwned);
   }
 
   // ---- multi-lock support ---------------------------------------------------------------------

@@ -74,7 +74,7 @@ public final class ThreadOwnership {
     if (hold == null) {
       return false;
     }
-    if (heldLease(hold) != null || (!hasEnded(hold) && awaitConfirmation(hold))) {
+    if (heldLease(hold) != null || (!hasEnded(hold) && awaitValidityCheck(hold))) {
       return true;
     }
     if (!hasEnded(hold)) {
@@ -87,7 +87,7 @@ public final class ThreadOwnership {
   }
 
   /** After a jump of the wall clock, only the store knows whether a hold is still valid. */
-  private boolean awaitConfirmation(ThreadHold hold) {
+  private boolean awaitValidityCheck(ThreadHold hold) {
     TimeSource time = new SystemTime();
     long deadlineNanos = time.nanos() + client.context().store().commandTimeout().toNanos();
     Blocking.poll(
@@ -160,7 +160,8 @@ public final class ThreadOwnership {
 
   public LockLostException lossFailure(ThreadHold hold) {
     LossReason reason = hold.lease().lossReason();
-    return LossFailures.ofHold(client, resource, reason == null ? LossReason.EXPIRED : reason);
+    return LossFailures.ofThreadHold(
+        client, resource, reason == null ? LossReason.EXPIRED : reason);
   }
 
   private ReentrantWaitException upgradeFailure() {
@@ -235,7 +236,7 @@ public final class ThreadOwnership {
       LOGGER.log(
           Level.WARNING,
           "Thread {0} cannot acquire ''{1}'' until its own handle to that lock is closed",
-          spec.thread(),
+          spec.threadName(),
           resource.name());
     }
   }
@@ -248,9 +249,9 @@ public final class ThreadOwnership {
 
   public void unlock() {
     LocalQueue queue = client.queue(resource);
-    long limit = limitNanos(queue);
+    long timeoutNanos = releaseTimeoutNanos(queue);
     UnlockResult unlock = queue == null ? null : queue.unlock(Thread.currentThread(), mode);
-    finishUnlock(queue, unlock, limit);
+    finishUnlock(queue, unlock, timeoutNanos);
   }
 
   /**
@@ -258,17 +259,19 @@ public final class ThreadOwnership {
    */
   public Runnable beginUnlock() {
     LocalQueue queue = client.queue(resource);
-    long untilNanos = client.nanos() + limitNanos(queue);
+    long untilNanos = client.nanos() + releaseTimeoutNanos(queue);
     UnlockResult unlock = queue == null ? null : queue.unlock(Thread.currentThread(), mode);
     return () -> finishUnlock(queue, unlock, untilNanos - client.nanos());
   }
 
-  private long limitNanos(@Nullable LocalQueue queue) {
-    ThreadHold before = queue == null ? null : queue.hold(Thread.currentThread(), mode);
-    return LeaseRelease.limitNanos(before == null ? null : before.lease(), client.context().time());
+  private long releaseTimeoutNanos(@Nullable LocalQueue queue) {
+    ThreadHold holdBeforeUnlock = queue == null ? null : queue.hold(Thread.currentThread(), mode);
+    return LeaseRelease.timeoutNanos(
+        holdBeforeUnlock == null ? null : holdBeforeUnlock.lease(), client.context().time());
   }
 
-  private void finishUnlock(@Nullable LocalQueue queue, @Nullable UnlockResult unlock, long limit) {
+  private void finishUnlock(
+      @Nullable LocalQueue queue, @Nullable UnlockResult unlock, long timeoutNanos) {
     ThreadHold hold = unlock == null ? null : unlock.hold();
     if (queue == null || unlock == null || hold == null) {
       // A lost hold may have been evicted from {@code LostHolds}, with its interrupt still pending.
@@ -291,7 +294,7 @@ public final class ThreadOwnership {
       }
       return;
     }
-    if (lossReason == null && !LeaseRelease.awaitConfirmation(client, release, limit)) {
+    if (lossReason == null && !LeaseRelease.awaitConfirmation(client, release, timeoutNanos)) {
       queue.onReleaseUnconfirmed(hold, release);
       throw LeaseRelease.unconfirmedFailure(client, hold.lease());
     }
@@ -308,7 +311,7 @@ public final class ThreadOwnership {
     String owner =
         lease == null
             ? "This client does not hold it."
-            : "Its lease was acquired by thread " + lease.spec().thread() + ".";
+            : "Its lease was acquired by thread " + lease.spec().threadName() + ".";
     return new NotHeldException(
         "Unlock of '"
             + resource.name()

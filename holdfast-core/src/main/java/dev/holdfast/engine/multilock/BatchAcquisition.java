@@ -113,22 +113,23 @@ final class BatchAcquisition {
   }
 
   private Result toResult(List<Waiter> waiters) {
-    int count = 0;
-    while (count < waiters.size() && waiters.get(count).state() == Waiter.State.GRANTED) {
-      count++;
+    int grantedCount = 0;
+    while (grantedCount < waiters.size()
+        && waiters.get(grantedCount).state() == Waiter.State.GRANTED) {
+      grantedCount++;
     }
     // Grants after the first unsuccessful member occur only after faults.
-    for (int i = waiters.size() - 1; i > count; i--) {
+    for (int i = waiters.size() - 1; i > grantedCount; i--) {
       if (waiters.get(i).state() == Waiter.State.GRANTED) {
         rollback.add(attempts.get(i));
       }
     }
-    List<PendingAcquisition> granted = List.copyOf(attempts.subList(0, count));
-    if (count == waiters.size()) {
+    List<PendingAcquisition> granted = List.copyOf(attempts.subList(0, grantedCount));
+    if (grantedCount == waiters.size()) {
       return new Result(granted, null, null);
     }
-    int stoppedAt = Math.max(count, batch.stoppedAt());
-    HoldfastException failure = waiters.get(count).failure();
+    int stoppedAt = Math.max(grantedCount, batch.stoppedAt());
+    HoldfastException failure = waiters.get(grantedCount).failure();
     if (!callerWaits) {
       attempts
           .get(stoppedAt)

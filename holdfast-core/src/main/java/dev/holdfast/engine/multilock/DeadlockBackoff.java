@@ -30,8 +30,8 @@ final class DeadlockBackoff {
   }
 
   /** The pause before the next round. */
-  static long pauseNanos(MemberRequest busy, int rounds) {
-    return jitter(busy, PAUSE_NANOS_MIN << Math.min(PAUSE_DOUBLINGS_MAX, rounds));
+  static long pauseNanos(MemberRequest busy, int retries) {
+    return jitter(busy, PAUSE_NANOS_MIN << Math.min(PAUSE_DOUBLINGS_MAX, retries));
   }
 
   /** Whether the member's wait has not expired yet. */

@@ -40,11 +40,12 @@ final class MemberOrder {
   /** Flattens nested multi-locks, removes duplicates and sorts. */
   static List<EngineLock> of(Collection<? extends DistributedLock> locks) {
     List<EngineLock> members = new ArrayList<>();
-    Map<Identity, LockMode> seen = new HashMap<>();
+    Map<Identity, LockMode> modesByLock = new HashMap<>();
     for (DistributedLock lock : Objects.requireNonNull(locks, "members")) {
       for (EngineLock member : membersOf(lock)) {
         LockMode previousMode =
-            seen.putIfAbsent(new Identity(member.client(), member.resource()), member.mode());
+            modesByLock.putIfAbsent(
+                new Identity(member.client(), member.resource()), member.mode());
         if (previousMode == null) {
           members.add(member);
         } else if (previousMode != member.mode()) {

@@ -61,7 +61,7 @@ final class MultiAcquisition {
   }
 
   private final List<MemberRequest> requests;
-  private final boolean ordered;
+  private final boolean hasGlobalOrder;
   private final Rollback rollback = new Rollback();
   private final Runnable resume = this::resume;
   // Completed on an engine thread, so no application code may depend on it directly.
@@ -77,9 +77,9 @@ final class MultiAcquisition {
   // The grants so far, starting with the member at startIndex.
   private final List<PendingAcquisition> acquired = new ArrayList<>();
   private int startIndex;
-  private int rounds;
+  private int pauseCount;
   // The number of leading grants whose minimum hold time is zero or has been sent to the store.
-  private int minimumsStored;
+  private int minimumHoldsStored;
   // Whether to request the next member individually, because a batch request stopped at that
   // member.
   private boolean requestNextAlone;
@@ -89,7 +89,7 @@ final class MultiAcquisition {
 
   MultiAcquisition(List<MemberRequest> requests) {
     this.requests = List.copyOf(requests);
-    this.ordered =
+    this.hasGlobalOrder =
         requests.stream().map(request -> request.member().client()).distinct().count() == 1;
   }
 
@@ -98,7 +98,7 @@ final class MultiAcquisition {
    * cancelled.
    */
   CompletableFuture<Result> start() {
-    step();
+    advance();
     return ended;
   }
 
@@ -136,7 +136,7 @@ final class MultiAcquisition {
 
   // ---- steps -------------------------------------------------------------------------------
 
-  private void step() {
+  private void advance() {
     Runnable next;
     mutex.lock();
     try {
@@ -145,20 +145,20 @@ final class MultiAcquisition {
       } else if (acquired.size() < requests.size()) {
         next = prepareNextRequest();
       } else {
-        while (minimumsStored < acquired.size()
-            && acquired.get(minimumsStored).lease().spec().options().atLeast().isZero()) {
-          minimumsStored++;
+        while (minimumHoldsStored < acquired.size()
+            && acquired.get(minimumHoldsStored).lease().spec().options().atLeast().isZero()) {
+          minimumHoldsStored++;
         }
         MemberRequest lost = findLostMember();
         List<PendingAcquisition> all = List.copyOf(acquired);
         if (lost != null) {
           next = () -> restart(lost);
-        } else if (minimumsStored < all.size()) {
-          int index = minimumsStored++;
+        } else if (minimumHoldsStored < all.size()) {
+          int index = minimumHoldsStored++;
           MemberRequest member = requests.get((startIndex + index) % requests.size());
           CompletableFuture<Optional<HoldfastException>> result = new CompletableFuture<>();
           withdrawAction = () -> result.complete(Optional.empty());
-          next = () -> storeMinimum(member, all.get(index).lease(), result);
+          next = () -> storeMinimumHold(member, all.get(index).lease(), result);
         } else {
           status = Status.ACQUIRED;
           next = () -> succeed(all);
@@ -187,13 +187,13 @@ final class MultiAcquisition {
     }
     EngineLock member = next.member();
     AcquireSpec spec =
-        ordered || acquired.isEmpty() ? next.spec() : DeadlockBackoff.withShortWait(next);
+        hasGlobalOrder || acquired.isEmpty() ? next.spec() : DeadlockBackoff.withShortWait(next);
     PendingAcquisition attempt = new PendingAcquisition(member.client(), member.resource(), spec);
     withdrawAction = attempt::withdraw;
     return () -> submit(next, attempt);
   }
 
-  private void storeMinimum(
+  private void storeMinimumHold(
       MemberRequest request,
       EngineLease lease,
       CompletableFuture<Optional<HoldfastException>> result) {
@@ -201,12 +201,13 @@ final class MultiAcquisition {
     var unused =
         result.thenAccept(
             failure ->
-                failure.ifPresentOrElse(cause -> finishUnsuccessful(request, cause), this::step));
+                failure.ifPresentOrElse(
+                    cause -> finishUnsuccessful(request, cause), this::advance));
   }
 
   private void restart(MemberRequest lost) {
     rollBack();
-    continueIfTimeLeft(lost, this::step);
+    continueIfTimeLeft(lost, this::advance);
   }
 
   /** A member that was acquired and then lost while waiting for others; null if there is none. */
@@ -258,13 +259,13 @@ final class MultiAcquisition {
   private void onAttemptEnded(MemberRequest member, PendingAcquisition attempt, Waiter waiter) {
     addGrants(waiter.state() == Waiter.State.GRANTED ? List.of(attempt) : List.of(), false);
     if (waiter.state() == Waiter.State.GRANTED) {
-      step();
+      advance();
       return;
     }
     attempt.report();
     if (waiter.state() == Waiter.State.WITHDRAWN) {
       finishCancelled();
-    } else if (ordered || waiter.state() == Waiter.State.FAILED) {
+    } else if (hasGlobalOrder || waiter.state() == Waiter.State.FAILED) {
       finishUnsuccessful(member, waiter.failure());
     } else {
       rollBack();
@@ -276,14 +277,14 @@ final class MultiAcquisition {
     MemberRequest stoppedAt = batchResult.stoppedAt();
     addGrants(batchResult.granted(), stoppedAt != null);
     if (stoppedAt == null || stoppedAt.spec().mayWait() || isCancelled()) {
-      step();
+      advance();
     } else {
       finishUnsuccessful(stoppedAt, batchResult.failure());
     }
   }
 
   private void addGrants(List<PendingAcquisition> granted, boolean stopped) {
-    granted.forEach(request -> request.lease().setPartial(true));
+    granted.forEach(request -> request.lease().setAwaitingOtherLocks(true));
     mutex.lock();
     try {
       withdrawAction = null;
@@ -315,7 +316,7 @@ final class MultiAcquisition {
       startIndex = requests.indexOf(busy);
       if (!unwanted) {
         status = Status.PAUSING;
-        long nanos = DeadlockBackoff.pauseNanos(busy, rounds++);
+        long nanos = DeadlockBackoff.pauseNanos(busy, pauseCount++);
         pauseTimer = client.context().waitTimer().schedule(resume, nanos);
       }
     } finally {
@@ -343,7 +344,7 @@ final class MultiAcquisition {
     }
     if (pausing) {
       endPause();
-      step();
+      advance();
     }
   }
 
@@ -372,7 +373,7 @@ final class MultiAcquisition {
       Optional<Duration> leaseTime = requests.get(i).leaseTime();
       EngineLease lease = all.get(Math.floorMod(i - startIndex, requests.size())).lease();
       leaseTime.ifPresent(time -> lease.queue().startLeaseTime(lease, time));
-      lease.setPartial(false);
+      lease.setAwaitingOtherLocks(false);
       leases.add(lease);
     }
     all.forEach(PendingAcquisition::report);
@@ -385,7 +386,10 @@ final class MultiAcquisition {
     rolledBack.complete(true);
     var unused =
         rollback
-            .whenConfirmed(failure == null ? LeaseRelease.LIMIT_NANOS : Rollback.WITHDRAWAL_NANOS)
+            .whenConfirmed(
+                failure == null
+                    ? LeaseRelease.MAX_TIMEOUT_NANOS
+                    : Rollback.WITHDRAWAL_TIMEOUT_NANOS)
             .thenApply(
                 unconfirmed ->
                     new Result(
@@ -418,7 +422,7 @@ final class MultiAcquisition {
     try {
       unwanted = new ArrayList<>(acquired);
       acquired.clear();
-      minimumsStored = 0;
+      minimumHoldsStored = 0;
     } finally {
       mutex.unlock();
     }

@@ -106,11 +106,11 @@ final class MultiLease implements Lease {
 
   @Override
   public void close() {
-    List<Runnable> outcomes = new ArrayList<>();
+    List<Runnable> releaseWaits = new ArrayList<>();
     for (int i = leases.size() - 1; i >= 0; i--) {
-      outcomes.add(leases.get(i).beginClose());
+      releaseWaits.add(leases.get(i).beginClose());
     }
-    MultiRelease.report(outcomes);
+    MultiRelease.awaitAll(releaseWaits);
   }
 
   @Override
@@ -119,7 +119,8 @@ final class MultiLease implements Lease {
     for (int i = leases.size() - 1; i >= 0; i--) {
       releases.add(leases.get(i).startClose());
     }
-    return CallbackFutures.ofRelease(MultiRelease.all(releases), leases.get(0).callbacks());
+    return CallbackFutures.ofRelease(
+        MultiRelease.awaitAllAsync(releases), leases.get(0).callbacks());
   }
 
   @Override

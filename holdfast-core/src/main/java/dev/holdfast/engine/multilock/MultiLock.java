@@ -92,7 +92,7 @@ public final class MultiLock extends AbstractLock {
     }
     ownership.beforeLock();
     List<EngineLock> reentered = new ArrayList<>();
-    boolean owned = false;
+    boolean threadOwned = false;
     try {
       List<MemberRequest> requests = new ArrayList<>();
       for (EngineLock member : members) {
@@ -105,10 +105,10 @@ public final class MultiLock extends AbstractLock {
           }
         }
       }
-      owned = requests.isEmpty() || isAcquired(await(requests, interruptible));
-      return owned;
+      threadOwned = requests.isEmpty() || isAcquired(await(requests, interruptible));
+      return threadOwned;
     } finally {
-      if (owned) {
+      if (threadOwned) {
         ownership.onLocked();
       } else {
         reentered.forEach(member -> member.ownership().undoReentry());
@@ -172,7 +172,7 @@ public final class MultiLock extends AbstractLock {
     if (Thread.interrupted()) {
       throw new InterruptedException("Interrupted before acquiring " + name());
     }
-    Result result = await(handleRequests(waitNanos), true);
+    Result result = await(requestsForHandle(waitNanos), true);
     throwFailure(result);
     return result;
   }
@@ -181,7 +181,7 @@ public final class MultiLock extends AbstractLock {
   public CompletableFuture<Lease> acquireAsync(Duration wait) {
     List<MemberRequest> requests;
     try {
-      requests = handleRequests(Waits.checkedNanos(wait));
+      requests = requestsForHandle(Waits.checkedNanos(wait));
     } catch (ReentrantWaitException refusal) {
       return CompletableFuture.failedFuture(refusal);
     }
@@ -207,7 +207,7 @@ public final class MultiLock extends AbstractLock {
             });
   }
 
-  private List<MemberRequest> handleRequests(long waitNanos) {
+  private List<MemberRequest> requestsForHandle(long waitNanos) {
     List<MemberRequest> requests = new ArrayList<>();
     for (EngineLock member : members) {
       if (waitNanos > NO_WAIT) {
@@ -259,9 +259,9 @@ public final class MultiLock extends AbstractLock {
   // ---- attempts ----------------------------------------------------------------------------
 
   private MemberRequest memberRequest(
-      EngineLock member, long waitNanos, Optional<Duration> leaseTime, boolean owned) {
+      EngineLock member, long waitNanos, Optional<Duration> leaseTime, boolean threadOwned) {
     Optional<Duration> effectiveLeaseTime = leaseTime.or(() -> member.options().leaseTime());
-    Waits.checkedMinimum(member.options().atLeast(), effectiveLeaseTime);
+    Waits.checkedMinimumHold(member.options().atLeast(), effectiveLeaseTime);
     // The lease time is sent up front unless the member may have to wait for others.
     Optional<Duration> initialLeaseTime =
         waitNanos > NO_WAIT && members.size() > 1 ? Optional.empty() : effectiveLeaseTime;
@@ -269,7 +269,8 @@ public final class MultiLock extends AbstractLock {
     if (options.note().isEmpty()) {
       options = options.withNote(noteFor(member));
     }
-    return new MemberRequest(member, member.spec(waitNanos, options, owned), effectiveLeaseTime);
+    return new MemberRequest(
+        member, member.spec(waitNanos, options, threadOwned), effectiveLeaseTime);
   }
 
   /**
@@ -286,7 +287,7 @@ public final class MultiLock extends AbstractLock {
       return "";
     }
     String note = "together with " + others;
-    return note.length() <= LockOptions.NOTE_MAX
+    return note.length() <= LockOptions.NOTE_LENGTH_MAX
         ? note
         : "together with " + (members.size() - 1) + " others";
   }
@@ -314,7 +315,7 @@ public final class MultiLock extends AbstractLock {
         } catch (InterruptedException interrupt) {
           if (interruptible) {
             acquisition.requestCancel();
-            Rollback.awaitLocal(acquisition.rolledBack());
+            Rollback.awaitAttemptEnd(acquisition.rolledBack());
             throw interrupt;
           }
           interrupted = true;

@@ -111,33 +111,34 @@ final class MultiOwnership {
       return;
     }
     for (MemberHold held : holds) {
-      while (!held.lost() && isLockedByThis(held) && held.member().getHoldCount() > 0) {
+      while (!held.lost() && isLockedByThisMultiLock(held) && held.member().getHoldCount() > 0) {
         held.hold().multiLockCounts().decrement(key);
         held.member().ownership().undoReentry();
       }
     }
   }
 
-  private boolean isLockedByThis(MemberHold held) {
+  private boolean isLockedByThisMultiLock(MemberHold held) {
     return held.hold().multiLockCounts().count(key) > 0;
   }
 
   void unlock() {
-    List<MemberHold> ownHolds = holds().stream().filter(this::isLockedByThis).toList();
+    List<MemberHold> ownHolds = holds().stream().filter(this::isLockedByThisMultiLock).toList();
     // After a loss, the other members may be released already, or held only by an enclosing block.
     boolean lost =
         ownHolds.stream().anyMatch(MemberHold::lost)
             && members.stream().noneMatch(member -> member.ownership().awaitsRelease());
-    List<EngineLock> held = lost ? ownHolds.stream().map(MemberHold::member).toList() : toUnlock();
+    List<EngineLock> held =
+        lost ? ownHolds.stream().map(MemberHold::member).toList() : membersToUnlock();
     ownHolds.forEach(memberHold -> memberHold.hold().multiLockCounts().decrement(key));
-    List<Runnable> outcomes = new ArrayList<>();
+    List<Runnable> releaseWaits = new ArrayList<>();
     for (int i = held.size() - 1; i >= 0; i--) {
-      outcomes.add(held.get(i).ownership().beginUnlock());
+      releaseWaits.add(held.get(i).ownership().beginUnlock());
     }
-    MultiRelease.report(outcomes);
+    MultiRelease.awaitAll(releaseWaits);
   }
 
-  private List<EngineLock> toUnlock() {
+  private List<EngineLock> membersToUnlock() {
     List<EngineLock> notHeld =
         members.stream().filter(member -> member.getHoldCount() == 0).toList();
     if (notHeld.isEmpty()) {

@@ -18,11 +18,11 @@ final class MultiRelease {
    * Awaits all releases. Throws the first {@link LockLostException}, or else the first failure of
    * any kind, with the other failures suppressed.
    */
-  static void report(List<Runnable> outcomes) {
+  static void awaitAll(List<Runnable> releaseWaits) {
     List<RuntimeException> failures = new ArrayList<>();
-    for (Runnable outcome : outcomes) {
+    for (Runnable releaseWait : releaseWaits) {
       try {
-        outcome.run();
+        releaseWait.run();
       } catch (RuntimeException failure) {
         failures.add(failure);
       }
@@ -30,8 +30,8 @@ final class MultiRelease {
     throwMostSevere(failures);
   }
 
-  /** Like {@link #report}, without blocking. */
-  static CompletableFuture<Void> all(List<CompletableFuture<Void>> releases) {
+  /** Like {@link #awaitAll}, without blocking. */
+  static CompletableFuture<Void> awaitAllAsync(List<CompletableFuture<Void>> releases) {
     List<CompletableFuture<Optional<RuntimeException>>> failures =
         releases.stream()
             .map(release -> release.handle((value, failure) -> asRuntimeException(failure)))

@@ -15,8 +15,8 @@ import org.jspecify.annotations.Nullable;
  * @param deadlineNanos when the wait ends, on the monotonic clock
  * @param owner the thread that will own the lock; null for a handle
  * @param caller the acquiring thread, which may have passed a handle to another thread since
- * @param thread the caller's name at the time of the call
- * @param part its slot in a batch; null if it is sent on its own
+ * @param threadName the caller's name at the time of the call
+ * @param batchPart its slot in a batch; null if it is sent on its own
  */
 public record AcquireSpec(
     int units,
@@ -25,8 +25,8 @@ public record AcquireSpec(
     LockOptions options,
     @Nullable Thread owner,
     Thread caller,
-    String thread,
-    BatchRequest.@Nullable Part part) {
+    String threadName,
+    BatchRequest.@Nullable Part batchPart) {
 
   /** An acquisition by the calling thread, which will either own the lock or get a handle. */
   public static AcquireSpec of(
@@ -40,12 +40,12 @@ public record AcquireSpec(
   /** A copy that waits no longer than {@code limitNanos} from now. */
   public AcquireSpec withWaitLimit(long limitNanos, long nowNanos) {
     long untilNanos = nowNanos + Math.min(limitNanos, deadlineNanos - nowNanos);
-    return new AcquireSpec(units, limitNanos, untilNanos, options, owner, caller, thread, null);
+    return new AcquireSpec(units, limitNanos, untilNanos, options, owner, caller, threadName, null);
   }
 
   /** A copy that is sent in a batch and does not wait. */
   public AcquireSpec inBatch(BatchRequest.Part slot) {
-    return new AcquireSpec(units, 0, deadlineNanos, options, owner, caller, thread, slot);
+    return new AcquireSpec(units, 0, deadlineNanos, options, owner, caller, threadName, slot);
   }
 
   public boolean mayWait() {
@@ -71,7 +71,7 @@ public record AcquireSpec(
 
   Request toRequest(RequestId id, ResourceId resource, Optional<Duration> leaseTime) {
     return new Request(
-        id, resource, units, mayWait(), options.fair(), leaseTime, thread, options.note());
+        id, resource, units, mayWait(), options.fair(), leaseTime, threadName, options.note());
   }
 
   boolean isHandleOf(Thread acquirer) {

@@ -24,7 +24,7 @@ public final class BatchRequest {
 
   private final ReentrantLock mutex = new ReentrantLock();
   // Guarded by mutex: the parts that have neither been submitted nor left.
-  private int undecided;
+  private int outstandingParts;
   // Written once, before the responses are delivered.
   private volatile int stoppedAt = -1;
 
@@ -32,7 +32,7 @@ public final class BatchRequest {
   public final class Part {
 
     // Guarded by mutex until all parts are decided, and constant after that.
-    private boolean decided;
+    private boolean submittedOrLeft;
     private @Nullable ClientSession session;
     private @Nullable Request request;
     private final CompletableFuture<RequestAnswer> response = new CompletableFuture<>();
@@ -44,27 +44,27 @@ public final class BatchRequest {
      * batch.
      */
     CompletionStage<RequestAnswer> submit(ClientSession session, Request request) {
-      return decide(session, request)
+      return submitOrLeave(session, request)
           ? response
           : enqueue(session, () -> session.store().request(request));
     }
 
     /** Stops the batch from waiting for this request, unless it has been submitted. */
     public void leave() {
-      decide(null, null);
+      submitOrLeave(null, null);
     }
 
-    private boolean decide(@Nullable ClientSession session, @Nullable Request request) {
+    private boolean submitOrLeave(@Nullable ClientSession session, @Nullable Request request) {
       boolean last;
       mutex.lock();
       try {
-        if (decided) {
+        if (submittedOrLeft) {
           return false;
         }
-        decided = true;
+        submittedOrLeft = true;
         this.session = session;
         this.request = request;
-        last = --undecided == 0;
+        last = --outstandingParts == 0;
       } finally {
         mutex.unlock();
       }
@@ -77,7 +77,7 @@ public final class BatchRequest {
 
   public BatchRequest(int size, boolean allOrNone) {
     this.allOrNone = allOrNone;
-    this.undecided = size;
+    this.outstandingParts = size;
     for (int i = 0; i < size; i++) {
       parts.add(new Part());
     }

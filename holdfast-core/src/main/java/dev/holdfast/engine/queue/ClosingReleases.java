@@ -63,7 +63,9 @@ public final class ClosingReleases {
   /** Called under the mutex of the lease's queue. */
   void release(EngineLease lease, Effects effects) {
     StoreRequest request = lease.request();
-    if (bulk && lease.remainingNanos(lease.queue().client().nanos()) > 0 && request.deferrable()) {
+    if (bulk
+        && lease.remainingNanos(lease.queue().client().nanos()) > 0
+        && request.canDeferRelease()) {
       lease.releaseWithSession();
       defer(request);
     } else {
@@ -73,9 +75,9 @@ public final class ClosingReleases {
 
   /** The releases that must complete while the sessions are open. */
   public List<CompletableFuture<?>> flushMinimumHolds() {
-    List<CompletableFuture<?>> minimums = new ArrayList<>();
-    queuesWithMinimumHolds.forEach(queue -> minimums.addAll(queue.flushMinimumHolds()));
-    return minimums;
+    List<CompletableFuture<?>> minimumHoldReleases = new ArrayList<>();
+    queuesWithMinimumHolds.forEach(queue -> minimumHoldReleases.addAll(queue.flushMinimumHolds()));
+    return minimumHoldReleases;
   }
 
   /** Closes the sessions that have deferred releases, and returns those calls. */

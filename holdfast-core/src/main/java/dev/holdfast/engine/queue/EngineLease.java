@@ -56,9 +56,9 @@ public final class EngineLease {
 
   // Guarded by the queue.
   private boolean handoffDisabled;
-  private boolean leftRequest;
+  private boolean stoppedUsingGrant;
   // Written by the acquisition; read by a shutdown.
-  private volatile boolean partial;
+  private volatile boolean awaitingOtherLocks;
   // Confined to the owning thread. Kept here rather than in ThreadHold, because a read hold and a
   // write hold can share one lease.
   private boolean lossObserved;
@@ -132,12 +132,12 @@ public final class EngineLease {
    * Whether the lease belongs to a multi-lock that is still waiting for other members, and so is
    * not in use yet.
    */
-  public boolean partial() {
-    return partial;
+  public boolean isAwaitingOtherLocks() {
+    return awaitingOtherLocks;
   }
 
-  public void setPartial(boolean partial) {
-    this.partial = partial;
+  public void setAwaitingOtherLocks(boolean awaitingOtherLocks) {
+    this.awaitingOtherLocks = awaitingOtherLocks;
   }
 
   /**
@@ -183,7 +183,7 @@ public final class EngineLease {
         exclusive(),
         Duration.ofNanos(Math.max(0, nowNanos - acquiredNanos)),
         Duration.ofNanos(remainingNanos(nowNanos)),
-        spec.thread(),
+        spec.threadName(),
         spec.options().note());
   }
 
@@ -317,7 +317,7 @@ public final class EngineLease {
   /** Called under the queue's mutex. */
   void release() {
     end(State.RELEASED);
-    leaveRequest();
+    stopUsingGrant();
   }
 
   /** Ends the lease without a store call. Called under the queue's mutex. */
@@ -331,9 +331,9 @@ public final class EngineLease {
    * Stops counting this lease as a user of the grant; returns true if no other lease uses the
    * grant. Idempotent. Called under the queue's mutex.
    */
-  boolean leaveRequest() {
-    if (!leftRequest) {
-      leftRequest = true;
+  boolean stopUsingGrant() {
+    if (!stoppedUsingGrant) {
+      stoppedUsingGrant = true;
       request.adjustLeaseCount(-1);
     }
     return request.leaseCount() == 0;

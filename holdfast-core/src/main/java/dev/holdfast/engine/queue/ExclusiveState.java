@@ -35,7 +35,7 @@ final class ExclusiveState extends ModeState {
    * Clears the handoff hint, and returns whether another handoff would be allowed if a waiter
    * arrived.
    */
-  boolean consumeYieldHint() {
+  boolean clearHintAndCheckHandoff() {
     queue.handingOff = false;
     return current != null
         && waiters.isEmpty()

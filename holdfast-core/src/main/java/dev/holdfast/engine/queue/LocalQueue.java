@@ -170,7 +170,7 @@ public final class LocalQueue {
     EngineLease lease = lockState().exclusive().current();
     if (lease != null
         && !lease.hasLeaseTime()
-        && lease.request().deferrable()
+        && lease.request().canDeferRelease()
         && openRequests == 1
         && lockState().waiterCount() == 0) {
       claimOffered = true;
@@ -380,7 +380,7 @@ public final class LocalQueue {
    */
   @SuppressWarnings("ThreadPriorityCheck") // Only throughput depends on it.
   public void yieldToPreviousHolder() {
-    if (handingOff && read(() -> lockState().exclusive().consumeYieldHint())) {
+    if (handingOff && read(() -> lockState().exclusive().clearHintAndCheckHandoff())) {
       Thread.yield();
     }
   }
@@ -408,7 +408,7 @@ public final class LocalQueue {
   }
 
   /** Exposes a lease's request and disables its local handoff; empty if the lease has ended. */
-  public Optional<OwnRequest> ownRequest(EngineLease lease) {
+  public Optional<OwnRequest> exposeRequest(EngineLease lease) {
     return transitionAndGet(
         effects -> {
           if (!lease.isOpen()) {

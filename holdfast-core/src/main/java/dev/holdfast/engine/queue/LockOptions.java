@@ -18,14 +18,14 @@ public record LockOptions(
 
   public static final LockOptions NONE =
       new LockOptions(false, Optional.empty(), "", Duration.ZERO);
-  public static final int NOTE_MAX = 256;
+  public static final int NOTE_LENGTH_MAX = 256;
 
   public LockOptions {
     leaseTime = leaseTime.map(Waits::checkedLeaseTime);
-    atLeast = Waits.checkedMinimum(atLeast, leaseTime);
-    if (note.length() > NOTE_MAX) {
+    atLeast = Waits.checkedMinimumHold(atLeast, leaseTime);
+    if (note.length() > NOTE_LENGTH_MAX) {
       throw new IllegalArgumentException(
-          "A note has at most " + NOTE_MAX + " characters; this one has " + note.length());
+          "A note has at most " + NOTE_LENGTH_MAX + " characters; this one has " + note.length());
     }
   }
 

@@ -30,7 +30,7 @@ final class LockState {
 
   /** The exclusive lease, if this state can be rebuilt from it alone; otherwise null. */
   @Nullable EngineLease soleLease() {
-    return shared == null && outage.serving() ? exclusive.soleLease() : null;
+    return shared == null && outage.isAvailable() ? exclusive.soleLease() : null;
   }
 
   OutageTracker outage() {
@@ -114,9 +114,9 @@ final class LockState {
 
   /** The holds of threads that terminated without unlocking; each is returned once. */
   List<ThreadHold> leaked() {
-    List<ThreadHold> leaked = exclusive.holds.leaked(queue.context());
+    List<ThreadHold> leaked = exclusive.holds.findLeaked(queue.context());
     if (shared != null) {
-      leaked.addAll(shared.holds.leaked(queue.context()));
+      leaked.addAll(shared.holds.findLeaked(queue.context()));
     }
     return leaked;
   }

@@ -33,17 +33,17 @@ public final class MinimumHold {
   private boolean discarded;
   // The earliest time at which the release may be sent. In the future only if the store cannot
   // enforce the minimum.
-  private long releaseNanos;
+  private long earliestReleaseNanos;
   private @Nullable Timer delayedRelease;
 
   MinimumHold(LocalQueue queue, StoreRequest request) {
     this.queue = queue;
     this.request = request;
-    this.releaseNanos = queue.context().time().nanos();
+    this.earliestReleaseNanos = queue.context().time().nanos();
   }
 
   /** Sets or replaces the minimum of a lease. Acquires the mutex. */
-  public static CompletableFuture<HoldAnswer> store(EngineLease lease, Duration minimum) {
+  public static CompletableFuture<HoldAnswer> store(EngineLease lease, Duration minimumHoldTime) {
     return lease
         .queue()
         .transitionAndGet(
@@ -54,7 +54,11 @@ public final class MinimumHold {
               lease.disableHandoff();
               // Threads that expected a local handoff must now queue in the store.
               lease.request().modeState().serveWaiters(effects);
-              return lease.request().pendingRelease().minimum().replace(lease, minimum, effects);
+              return lease
+                  .request()
+                  .pendingRelease()
+                  .minimumHold()
+                  .replace(lease, minimumHoldTime, effects);
             });
   }
 
@@ -68,7 +72,7 @@ public final class MinimumHold {
         .transitionAndGet(
             effects -> {
               if (lease.isOpen()) {
-                lease.request().pendingRelease().minimum().committed = true;
+                lease.request().pendingRelease().minimumHold().committed = true;
               }
               return lease.isOpen();
             });
@@ -76,7 +80,9 @@ public final class MinimumHold {
 
   /** Marks the minimum for removal when the lease is released. Acquires the mutex. */
   public static void discard(EngineLease lease) {
-    lease.queue().transition(effects -> lease.request().pendingRelease().discardMinimumOf(lease));
+    lease
+        .queue()
+        .transition(effects -> lease.request().pendingRelease().discardMinimumHoldOf(lease));
   }
 
   void discard() {
@@ -96,31 +102,33 @@ public final class MinimumHold {
   }
 
   private CompletableFuture<HoldAnswer> replace(
-      EngineLease lease, Duration minimum, Effects effects) {
+      EngineLease lease, Duration minimumHoldTime, Effects effects) {
     long nowNanos = queue.client().nanos();
-    endNanos.put(lease, nowNanos + minimum.toNanos());
-    long longest = endNanos.values().stream().mapToLong(end -> end - nowNanos).max().orElseThrow();
-    return send(Duration.ofNanos(longest), effects);
+    endNanos.put(lease, nowNanos + minimumHoldTime.toNanos());
+    long longestRemainingNanos =
+        endNanos.values().stream().mapToLong(end -> end - nowNanos).max().orElseThrow();
+    return send(Duration.ofNanos(longestRemainingNanos), effects);
   }
 
-  private CompletableFuture<HoldAnswer> send(Duration minimum, Effects effects) {
+  private CompletableFuture<HoldAnswer> send(Duration minimumHoldTime, Effects effects) {
     CompletableFuture<Boolean> mutexReleased = new CompletableFuture<>();
     effects.add(() -> mutexReleased.complete(true));
     CompletableFuture<HoldAnswer> call =
         CompletableFuture.allOf(lastCall, mutexReleased)
-            .thenCompose(ready -> request.submit(Priority.LEASE, () -> sendHoldAtLeast(minimum)))
-            .thenApply(answer -> onAnswer(answer, minimum));
+            .thenCompose(
+                ready -> request.submit(Priority.LEASE, () -> sendHoldAtLeast(minimumHoldTime)))
+            .thenApply(answer -> onAnswer(answer, minimumHoldTime));
     lastCall = call.handle((answer, failure) -> true);
     return call;
   }
 
-  private CompletionStage<HoldAnswer> sendHoldAtLeast(Duration minimum) {
-    return request.session().store().holdAtLeast(request.resource(), request.id(), minimum);
+  private CompletionStage<HoldAnswer> sendHoldAtLeast(Duration minimumHoldTime) {
+    return request.session().store().holdAtLeast(request.resource(), request.id(), minimumHoldTime);
   }
 
-  private HoldAnswer onAnswer(HoldAnswer answer, Duration minimum) {
-    long delayNanos = answer == HoldAnswer.UNSUPPORTED ? minimum.toNanos() : 0;
-    queue.transition(effects -> releaseNanos = queue.context().time().nanos() + delayNanos);
+  private HoldAnswer onAnswer(HoldAnswer answer, Duration minimumHoldTime) {
+    long delayNanos = answer == HoldAnswer.UNSUPPORTED ? minimumHoldTime.toNanos() : 0;
+    queue.transition(effects -> earliestReleaseNanos = queue.context().time().nanos() + delayNanos);
     return answer;
   }
 
@@ -141,7 +149,7 @@ public final class MinimumHold {
 
   /** Schedules the release if the client has to enforce the minimum; false otherwise. */
   boolean delayRelease() {
-    long leftNanos = releaseNanos - queue.context().time().nanos();
+    long leftNanos = earliestReleaseNanos - queue.context().time().nanos();
     if (!isCommitted() || leftNanos <= 0 || queue.client().closed()) {
       return false;
     }

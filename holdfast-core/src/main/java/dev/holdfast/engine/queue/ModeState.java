@@ -192,7 +192,7 @@ abstract class ModeState {
 
   /** Releases the grant of a lost lease, unless another reader may still be working under it. */
   final void releaseLostGrant(EngineLease lease, Effects effects) {
-    if (lease.lossReason() != null && lease.leaveRequest()) {
+    if (lease.lossReason() != null && lease.stopUsingGrant()) {
       lease.request().withdraw(effects);
     }
   }

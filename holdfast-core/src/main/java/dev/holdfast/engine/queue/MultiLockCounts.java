@@ -17,23 +17,23 @@ public final class MultiLockCounts {
   MultiLockCounts() {}
 
   /** How often the multi-lock has locked this hold without unlocking it. */
-  public int count(Object multiLock) {
-    return counts.getOrDefault(multiLock, 0);
+  public int count(Object multiLockKey) {
+    return counts.getOrDefault(multiLockKey, 0);
   }
 
-  public void increment(Object multiLock) {
-    counts.merge(multiLock, 1, Integer::sum);
+  public void increment(Object multiLockKey) {
+    counts.merge(multiLockKey, 1, Integer::sum);
   }
 
-  public void decrement(Object multiLock) {
-    counts.computeIfPresent(multiLock, (key, count) -> count == 1 ? null : count - 1);
+  public void decrement(Object multiLockKey) {
+    counts.computeIfPresent(multiLockKey, (key, count) -> count == 1 ? null : count - 1);
   }
 
   /**
    * Records the loss of this hold. Returns true only on the first call for a multi-lock that has
    * locked it.
    */
-  public boolean reportLoss(Object multiLock) {
-    return count(multiLock) > 0 && lossReported.add(multiLock);
+  public boolean reportLoss(Object multiLockKey) {
+    return count(multiLockKey) > 0 && lossReported.add(multiLockKey);
   }
 }

@@ -29,11 +29,11 @@ final class PendingRelease {
 
   // Null until the first partial release.
   private @Nullable ArrayDeque<PartialRelease> partials;
-  private @Nullable MinimumHold minimum;
+  private @Nullable MinimumHold minimumHold;
   private @Nullable RevocationHandler revocations;
   private volatile @Nullable HoldfastException failure;
   private int attempts;
-  private boolean processChanged;
+  private boolean serverProcessChanged;
 
   PendingRelease(LocalQueue queue, StoreRequest request) {
     this.queue = queue;
@@ -50,12 +50,12 @@ final class PendingRelease {
   }
 
   /** The request's minimum hold, created on first use. */
-  MinimumHold minimum() {
-    if (minimum == null) {
-      minimum = new MinimumHold(queue, request);
-      queue.addMinimumHold(minimum);
+  MinimumHold minimumHold() {
+    if (minimumHold == null) {
+      minimumHold = new MinimumHold(queue, request);
+      queue.addMinimumHold(minimumHold);
     }
-    return minimum;
+    return minimumHold;
   }
 
   RevocationHandler revocations() {
@@ -65,29 +65,29 @@ final class PendingRelease {
     return revocations;
   }
 
-  void discardMinimum() {
-    if (minimum != null) {
-      minimum.discard();
+  void discardMinimumHold() {
+    if (minimumHold != null) {
+      minimumHold.discard();
     }
   }
 
-  void discardMinimumOf(EngineLease lease) {
-    if (minimum != null && minimum.isSetBy(lease)) {
-      minimum.discard();
+  void discardMinimumHoldOf(EngineLease lease) {
+    if (minimumHold != null && minimumHold.isSetBy(lease)) {
+      minimumHold.discard();
     }
   }
 
   /** Starts the release, or delays it for a minimum hold that the client enforces. */
   CompletableFuture<ReleaseOutcome> begin(Effects effects) {
-    if (minimum != null && minimum.delayRelease()) {
+    if (minimumHold != null && minimumHold.delayRelease()) {
       return CompletableFuture.completedFuture(ReleaseOutcome.RELEASED);
     }
     request.withdraw(effects);
     return done;
   }
 
-  boolean hasMinimum() {
-    return minimum != null;
+  boolean hasMinimumHold() {
+    return minimumHold != null;
   }
 
   /**
@@ -97,10 +97,10 @@ final class PendingRelease {
    */
   Supplier<CompletionStage<ReleaseAnswer>> nextCall(Effects effects) {
     attempts++;
-    if (minimum == null) {
+    if (minimumHold == null) {
       return this::call;
     }
-    CompletableFuture<?> ready = minimum.beforeRelease(effects);
+    CompletableFuture<?> ready = minimumHold.beforeRelease(effects);
     return () -> ready.thenCompose(unused -> request.submit(Priority.LEASE, this::call));
   }
 
@@ -109,12 +109,12 @@ final class PendingRelease {
   }
 
   /** Records that the responding server may not be the one that granted the request. */
-  void onProcessChanged() {
-    processChanged = true;
+  void onServerProcessChanged() {
+    serverProcessChanged = true;
   }
 
   ReleaseOutcome outcome(ReleaseAnswer answer, boolean shared) {
-    return ReleaseClassifier.classify(answer, shared, attempts > 1, processChanged);
+    return ReleaseClassifier.classify(answer, shared, attempts > 1, serverProcessChanged);
   }
 
   /** Logs a refusal once, because retrying alone will not resolve it. */
@@ -126,7 +126,7 @@ final class PendingRelease {
     failure = cause;
   }
 
-  boolean anyPartial() {
+  boolean hasPartialRelease() {
     return partials != null;
   }
 
@@ -155,9 +155,9 @@ final class PendingRelease {
   void finish(ReleaseOutcome outcome, Effects effects) {
     effects.add(() -> done.complete(outcome));
     endPartials(0, outcome == ReleaseOutcome.RELEASED ? ReleaseOutcome.SHRUNK : outcome, effects);
-    if (minimum != null) {
-      minimum.endDelay(effects);
-      queue.removeMinimumHold(minimum);
+    if (minimumHold != null) {
+      minimumHold.endDelay(effects);
+      queue.removeMinimumHold(minimumHold);
     }
   }
 }

@@ -15,22 +15,22 @@ final class ReleaseClassifier {
    * @param shared whether the resource can have concurrent holders, so that another holder implies
    *     no takeover
    * @param retried whether an earlier attempt got no response
-   * @param processChanged whether the responding server process differs from the one that held the
-   *     grant
+   * @param serverProcessChanged whether the responding server process differs from the one that
+   *     held the grant
    */
   static ReleaseOutcome classify(
-      ReleaseAnswer answer, boolean shared, boolean retried, boolean processChanged) {
-    ReleaseOutcome lost =
+      ReleaseAnswer answer, boolean shared, boolean retried, boolean serverProcessChanged) {
+    ReleaseOutcome lossOutcome =
         answer.heldByOther() && !shared ? ReleaseOutcome.TAKEN : ReleaseOutcome.EXPIRED;
     return switch (answer.outcome()) {
       case RELEASED -> ReleaseOutcome.RELEASED;
       case NOT_HOLDING -> {
         if (!retried) {
-          yield lost;
+          yield lossOutcome;
         }
-        yield processChanged ? ReleaseOutcome.UNKNOWN : ReleaseOutcome.RELEASED;
+        yield serverProcessChanged ? ReleaseOutcome.UNKNOWN : ReleaseOutcome.RELEASED;
       }
-      case GONE -> retried ? ReleaseOutcome.UNKNOWN : lost;
+      case GONE -> retried ? ReleaseOutcome.UNKNOWN : lossOutcome;
     };
   }
 }

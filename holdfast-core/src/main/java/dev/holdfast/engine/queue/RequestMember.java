@@ -72,7 +72,7 @@ record RequestMember(StoreRequest request) implements SessionMember {
           .transition(
               effects -> {
                 if (processChanged && !request.firstResponsePending()) {
-                  request.pendingRelease().onProcessChanged();
+                  request.pendingRelease().onServerProcessChanged();
                 }
                 request.advance(effects);
               });
@@ -92,11 +92,11 @@ record RequestMember(StoreRequest request) implements SessionMember {
   public void onConfirmed() {
     RequestState state = request.state();
     long ageNanos = queue().context().time().nanos() - request.recordRefreshedNanos();
-    boolean recordDue =
+    boolean refreshDue =
         (state == RequestState.GRANTED || state == RequestState.QUEUED)
             && ageNanos > queue().client().recordTtlNanos() / 4;
-    if (state == RequestState.AWAITING_RENEWAL || recordDue) {
-      queue().transition(effects -> request.onSessionConfirmed(recordDue, effects));
+    if (state == RequestState.AWAITING_RENEWAL || refreshDue) {
+      queue().transition(effects -> request.onSessionConfirmed(refreshDue, effects));
     }
   }
 

@@ -59,7 +59,7 @@ final class RevocationHandler {
   }
 
   private void lose(EngineLease lease, Revocation revocation, Effects effects) {
-    request.pendingRelease().discardMinimum();
+    request.pendingRelease().discardMinimumHold();
     effects.add(() -> log(lease, revocation));
     if (revocation.force()) {
       request.withdraw(effects);

@@ -31,8 +31,8 @@ final class SharedState extends ModeState {
   private final Map<StoreRequest, List<EngineLease>> leases = new LinkedHashMap<>(4);
 
   // The grant that new readers may join, and how many have joined it.
-  private @Nullable StoreRequest joinable;
-  private int joins;
+  private @Nullable StoreRequest joinableRequest;
+  private int joinCount;
 
   // Leases acquired as handles, indexed by acquiring thread. Null until the first lookup by a
   // writer.
@@ -73,16 +73,16 @@ final class SharedState extends ModeState {
   }
 
   private boolean tryJoinGrant(Waiter waiter, Effects effects) {
-    StoreRequest request = joinable;
+    StoreRequest request = joinableRequest;
     long nowNanos = queue.client().nanos();
     if (request == null
         || request.budget().contended()
         || request.failing()
         || request.remainingNanos(nowNanos) <= 0
-        || !request.handoffAllowed(joins, nowNanos)) {
+        || !request.handoffAllowed(joinCount, nowNanos)) {
       return false;
     }
-    grantLease(waiter, request, ++joins, nowNanos, effects);
+    grantLease(waiter, request, ++joinCount, nowNanos, effects);
     return true;
   }
 
@@ -91,7 +91,7 @@ final class SharedState extends ModeState {
    * overtakes it by sharing an earlier request.
    */
   void stopSharing(Effects effects) {
-    joinable = null;
+    joinableRequest = null;
     splitPendingRequest(effects);
   }
 
@@ -127,19 +127,19 @@ final class SharedState extends ModeState {
   @Nullable EngineLease handleOf(Thread caller) {
     if (handles == null) {
       handles = new IdentityHashMap<>(2);
-      leases().forEach(this::index);
+      leases().forEach(this::indexHandle);
     }
     Set<EngineLease> callerHandles = handles.get(caller);
     return callerHandles == null ? null : callerHandles.iterator().next();
   }
 
-  private void index(EngineLease lease) {
+  private void indexHandle(EngineLease lease) {
     if (handles != null && lease.spec().owner() == null) {
       handles.computeIfAbsent(lease.spec().caller(), caller -> new LinkedHashSet<>(2)).add(lease);
     }
   }
 
-  private void unindex(EngineLease lease) {
+  private void unindexHandle(EngineLease lease) {
     if (handles != null) {
       handles.computeIfPresent(
           lease.spec().caller(),
@@ -174,12 +174,12 @@ final class SharedState extends ModeState {
     if (lease.isOpen()) {
       lease.release();
       remove(lease);
-      if (lease.leaveRequest()) {
+      if (lease.stopUsingGrant()) {
         return lease.request().pendingRelease().begin(effects);
       }
     }
     releaseLostGrant(lease, effects);
-    return lease.leaveRequest()
+    return lease.stopUsingGrant()
         ? lease.request().released()
         : CompletableFuture.completedFuture(ReleaseOutcome.HANDED_OFF);
   }
@@ -214,17 +214,17 @@ final class SharedState extends ModeState {
 
   private void add(EngineLease lease) {
     leases.computeIfAbsent(lease.request(), request -> new ArrayList<>(1)).add(lease);
-    index(lease);
+    indexHandle(lease);
   }
 
   @Override
   void remove(EngineLease lease) {
-    unindex(lease);
+    unindexHandle(lease);
     List<EngineLease> grantLeases = leases.get(lease.request());
     if (grantLeases != null && grantLeases.remove(lease) && grantLeases.isEmpty()) {
       leases.remove(lease.request());
-      if (joinable == lease.request()) {
-        joinable = null;
+      if (joinableRequest == lease.request()) {
+        joinableRequest = null;
       }
     }
   }
@@ -256,8 +256,8 @@ final class SharedState extends ModeState {
     lockState.exclusive().expireStale(effects);
     grantLease(waiter, request, 0, queue.client().nanos(), effects);
     if (mayShareGrant(waiter)) {
-      joinable = request;
-      joins = 0;
+      joinableRequest = request;
+      joinCount = 0;
     }
     serveWaiters(effects);
   }

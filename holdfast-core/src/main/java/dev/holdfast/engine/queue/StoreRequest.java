@@ -104,7 +104,7 @@ final class StoreRequest extends RequestDriver {
 
   /** The units left after partial releases; {@link Request#ALL} if there were none. */
   int unitsKept() {
-    return pendingRelease != null && pendingRelease.anyPartial() ? units : Request.ALL;
+    return pendingRelease != null && pendingRelease.hasPartialRelease() ? units : Request.ALL;
   }
 
   PendingRelease pendingRelease() {
@@ -141,7 +141,7 @@ final class StoreRequest extends RequestDriver {
 
   boolean handoffAllowed(int handoffs, long nowNanos) {
     return state.isGranted()
-        && !session().suspect(nowNanos)
+        && !session().isSuspect(nowNanos)
         && budget.allows(handoffs, nowNanos, session().ttl().toNanos());
   }
 
@@ -186,7 +186,7 @@ final class StoreRequest extends RequestDriver {
   protected void sendNext(Effects effects) {
     switch (state) {
       case REQUESTING, IN_DOUBT, QUEUED -> {
-        if (joined()) {
+        if (hasJoinedSession()) {
           sendRequest(Call.REQUEST, effects);
         } else {
           openSession(effects);
@@ -246,7 +246,7 @@ final class StoreRequest extends RequestDriver {
     boolean first = !reachedStore();
     // Only the first call carries the lease time: see leaseTimeStartsAtFirstSend.
     Request request = spec.toRequest(id(), resource(), first ? leaseTime() : Optional.empty());
-    BatchRequest.Part part = first ? spec.part() : null;
+    BatchRequest.Part part = first ? spec.batchPart() : null;
     ClientSession session = session();
     send(
         call,
@@ -332,7 +332,7 @@ final class StoreRequest extends RequestDriver {
       // Set the state before checking the session, so that a concurrent renewal sees it and
       // delivers the grant.
       state = RequestState.AWAITING_RENEWAL;
-      if (!session().suspect(nowNanos)) {
+      if (!session().isSuspect(nowNanos)) {
         onSessionConfirmed(false, effects);
       }
     } else if (state.isGranted() && grant.sequence() != budget.sequence()) {
@@ -347,16 +347,16 @@ final class StoreRequest extends RequestDriver {
    * Called when the session is known to be alive. Delivers a withheld grant, and refreshes the
    * store's record if that is due.
    */
-  void onSessionConfirmed(boolean recordDue, Effects effects) {
+  void onSessionConfirmed(boolean refreshDue, Effects effects) {
     // The renewal may have been sent before a system suspend, in which case it does not prove that
     // the session is alive.
     if (state == RequestState.AWAITING_RENEWAL && !session().mayHaveBeenSuspended()) {
       state = RequestState.GRANTED;
       modeState().onGranted(this, effects);
     }
-    if (state == RequestState.GRANTED && recordDue && idle()) {
+    if (state == RequestState.GRANTED && refreshDue && idle()) {
       sendRequest(Call.REFRESH, effects);
-    } else if (state == RequestState.QUEUED && recordDue) {
+    } else if (state == RequestState.QUEUED && refreshDue) {
       // Refresh the record: most waiters are never polled, and a later grant is valid only as long
       // as its record.
       advance(effects);
@@ -399,7 +399,7 @@ final class StoreRequest extends RequestDriver {
 
   private void sendRelease(Effects effects) {
     Call call = everGranted ? Call.RELEASE : Call.CANCEL;
-    boolean direct = !pendingRelease().hasMinimum();
+    boolean direct = !pendingRelease().hasMinimumHold();
     var release = pendingRelease().nextCall(effects);
     send(call, direct, sentNanos -> release.get(), this::onReleased, effects);
   }
@@ -410,7 +410,7 @@ final class StoreRequest extends RequestDriver {
   }
 
   /** Whether the release may be left to the end of the session. */
-  boolean deferrable() {
+  boolean canDeferRelease() {
     // Semaphores are excluded because stores do not report their waiters. A non-null pendingRelease
     // indicates a minimum hold or a downgrade.
     return state == RequestState.GRANTED
@@ -433,8 +433,8 @@ final class StoreRequest extends RequestDriver {
   }
 
   private void onReleased(ReleaseAnswer answer, Effects effects) {
-    boolean partial = units != Request.ALL || resource().kind() != ResourceKind.LOCK;
-    finish(pendingRelease().outcome(answer, partial), effects);
+    boolean mayHaveOtherHolders = units != Request.ALL || resource().kind() != ResourceKind.LOCK;
+    finish(pendingRelease().outcome(answer, mayHaveOtherHolders), effects);
     if (answer.outcome() == ReleaseAnswer.Outcome.GONE) {
       onSessionGone(effects);
     }

@@ -126,7 +126,7 @@ final class ThreadHolds {
   }
 
   /** The holds of threads that terminated without unlocking; each is returned once. */
-  List<ThreadHold> leaked(EngineContext context) {
+  List<ThreadHold> findLeaked(EngineContext context) {
     List<ThreadHold> leaked = new ArrayList<>();
     for (ThreadHold hold : holds.values()) {
       if (hold.detectLeak(context)) {

@@ -58,12 +58,12 @@ public final class FailureDetails {
   }
 
   private static CompletableFuture<Optional<QueueHead>> readHead(
-      SessionServices client, ResourceId resource, Object key) {
+      SessionServices client, ResourceId resource, Object sharingKey) {
     EngineContext context = client.context();
     return client
         .detailReads()
         .heads()
-        .read(key, context.scheduler(), () -> context.store().inspectHead(resource));
+        .read(sharingKey, context.scheduler(), () -> context.store().inspectHead(resource));
   }
 
   private static <T> Optional<T> await(

@@ -106,7 +106,7 @@ public abstract class RequestDriver {
     return id;
   }
 
-  protected final boolean joined() {
+  protected final boolean hasJoinedSession() {
     return session != null;
   }
 
@@ -116,7 +116,7 @@ public abstract class RequestDriver {
 
   /** Whether the last call failed or the session is disconnected. */
   public final boolean failing() {
-    return failures > 0 || (joined() && !session().attached());
+    return failures > 0 || (hasJoinedSession() && !session().attached());
   }
 
   /** Whether any completed call may have created state in the store. */
@@ -292,7 +292,7 @@ public abstract class RequestDriver {
    * retry instead.
    */
   protected final void retry() {
-    if (!joined() || session().attached()) {
+    if (!hasJoinedSession() || session().attached()) {
       flow()
           .retries()
           .add(
@@ -303,7 +303,7 @@ public abstract class RequestDriver {
   }
 
   protected final void stopPolling() {
-    if (joined()) {
+    if (hasJoinedSession()) {
       session().stopPolling(id);
     }
   }
@@ -319,7 +319,7 @@ public abstract class RequestDriver {
     cancelUnsent();
     discardCall();
     setDelivery(Delivery.NOT_SENT);
-    if (joined()) {
+    if (hasJoinedSession()) {
       session().leave(id);
     }
   }

@@ -60,14 +60,14 @@ public final class RetryingQuery<T> {
         };
     CompletableFuture<T> result = client.flow(resource).calls().submit(Priority.REQUEST, start);
     if (!sent.get()) {
-      Runnable drop =
+      Runnable failIfUnsent =
           () -> {
             if (!sent.get()) {
               result.completeExceptionally(client.backlog().timeoutFailure(resource.name()));
             }
           };
       long limitNanos = client.context().store().commandTimeout().toNanos();
-      Scheduler.Timer limit = client.context().scheduler().schedule(drop, limitNanos);
+      Scheduler.Timer limit = client.context().scheduler().schedule(failIfUnsent, limitNanos);
       var unused = result.whenComplete((value, failure) -> limit.cancel());
     }
     return result;

@@ -75,17 +75,18 @@ public final class StoreQueries {
       SessionServices client, ResourceId resource) {
     // Fall back to a full read if the head lists no holder but omits some, because those it
     // examined may all have expired.
-    return headOrAll(
+    return inspectHeadOrWholeQueue(
         client, resource, head -> head.listsAllHolders() || !head.view().holders().isEmpty());
   }
 
   /** A view with every holder, which may omit waiters. Blocks like {@link #inspect}. */
   public static LockView allHolders(SessionServices client, ResourceId resource) {
     client.checkOpen(resource);
-    return awaitResponse(client, resource, headOrAll(client, resource, QueueHead::listsAllHolders));
+    return awaitResponse(
+        client, resource, inspectHeadOrWholeQueue(client, resource, QueueHead::listsAllHolders));
   }
 
-  private static CompletableFuture<LockView> headOrAll(
+  private static CompletableFuture<LockView> inspectHeadOrWholeQueue(
       SessionServices client, ResourceId resource, Predicate<QueueHead> suffices) {
     return RetryingQuery.read(
             client, resource, () -> client.context().store().inspectHead(resource))

@@ -85,8 +85,8 @@ final class PermitsHandle implements Permits {
   }
 
   private void releaseAll() {
-    long limit = LeaseRelease.limitNanos(lease, client.context().time());
-    LeaseRelease.await(client, lease, lease.queue().release(lease), limit);
+    long timeoutNanos = LeaseRelease.timeoutNanos(lease, client.context().time());
+    LeaseRelease.await(client, lease, lease.queue().release(lease), timeoutNanos);
   }
 
   @Override
@@ -98,7 +98,7 @@ final class PermitsHandle implements Permits {
     if (closed.get()) {
       throw notHeld("all were already released");
     }
-    long limit = LeaseRelease.limitNanos(lease, client.context().time());
+    long timeoutNanos = LeaseRelease.timeoutNanos(lease, client.context().time());
     CompletableFuture<ReleaseOutcome> release = lease.queue().release(lease, permits);
     if (release == null) {
       throw notHeld("cannot release " + permits + " while holding " + lease.units());
@@ -106,7 +106,7 @@ final class PermitsHandle implements Permits {
     if (lease.units() == 0 || lease.lossReason() != null) {
       closed.set(true);
     }
-    LeaseRelease.await(client, lease, release, limit);
+    LeaseRelease.await(client, lease, release, timeoutNanos);
   }
 
   private NotHeldException notHeld(String detail) {

@@ -73,14 +73,14 @@ final class PermitsUpdater {
     client.checkOpen(resource);
     TimeSource time = client.context().time();
     long beginNanos = time.nanos();
-    long limitNanos = beginNanos + client.graceNanos();
+    long deadlineNanos = beginNanos + client.graceNanos();
     PermitsChange change = first;
     StoreUnavailableException failure = null;
-    for (long remaining = client.graceNanos();
-        remaining > 0;
-        remaining = limitNanos - time.nanos()) {
+    for (long remainingNanos = client.graceNanos();
+        remainingNanos > 0;
+        remainingNanos = deadlineNanos - time.nanos()) {
       try {
-        PermitsAnswer answer = sendOnce(change, remaining);
+        PermitsAnswer answer = sendOnce(change, remainingNanos);
         if (answer != null && answer.outcome() == Outcome.UNKNOWN) {
           break;
         } else if (answer != null && answer.outcome() != Outcome.GONE) {

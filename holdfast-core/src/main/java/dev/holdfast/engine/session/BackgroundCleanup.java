@@ -76,7 +76,7 @@ final class BackgroundCleanup {
   }
 
   /** Closes a lost session immediately, bypassing the call queue. */
-  void discard() {
+  void closeLostSession() {
     var unused = toSuccessFlag(store.close());
   }
 

@@ -46,12 +46,12 @@ public final class CallbackFutures {
    * completes inline: nothing depends on it yet, and rejections must not queue up for the executor.
    */
   public static Executor executorFor(CompletableFuture<?> started, SessionServices client) {
-    boolean refused =
+    boolean overloaded =
         started.isCompletedExceptionally()
             && started
                 .handle((value, cause) -> Futures.cause(cause) instanceof ClientOverloadedException)
                 .join();
-    return refused ? Runnable::run : client::deliver;
+    return overloaded ? Runnable::run : client::deliver;
   }
 
   /**

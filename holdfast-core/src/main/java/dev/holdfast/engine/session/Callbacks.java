@@ -150,7 +150,7 @@ public final class Callbacks {
   private final class SubmittedTask implements Runnable {
 
     private final Runnable task;
-    private final Executor target;
+    private final Executor fallbackExecutor;
     private final Thread submitter = Thread.currentThread();
     private final AtomicBoolean started = new AtomicBoolean();
 
@@ -159,7 +159,7 @@ public final class Callbacks {
 
     SubmittedTask(Runnable task, Executor target) {
       this.task = task;
-      this.target = target;
+      this.fallbackExecutor = target;
     }
 
     @Override
@@ -179,7 +179,7 @@ public final class Callbacks {
 
     void runInOwnPool() {
       if (started.compareAndSet(false, true)) {
-        target.execute(() -> runLogged(task));
+        fallbackExecutor.execute(() -> runLogged(task));
       }
     }
   }

@@ -171,7 +171,7 @@ public final class ClientSession implements SessionListener {
    * Whether new leases must be withheld until the store confirms the session. If so, starts a
    * renewal.
    */
-  public boolean suspect(long nowNanos) {
+  public boolean isSuspect(long nowNanos) {
     if (!clock.stale(nowNanos) && !clock.mayHaveBeenSuspended()) {
       return false;
     }
@@ -270,7 +270,7 @@ public final class ClientSession implements SessionListener {
     context.callbacks().notifyListeners(listener -> listener.onSessionLost(reason));
     members.notifyLost(reason);
     // If the store still has the session, other clients should not have to wait for its TTL.
-    cleanup.discard();
+    cleanup.closeLostSession();
   }
 
   /**
@@ -329,7 +329,7 @@ public final class ClientSession implements SessionListener {
       lose(LossReason.EXPIRED);
       return;
     }
-    long delay = suspect(nowNanos) ? remainingNanos : clock.staleInNanos(nowNanos);
+    long delay = isSuspect(nowNanos) ? remainingNanos : clock.staleInNanos(nowNanos);
     expiryTimer.schedule(this::checkExpiry, delay);
   }
 

@@ -21,7 +21,7 @@ final class EarlyEvents extends AbstractSessionListener {
 
   private final CompletableFuture<SessionListener> target = new CompletableFuture<>();
   // Written by the store's events, which arrive one at a time. Completes after the latest event.
-  private volatile CompletableFuture<SessionListener> last = target;
+  private volatile CompletableFuture<SessionListener> lastDelivery = target;
 
   void deliverTo(SessionListener session) {
     target.complete(session);
@@ -61,7 +61,7 @@ final class EarlyEvents extends AbstractSessionListener {
   }
 
   private void deliverWhenOpen(Consumer<SessionListener> event) {
-    last = last.thenApply(session -> deliver(session, event));
+    lastDelivery = lastDelivery.thenApply(session -> deliver(session, event));
   }
 
   private static SessionListener deliver(SessionListener session, Consumer<SessionListener> event) {

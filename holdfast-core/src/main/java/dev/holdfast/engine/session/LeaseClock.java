@@ -80,15 +80,15 @@ final class LeaseClock {
   /** Whether the machine may have been suspended since the last confirmation. */
   boolean mayHaveBeenSuspended() {
     Confirmation confirmation = last;
-    if (gapNanos(confirmation) <= suspendThresholdNanos) {
+    if (wallClockLeadNanos(confirmation) <= suspendThresholdNanos) {
       return false;
     }
     // A pause between the two clock reads looks like a suspend, so read both again.
-    long secondGap = gapNanos(confirmation);
-    return secondGap > suspendThresholdNanos;
+    long secondLeadNanos = wallClockLeadNanos(confirmation);
+    return secondLeadNanos > suspendThresholdNanos;
   }
 
-  private long gapNanos(Confirmation confirmation) {
+  private long wallClockLeadNanos(Confirmation confirmation) {
     long monotonic = time.nanos() - confirmation.sentNanos();
     long wall = time.wallMillis() - confirmation.sentWallMillis();
     return TimeUnit.MILLISECONDS.toNanos(wall) - monotonic;

@@ -42,7 +42,7 @@ public final class OutageTracker {
   }
 
   /** Whether nothing has failed since the last {@link #reset}. */
-  public boolean serving() {
+  public boolean isAvailable() {
     return state == State.SERVING;
   }
 

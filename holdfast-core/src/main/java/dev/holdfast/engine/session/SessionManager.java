@@ -69,7 +69,7 @@ public final class SessionManager {
       mutex.unlock();
     }
     var unused =
-        ClientSession.open(context, shard, ttl, flow.calls(), ended -> clearIfCurrent(opening))
+        ClientSession.open(context, shard, ttl, flow.calls(), attempt -> clearIfCurrent(opening))
             .whenComplete(
                 (session, failure) -> {
                   if (failure != null) {
@@ -82,10 +82,10 @@ public final class SessionManager {
     return opening;
   }
 
-  private void clearIfCurrent(CompletableFuture<ClientSession> ended) {
+  private void clearIfCurrent(CompletableFuture<ClientSession> attempt) {
     mutex.lock();
     try {
-      if (current == ended) {
+      if (current == attempt) {
         current = null;
       }
     } finally {

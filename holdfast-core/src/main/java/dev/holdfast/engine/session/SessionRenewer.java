@@ -123,14 +123,14 @@ final class SessionRenewer {
   }
 
   private void attempt() {
-    boolean first;
+    boolean firstOfPeriod;
     ClockReading sent;
     mutex.lock();
     try {
       if (stopped) {
         return;
       }
-      first = inFlight == 0 && !failed;
+      firstOfPeriod = inFlight == 0 && !failed;
       inFlight++;
       sent = readClocks();
       readings.addLast(sent);
@@ -139,7 +139,7 @@ final class SessionRenewer {
     }
     timer.schedule(this::attempt, responseTimeoutNanos);
     session
-        .renew(first ? heldSample.get() : List.of())
+        .renew(firstOfPeriod ? heldSample.get() : List.of())
         .whenComplete((answer, failure) -> onAnswer(answer, failure, sent));
   }
 
@@ -164,11 +164,12 @@ final class SessionRenewer {
       timer.schedule(this::attempt, retryDelayNanos);
     } else if (renewed) {
       timer.schedule(this::attempt, periodNanos - tookNanos);
-      long fromNanos = session.renewedFrom(sent.nanos());
+      long validFromNanos = session.renewedFrom(sent.nanos());
       // Derive the wall-clock time from an earlier reading. Counting back from the send time would
       // hide any suspend in between from the lease clock.
-      ClockReading base = lastReadingUpTo(fromNanos, sent);
-      listener.onRenewed(fromNanos, base.wallMillis() + (fromNanos - base.nanos()) / 1_000_000);
+      ClockReading base = lastReadingUpTo(validFromNanos, sent);
+      listener.onRenewed(
+          validFromNanos, base.wallMillis() + (validFromNanos - base.nanos()) / 1_000_000);
     } else {
       listener.onGone();
     }

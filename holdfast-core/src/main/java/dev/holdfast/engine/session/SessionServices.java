@@ -59,7 +59,7 @@ public interface SessionServices {
   }
 
   /** The part of the grace period in which a call may still be sent. */
-  default long sendingNanos() {
+  default long sendWindowNanos() {
     return graceNanos() - context().store().commandTimeout().toNanos();
   }
 

@@ -34,7 +34,7 @@ final class WaiterPoller {
   private final TimerSlot timer;
 
   // Guarded by mutex, as are the fields of their elements.
-  private final Map<RequestId, Entry> entries = new HashMap<>();
+  private final Map<RequestId, WaiterNode> nodes = new HashMap<>();
   private final Map<ResourceId, PolledQueue> queues = new HashMap<>();
   private final TreeSet<PolledQueue> schedule = new TreeSet<>(WaiterPoller::byDueTime);
   private long queuesCreated;
@@ -43,28 +43,28 @@ final class WaiterPoller {
   private long timerNanos;
 
   /** A node in the circular list of a queue's waiters. Guarded by the poller's mutex. */
-  private static final class Entry {
+  private static final class WaiterNode {
     final SessionMember member;
-    Entry previous = this;
-    Entry next = this;
+    WaiterNode previous = this;
+    WaiterNode next = this;
 
-    Entry(SessionMember member) {
+    WaiterNode(SessionMember member) {
       this.member = member;
     }
   }
 
   /** The session's waiters for one resource. Guarded by the poller's mutex. */
   private static final class PolledQueue {
-    final long number;
-    Entry oldest;
-    Entry lastPolled;
+    final long creationOrder;
+    WaiterNode oldest;
+    WaiterNode lastPolled;
     long dueNanos;
     // Whether the due time is only a fallback in case the poll gets no response. The next response
     // replaces it.
     boolean provisional = true;
 
-    PolledQueue(long number, Entry first) {
-      this.number = number;
+    PolledQueue(long creationOrder, WaiterNode first) {
+      this.creationOrder = creationOrder;
       this.oldest = first;
       this.lastPolled = first;
     }
@@ -78,7 +78,7 @@ final class WaiterPoller {
 
   private static int byDueTime(PolledQueue a, PolledQueue b) {
     return a.dueNanos == b.dueNanos
-        ? Long.compare(a.number, b.number)
+        ? Long.compare(a.creationOrder, b.creationOrder)
         : Long.signum(a.dueNanos - b.dueNanos);
   }
 
@@ -108,19 +108,19 @@ final class WaiterPoller {
 
   private PolledQueue register(SessionMember member) {
     PolledQueue queue = queues.get(member.resource());
-    if (queue != null && entries.containsKey(member.id())) {
+    if (queue != null && nodes.containsKey(member.id())) {
       return queue;
     }
-    Entry entry = new Entry(member);
-    entries.put(member.id(), entry);
+    WaiterNode node = new WaiterNode(member);
+    nodes.put(member.id(), node);
     if (queue == null) {
-      queue = new PolledQueue(queuesCreated++, entry);
+      queue = new PolledQueue(queuesCreated++, node);
       queues.put(member.resource(), queue);
     } else {
-      entry.next = queue.oldest;
-      entry.previous = queue.oldest.previous;
-      entry.previous.next = entry;
-      entry.next.previous = entry;
+      node.next = queue.oldest;
+      node.previous = queue.oldest.previous;
+      node.previous.next = node;
+      node.next.previous = node;
     }
     return queue;
   }
@@ -128,22 +128,22 @@ final class WaiterPoller {
   void remove(RequestId id) {
     mutex.lock();
     try {
-      Entry entry = entries.remove(id);
-      PolledQueue queue = entry == null ? null : queues.get(entry.member.resource());
-      if (entry == null || queue == null) {
+      WaiterNode node = nodes.remove(id);
+      PolledQueue queue = node == null ? null : queues.get(node.member.resource());
+      if (node == null || queue == null) {
         return;
       }
-      if (entry.next == entry) {
-        queues.remove(entry.member.resource());
+      if (node.next == node) {
+        queues.remove(node.member.resource());
         schedule.remove(queue);
       }
-      entry.previous.next = entry.next;
-      entry.next.previous = entry.previous;
-      if (queue.oldest == entry) {
-        queue.oldest = entry.next;
+      node.previous.next = node.next;
+      node.next.previous = node.previous;
+      if (queue.oldest == node) {
+        queue.oldest = node.next;
       }
-      if (queue.lastPolled == entry) {
-        queue.lastPolled = entry.previous;
+      if (queue.lastPolled == node) {
+        queue.lastPolled = node.previous;
       }
     } finally {
       mutex.unlock();
@@ -168,7 +168,7 @@ final class WaiterPoller {
     timer.close();
     mutex.lock();
     try {
-      entries.clear();
+      nodes.clear();
       queues.clear();
       schedule.clear();
     } finally {
@@ -201,7 +201,7 @@ final class WaiterPoller {
       while (!schedule.isEmpty() && schedule.first().dueNanos - horizonNanos <= 0) {
         PolledQueue queue = schedule.first();
         polls.add(queue.oldest.member::poll);
-        Entry other = queue.lastPolled.next == queue.oldest ? queue.oldest : queue.lastPolled;
+        WaiterNode other = queue.lastPolled.next == queue.oldest ? queue.oldest : queue.lastPolled;
         queue.lastPolled = other.next;
         if (queue.lastPolled != queue.oldest) {
           polls.add(queue.lastPolled.member::poll);

@@ -62,7 +62,7 @@ public final class Waits {
   }
 
   /** Validates a minimum hold time, which must not exceed the lease time. */
-  public static Duration checkedMinimum(Duration minimum, Optional<Duration> leaseTime) {
+  public static Duration checkedMinimumHold(Duration minimum, Optional<Duration> leaseTime) {
     if (Objects.requireNonNull(minimum, "minimum").isNegative()) {
       throw new IllegalArgumentException(
           "A minimum hold time must not be negative: " + DurationText.of(minimum));

@@ -27,8 +27,8 @@ final class GrantPolicy {
    *
    * @throws IllegalStateException if the sequences are exhausted
    */
-  void requireSequence(Moment now, long highestSeen) {
-    if (nextSequence(now, highestSeen) > Token.SEQUENCE_MAX) {
+  void checkSequenceAvailable(Moment now, long highestSeenSequence) {
+    if (nextSequence(now, highestSeenSequence) > Token.SEQUENCE_MAX) {
       throw new IllegalStateException("No sequence is left above " + lastSequence);
     }
   }
@@ -40,10 +40,10 @@ final class GrantPolicy {
    * @return whether a new request may be granted without overtaking a waiter
    */
   boolean grantWaiters(
-      Moment now, long highestSeen, LockRecord lock, @Nullable RequestRecord requester) {
+      Moment now, long highestSeenSequence, LockRecord lock, @Nullable RequestRecord requester) {
     dropEndedLeases(now, lock);
     long free = lock.freeUnits();
-    long sequencesLeft = Token.SEQUENCE_MAX - nextSequence(now, highestSeen) + 1;
+    long sequencesLeft = Token.SEQUENCE_MAX - nextSequence(now, highestSeenSequence) + 1;
     List<RequestRecord> toGrant = new ArrayList<>();
     boolean noneBlocked = true;
     for (RequestRecord waiter : lock.waiters()) {
@@ -58,7 +58,7 @@ final class GrantPolicy {
         break;
       }
     }
-    toGrant.forEach(waiter -> grant(now, highestSeen, lock, waiter));
+    toGrant.forEach(waiter -> grant(now, highestSeenSequence, lock, waiter));
     for (RequestRecord waiter : toGrant) {
       if (waiter != requester) {
         notifier.grant(
@@ -69,26 +69,26 @@ final class GrantPolicy {
   }
 
   /** Grants a request. The caller has checked that enough units are free. */
-  void grant(Moment now, long highestSeen, LockRecord lock, RequestRecord request) {
-    lastSequence = nextSequence(now, highestSeen);
+  void grant(Moment now, long highestSeenSequence, LockRecord lock, RequestRecord request) {
+    lastSequence = nextSequence(now, highestSeenSequence);
     request.grant(now, lastSequence);
     lock.addHolder(request);
   }
 
   /** Allocates a sequence for a latch round. */
-  long allocateSequence(Moment now, long highestSeen) {
-    requireSequence(now, highestSeen);
-    lastSequence = nextSequence(now, highestSeen);
+  long allocateSequence(Moment now, long highestSeenSequence) {
+    checkSequenceAvailable(now, highestSeenSequence);
+    lastSequence = nextSequence(now, highestSeenSequence);
     return lastSequence;
   }
 
   /** The wall clock is a lower bound, so that sequences increase even after all state was lost. */
-  private long nextSequence(Moment now, long highestSeen) {
-    return Math.max(Math.max(lastSequence, highestSeen) + 1, now.wallMicros());
+  private long nextSequence(Moment now, long highestSeenSequence) {
+    return Math.max(Math.max(lastSequence, highestSeenSequence) + 1, now.wallMicros());
   }
 
   static Grant grantOf(LockRecord lock, RequestRecord request) {
-    return new Grant(request.sequence(), lock.hasForeignWaiter(request));
+    return new Grant(request.sequence(), lock.hasWaiterOfOtherSession(request));
   }
 
   static void dropEndedLeases(Moment now, LockRecord lock) {

@@ -27,7 +27,7 @@ final class LatchRecord {
   private final long total;
 
   /** The ids of the round's countdowns, for deduplication. */
-  private final Set<RequestId> applied = new HashSet<>();
+  private final Set<RequestId> countDownIds = new HashSet<>();
 
   private final Map<RequestId, SessionRecord> subscribers = new LinkedHashMap<>();
   private boolean ended;
@@ -43,7 +43,7 @@ final class LatchRecord {
   }
 
   LatchState state() {
-    return new LatchState(round, earliestKnownRound, ended ? 0 : total - applied.size());
+    return new LatchState(round, earliestKnownRound, ended ? 0 : total - countDownIds.size());
   }
 
   boolean isOpen() {
@@ -57,16 +57,16 @@ final class LatchRecord {
 
   void countDown(Moment now, RequestId id) {
     if (!ended) {
-      applied.add(id);
+      countDownIds.add(id);
       endIfDone(now);
     }
   }
 
   private void endIfDone(Moment now) {
-    if (applied.size() == total) {
+    if (countDownIds.size() == total) {
       ended = true;
       endNanos = now.nanos();
-      applied.clear();
+      countDownIds.clear();
     }
   }
 

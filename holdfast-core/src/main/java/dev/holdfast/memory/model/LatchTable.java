@@ -35,15 +35,15 @@ final class LatchTable {
   /**
    * Executes a request.
    *
-   * @param rounds supplies the number of a new round, higher than all earlier ones
+   * @param roundNumbers supplies the number of a new round, higher than all earlier ones
    */
   LatchAnswer execute(
-      Moment now, SessionRecord session, LongSupplier rounds, LatchRequest request) {
+      Moment now, SessionRecord session, LongSupplier roundNumbers, LatchRequest request) {
     removeExpired(now);
     LatchRecord latch = latches.get(request.latch());
     LatchState state = latch == null ? LatchState.NONE : latch.state();
     if (request instanceof LatchRequest.SetCount set) {
-      return setCount(now, latch, rounds, set);
+      return setCount(now, latch, roundNumbers, set);
     }
     if (request instanceof LatchRequest.CountDown countDown) {
       if (latch == null || latch.round != countDown.round()) {
@@ -72,7 +72,10 @@ final class LatchTable {
   }
 
   private LatchAnswer setCount(
-      Moment now, @Nullable LatchRecord latch, LongSupplier rounds, LatchRequest.SetCount set) {
+      Moment now,
+      @Nullable LatchRecord latch,
+      LongSupplier roundNumbers,
+      LatchRequest.SetCount set) {
     LatchState state = latch == null ? LatchState.NONE : latch.state();
     if (latch != null && latch.startedBy.equals(set.id())) {
       return new Applied(state);
@@ -80,7 +83,7 @@ final class LatchTable {
     if (state.round() != set.round() || state.count() > 0) {
       return new Other(state);
     }
-    long round = rounds.getAsLong();
+    long round = roundNumbers.getAsLong();
     long earliestKnownRound = latch == null ? round : latch.earliestKnownRound;
     LatchRecord newRound = new LatchRecord(now, set, round, earliestKnownRound);
     latches.put(set.latch(), newRound);

@@ -64,14 +64,14 @@ final class LockRecord {
 
   /** The total and available permits. Expired leases do not count as held. */
   Optional<Permits> asPermits(Moment now) {
-    long ended =
+    long expiredUnits =
         holders.values().stream()
             .filter(holder -> holder.remaining(now).isZero())
             .mapToLong(RequestRecord::units)
             .sum();
     return permits == null
         ? Optional.empty()
-        : Optional.of(new Permits(capacity(), Math.toIntExact(freeUnits() + ended)));
+        : Optional.of(new Permits(capacity(), Math.toIntExact(freeUnits() + expiredUnits)));
   }
 
   Collection<RequestRecord> holders() {
@@ -144,12 +144,12 @@ final class LockRecord {
   }
 
   /** Whether a session other than the holder's is waiting. */
-  boolean hasForeignWaiter(RequestRecord holder) {
-    return firstForeignWaiter(holder) != null;
+  boolean hasWaiterOfOtherSession(RequestRecord holder) {
+    return firstWaiterOfOtherSession(holder) != null;
   }
 
   /** The first waiter of a session other than the holder's. */
-  @Nullable RequestRecord firstForeignWaiter(RequestRecord holder) {
+  @Nullable RequestRecord firstWaiterOfOtherSession(RequestRecord holder) {
     for (RequestRecord waiter : queue.values()) {
       if (waiter.session != holder.session) {
         return waiter;

@@ -72,7 +72,7 @@ public final class LockSpace {
 
   /** Extends a live session; never creates one. */
   public RenewAnswer renew(Moment now, String sessionId) {
-    SessionRecord session = sessions.live(now, sessionId);
+    SessionRecord session = sessions.findLive(now, sessionId);
     if (session == null) {
       return RenewAnswer.GONE;
     }
@@ -82,7 +82,7 @@ public final class LockSpace {
   }
 
   /** Returns those of the given requests that do not hold their resource. */
-  public Set<RequestId> missing(Moment now, List<Known> held) {
+  public Set<RequestId> findMissing(Moment now, List<Known> held) {
     sessions.expire(now);
     Set<RequestId> missing = new LinkedHashSet<>();
     for (Known request : held) {
@@ -97,36 +97,41 @@ public final class LockSpace {
   /**
    * Requests units of a lock or semaphore, or repeats a request.
    *
-   * @param highestSeen the highest sequence that the calling client has seen
+   * @param highestSeenSequence the highest sequence that the calling client has seen
    * @throws IllegalStateException if the sequences are exhausted; nothing was changed
    */
-  public RequestAnswer request(Moment now, String sessionId, long highestSeen, Request request) {
-    SessionRecord session = sessions.live(now, sessionId);
+  public RequestAnswer request(
+      Moment now, String sessionId, long highestSeenSequence, Request request) {
+    SessionRecord session = sessions.findLive(now, sessionId);
     if (session == null) {
       return new RequestAnswer.Gone();
     }
-    return locks.request(now, session, highestSeen, request);
+    return locks.request(now, session, highestSeenSequence, request);
   }
 
   /**
    * Requests several locks in order, without waiting: see {@code StoreSession.requestTogether}.
    *
-   * @param highestSeen the highest sequence that the calling client has seen
+   * @param highestSeenSequence the highest sequence that the calling client has seen
    */
   public List<RequestAnswer> requestTogether(
-      Moment now, String sessionId, long highestSeen, List<Request> requests, boolean allOrNone) {
+      Moment now,
+      String sessionId,
+      long highestSeenSequence,
+      List<Request> requests,
+      boolean allOrNone) {
     List<RequestAnswer> answers = new ArrayList<>();
     if (allOrNone) {
       for (Request request : requests) {
         answers.add(new RequestAnswer.Refused());
-        if (!wouldBeGranted(now, sessionId, highestSeen, request)) {
+        if (!wouldBeGranted(now, sessionId, highestSeenSequence, request)) {
           return answers;
         }
       }
       answers.clear();
     }
     for (Request request : requests) {
-      RequestAnswer answer = request(now, sessionId, highestSeen, request);
+      RequestAnswer answer = request(now, sessionId, highestSeenSequence, request);
       answers.add(answer);
       if (!(answer instanceof RequestAnswer.Granted)) {
         break;
@@ -135,24 +140,26 @@ public final class LockSpace {
     return answers;
   }
 
-  private boolean wouldBeGranted(Moment now, String sessionId, long highestSeen, Request request) {
-    LockRecord lock = sessions.live(now, sessionId) == null ? null : locks.get(request.resource());
+  private boolean wouldBeGranted(
+      Moment now, String sessionId, long highestSeenSequence, Request request) {
+    LockRecord lock =
+        sessions.findLive(now, sessionId) == null ? null : locks.get(request.resource());
     if (lock == null) {
       return request.resource().kind() == ResourceKind.LOCK;
     }
-    return locks.wouldBeGranted(now, highestSeen, lock, request);
+    return locks.wouldBeGranted(now, highestSeenSequence, lock, request);
   }
 
   /** Removes a waiting or granted request, and grants the freed units to waiters. */
   public ReleaseAnswer release(
-      Moment now, String sessionId, long highestSeen, ResourceId resource, RequestId id) {
-    boolean alive = sessions.live(now, sessionId) != null;
+      Moment now, String sessionId, long highestSeenSequence, ResourceId resource, RequestId id) {
+    boolean alive = sessions.findLive(now, sessionId) != null;
     if (resource.kind() == ResourceKind.LATCH) {
       boolean unsubscribed = alive && latches.unsubscribe(resource, id);
       return new ReleaseAnswer(
           unsubscribed ? Outcome.RELEASED : alive ? Outcome.NOT_HOLDING : Outcome.GONE, false);
     }
-    return locks.release(now, alive, highestSeen, resource, id);
+    return locks.release(now, alive, highestSeenSequence, resource, id);
   }
 
   /** Sets, replaces or removes the minimum hold time of a granted request. */
@@ -168,14 +175,17 @@ public final class LockSpace {
   /**
    * Executes or repeats a latch request.
    *
-   * @param highestSeen the highest sequence or round number that the calling client has seen
+   * @param highestSeenSequence the highest sequence or round number that the calling client has
+   *     seen
    * @throws IllegalStateException if the sequences are exhausted; nothing was changed
    */
-  public LatchAnswer latch(Moment now, String sessionId, long highestSeen, LatchRequest request) {
-    SessionRecord session = sessions.live(now, sessionId);
+  public LatchAnswer latch(
+      Moment now, String sessionId, long highestSeenSequence, LatchRequest request) {
+    SessionRecord session = sessions.findLive(now, sessionId);
     return session == null
         ? new LatchAnswer.Gone()
-        : latches.execute(now, session, () -> policy.allocateSequence(now, highestSeen), request);
+        : latches.execute(
+            now, session, () -> policy.allocateSequence(now, highestSeenSequence), request);
   }
 
   /** Starts the lease time of a granted request, unless it already has one. */
@@ -193,7 +203,7 @@ public final class LockSpace {
   public ShrinkAnswer shrink(
       Moment now,
       String sessionId,
-      long highestSeen,
+      long highestSeenSequence,
       ResourceId resource,
       RequestId id,
       int units) {
@@ -205,24 +215,24 @@ public final class LockSpace {
     if (units < holder.units()) {
       lock.shrink(holder, Math.max(1, units));
     }
-    policy.grantWaiters(now, highestSeen, lock, null);
+    policy.grantWaiters(now, highestSeenSequence, lock, null);
     return ShrinkAnswer.SHRUNK;
   }
 
   private @Nullable RequestRecord holder(
       Moment now, String sessionId, ResourceId resource, RequestId id) {
-    LockRecord lock = sessions.live(now, sessionId) == null ? null : locks.get(resource);
+    LockRecord lock = sessions.findLive(now, sessionId) == null ? null : locks.get(resource);
     RequestRecord holder = lock == null ? null : lock.holder(id);
     return holder == null || holder.leaseRemaining(now).isZero() ? null : holder;
   }
 
   /** Changes the permits of a semaphore, and grants or refuses its waiters. */
   public PermitsAnswer changePermits(
-      Moment now, String sessionId, long highestSeen, PermitsChange change) {
-    if (sessions.live(now, sessionId) == null) {
+      Moment now, String sessionId, long highestSeenSequence, PermitsChange change) {
+    if (sessions.findLive(now, sessionId) == null) {
       return new PermitsAnswer(PermitsAnswer.Outcome.GONE, 0);
     }
-    return locks.changePermits(now, highestSeen, change);
+    return locks.changePermits(now, highestSeenSequence, change);
   }
 
   /** The permits of a semaphore. */
@@ -241,7 +251,7 @@ public final class LockSpace {
 
   /** Acknowledges a revocation. */
   public void acknowledge(Moment now, String sessionId, RequestId id) {
-    SessionRecord session = sessions.live(now, sessionId);
+    SessionRecord session = sessions.findLive(now, sessionId);
     if (session != null) {
       session.revocations.remove(id);
     }
@@ -249,7 +259,7 @@ public final class LockSpace {
 
   /** Ends a session and removes its requests, without granting waiters. */
   public void close(Moment now, String sessionId) {
-    SessionRecord session = sessions.live(now, sessionId);
+    SessionRecord session = sessions.findLive(now, sessionId);
     if (session != null) {
       sessions.end(now, session);
     }
@@ -301,7 +311,7 @@ public final class LockSpace {
   }
 
   public boolean isAlive(Moment now, String sessionId) {
-    return sessions.live(now, sessionId) != null;
+    return sessions.findLive(now, sessionId) != null;
   }
 
   /** Sets whether a session's client is connected and receives events. */

@@ -29,7 +29,7 @@ final class LockTable {
   private final GrantPolicy policy;
   private final Map<ResourceId, LockRecord> locks = new HashMap<>();
   // Locks that stay held only because of a minimum hold, after their holder released or expired.
-  private final Set<ResourceId> heldByMinimumOnly = new HashSet<>();
+  private final Set<ResourceId> heldOnlyForMinimumHold = new HashSet<>();
   private int sweepAtSize;
 
   LockTable(SessionNotifier notifier, GrantPolicy policy) {
@@ -46,7 +46,7 @@ final class LockTable {
   }
 
   List<ResourceId> inUse(Moment now) {
-    dropEndedMinimums(now);
+    dropEndedMinimumHolds(now);
     return locks.values().stream()
         .filter(lock -> !lock.isIdle())
         .map(lock -> lock.resource)
@@ -57,10 +57,12 @@ final class LockTable {
     return locks.keySet();
   }
 
-  RequestAnswer request(Moment now, SessionRecord session, long highestSeen, Request request) {
-    policy.requireSequence(now, highestSeen);
+  RequestAnswer request(
+      Moment now, SessionRecord session, long highestSeenSequence, Request request) {
+    policy.checkSequenceAvailable(now, highestSeenSequence);
     LockRecord lock = locks.computeIfAbsent(request.resource(), LockRecord::new);
-    boolean noneBlocked = policy.grantWaiters(now, highestSeen, lock, lock.find(request.id()));
+    boolean noneBlocked =
+        policy.grantWaiters(now, highestSeenSequence, lock, lock.find(request.id()));
     RequestRecord entry = lock.find(request.id());
     RequestAnswer refusal = lock.holder(request.id()) == null ? refusal(lock, request) : null;
     if (refusal != null) {
@@ -78,7 +80,7 @@ final class LockTable {
         entry.setUnits((int) Math.max(1, lock.freeUnits()));
       }
       if (noneBlocked && entry.units() <= lock.freeUnits()) {
-        policy.grant(now, highestSeen, lock, entry);
+        policy.grant(now, highestSeenSequence, lock, entry);
         RequestRecord grantedEntry = entry;
         request.leaseTime().ifPresent(leaseTime -> grantedEntry.startLeaseTime(now, leaseTime));
       } else if (request.mayWait() && !wantsAllFree) {
@@ -94,8 +96,8 @@ final class LockTable {
     return new RequestAnswer.Queued(lock.position(entry), lock.shortestRemaining(now));
   }
 
-  boolean wouldBeGranted(Moment now, long highestSeen, LockRecord lock, Request request) {
-    boolean noneBlocked = policy.grantWaiters(now, highestSeen, lock, null);
+  boolean wouldBeGranted(Moment now, long highestSeenSequence, LockRecord lock, Request request) {
+    boolean noneBlocked = policy.grantWaiters(now, highestSeenSequence, lock, null);
     boolean holds = lock.holder(request.id()) != null;
     boolean granted =
         holds || (noneBlocked && refusal(lock, request) == null && fits(lock, request));
@@ -123,28 +125,32 @@ final class LockTable {
       return;
     }
     for (RequestRecord holder : lock.holders()) {
-      if (lock.firstForeignWaiter(holder) == waiter) {
+      if (lock.firstWaiterOfOtherSession(holder) == waiter) {
         notifier.contended(holder.session.id, holder.request.id());
       }
     }
   }
 
   ReleaseAnswer release(
-      Moment now, boolean alive, long highestSeen, ResourceId resource, RequestId id) {
+      Moment now,
+      boolean sessionAlive,
+      long highestSeenSequence,
+      ResourceId resource,
+      RequestId id) {
     LockRecord lock = locks.get(resource);
     if (lock != null) {
       GrantPolicy.dropEndedLeases(now, lock);
     }
-    if (!alive || lock == null) {
+    if (!sessionAlive || lock == null) {
       return new ReleaseAnswer(
-          alive ? Outcome.NOT_HOLDING : Outcome.GONE, lock != null && lock.heldByOther(id));
+          sessionAlive ? Outcome.NOT_HOLDING : Outcome.GONE, lock != null && lock.heldByOther(id));
     }
     RequestRecord entry = lock.find(id);
     boolean found = entry != null && !entry.leaseRemaining(now).isZero();
     if (entry != null) {
-      removeOrKeepMinimum(now, lock, entry);
+      removeUnlessInMinimumHold(now, lock, entry);
     }
-    policy.grantWaiters(now, highestSeen, lock, null);
+    policy.grantWaiters(now, highestSeenSequence, lock, null);
     dropUnused(lock);
     return new ReleaseAnswer(found ? Outcome.RELEASED : Outcome.NOT_HOLDING, lock.heldByOther(id));
   }
@@ -154,15 +160,15 @@ final class LockTable {
     for (RequestRecord request : List.copyOf(session.requests.values())) {
       LockRecord lock = locks.get(request.request.resource());
       if (lock != null) {
-        removeOrKeepMinimum(now, lock, request);
+        removeUnlessInMinimumHold(now, lock, request);
         dropUnused(lock);
       }
     }
   }
 
-  private void removeOrKeepMinimum(Moment now, LockRecord lock, RequestRecord request) {
+  private void removeUnlessInMinimumHold(Moment now, LockRecord lock, RequestRecord request) {
     if (request.endLease(now)) {
-      heldByMinimumOnly.add(lock.resource);
+      heldOnlyForMinimumHold.add(lock.resource);
       // Prompt the waiters to repeat their requests, so that they learn when the minimum hold ends.
       lock.waiters()
           .forEach(waiter -> notifier.retryNeeded(waiter.session.id, waiter.request.id()));
@@ -172,8 +178,8 @@ final class LockTable {
   }
 
   HoldAnswer holdAtLeast(Moment now, RequestRecord holder, Duration minimum) {
-    if (heldByMinimumOnly.size() >= sweepAtSize) {
-      dropEndedMinimums(now);
+    if (heldOnlyForMinimumHold.size() >= sweepAtSize) {
+      dropEndedMinimumHolds(now);
     }
     holder.holdAtLeast(now, minimum);
     return HoldAnswer.STORED;
@@ -183,19 +189,19 @@ final class LockTable {
    * Removes expired minimum holds, which would otherwise stay forever if their lock is never used
    * again.
    */
-  private void dropEndedMinimums(Moment now) {
-    for (ResourceId resource : List.copyOf(heldByMinimumOnly)) {
+  private void dropEndedMinimumHolds(Moment now) {
+    for (ResourceId resource : List.copyOf(heldOnlyForMinimumHold)) {
       LockRecord lock = locks.get(resource);
       if (lock != null) {
         GrantPolicy.dropEndedLeases(now, lock);
         dropUnused(lock);
       }
     }
-    heldByMinimumOnly.retainAll(locks.keySet());
-    sweepAtSize = 2 * heldByMinimumOnly.size();
+    heldOnlyForMinimumHold.retainAll(locks.keySet());
+    sweepAtSize = 2 * heldOnlyForMinimumHold.size();
   }
 
-  PermitsAnswer changePermits(Moment now, long highestSeen, PermitsChange change) {
+  PermitsAnswer changePermits(Moment now, long highestSeenSequence, PermitsChange change) {
     LockRecord semaphore = locks.computeIfAbsent(change.semaphore(), LockRecord::new);
     PermitsAnswer answer = change(now, semaphore, change);
     if (answer.outcome() == PermitsAnswer.Outcome.CHANGED) {
@@ -205,7 +211,7 @@ final class LockTable {
           notifier.retryNeeded(waiter.session.id, waiter.request.id());
         }
       }
-      policy.grantWaiters(now, highestSeen, semaphore, null);
+      policy.grantWaiters(now, highestSeenSequence, semaphore, null);
     }
     dropUnused(semaphore);
     return answer;

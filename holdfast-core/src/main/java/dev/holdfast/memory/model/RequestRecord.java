@@ -22,8 +22,8 @@ final class RequestRecord {
   private int units;
   private long sequence;
   private boolean hasLeaseTime;
-  private long deadlineNanos;
-  private long minimumEndNanos;
+  private long leaseDeadlineNanos;
+  private long minimumHoldEndNanos;
   // Whether the request was released or its session has ended, so that only its minimum hold
   // remains.
   private boolean leaseEnded;
@@ -32,7 +32,7 @@ final class RequestRecord {
     this.request = request;
     this.session = session;
     this.since = now.wall();
-    this.minimumEndNanos = now.nanos();
+    this.minimumHoldEndNanos = now.nanos();
     this.units = request.units();
   }
 
@@ -61,7 +61,7 @@ final class RequestRecord {
     }
     hasLeaseTime = true;
     Duration capped = leaseTime.compareTo(LEASE_TIME_MAX) > 0 ? LEASE_TIME_MAX : leaseTime;
-    deadlineNanos = now.nanos() + capped.toNanos();
+    leaseDeadlineNanos = now.nanos() + capped.toNanos();
   }
 
   /**
@@ -70,32 +70,33 @@ final class RequestRecord {
   Duration leaseRemaining(Moment now) {
     long nanos = leaseEnded ? 0 : now.until(session.deadlineNanos);
     if (hasLeaseTime) {
-      nanos = Math.min(nanos, now.until(deadlineNanos));
+      nanos = Math.min(nanos, now.until(leaseDeadlineNanos));
     }
     return Duration.ofNanos(Math.max(0, nanos));
   }
 
   /** How long it keeps its units: until both the lease and the minimum hold have ended. */
   Duration remaining(Moment now) {
-    return Duration.ofNanos(Math.max(leaseRemaining(now).toNanos(), now.until(minimumEndNanos)));
+    return Duration.ofNanos(
+        Math.max(leaseRemaining(now).toNanos(), now.until(minimumHoldEndNanos)));
   }
 
-  void holdAtLeast(Moment now, Duration minimum) {
-    minimumEndNanos = now.nanos() + minimum.toNanos();
+  void holdAtLeast(Moment now, Duration minimumHold) {
+    minimumHoldEndNanos = now.nanos() + minimumHold.toNanos();
   }
 
   /** Ends the lease; returns whether a minimum hold remains. */
   boolean endLease(Moment now) {
     leaseEnded = true;
-    return now.until(minimumEndNanos) > 0;
+    return now.until(minimumHoldEndNanos) > 0;
   }
 
   Holder asHolder(Moment now) {
     Duration lease = leaseRemaining(now);
     Holder holder = new Holder(party(), since, lease, Token.of(sequence, 0), units);
-    long minimum = now.until(minimumEndNanos);
-    return minimum > 0
-        ? holder.withMinimumHold(now.wall(), Duration.ofNanos(minimum), lease.isZero())
+    long minimumHold = now.until(minimumHoldEndNanos);
+    return minimumHold > 0
+        ? holder.withMinimumHold(now.wall(), Duration.ofNanos(minimumHold), lease.isZero())
         : holder;
   }
 

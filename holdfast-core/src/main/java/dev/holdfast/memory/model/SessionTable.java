@@ -15,7 +15,7 @@ final class SessionTable {
   private final BiConsumer<Moment, SessionRecord> onEnd;
 
   /** No session ends before this moment; meaningless without sessions. */
-  private long nextEndNanos;
+  private long earliestExpiryNanos;
 
   SessionTable(BiConsumer<Moment, SessionRecord> onEnd) {
     this.onEnd = onEnd;
@@ -28,18 +28,18 @@ final class SessionTable {
       throw new IllegalStateException("Session exists: " + id);
     }
     session.extend(now);
-    if (sessions.size() == 1 || session.deadlineNanos - nextEndNanos < 0) {
-      nextEndNanos = session.deadlineNanos;
+    if (sessions.size() == 1 || session.deadlineNanos - earliestExpiryNanos < 0) {
+      earliestExpiryNanos = session.deadlineNanos;
     }
   }
 
-  @Nullable SessionRecord live(Moment now, String sessionId) {
+  @Nullable SessionRecord findLive(Moment now, String sessionId) {
     expire(now);
     return sessions.get(sessionId);
   }
 
   void expire(Moment now) {
-    if (sessions.isEmpty() || now.until(nextEndNanos) > 0) {
+    if (sessions.isEmpty() || now.until(earliestExpiryNanos) > 0) {
       return;
     }
     List.copyOf(sessions.values()).stream().filter(s -> s.hasEnded(now)).forEach(s -> end(now, s));
@@ -47,7 +47,7 @@ final class SessionTable {
     for (SessionRecord session : sessions.values()) {
       soonest = Math.min(soonest, now.until(session.deadlineNanos));
     }
-    nextEndNanos = now.nanos() + soonest;
+    earliestExpiryNanos = now.nanos() + soonest;
   }
 
   void end(Moment now, SessionRecord session) {

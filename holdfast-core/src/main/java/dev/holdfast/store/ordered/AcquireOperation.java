@@ -27,19 +27,19 @@ final class AcquireOperation {
   private final EntryStore store;
   private final Request request;
   private final ResourceId resource;
-  private final boolean wantsAllFree;
+  private final boolean wantsAllFreePermits;
   private final boolean mayWait;
   private final long startNanos;
   private final long deadlineNanos;
-  private int triesLeft = OrderedSession.ATTEMPTS_MAX;
+  private int attemptsLeft = OrderedSession.ATTEMPTS_MAX;
 
   AcquireOperation(OrderedSession session, Request request) {
     this.session = session;
     this.store = session.store;
     this.request = request;
     this.resource = request.resource();
-    this.wantsAllFree = request.units() == Request.WHAT_IS_FREE;
-    this.mayWait = request.mayWait() && !wantsAllFree;
+    this.wantsAllFreePermits = request.units() == Request.WHAT_IS_FREE;
+    this.mayWait = request.mayWait() && !wantsAllFreePermits;
     this.startNanos = session.context.time().nanos();
     this.deadlineNanos = store.deadline();
   }
@@ -52,23 +52,23 @@ final class AcquireOperation {
     if (mayWait) {
       return enqueue(request.units(), EntryStore.ALWAYS);
     }
-    return isExclusive() ? enqueue(Request.ALL, EntryStore.IF_EMPTY) : readFirst();
+    return isExclusive() ? enqueue(Request.ALL, EntryStore.IF_EMPTY) : readThenEnqueue();
   }
 
   private boolean isExclusive() {
     return request.units() == Request.ALL && resource.kind() == ResourceKind.LOCK;
   }
 
-  private CompletableFuture<RequestAnswer> readFirst() {
+  private CompletableFuture<RequestAnswer> readThenEnqueue() {
     return store.read(resource, request.id(), deadlineNanos).thenCompose(this::enqueueIfItFits);
   }
 
   private CompletableFuture<RequestAnswer> enqueueIfItFits(QueueSnapshot queue) {
     Optional<QueueEntry> ownEntry = queue.find(request.id());
     if (ownEntry.isPresent()) {
-      return decide(new Position(ownEntry, queue), true);
+      return buildResponse(new Position(ownEntry, queue), true);
     }
-    long requestedUnits = wantsAllFree ? Math.max(1, queue.free()) : request.units();
+    long requestedUnits = wantsAllFreePermits ? Math.max(1, queue.free()) : request.units();
     return queue.isInitialized() && queue.waiters().isEmpty() && requestedUnits <= queue.free()
         ? enqueue((int) requestedUnits, queue.revision())
         : refuse(queue);
@@ -83,13 +83,13 @@ final class AcquireOperation {
   private CompletableFuture<RequestAnswer> onEnqueued(Position position) {
     if (position.own().isPresent()) {
       boolean undecided = !mayWait && !position.holds() && position.queue().partial();
-      return undecided ? readFirst() : decide(position, true);
+      return undecided ? readThenEnqueue() : buildResponse(position, true);
     }
     if (!position.queue().isInitialized() || (!mayWait && isExclusive())) {
       return refuse(position.queue());
     }
-    triesLeft--;
-    return triesLeft > 0 ? start() : failedFuture(store.tooManyConflicts(resource));
+    attemptsLeft--;
+    return attemptsLeft > 0 ? start() : failedFuture(store.tooManyConflicts(resource));
   }
 
   private CompletableFuture<RequestAnswer> refresh(QueueEntry trackedEntry) {
@@ -98,7 +98,7 @@ final class AcquireOperation {
         .thenCompose(
             position -> {
               if (position.own().isPresent()) {
-                return decide(position, false);
+                return buildResponse(position, false);
               }
               session.waiters.remove(resource, request.id());
               session.forget(request.id());
@@ -107,16 +107,16 @@ final class AcquireOperation {
   }
 
   /** Builds the response for an existing entry. Only the first response applies the lease time. */
-  private CompletableFuture<RequestAnswer> decide(Position position, boolean first) {
+  private CompletableFuture<RequestAnswer> buildResponse(Position position, boolean firstResponse) {
     QueueEntry ownEntry = position.own().orElseThrow();
     QueueSnapshot queue = position.queue();
-    boolean mustRefuse = queue.isUnsatisfiable(request.units()) || (first && !mayWait);
+    boolean mustRefuse = queue.isUnsatisfiable(request.units()) || (firstResponse && !mayWait);
     if (position.holds() || !session.table.updateUnlessGranted(ownEntry, !mustRefuse)) {
-      if (!first) {
+      if (!firstResponse) {
         session.waiters.remove(resource, request.id());
       }
       return session.grant(
-          first ? request : request.withoutLeaseTime(),
+          firstResponse ? request : request.withoutLeaseTime(),
           ownEntry,
           queue.isContended(store.session()));
     }

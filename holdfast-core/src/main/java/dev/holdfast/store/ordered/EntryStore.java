@@ -3,7 +3,7 @@ package dev.holdfast.store.ordered;
 import dev.holdfast.spi.ReleaseAnswer;
 import dev.holdfast.spi.RequestId;
 import dev.holdfast.spi.ResourceId;
-import dev.holdfast.store.codec.EntryText;
+import dev.holdfast.store.codec.EntryValue;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -68,7 +68,7 @@ public interface EntryStore {
    *     caller then deletes the entry if it is not a holder and may not wait.
    */
   CompletableFuture<Position> enqueue(
-      ResourceId resource, EntryText text, long condition, long deadlineNanos);
+      ResourceId resource, EntryValue text, long condition, long deadlineNanos);
 
   /** Reads the whole queue. The entry of the given request, if there is one, must be loaded. */
   CompletableFuture<QueueSnapshot> read(ResourceId resource, RequestId id, long deadlineNanos);
@@ -87,7 +87,7 @@ public interface EntryStore {
   CompletableFuture<List<QueueEntry>> missing(List<QueueEntry> entries, long deadlineNanos);
 
   /** Replaces an entry's value in place; false if the entry has changed or is gone. */
-  CompletableFuture<Boolean> update(QueueEntry entry, EntryText text, long deadlineNanos);
+  CompletableFuture<Boolean> update(QueueEntry entry, EntryValue text, long deadlineNanos);
 
   /** Deletes an entry of any session, in any version, but never a later one with the same key. */
   CompletableFuture<ReleaseAnswer> delete(
@@ -121,11 +121,11 @@ public interface EntryStore {
   CompletableFuture<Boolean> deleteIfUnchanged(QueueEntry entry, long deadlineNanos);
 
   /**
-   * Watches a queue until {@link #unwatch}. Reports every change since {@code seen} that may make
-   * the waiter a holder, and the lease times of the holders that block it. Called again after each
-   * refresh. Calls of this method and {@code unwatch} never overlap.
+   * Watches a queue until {@link #unwatch}. Reports every change since {@code snapshot} that may
+   * make the waiter a holder, and the lease times of the holders that block it. Called again after
+   * each refresh. Calls of this method and {@code unwatch} never overlap.
    */
-  void watch(ResourceId resource, QueueEntry waiter, QueueSnapshot seen, Observer observer);
+  void watch(ResourceId resource, QueueEntry waiter, QueueSnapshot snapshot, Observer observer);
 
   /** Stops watching for an entry that no longer waits. */
   void unwatch(ResourceId resource, QueueEntry waiter);

@@ -23,8 +23,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A cached queue may not yet show that the waiter's own entry was deleted. Before granting from
  * a cache, the entry is therefore read again. That read is skipped if a call sent within the last
- * {@link #FRESH_NANOS} saw the entry, because the response to a new read could be equally stale by
- * the time it arrives.
+ * {@link #FRESH_OBSERVATION_NANOS} saw the entry, because the response to a new read could be
+ * equally stale by the time it arrives.
  *
  * <p>The engine polls only about one waiter per queue, so each poll checks all of the queue's
  * waiters.
@@ -32,24 +32,24 @@ import org.jspecify.annotations.Nullable;
  * <p>Thread-safe. All state is confined to tasks of the {@link Serial}.
  */
 final class GrantTracker {
-  private static final long FRESH_NANOS = Duration.ofMillis(100).toNanos();
+  private static final long FRESH_OBSERVATION_NANOS = Duration.ofMillis(100).toNanos();
   private static final long RETRY_NANOS = Duration.ofMillis(50).toNanos();
   // The delay before retrying a waiter whose entry was deleted. The usual cause is that its session
   // has ended, which is reported within this time.
   private static final long DELETED_WAITER_RETRY_NANOS = Duration.ofSeconds(1).toNanos();
-  private static final int CONFIRM_BATCH = 100;
+  private static final int CONFIRM_BATCH_SIZE = 100;
 
   /**
-   * A waiting entry. It was last seen by a call that was sent at or after {@code seenNanos} and
+   * A waiting entry. It was last seen by a call that was sent at or after {@code observedNanos} and
    * completed by {@code addedNanos}.
    */
-  private record Waiter(QueueEntry entry, long seenNanos, long addedNanos) {}
+  private record Waiter(QueueEntry entry, long observedNanos, long addedNanos) {}
 
   private final EntryStore store;
   private final StoreContext context;
   private final RequestTable table;
   private final SessionEventDispatcher events;
-  private final CallLimiter background;
+  private final CallLimiter backgroundCalls;
   private final Serial serial = new Serial();
   private final Map<ResourceId, WaitQueue> queues = new HashMap<>();
 
@@ -62,28 +62,29 @@ final class GrantTracker {
       StoreContext context,
       RequestTable table,
       SessionEventDispatcher events,
-      CallLimiter background) {
+      CallLimiter backgroundCalls) {
     this.store = store;
     this.context = context;
     this.table = table;
     this.events = events;
-    this.background = background;
+    this.backgroundCalls = backgroundCalls;
   }
 
-  /** Adds or refreshes a waiter, which a call sent at or after {@code seenNanos} has seen. */
-  void add(ResourceId resource, QueueEntry entry, QueueSnapshot seen, long seenNanos) {
+  /** Adds or refreshes a waiter, which a call sent at or after {@code observedNanos} has seen. */
+  void add(ResourceId resource, QueueEntry entry, QueueSnapshot snapshot, long observedNanos) {
     serial.run(
         () -> {
           if (!events.hasEnded()) {
             WaitQueue queue = queues.computeIfAbsent(resource, WaitQueue::new);
-            Waiter waiter = new Waiter(entry, seenNanos, context.time().nanos());
+            Waiter waiter = new Waiter(entry, observedNanos, context.time().nanos());
             boolean polled = queue.waiters.put(entry.id(), waiter) != null;
             contentionReported.putIfAbsent(entry.id(), false);
-            store.watch(resource, entry, seen, queue);
+            store.watch(resource, entry, snapshot, queue);
             if (polled) {
-              queue.checkAll(seen, seenNanos);
+              queue.checkAll(snapshot, observedNanos);
             }
-            queue.notifyHolders(polled && seen.isUnread() ? queue.latest : seen, entry, polled);
+            queue.notifyHolders(
+                polled && snapshot.isUnread() ? queue.latestSnapshot : snapshot, entry, polled);
           }
         });
   }
@@ -108,20 +109,20 @@ final class GrantTracker {
   private final class WaitQueue implements EntryStore.Observer {
     private final ResourceId resource;
     private final Map<RequestId, Waiter> waiters = new LinkedHashMap<>();
-    private final LeaseExpiry expiry = new LeaseExpiry(store, context.scheduler(), background);
-    private QueueSnapshot latest;
+    private final LeaseExpiry expiry = new LeaseExpiry(store, context.scheduler(), backgroundCalls);
+    private QueueSnapshot latestSnapshot;
     private boolean confirming;
 
     WaitQueue(ResourceId resource) {
       this.resource = resource;
-      this.latest = QueueSnapshot.unread(resource, Optional.empty());
+      this.latestSnapshot = QueueSnapshot.unread(resource, Optional.empty());
     }
 
     @Override
     public void onQueue(QueueSnapshot queue, boolean current) {
       serial.run(
           () -> {
-            latest = queue;
+            latestSnapshot = queue;
             grantHolders(current);
             if (!waiters.isEmpty()) {
               expiry.expireHolders(queue.holders());
@@ -155,28 +156,28 @@ final class GrantTracker {
     /**
      * Checks every waiter against the result of one poll, in case the watch has missed a change.
      */
-    void checkAll(QueueSnapshot seen, long seenNanos) {
-      if (seen.partial()) {
+    void checkAll(QueueSnapshot snapshot, long observedNanos) {
+      if (snapshot.partial()) {
         return;
       }
       Map<RequestId, Waiter> unresolved = new LinkedHashMap<>(waiters);
-      for (QueueEntry entry : seen.waiters()) {
-        if (find(entry) != null && !seen.isUnsatisfiable(entry.units())) {
+      for (QueueEntry entry : snapshot.waiters()) {
+        if (find(entry) != null && !snapshot.isUnsatisfiable(entry.units())) {
           unresolved.remove(entry.id());
         }
       }
-      for (QueueEntry entry : seen.holders()) {
+      for (QueueEntry entry : snapshot.holders()) {
         Waiter waiter = find(entry);
         if (waiter != null) {
           unresolved.remove(entry.id());
           if (!confirming) {
-            grant(waiter.entry(), seen);
+            grant(waiter.entry(), snapshot);
           }
         }
       }
       for (Waiter waiter : unresolved.values()) {
-        if (waiter.addedNanos() - seenNanos < 0) {
-          promptRetry(waiter.entry(), seen);
+        if (waiter.addedNanos() - observedNanos < 0) {
+          promptRetry(waiter.entry(), snapshot);
         }
       }
     }
@@ -207,22 +208,23 @@ final class GrantTracker {
         return;
       }
       List<QueueEntry> unconfirmed = new ArrayList<>();
-      for (QueueEntry holder : latest.holders()) {
+      for (QueueEntry holder : latestSnapshot.holders()) {
         Waiter waiter = find(holder);
         if (waiter == null) {
           continue;
         }
-        boolean fresh = current || context.time().nanos() - waiter.seenNanos() < FRESH_NANOS;
+        boolean fresh =
+            current || context.time().nanos() - waiter.observedNanos() < FRESH_OBSERVATION_NANOS;
         if (fresh && unconfirmed.isEmpty()) {
-          grant(waiter.entry(), latest);
-        } else if (unconfirmed.size() < CONFIRM_BATCH) {
+          grant(waiter.entry(), latestSnapshot);
+        } else if (unconfirmed.size() < CONFIRM_BATCH_SIZE) {
           unconfirmed.add(waiter.entry());
         }
       }
       if (!unconfirmed.isEmpty()) {
         confirming = true;
         var unused =
-            background
+            backgroundCalls
                 .submit(() -> store.missing(unconfirmed, store.deadline()))
                 .whenComplete(
                     (missing, failure) ->
@@ -246,9 +248,9 @@ final class GrantTracker {
       for (QueueEntry entry : entries) {
         if (find(entry) != null) {
           if (missing.contains(entry)) {
-            promptRetry(entry, latest);
+            promptRetry(entry, latestSnapshot);
           } else {
-            grant(entry, latest);
+            grant(entry, latestSnapshot);
           }
         }
       }
@@ -261,7 +263,7 @@ final class GrantTracker {
               || queue.isContended(store.session())
               || contentionReported.getOrDefault(entry.id(), false);
       drop(entry.id());
-      if (table.promote(entry)) {
+      if (table.markGranted(entry)) {
         events.onGrant(entry.id(), resource, new Grant(entry.sequence(), contended));
       }
     }

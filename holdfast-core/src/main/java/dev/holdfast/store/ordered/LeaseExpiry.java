@@ -28,13 +28,13 @@ final class LeaseExpiry {
 
   private final EntryStore store;
   private final Scheduler scheduler;
-  private final CallLimiter background;
+  private final CallLimiter backgroundCalls;
   private final Map<RequestId, Deletion> deletions = new ConcurrentHashMap<>();
 
-  LeaseExpiry(EntryStore store, Scheduler scheduler, CallLimiter background) {
+  LeaseExpiry(EntryStore store, Scheduler scheduler, CallLimiter backgroundCalls) {
     this.store = store;
     this.scheduler = scheduler;
-    this.background = background;
+    this.backgroundCalls = backgroundCalls;
   }
 
   /** Schedules the deletion of an entry of this session, once. */
@@ -43,7 +43,9 @@ final class LeaseExpiry {
         entry.id(),
         id ->
             schedule(
-                entry, nanos(leaseTime), () -> store.delete(resource, entry, store.deadline())));
+                entry,
+                cappedNanos(leaseTime),
+                () -> store.delete(resource, entry, store.deadline())));
   }
 
   /**
@@ -57,13 +59,16 @@ final class LeaseExpiry {
       Deletion scheduled = deletions.get(holder.id());
       if (holder.isLoaded() && (scheduled == null || !scheduled.entry().equals(holder))) {
         cancel(holder.id());
-        holder.text().leaseTime().ifPresent(leaseTime -> expireForeign(holder, nanos(leaseTime)));
+        holder
+            .text()
+            .leaseTime()
+            .ifPresent(leaseTime -> expireObservedHolder(holder, cappedNanos(leaseTime)));
       }
     }
     stale.forEach(this::cancel);
   }
 
-  private void expireForeign(QueueEntry holder, long leaseNanos) {
+  private void expireObservedHolder(QueueEntry holder, long leaseNanos) {
     // The margin covers a local clock that runs faster than the holder's.
     long delayNanos = leaseNanos + leaseNanos / 50 + SLACK_NANOS;
     deletions.put(
@@ -72,11 +77,11 @@ final class LeaseExpiry {
   }
 
   private Deletion schedule(QueueEntry entry, long nanos, Supplier<CompletableFuture<?>> delete) {
-    return new Deletion(entry, scheduler.schedule(() -> run(entry, delete), nanos));
+    return new Deletion(entry, scheduler.schedule(() -> runDeletion(entry, delete), nanos));
   }
 
-  private void run(QueueEntry entry, Supplier<CompletableFuture<?>> delete) {
-    background
+  private void runDeletion(QueueEntry entry, Supplier<CompletableFuture<?>> delete) {
+    backgroundCalls
         .submit(
             () ->
                 deletions.containsKey(entry.id())
@@ -94,7 +99,7 @@ final class LeaseExpiry {
             });
   }
 
-  private static long nanos(Duration leaseTime) {
+  private static long cappedNanos(Duration leaseTime) {
     return (leaseTime.compareTo(LEASE_TIME_MAX) > 0 ? LEASE_TIME_MAX : leaseTime).toNanos();
   }
 

@@ -8,7 +8,7 @@ import dev.holdfast.spi.Permits;
 import dev.holdfast.spi.Request;
 import dev.holdfast.spi.ResourceId;
 import dev.holdfast.spi.Token;
-import dev.holdfast.store.codec.EntryText;
+import dev.holdfast.store.codec.EntryValue;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -26,29 +26,31 @@ public final class LockViews {
   /**
    * The view of a lock or semaphore.
    *
-   * @param remaining maps a session ID to its remaining TTL; returns empty if the session has ended
-   *     or the ID is 0
+   * @param remainingSessionTtl maps a session ID to its remaining TTL; returns empty if the session
+   *     has ended or the ID is 0
    */
   public static LockView of(
       ResourceId resource,
       QueueSnapshot queue,
-      LongFunction<Optional<Duration>> remaining,
+      LongFunction<Optional<Duration>> remainingSessionTtl,
       long nowMillis) {
     List<LockView.Holder> holders = new ArrayList<>();
     for (QueueEntry entry : queue.holders()) {
-      boolean holderGone = remaining.apply(entry.owner()).isEmpty();
+      boolean holderGone = remainingSessionTtl.apply(entry.owner()).isEmpty();
       // Only an exclusive holder can have its minimum hold in a separate entry.
       QueueEntry minimumHoldEntry =
-          entry.units() == Request.ALL ? queue.minimumHold(sequence(entry)).orElse(entry) : entry;
-      remaining
+          entry.units() == Request.ALL
+              ? queue.minimumHold(grantSequence(entry)).orElse(entry)
+              : entry;
+      remainingSessionTtl
           .apply(entry.session())
           .ifPresent(
-              ttl -> holders.add(holder(entry, minimumHoldEntry, ttl, holderGone, nowMillis)));
+              ttl -> holders.add(toHolder(entry, minimumHoldEntry, ttl, holderGone, nowMillis)));
     }
     List<LockView.Waiter> waiters =
         queue.waiters().stream()
-            .filter(entry -> entry.text().minimum().isEmpty())
-            .map(LockViews::waiter)
+            .filter(entry -> entry.text().minimumHold().isEmpty())
+            .map(LockViews::toWaiter)
             .toList();
     return new LockView(
         resource.name(), resource.kind().shown(), queue.capacity(), holders, waiters);
@@ -66,44 +68,48 @@ public final class LockViews {
     return new ListPage(views.stream().filter(LockView::inUse).map(LockSummary::of).toList(), next);
   }
 
-  private static LockView.Waiter waiter(QueueEntry entry) {
+  private static LockView.Waiter toWaiter(QueueEntry entry) {
     Optional<Instant> since =
         Optional.of(entry.text().sinceMillis()).filter(ms -> ms > 0).map(Instant::ofEpochMilli);
     return new LockView.Waiter(
         DisplayText.escape(entry.text().party()), since, entry.id().value(), entry.units());
   }
 
-  private static long sequence(QueueEntry entry) {
+  private static long grantSequence(QueueEntry entry) {
     return entry
         .text()
-        .minimum()
-        .map(EntryText.StoredMinimumHold::sequence)
+        .minimumHold()
+        .map(EntryValue.StoredMinimumHold::sequence)
         .orElse(entry.sequence());
   }
 
-  private static LockView.Holder holder(
+  private static LockView.Holder toHolder(
       QueueEntry entry,
       QueueEntry minimumHoldEntry,
       Duration ttl,
       boolean holderGone,
       long nowMillis) {
-    EntryText text = entry.text();
+    EntryValue text = entry.text();
     Duration lease = Duration.ofMillis(Math.max(0, text.endsMillis() - nowMillis));
-    Duration left = text.leaseTime().isPresent() && lease.compareTo(ttl) < 0 ? lease : ttl;
+    Duration timeLeft = text.leaseTime().isPresent() && lease.compareTo(ttl) < 0 ? lease : ttl;
     Instant since = Instant.ofEpochMilli(text.sinceMillis());
     LockView.Holder holder =
         new LockView.Holder(
             DisplayText.escape(text.party()),
             since,
-            left,
-            Token.of(sequence(entry), 0),
+            timeLeft,
+            Token.of(grantSequence(entry), 0),
             entry.units());
-    long holdMillis =
-        minimumHoldEntry.text().minimum().map(hold -> hold.endsMillis() - nowMillis).orElse(0L);
-    return holderGone || holdMillis > 0
+    long minimumHoldMillis =
+        minimumHoldEntry
+            .text()
+            .minimumHold()
+            .map(minimumHold -> minimumHold.endsMillis() - nowMillis)
+            .orElse(0L);
+    return holderGone || minimumHoldMillis > 0
         ? holder.withMinimumHold(
             Instant.ofEpochMilli(nowMillis),
-            holderGone ? ttl : Duration.ofMillis(holdMillis),
+            holderGone ? ttl : Duration.ofMillis(minimumHoldMillis),
             holderGone)
         : holder;
   }

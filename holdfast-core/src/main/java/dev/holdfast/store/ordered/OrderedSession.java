@@ -16,7 +16,7 @@ import dev.holdfast.spi.SettleAnswer;
 import dev.holdfast.spi.ShrinkAnswer;
 import dev.holdfast.spi.StoreContext;
 import dev.holdfast.spi.StoreSession;
-import dev.holdfast.store.codec.EntryText;
+import dev.holdfast.store.codec.EntryValue;
 import dev.holdfast.store.support.CallLimiter;
 import dev.holdfast.store.support.Futures;
 import dev.holdfast.store.support.SessionEventDispatcher;
@@ -62,9 +62,9 @@ public abstract class OrderedSession implements StoreSession {
     this.releases = releases;
     this.events = events;
     this.revocations = new PendingRevocations(events::onRevoked);
-    CallLimiter background = new CallLimiter();
-    this.expiry = new LeaseExpiry(store, context.scheduler(), background);
-    this.waiters = new GrantTracker(store, context, table, events, background);
+    CallLimiter backgroundCalls = new CallLimiter();
+    this.expiry = new LeaseExpiry(store, context.scheduler(), backgroundCalls);
+    this.waiters = new GrantTracker(store, context, table, events, backgroundCalls);
   }
 
   /** Maps a driver's failure to a {@link SessionGoneException} or an exception of the API. */
@@ -92,9 +92,9 @@ public abstract class OrderedSession implements StoreSession {
   }
 
   /** The value of a request's new entry. */
-  public final EntryText newEntry(Request request, int units) {
-    Party party = EntryText.partyOf(context, request.thread(), request.note());
-    return new EntryText(request.id(), units, context.time().wallMillis(), party);
+  public final EntryValue newEntry(Request request, int units) {
+    Party party = EntryValue.partyOf(context, request.thread(), request.note());
+    return new EntryValue(request.id(), units, context.time().wallMillis(), party);
   }
 
   /** Records that an entry is a holder, and applies the request's lease time. */
@@ -151,7 +151,7 @@ public abstract class OrderedSession implements StoreSession {
   private CompletableFuture<SettleAnswer> setLeaseTime(
       ResourceId resource, RequestId id, Duration leaseTime) {
     long now = context.time().wallMillis();
-    return rewrite(
+    return updateHolderValue(
             resource,
             id,
             text -> text.leaseTime().isPresent() ? text : text.withLeaseTime(leaseTime, now))
@@ -171,40 +171,41 @@ public abstract class OrderedSession implements StoreSession {
         resource.name(),
         ShrinkAnswer.NOT_HOLDING,
         () ->
-            rewrite(resource, id, text -> text.withUnits(Math.min(units, text.units())))
+            updateHolderValue(resource, id, text -> text.withUnits(Math.min(units, text.units())))
                 .thenApply(
                     entry -> entry.isPresent() ? ShrinkAnswer.SHRUNK : ShrinkAnswer.NOT_HOLDING));
   }
 
   /** Applies an idempotent change to a holder's value. The first attempt needs no read. */
-  private CompletableFuture<Optional<QueueEntry>> rewrite(
-      ResourceId resource, RequestId id, UnaryOperator<EntryText> change) {
-    return rewrite(resource, id, change, held(id), ATTEMPTS_MAX, store.deadline());
+  private CompletableFuture<Optional<QueueEntry>> updateHolderValue(
+      ResourceId resource, RequestId id, UnaryOperator<EntryValue> change) {
+    return updateHolderValue(resource, id, change, held(id), ATTEMPTS_MAX, store.deadline());
   }
 
-  private CompletableFuture<Optional<QueueEntry>> rewrite(
+  private CompletableFuture<Optional<QueueEntry>> updateHolderValue(
       ResourceId resource,
       RequestId id,
-      UnaryOperator<EntryText> change,
-      Optional<QueueEntry> seen,
-      int tries,
+      UnaryOperator<EntryValue> change,
+      Optional<QueueEntry> lastKnownEntry,
+      int attemptsLeft,
       long deadlineNanos) {
-    if (tries == 0) {
+    if (attemptsLeft == 0) {
       return failedFuture(store.tooManyConflicts(resource));
     }
-    Predicate<QueueEntry> differs = entry -> !change.apply(entry.text()).equals(entry.text());
+    Predicate<QueueEntry> needsChange = entry -> !change.apply(entry.text()).equals(entry.text());
     Function<Optional<QueueEntry>, CompletableFuture<Optional<QueueEntry>>> retry =
         read ->
-            read.filter(differs).isEmpty()
+            read.filter(needsChange).isEmpty()
                 ? completedFuture(read)
-                : rewrite(resource, id, change, read, tries - 1, deadlineNanos);
-    return seen.filter(differs)
+                : updateHolderValue(resource, id, change, read, attemptsLeft - 1, deadlineNanos);
+    return lastKnownEntry
+        .filter(needsChange)
         .map(entry -> store.update(entry, change.apply(entry.text()), deadlineNanos))
         .orElseGet(() -> completedFuture(false))
         .thenCompose(
             written ->
                 written
-                    ? completedFuture(seen)
+                    ? completedFuture(lastKnownEntry)
                     : readHeld(resource, id, deadlineNanos).thenCompose(retry));
   }
 
@@ -282,7 +283,7 @@ public abstract class OrderedSession implements StoreSession {
       return completedFuture(null);
     }
     cleanUp();
-    return translated(
+    return translateFailure(
         "",
         () -> completedFuture(null),
         releases.whenCompleted(any -> true).thenCompose(done -> closeInStore.get()));
@@ -308,13 +309,13 @@ public abstract class OrderedSession implements StoreSession {
       String lockName,
       Supplier<CompletionStage<T>> ifGone,
       Supplier<CompletionStage<T>> operation) {
-    return translated(
+    return translateFailure(
         lockName,
         ifGone,
         events.hasEnded() ? failedFuture(new SessionGoneException()) : operation.get());
   }
 
-  private <T extends @Nullable Object> CompletableFuture<T> translated(
+  private <T extends @Nullable Object> CompletableFuture<T> translateFailure(
       String lockName, Supplier<CompletionStage<T>> ifGone, CompletionStage<T> result) {
     return result
         .toCompletableFuture()

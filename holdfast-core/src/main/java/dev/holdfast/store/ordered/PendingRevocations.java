@@ -2,7 +2,7 @@ package dev.holdfast.store.ordered;
 
 import dev.holdfast.spi.RequestId;
 import dev.holdfast.spi.Revocation;
-import dev.holdfast.store.codec.RevocationText;
+import dev.holdfast.store.codec.RevocationValue;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
@@ -18,9 +18,9 @@ public final class PendingRevocations {
     this.listener = listener;
   }
 
-  /** Records and delivers a stored {@link RevocationText}. */
+  /** Records and delivers a stored {@link RevocationValue}. */
   public void onWritten(RequestId id, String value, long revision) {
-    RevocationText.parse(value)
+    RevocationValue.parse(value)
         .map(text -> text.toRevocation(id))
         .ifPresent(
             revocation -> {

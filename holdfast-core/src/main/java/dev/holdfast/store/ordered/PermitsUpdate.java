@@ -4,7 +4,7 @@ import dev.holdfast.spi.PermitsAnswer;
 import dev.holdfast.spi.PermitsAnswer.Outcome;
 import dev.holdfast.spi.PermitsChange;
 import dev.holdfast.spi.PermitsChange.Action;
-import dev.holdfast.store.codec.PermitsText;
+import dev.holdfast.store.codec.PermitsValue;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -19,11 +19,11 @@ import org.jspecify.annotations.Nullable;
 public record PermitsUpdate(PermitsChange change, QueueSnapshot queue) {
   /** The result, if the change needs no write. */
   public Optional<PermitsAnswer> answerWithoutWrite() {
-    return Optional.ofNullable(outcome())
+    return Optional.ofNullable(outcomeWithoutWrite())
         .map(result -> new PermitsAnswer(result, queue.capacity()));
   }
 
-  private @Nullable Outcome outcome() {
+  private @Nullable Outcome outcomeWithoutWrite() {
     if (change.action() == Action.DELETE && queue.permits().isPresent()) {
       return null;
     }
@@ -54,7 +54,7 @@ public record PermitsUpdate(PermitsChange change, QueueSnapshot queue) {
   }
 
   /** The value to write; a tombstone for a deletion. */
-  public PermitsText newValue() {
+  public PermitsValue newValue() {
     List<QueueEntry> holders = queue.holders();
     long lastHolderSequence = holders.isEmpty() ? 0 : holders.get(holders.size() - 1).sequence();
     return change.action() == Action.DELETE
@@ -63,7 +63,7 @@ public record PermitsUpdate(PermitsChange change, QueueSnapshot queue) {
   }
 
   /** The waiters to delete, because they need more permits than remain. */
-  public List<QueueEntry> refused() {
+  public List<QueueEntry> refusedWaiters() {
     return queue.waiters().stream()
         .filter(
             waiter ->
@@ -71,7 +71,7 @@ public record PermitsUpdate(PermitsChange change, QueueSnapshot queue) {
         .toList();
   }
 
-  private PermitsText previousValue() {
-    return queue.permits().orElse(new PermitsText(0, 0, List.of()));
+  private PermitsValue previousValue() {
+    return queue.permits().orElse(new PermitsValue(0, 0, List.of()));
   }
 }

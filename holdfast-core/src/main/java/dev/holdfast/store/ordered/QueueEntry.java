@@ -2,7 +2,7 @@ package dev.holdfast.store.ordered;
 
 import dev.holdfast.LockView.Party;
 import dev.holdfast.spi.RequestId;
-import dev.holdfast.store.codec.EntryText;
+import dev.holdfast.store.codec.EntryValue;
 
 /**
  * One stored request for a resource, holding or waiting.
@@ -15,15 +15,15 @@ import dev.holdfast.store.codec.EntryText;
  * @param text its value
  */
 public record QueueEntry(
-    RequestId id, String key, long session, long sequence, long version, EntryText text) {
-  private static final Party UNKNOWN = new Party("", "", 0, "", "");
+    RequestId id, String key, long session, long sequence, long version, EntryValue text) {
+  private static final Party UNKNOWN_PARTY = new Party("", "", 0, "", "");
 
   /**
    * Creates an entry whose key is known but whose value has not been read. Overstating its units is
    * safe, but delays grants.
    */
   public static QueueEntry unloaded(RequestId id, String key, long session, int units) {
-    return new QueueEntry(id, key, session, 0, 0, new EntryText(id, units, 0, UNKNOWN));
+    return new QueueEntry(id, key, session, 0, 0, new EntryValue(id, units, 0, UNKNOWN_PARTY));
   }
 
   /** Whether the sequence, version and value were read. */
@@ -47,6 +47,6 @@ public record QueueEntry(
    * keeps it alive; 0 if only a minimum hold remains.
    */
   public long owner() {
-    return text.minimum().map(EntryText.StoredMinimumHold::owner).orElse(session);
+    return text.minimumHold().map(EntryValue.StoredMinimumHold::owner).orElse(session);
   }
 }

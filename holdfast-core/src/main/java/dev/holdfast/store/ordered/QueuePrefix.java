@@ -50,11 +50,11 @@ public record QueuePrefix(QueueSnapshot queue, int unread) {
    * The queue with its holders truncated to {@link QueueHead#LISTED_MAX}, so that the sessions of
    * the omitted holders need not be read.
    */
-  public QueueSnapshot listed() {
+  public QueueSnapshot withTruncatedHolders() {
     return new QueueSnapshot(
         queue.capacity(),
         queue.permits(),
-        queue.holders().subList(0, listedHolders()),
+        queue.holders().subList(0, listedHolderCount()),
         queue.waiters(),
         queue.free(),
         true,
@@ -62,12 +62,12 @@ public record QueuePrefix(QueueSnapshot queue, int unread) {
   }
 
   /**
-   * Builds a {@link QueueHead} from the view of {@link #listed} and the counts of the omitted
-   * entries.
+   * Builds a {@link QueueHead} from the view of {@link #withTruncatedHolders} and the counts of the
+   * omitted entries.
    */
-  public QueueHead head(LockView listed) {
-    List<QueueEntry> omitted = queue.holders().subList(listedHolders(), queue.holders().size());
-    QueueHead head = QueueHead.of(listed);
+  public QueueHead head(LockView truncatedView) {
+    List<QueueEntry> omitted = queue.holders().subList(listedHolderCount(), queue.holders().size());
+    QueueHead head = QueueHead.of(truncatedView);
     return new QueueHead(
         head.view(),
         omitted.size(),
@@ -76,7 +76,7 @@ public record QueuePrefix(QueueSnapshot queue, int unread) {
         hasAllHolders());
   }
 
-  private int listedHolders() {
+  private int listedHolderCount() {
     return Math.min(QueueHead.LISTED_MAX, queue.holders().size());
   }
 }

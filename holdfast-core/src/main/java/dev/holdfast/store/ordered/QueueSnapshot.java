@@ -4,7 +4,7 @@ import dev.holdfast.spi.Request;
 import dev.holdfast.spi.RequestId;
 import dev.holdfast.spi.ResourceId;
 import dev.holdfast.spi.ResourceKind;
-import dev.holdfast.store.codec.PermitsText;
+import dev.holdfast.store.codec.PermitsValue;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * A snapshot of a resource's queue, split into holders and waiters. Entries are holders in FIFO
  * order, up to the first entry for which too few units are left. Reducing a semaphore's permits
- * does not displace holders (see {@link PermitsText#grantedUpTo}), so a holder remains one until
+ * does not displace holders (see {@link PermitsValue#grantedUpTo}), so a holder remains one until
  * its entry is deleted.
  *
  * @param capacity the total number of units; 0 if no permits are set
@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record QueueSnapshot(
     int capacity,
-    Optional<PermitsText> permits,
+    Optional<PermitsValue> permits,
     List<QueueEntry> holders,
     List<QueueEntry> waiters,
     long free,
@@ -37,44 +37,44 @@ public record QueueSnapshot(
 
   /** Creates a snapshot of a whole queue, whose entries are given oldest first. */
   public static QueueSnapshot of(
-      ResourceId resource, Optional<PermitsText> permits, Iterable<QueueEntry> inOrder) {
-    return derive(resource, permits, inOrder, Integer.MAX_VALUE);
+      ResourceId resource, Optional<PermitsValue> permits, Iterable<QueueEntry> oldestFirst) {
+    return splitHoldersAndWaiters(resource, permits, oldestFirst, Integer.MAX_VALUE);
   }
 
   /** The holders and the first waiters, at a cost that does not grow with the queue. */
   public static QueueSnapshot prefix(
-      ResourceId resource, Optional<PermitsText> permits, Iterable<QueueEntry> inOrder) {
-    return derive(resource, permits, inOrder, PREFIX_WAITERS_MAX);
+      ResourceId resource, Optional<PermitsValue> permits, Iterable<QueueEntry> oldestFirst) {
+    return splitHoldersAndWaiters(resource, permits, oldestFirst, PREFIX_WAITERS_MAX);
   }
 
   /** A queue whose entries were not read. */
-  public static QueueSnapshot unread(ResourceId resource, Optional<PermitsText> permits) {
+  public static QueueSnapshot unread(ResourceId resource, Optional<PermitsValue> permits) {
     return new QueueSnapshot(
         capacityOf(resource, permits), permits, List.of(), List.of(), 0, true, 0);
   }
 
-  private static int capacityOf(ResourceId resource, Optional<PermitsText> permits) {
+  private static int capacityOf(ResourceId resource, Optional<PermitsValue> permits) {
     return resource.kind() == ResourceKind.SEMAPHORE
-        ? permits.map(PermitsText::permits).orElse(0)
+        ? permits.map(PermitsValue::permits).orElse(0)
         : Request.ALL;
   }
 
-  private static QueueSnapshot derive(
+  private static QueueSnapshot splitHoldersAndWaiters(
       ResourceId resource,
-      Optional<PermitsText> permits,
-      Iterable<QueueEntry> inOrder,
+      Optional<PermitsValue> permits,
+      Iterable<QueueEntry> oldestFirst,
       int maxWaiters) {
     int capacity = capacityOf(resource, permits);
     // Deleting a semaphore removes its waiters, so all remaining entries are holders.
     boolean deleted = capacity == 0 && permits.isEmpty();
-    long granted = permits.map(PermitsText::grantedUpTo).orElse(0L);
+    long grantedUpTo = permits.map(PermitsValue::grantedUpTo).orElse(0L);
     long free = capacity;
     boolean partial = false;
     List<QueueEntry> holders = new ArrayList<>();
     List<QueueEntry> waiters = new ArrayList<>();
-    for (QueueEntry entry : inOrder) {
-      boolean heldBefore = deleted || (entry.isLoaded() && entry.sequence() <= granted);
-      if (waiters.isEmpty() && (heldBefore || entry.units() <= free)) {
+    for (QueueEntry entry : oldestFirst) {
+      boolean alreadyGranted = deleted || (entry.isLoaded() && entry.sequence() <= grantedUpTo);
+      if (waiters.isEmpty() && (alreadyGranted || entry.units() <= free)) {
         holders.add(entry);
         free -= entry.units();
       } else if (waiters.size() < maxWaiters) {
@@ -89,8 +89,8 @@ public record QueueSnapshot(
   }
 
   /** A copy with the revision at which it was read. */
-  public QueueSnapshot withRevision(long readAt) {
-    return new QueueSnapshot(capacity, permits, holders, waiters, free, partial, readAt);
+  public QueueSnapshot withRevision(long readRevision) {
+    return new QueueSnapshot(capacity, permits, holders, waiters, free, partial, readRevision);
   }
 
   /** Whether no entry was read. */
@@ -122,14 +122,15 @@ public record QueueSnapshot(
   public Optional<QueueEntry> minimumHold(long sequence) {
     return entries()
         .filter(
-            entry -> entry.text().minimum().filter(hold -> hold.sequence() == sequence).isPresent())
+            entry ->
+                entry.text().minimumHold().filter(hold -> hold.sequence() == sequence).isPresent())
         .findFirst();
   }
 
   /** The holder of a grant, unless its entry carries a minimum hold, which must be ended first. */
   public Optional<QueueEntry> revocable(long sequence) {
     return holders.stream()
-        .filter(entry -> entry.sequence() == sequence && entry.text().minimum().isEmpty())
+        .filter(entry -> entry.sequence() == sequence && entry.text().minimumHold().isEmpty())
         .findFirst();
   }
 

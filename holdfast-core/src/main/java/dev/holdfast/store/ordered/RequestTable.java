@@ -11,7 +11,7 @@ import java.util.concurrent.ConcurrentHashMap;
  * delayed read still shows it as waiting. Thread-safe.
  */
 final class RequestTable {
-  private record Row(QueueEntry entry, boolean holds) {}
+  private record Row(QueueEntry entry, boolean granted) {}
 
   private final Map<RequestId, Row> rows = new ConcurrentHashMap<>();
 
@@ -20,7 +20,7 @@ final class RequestTable {
   }
 
   Optional<QueueEntry> held(RequestId id) {
-    return Optional.ofNullable(rows.get(id)).filter(Row::holds).map(Row::entry);
+    return Optional.ofNullable(rows.get(id)).filter(Row::granted).map(Row::entry);
   }
 
   Set<RequestId> ids() {
@@ -32,7 +32,7 @@ final class RequestTable {
   }
 
   /** Marks a waiter as granted; false if it was removed first. */
-  boolean promote(QueueEntry entry) {
+  boolean markGranted(QueueEntry entry) {
     Row row =
         rows.computeIfPresent(
             entry.id(),
@@ -47,10 +47,10 @@ final class RequestTable {
         rows.compute(
             entry.id(),
             (id, existing) ->
-                existing != null && existing.holds() && existing.entry().isSame(entry)
+                existing != null && existing.granted() && existing.entry().isSame(entry)
                     ? existing
                     : next);
-    return row == null || !row.holds();
+    return row == null || !row.granted();
   }
 
   void remove(RequestId id) {

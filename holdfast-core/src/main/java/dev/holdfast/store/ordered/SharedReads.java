@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 public final class SharedReads<K, V> {
   // A key is present while its read is in flight. The value is the next read, if a caller awaits
   // it.
-  private final Map<K, @Nullable CompletableFuture<V>> running = new HashMap<>();
+  private final Map<K, @Nullable CompletableFuture<V>> inFlight = new HashMap<>();
 
   /** Starts without reads. */
   public SharedReads() {}
@@ -28,10 +28,10 @@ public final class SharedReads<K, V> {
   /** Reads a key. All callers must pass equivalent reads, which compute their own deadlines. */
   public CompletableFuture<V> read(K key, Supplier<CompletableFuture<V>> read) {
     synchronized (this) {
-      if (running.containsKey(key)) {
-        return running.computeIfAbsent(key, sameKey -> new CompletableFuture<>()).copy();
+      if (inFlight.containsKey(key)) {
+        return inFlight.computeIfAbsent(key, sameKey -> new CompletableFuture<>()).copy();
       }
-      running.put(key, null);
+      inFlight.put(key, null);
     }
     CompletableFuture<V> result = new CompletableFuture<>();
     start(key, read, result);
@@ -62,10 +62,10 @@ public final class SharedReads<K, V> {
             });
   }
 
-  private synchronized @Nullable CompletableFuture<V> removeNext(K key, boolean continues) {
-    CompletableFuture<V> next = running.remove(key);
-    if (next != null && continues) {
-      running.put(key, null);
+  private synchronized @Nullable CompletableFuture<V> removeNext(K key, boolean startsNext) {
+    CompletableFuture<V> next = inFlight.remove(key);
+    if (next != null && startsNext) {
+      inFlight.put(key, null);
     }
     return next;
   }

@@ -22,7 +22,7 @@ public final class CallLimiter {
 
   private final Serial serial = new Serial();
   private final Map<Object, Runnable> backlog = new LinkedHashMap<>();
-  private int free;
+  private int freeSlots;
 
   /** Creates a limiter for calls with small responses. */
   public CallLimiter() {
@@ -31,7 +31,7 @@ public final class CallLimiter {
 
   /** Creates a limiter that allows {@code limit} calls in flight. */
   public CallLimiter(int limit) {
-    this.free = limit;
+    this.freeSlots = limit;
   }
 
   /**
@@ -67,8 +67,8 @@ public final class CallLimiter {
         };
     serial.run(
         () -> {
-          if (free > 0) {
-            free--;
+          if (freeSlots > 0) {
+            freeSlots--;
             start.run();
           } else {
             backlog.put(key, start);
@@ -78,7 +78,7 @@ public final class CallLimiter {
 
   private void onFinished() {
     if (backlog.isEmpty()) {
-      free++;
+      freeSlots++;
       return;
     }
     Iterator<Runnable> oldest = backlog.values().iterator();

@@ -25,7 +25,7 @@ public final class SessionEventDispatcher extends ForwardingSessionListener impl
   private final AtomicBoolean ended = new AtomicBoolean();
 
   /** Set by close and by the task that delivers onGone; read before each delivery. */
-  private volatile boolean stopped;
+  private volatile boolean deliveryStopped;
 
   /** Delivers on the submitting threads, through a {@link Serial}. */
   public SessionEventDispatcher(SessionListener listener) {
@@ -54,7 +54,7 @@ public final class SessionEventDispatcher extends ForwardingSessionListener impl
 
   /** Delivers an event ahead of the queued ones. Call only from a task of {@link #execute}. */
   public void deliverNow(Consumer<SessionListener> event) {
-    if (!stopped) {
+    if (!deliveryStopped) {
       super.forward(event);
     }
   }
@@ -63,7 +63,8 @@ public final class SessionEventDispatcher extends ForwardingSessionListener impl
    * Calls {@link #known} in order with the events. The result is empty once delivery has stopped.
    */
   public CompletableFuture<List<Known>> trackedRequestsInOrder() {
-    return CompletableFuture.supplyAsync(() -> stopped ? List.of() : List.copyOf(known()), this);
+    return CompletableFuture.supplyAsync(
+        () -> deliveryStopped ? List.of() : List.copyOf(known()), this);
   }
 
   /** Whether the session has expired or was closed. */
@@ -73,7 +74,7 @@ public final class SessionEventDispatcher extends ForwardingSessionListener impl
 
   /** Ends the session at the client's request; returns false if it had already ended. */
   public boolean close() {
-    stopped = true;
+    deliveryStopped = true;
     return ended.compareAndSet(false, true);
   }
 
@@ -93,7 +94,7 @@ public final class SessionEventDispatcher extends ForwardingSessionListener impl
   }
 
   private void deliverGone(SessionListener listener) {
-    stopped = true;
+    deliveryStopped = true;
     listener.onGone();
   }
 

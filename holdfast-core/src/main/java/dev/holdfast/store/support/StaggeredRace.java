@@ -23,12 +23,12 @@ public final class StaggeredRace<C, T> {
   private final Consumer<T> discard;
   private final Predicate<Throwable> isFatal;
   private final Scheduler scheduler;
-  private final Duration delay;
+  private final Duration staggerDelay;
   private final CompletableFuture<T> result = new CompletableFuture<>();
   private final Serial serial = new Serial();
 
   // Confined to the serial executor.
-  private final Queue<C> remaining;
+  private final Queue<C> remainingCandidates;
   private int runningAttempts;
   private @Nullable Throwable failureToReport;
 
@@ -46,13 +46,13 @@ public final class StaggeredRace<C, T> {
       Consumer<T> discard,
       Predicate<Throwable> isFatal,
       Scheduler scheduler,
-      Duration delay) {
-    this.remaining = new ArrayDeque<>(candidates);
+      Duration staggerDelay) {
+    this.remainingCandidates = new ArrayDeque<>(candidates);
     this.attempt = attempt;
     this.discard = discard;
     this.isFatal = isFatal;
     this.scheduler = scheduler;
-    this.delay = delay;
+    this.staggerDelay = staggerDelay;
   }
 
   /**
@@ -65,15 +65,15 @@ public final class StaggeredRace<C, T> {
   }
 
   private void startNext() {
-    if (result.isDone() || remaining.isEmpty()) {
+    if (result.isDone() || remainingCandidates.isEmpty()) {
       return;
     }
     runningAttempts++;
     // thenCompose turns an exception thrown by the attempt into a failed stage.
     CompletionStage<T> started =
-        CompletableFuture.completedFuture(remaining.remove()).thenCompose(attempt);
+        CompletableFuture.completedFuture(remainingCandidates.remove()).thenCompose(attempt);
     Scheduler.Timer staggerTimer =
-        scheduler.schedule(() -> serial.run(this::startNext), delay.toNanos());
+        scheduler.schedule(() -> serial.run(this::startNext), staggerDelay.toNanos());
     started.whenComplete(
         (value, failure) -> {
           staggerTimer.cancel();
@@ -88,12 +88,12 @@ public final class StaggeredRace<C, T> {
   private void onFailure(Throwable failure) {
     runningAttempts--;
     if (isFatal.test(failure)) {
-      remaining.clear();
+      remainingCandidates.clear();
       failureToReport = failure;
     } else if (failureToReport == null) {
       failureToReport = failure;
     }
-    if (runningAttempts == 0 && remaining.isEmpty()) {
+    if (runningAttempts == 0 && remainingCandidates.isEmpty()) {
       result.completeExceptionally(failureToReport);
     } else {
       startNext();

@@ -43,7 +43,7 @@ public abstract class StoreOptions {
   }
 
   /** Parses an option whose values are the lower-case names of an enum's constants. */
-  protected final <E extends Enum<E>> E choice(String name, E defaultValue) {
+  protected final <E extends Enum<E>> E enumOption(String name, E defaultValue) {
     E[] constants = defaultValue.getDeclaringClass().getEnumConstants();
     List<String> values =
         Arrays.stream(constants).map(constant -> constant.name().toLowerCase(Locale.ROOT)).toList();

@@ -32,11 +32,11 @@ class LockIteratorTest {
     List<String> names = new ArrayList<>();
 
     try (LockClient client = LockClient.connect("memory://LockIteratorTest")) {
-      EngineContext real = ((SessionServices) client).context();
+      EngineContext delegate = ((SessionServices) client).context();
       LockStore store =
-          withStubbedMethod(LockStore.class, real.store(), "list", completedFuture(page));
+          withStubbedMethod(LockStore.class, delegate.store(), "list", completedFuture(page));
       EngineContext context =
-          new EngineContext(store, real.time(), real.scheduler(), real.callbacks());
+          new EngineContext(store, delegate.time(), delegate.scheduler(), delegate.callbacks());
       new LockIterator(
               withStubbedMethod(SessionServices.class, client, "context", context),
               NamePattern.of("*"))
@@ -47,12 +47,13 @@ class LockIteratorTest {
         .containsExactly("n100000", "n100001", "n100001");
   }
 
-  private static <T> T withStubbedMethod(Class<T> type, Object real, String method, Object result) {
+  private static <T> T withStubbedMethod(
+      Class<T> type, Object delegate, String method, Object result) {
     return type.cast(
         Proxy.newProxyInstance(
             type.getClassLoader(),
             new Class<?>[] {type},
             (proxy, called, arguments) ->
-                called.getName().equals(method) ? result : called.invoke(real, arguments)));
+                called.getName().equals(method) ? result : called.invoke(delegate, arguments)));
   }
 }

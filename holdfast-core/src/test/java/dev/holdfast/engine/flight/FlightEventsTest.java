@@ -30,7 +30,7 @@ class FlightEventsTest {
   @Test
   void recording_showsRequestsReleasesLossesAndRenewals(@TempDir Path folder) throws Exception {
     AtomicInteger renewals = new AtomicInteger();
-    LockListener counting =
+    LockListener renewalCounter =
         new LockListener() {
           @Override
           public void onRenewal(boolean success, Duration took) {
@@ -42,7 +42,7 @@ class FlightEventsTest {
         LockClient client =
             LockClient.builder("memory://FlightTest")
                 .sessionTtl(Duration.ofSeconds(3))
-                .listener(counting)
+                .listener(renewalCounter)
                 .connect()) {
       recording.start();
       Lease lease = client.lock("held").acquire(TIMEOUT);
@@ -59,15 +59,15 @@ class FlightEventsTest {
       assertThat(eventsOfType(events, "Acquire"))
           .extracting(event -> event.getString("lock") + " " + event.getString("outcome"))
           .contains("held STORE", "held NOT_ACQUIRED", "async STORE", "lost STORE");
-      RecordedEvent hold =
+      RecordedEvent holdEvent =
           eventsOfType(events, "Hold").stream()
               .filter(event -> event.getString("lock").equals("held"))
               .findFirst()
               .orElseThrow();
-      assertThat(hold.getLong("fencingToken")).isEqualTo(lease.fencingToken());
-      assertThat(hold.getString("kind")).isEqualTo("LOCK");
-      assertThat(hold.getBoolean("handedOn")).isFalse();
-      assertThat(hold.getDuration("held")).isGreaterThan(Duration.ofMillis(49));
+      assertThat(holdEvent.getLong("fencingToken")).isEqualTo(lease.fencingToken());
+      assertThat(holdEvent.getString("kind")).isEqualTo("LOCK");
+      assertThat(holdEvent.getBoolean("handedOn")).isFalse();
+      assertThat(holdEvent.getDuration("held")).isGreaterThan(Duration.ofMillis(49));
       assertThat(eventsOfType(events, "Lost"))
           .extracting(event -> event.getString("lock") + " " + event.getString("reason"))
           .containsExactly("lost EXPIRED");

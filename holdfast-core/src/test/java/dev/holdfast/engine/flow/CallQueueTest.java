@@ -34,7 +34,7 @@ class CallQueueTest {
         });
   }
 
-  private List<CompletableFuture<String>> request(int count) {
+  private List<CompletableFuture<String>> submitRequests(int count) {
     return IntStream.range(0, count).mapToObj(i -> submit(Priority.REQUEST, "r" + i)).toList();
   }
 
@@ -46,8 +46,8 @@ class CallQueueTest {
   }
 
   @Test
-  void burst_isSentInOrder_withinTheWindow() {
-    List<CompletableFuture<String>> calls = request(5_000);
+  void burst_isSentInOrder_withinTheInFlightLimit() {
+    List<CompletableFuture<String>> calls = submitRequests(5_000);
     assertThat(inFlight).hasSize(CallWindow.SIZE_INITIAL);
 
     int maxInFlight = 0;
@@ -62,8 +62,8 @@ class CallQueueTest {
   }
 
   @Test
-  void slowResponses_shrinkWindow_andFastResponsesRestoreIt() {
-    request(10_000);
+  void slowResponses_lowerInFlightLimit_andFastResponsesRestoreIt() {
+    submitRequests(10_000);
     respond(1_000, Duration.ZERO);
     assertThat(inFlight).hasSize(CallWindow.SIZE_MAX);
 
@@ -77,8 +77,8 @@ class CallQueueTest {
   }
 
   @Test
-  void longRoundTripBelowTarget_stillGrowsWindow() {
-    request(20_000);
+  void longRoundTripBelowTargetLatency_stillRaisesInFlightLimit() {
+    submitRequests(20_000);
     for (int round = 0; round < 25; round++) {
       time.advance(Duration.ofMillis(400));
       respond(inFlight.size(), Duration.ZERO);
@@ -89,7 +89,7 @@ class CallQueueTest {
 
   @Test
   void releases_haveReservedSlots_andTheHighestPriority() {
-    request(1_000);
+    submitRequests(1_000);
     var unused = submit(Priority.BACKGROUND, "cancel");
     sent.clear();
 
@@ -105,7 +105,7 @@ class CallQueueTest {
 
   @Test
   void cancelledCalls_areNeverSent() {
-    request(1_000).subList(100, 1_000).forEach(call -> call.cancel(false));
+    submitRequests(1_000).subList(100, 1_000).forEach(call -> call.cancel(false));
 
     respond(100, Duration.ZERO);
 
@@ -114,7 +114,7 @@ class CallQueueTest {
 
   @Test
   void unresponsiveStore_failsTheQueuedCalls_withoutSendingThem() {
-    List<CompletableFuture<String>> calls = request(1_000);
+    List<CompletableFuture<String>> calls = submitRequests(1_000);
     time.advance(TIMEOUT);
 
     inFlight.remove().completeExceptionally(timedOut);
@@ -128,8 +128,8 @@ class CallQueueTest {
   }
 
   @Test
-  void timeoutAmongResponses_failsOnlyItsOwnCall() {
-    List<CompletableFuture<String>> calls = request(1_000);
+  void timeoutWhileOtherCallsSucceed_failsOnlyThatCall() {
+    List<CompletableFuture<String>> calls = submitRequests(1_000);
     CompletableFuture<String> stuck = inFlight.remove();
     respond(20, Duration.ofMillis(100));
 
@@ -141,7 +141,7 @@ class CallQueueTest {
 
   @Test
   void callsThatFailAtOnce_neitherRecurse_norKeepOneThreadBusy() {
-    request(CallWindow.SIZE_INITIAL);
+    submitRequests(CallWindow.SIZE_INITIAL);
     List<CompletableFuture<Object>> calls = new ArrayList<>();
     for (int i = 0; i < 100_000; i++) {
       calls.add(
@@ -160,8 +160,8 @@ class CallQueueTest {
   }
 
   @Test
-  void closingClient_sendsEverything() {
-    request(3_000);
+  void removeLimit_sendsAllQueuedCalls() {
+    submitRequests(3_000);
 
     queue.removeLimit();
 

@@ -29,9 +29,9 @@ class RateLimitedReadsTest {
         });
   }
 
-  private Optional<String> read(String key, String stored) {
+  private Optional<String> read(String key, String response) {
     CompletableFuture<Optional<String>> result = read(key);
-    calls.forEach(call -> call.complete(stored));
+    calls.forEach(call -> call.complete(response));
     return result.join();
   }
 
@@ -66,7 +66,7 @@ class RateLimitedReadsTest {
   }
 
   @Test
-  void readsInFlightCountInLaterWindows() {
+  void unfinishedReads_countTowardsTheLimitOfLaterWindows() {
     List.of("a", "b", "c").forEach(key -> assertThat(read(key)).isNotDone());
     time.advance(WINDOW.multipliedBy(3));
 

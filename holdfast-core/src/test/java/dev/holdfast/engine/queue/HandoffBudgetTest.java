@@ -15,7 +15,7 @@ class HandoffBudgetTest {
   private final HandoffBudget budget = new HandoffBudget();
 
   @Test
-  void uncontended_isLimitedByHandoffMaxAndThirdOfTtl() {
+  void noOtherClientWaits_localHandoffsAreLimitedByMaxCountAndThirdOfTtl() {
     budget.begin(new Grant(1, false), START);
     assertThat(budget.allows(Token.HANDOFFS_MAX - 1, START + TTL / 3 - 1, TTL)).isTrue();
     assertThat(budget.allows(Token.HANDOFFS_MAX, START, TTL)).isFalse();
@@ -23,7 +23,7 @@ class HandoffBudgetTest {
   }
 
   @Test
-  void contended_isLimitedToSixteenHandoffs() {
+  void otherClientWaits_allowsSixteenLocalHandoffs() {
     budget.begin(new Grant(1, true), START);
     for (int handoff = 0; handoff < 16; handoff++) {
       assertThat(budget.allows(handoff, START, TTL)).isTrue();
@@ -33,14 +33,14 @@ class HandoffBudgetTest {
   }
 
   @Test
-  void contended_isLimitedToTwentyMilliseconds() {
+  void otherClientWaits_allowsLocalHandoffsForTwentyMilliseconds() {
     budget.begin(new Grant(1, true), START);
     assertThat(budget.allows(0, START + TimeUnit.MILLISECONDS.toNanos(20) - 1, TTL)).isTrue();
     assertThat(budget.allows(0, START + TimeUnit.MILLISECONDS.toNanos(20), TTL)).isFalse();
   }
 
   @Test
-  void contendedLimit_startsAtTheFirstNotification() {
+  void timeLimit_startsWhenAWaiterIsFirstReported() {
     budget.begin(new Grant(1, false), START);
     long later = START + TimeUnit.SECONDS.toNanos(1);
     budget.recordHandoff();
@@ -51,7 +51,7 @@ class HandoffBudgetTest {
   }
 
   @Test
-  void notificationBeforeGrant_isKept() {
+  void waiterReportedBeforeGrant_isRemembered() {
     budget.onWaiterReported(START);
     budget.begin(new Grant(1, false), START);
     assertThat(budget.contended()).isTrue();

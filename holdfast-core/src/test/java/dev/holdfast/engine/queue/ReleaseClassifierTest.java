@@ -30,12 +30,12 @@ class ReleaseClassifierTest {
   void response_isMappedToItsOutcome(
       Outcome outcome,
       boolean heldByOther,
-      boolean shared,
+      boolean sharedLease,
       boolean retried,
-      boolean processChanged,
+      boolean serverProcessChanged,
       ReleaseOutcome expected) {
     ReleaseAnswer answer = new ReleaseAnswer(outcome, heldByOther);
-    assertThat(ReleaseClassifier.classify(answer, shared, retried, processChanged))
+    assertThat(ReleaseClassifier.classify(answer, sharedLease, retried, serverProcessChanged))
         .isEqualTo(expected);
   }
 }

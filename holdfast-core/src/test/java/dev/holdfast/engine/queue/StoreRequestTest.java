@@ -88,7 +88,7 @@ class StoreRequestTest {
   }
 
   @Test
-  void refreshWithTheSameGrant_keepsTheLease() {
+  void resentRequestReturnsSameGrant_keepsTheLease() {
     EngineLease lease = acquire();
     time.advance(TTL.multipliedBy(2));
     assertThat(store.requested).hasSizeGreaterThan(3);
@@ -97,25 +97,25 @@ class StoreRequestTest {
   }
 
   @Test
-  void renewalDatedBeforeSuspend_doesNotConfirmSession() {
+  void renewalCountedFromBeforeSystemSuspend_doesNotRevalidateSession() {
     store.renewalLag = Duration.ofMillis(50);
     EngineLease lease = acquire();
     time.advance(Duration.ofMillis(100));
     time.suspend(TTL.dividedBy(2));
-    Waiter withheldWaiter =
+    Waiter waiterAwaitingRenewal =
         Waiter.withCallback(
             AcquireSpec.of(Request.ALL, Waits.NANOS_MAX, time.nanos(), LockOptions.NONE, false),
             () -> {});
     new LocalQueue(queue.client(), new ResourceId(ResourceKind.LOCK, "other"))
-        .addWaiter(withheldWaiter);
+        .addWaiter(waiterAwaitingRenewal);
 
     time.advance(Duration.ofMillis(1));
     assertThat(lease.held(time.nanos())).isFalse();
-    assertThat(withheldWaiter.state()).isEqualTo(Waiter.State.WAITING);
+    assertThat(waiterAwaitingRenewal.state()).isEqualTo(Waiter.State.WAITING);
 
     time.advance(TTL.dividedBy(2));
     assertThat(lease.held(time.nanos())).isTrue();
-    assertThat(withheldWaiter.state()).isEqualTo(Waiter.State.GRANTED);
+    assertThat(waiterAwaitingRenewal.state()).isEqualTo(Waiter.State.GRANTED);
   }
 
   @Test
@@ -137,7 +137,7 @@ class StoreRequestTest {
   }
 
   @Test
-  void attachSentBeforeSuspend_doesNotConfirmSession() {
+  void reconnectSentBeforeSystemSuspend_doesNotRevalidateSession() {
     EngineLease lease = acquire();
     time.advance(Duration.ofMillis(100));
     long sentNanos = time.nanos();
@@ -152,7 +152,7 @@ class StoreRequestTest {
   }
 
   @Test
-  void claimedLease_endsBeforeTheStoreConfirms_andCountsAsReleased() {
+  void leaseClaimedByClosingClient_endsBeforeTheStoreConfirms_andCountsAsReleased() {
     EngineLease lease = acquire();
     assertThat(queue.claim(time.nanos())).isSameAs(lease.request());
     assertThat(queue.claim(time.nanos())).isNull();
@@ -177,7 +177,7 @@ class StoreRequestTest {
   }
 
   @Test
-  void claimedLease_cannotBeReentered() {
+  void leaseClaimedByClosingClient_cannotBeReentered() {
     queue.addWaiter(
         Waiter.forCurrentThread(
             AcquireSpec.of(Request.ALL, Waits.NANOS_MAX, time.nanos(), LockOptions.NONE, true)));
@@ -191,14 +191,14 @@ class StoreRequestTest {
   }
 
   @Test
-  void queueWithOnlyAHandle_dropsItsLockState_untilItHasMoreState() {
+  void queueWithSingleLease_discardsLockState_andRebuildsItOnDemand() {
     EngineLease lease = acquire();
     LockState before = queue.read(queue::lockState);
     assertThat(queue.read(queue::lockState)).isNotSameAs(before);
     assertThat(queue.current()).isSameAs(lease);
 
     store.listener.onDetached();
-    assertThat(queue.read(() -> queue.outage().serving())).isFalse();
+    assertThat(queue.read(() -> queue.outage().isAvailable())).isFalse();
     store.listener.onAttached(time.nanos(), false, Set.of());
     Waiter next = Waiter.withCallback(lease.spec(), () -> {});
     queue.addWaiter(next);
@@ -209,7 +209,7 @@ class StoreRequestTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"expired", "leaseTime", "released", "remoteWaiter", "localWaiter"})
-  void leaseThatNeedsATransition_cannotBeClaimed(String reason) {
+  void endedTimedOrContendedLease_cannotBeClaimedByClosingClient(String reason) {
     EngineLease lease = acquire();
     long nowNanos = time.nanos();
     switch (reason) {
@@ -224,23 +224,24 @@ class StoreRequestTest {
   }
 
   @Test
-  void wokenHolder_yieldsOnlyWhileAnotherHandoffIsAllowed() {
+  void localHandoff_setsYieldHintOnlyWhileAnotherHandoffIsAllowed() {
     EngineLease lease = acquire();
     store.listener.onOthersWait(lease.request().id());
-    List<Boolean> yields = new ArrayList<>();
+    List<Boolean> yieldHints = new ArrayList<>();
 
     for (int i = 0; i < 16; i++) {
       queue.addWaiter(
           Waiter.withCallback(
               lease.spec(),
               () ->
-                  yields.add(
+                  yieldHints.add(
                       queue.handingOff
-                          && queue.read(() -> queue.lockState().exclusive().consumeYieldHint()))));
+                          && queue.read(
+                              () -> queue.lockState().exclusive().clearHintAndCheckHandoff()))));
       assertThat(queue.release(queue.current())).isCompletedWithValue(ReleaseOutcome.HANDED_OFF);
     }
 
-    assertThat(yields).hasSize(16).containsOnlyOnce(false).endsWith(false);
+    assertThat(yieldHints).hasSize(16).containsOnlyOnce(false).endsWith(false);
   }
 
   @Test
@@ -264,7 +265,7 @@ class StoreRequestTest {
 
   @ParameterizedTest
   @MethodSource("otherAnswers")
-  void refreshWithAnyOtherResponse_losesAndReleasesTheLease(RequestAnswer other) {
+  void resentRequestReturnsOtherResponse_losesAndReleasesTheLease(RequestAnswer other) {
     EngineLease lease = acquire();
     store.answer = other;
     time.advance(TTL.dividedBy(2));

@@ -13,16 +13,16 @@ import org.junit.jupiter.api.Test;
 /** Tests which executor runs a callback, and that it runs once. */
 class CallbacksTest {
 
-  private final Queue<Runnable> pool = new ArrayDeque<>();
+  private final Queue<Runnable> fallbackPool = new ArrayDeque<>();
   private final List<String> ran = new ArrayList<>();
 
   private Callbacks callbacks(Executor executor) {
-    return new Callbacks(executor, pool::add, new ManualTime(), List.of());
+    return new Callbacks(executor, fallbackPool::add, new ManualTime(), List.of());
   }
 
-  private void runPool() {
-    while (!pool.isEmpty()) {
-      pool.remove().run();
+  private void runFallbackPool() {
+    while (!fallbackPool.isEmpty()) {
+      fallbackPool.remove().run();
     }
   }
 
@@ -33,14 +33,14 @@ class CallbacksTest {
     assertThat(ran).isEmpty();
     tasks.remove().run();
     assertThat(ran).containsExactly("task");
-    assertThat(pool).isEmpty();
+    assertThat(fallbackPool).isEmpty();
   }
 
   @Test
   void inlineExecutor_fallsBackToThePool() {
     callbacks(Runnable::run).run(() -> ran.add("task"));
     assertThat(ran).as("tasks run on the submitting thread").isEmpty();
-    runPool();
+    runFallbackPool();
     assertThat(ran).containsExactly("task");
   }
 
@@ -52,7 +52,7 @@ class CallbacksTest {
             })
         .run(() -> ran.add("task"));
     assertThat(ran).isEmpty();
-    runPool();
+    runFallbackPool();
     assertThat(ran).containsExactly("task");
   }
 
@@ -66,7 +66,7 @@ class CallbacksTest {
             })
         .run(() -> ran.add("task"));
     tasks.remove().run();
-    runPool();
+    runFallbackPool();
     assertThat(ran).containsExactly("task");
   }
 
@@ -78,7 +78,7 @@ class CallbacksTest {
               task.run();
             })
         .run(() -> ran.add("task"));
-    runPool();
+    runFallbackPool();
     assertThat(ran).containsExactly("task");
   }
 
@@ -91,7 +91,7 @@ class CallbacksTest {
       loop.remove().run();
     }
     assertThat(ran).containsExactly("inner");
-    assertThat(pool).isEmpty();
+    assertThat(fallbackPool).isEmpty();
   }
 
   @Test
@@ -102,7 +102,7 @@ class CallbacksTest {
           throw new AssertionError("callback failure");
         });
     callbacks.run(() -> ran.add("next"));
-    runPool();
+    runFallbackPool();
     assertThat(ran).containsExactly("next");
   }
 }

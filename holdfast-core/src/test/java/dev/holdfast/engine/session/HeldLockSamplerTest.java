@@ -15,15 +15,15 @@ import org.junit.jupiter.api.Test;
 /** Tests which held locks a renewal verifies. */
 class HeldLockSamplerTest {
 
-  private final Map<RequestId, SessionMember> members = new ConcurrentHashMap<>();
-  private final HeldLockSampler sampler = new HeldLockSampler(members.values());
+  private final Map<RequestId, SessionMember> requests = new ConcurrentHashMap<>();
+  private final HeldLockSampler sampler = new HeldLockSampler(requests.values());
 
-  private static final class Member extends StubMember {
+  private static final class FakeRequest extends StubMember {
 
     private final boolean holds;
     private final Optional<Boolean> reportedHeld;
 
-    Member(String name, boolean holds, Optional<Boolean> reportedHeld) {
+    FakeRequest(String name, boolean holds, Optional<Boolean> reportedHeld) {
       super(name);
       this.holds = holds;
       this.reportedHeld = reportedHeld;
@@ -40,13 +40,13 @@ class HeldLockSamplerTest {
     }
   }
 
-  private void add(Member member) {
-    members.put(member.id(), member);
+  private void add(FakeRequest request) {
+    requests.put(request.id(), request);
   }
 
   private void addHolders(int from, int to) {
     for (int i = from; i < to; i++) {
-      add(new Member("held-" + i, true, Optional.of(true)));
+      add(new FakeRequest("held-" + i, true, Optional.of(true)));
     }
   }
 
@@ -61,7 +61,7 @@ class HeldLockSamplerTest {
   @Test
   void nothingHeld_nothingIsChosen() {
     assertThat(nextSample()).isEmpty();
-    add(new Member("waits", false, Optional.of(false)));
+    add(new FakeRequest("waits", false, Optional.of(false)));
     assertThat(nextSample()).isEmpty();
   }
 
@@ -69,7 +69,7 @@ class HeldLockSamplerTest {
   void upToHundredLocks_areAllSampledEveryTime() {
     for (int count = 1; count <= HeldLockSampler.SAMPLE_MAX; count++) {
       addHolders(count - 1, count);
-      add(new Member("waits-" + count, false, Optional.of(false)));
+      add(new FakeRequest("waits-" + count, false, Optional.of(false)));
       assertThat(nextSample()).hasSize(count);
       assertThat(nextSample()).hasSize(count);
     }
@@ -91,22 +91,24 @@ class HeldLockSamplerTest {
 
   @Test
   void lockReleasedDuringSelection_isNotChosen() {
-    add(new Member("being-released", true, Optional.empty()));
-    add(new Member("no-longer-held", true, Optional.of(false)));
+    add(new FakeRequest("being-released", true, Optional.empty()));
+    add(new FakeRequest("no-longer-held", true, Optional.of(false)));
     addHolders(0, 1);
     assertThat(nextSample()).containsExactly("held-0");
   }
 
   @Test
-  void membersThatLeaveAndJoin_doNotBreakTheRotation() {
+  void requestsAddedAndRemoved_doNotBreakTheRotation() {
     addHolders(0, 150);
     assertThat(nextSample()).hasSize(100);
-    members.clear();
+    requests.clear();
     addHolders(200, 230);
-    Set<String> rest = nextSample();
-    rest.addAll(nextSample());
-    assertThat(rest).filteredOn(name -> name.startsWith("held-2")).hasSize(30);
-    rest.removeIf(name -> name.startsWith("held-2"));
-    assertThat(rest).as("at most the member that the iterator had prefetched").hasSizeLessThan(2);
+    Set<String> laterSamples = nextSample();
+    laterSamples.addAll(nextSample());
+    assertThat(laterSamples).filteredOn(name -> name.startsWith("held-2")).hasSize(30);
+    laterSamples.removeIf(name -> name.startsWith("held-2"));
+    assertThat(laterSamples)
+        .as("at most the member that the iterator had prefetched")
+        .hasSizeLessThan(2);
   }
 }

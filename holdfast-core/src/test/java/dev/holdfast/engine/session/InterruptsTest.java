@@ -25,7 +25,7 @@ class InterruptsTest {
   }
 
   @Test
-  void manyLossesOfOneThread_shareOneTask() {
+  void manyInterruptRequestsForOneThread_shareOnePoolTask() {
     for (int i = 0; i < 1_000; i++) {
       interrupts.request(Thread.currentThread()).run();
     }

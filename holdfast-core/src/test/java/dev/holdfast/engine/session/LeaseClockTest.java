@@ -23,7 +23,7 @@ class LeaseClockTest {
   }
 
   @Test
-  void unrenewed_runsOutBeforeTheStoresTtl() {
+  void withoutRenewal_expiresLocallyBeforeTheStoreTtl() {
     time.advance(TTL.minusMillis(300));
     assertThat(clock.remainingNanos(time.nanos())).isNotPositive();
   }
@@ -62,7 +62,7 @@ class LeaseClockTest {
   }
 
   @Test
-  void suspend_isDetectedUntilTheNextConfirmation() {
+  void systemSuspend_isReportedUntilTheNextConfirmation() {
     assertThat(clock.mayHaveBeenSuspended()).isFalse();
     time.suspend(Duration.ofSeconds(2));
     assertThat(clock.mayHaveBeenSuspended()).isTrue();

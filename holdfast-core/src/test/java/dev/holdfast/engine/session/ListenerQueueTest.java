@@ -32,12 +32,12 @@ class ListenerQueueTest {
   }
 
   private void add(int from, int to) {
-    IntStream.range(from, to).forEach(number -> add(number));
+    IntStream.range(from, to).forEach(token -> add(token));
   }
 
-  private void add(long number) {
+  private void add(long token) {
     queue.add(
-        listener -> listener.onLost(LockKind.LOCK, "k", number, Duration.ZERO, LossReason.EXPIRED));
+        listener -> listener.onLost(LockKind.LOCK, "k", token, Duration.ZERO, LossReason.EXPIRED));
   }
 
   private void runAll() {

@@ -11,12 +11,12 @@ import java.util.List;
 /** Clocks and a timer that the test advances manually. Not thread-safe. */
 public final class ManualTime implements TimeSource, Scheduler {
 
-  private record Task(Runnable action, long atNanos, long number) {}
+  private record Task(Runnable action, long dueNanos, long scheduleOrder) {}
 
   private final List<Task> tasks = new ArrayList<>();
   private long nanos = Long.MAX_VALUE - 1_000_000;
   private long wallMillis = 1_800_000_000_000L;
-  private long sequence;
+  private long scheduledCount;
 
   @Override
   public long nanos() {
@@ -30,7 +30,7 @@ public final class ManualTime implements TimeSource, Scheduler {
 
   @Override
   public Timer schedule(Runnable task, long delayNanos) {
-    Task entry = new Task(task, nanos + Math.max(0, delayNanos), sequence++);
+    Task entry = new Task(task, nanos + Math.max(0, delayNanos), scheduledCount++);
     tasks.add(entry);
     return () -> tasks.remove(entry);
   }
@@ -41,17 +41,17 @@ public final class ManualTime implements TimeSource, Scheduler {
     while (true) {
       Task next =
           tasks.stream()
-              .filter(task -> task.atNanos() - end <= 0)
+              .filter(task -> task.dueNanos() - end <= 0)
               .min(
-                  Comparator.<Task>comparingLong(task -> task.atNanos() - nanos)
-                      .thenComparingLong(Task::number))
+                  Comparator.<Task>comparingLong(task -> task.dueNanos() - nanos)
+                      .thenComparingLong(Task::scheduleOrder))
               .orElse(null);
       if (next == null) {
         moveClocks(end - nanos);
         return;
       }
       tasks.remove(next);
-      moveClocks(Math.max(0, next.atNanos() - nanos));
+      moveClocks(Math.max(0, next.dueNanos() - nanos));
       next.action().run();
     }
   }

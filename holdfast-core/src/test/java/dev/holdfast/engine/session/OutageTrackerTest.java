@@ -29,7 +29,7 @@ class OutageTrackerTest {
   }
 
   @Test
-  void unreachableStore_exceedsTheLimitAfterThirtySeconds() {
+  void unreachableStore_exceedsTheOutageLimitAfterThirtySeconds() {
     recordFailure(unreachable, 1);
     recordFailure(unreachable, 30);
     assertThat(limitExceededAt(30)).isFalse();
@@ -42,7 +42,7 @@ class OutageTrackerTest {
   }
 
   @Test
-  void migratingResource_neverExceedsTheLimit() {
+  void slotMigration_neverExceedsTheOutageLimit() {
     for (int second = 0; second < 1_000; second++) {
       recordFailure(migrating, second);
       assertThat(limitExceededAt(second)).isFalse();

@@ -28,12 +28,12 @@ import org.junit.jupiter.api.Test;
 /** Tests the timing of renewal attempts, with responses that the test controls. */
 class SessionRenewerTest {
 
-  private static final Known HELD =
+  private static final Known HELD_LOCK =
       new Known(new RequestId("r"), new ResourceId(ResourceKind.LOCK, "k"), true);
 
   private final ManualTime time = new ManualTime();
   private final FakeSession session = new FakeSession();
-  private final List<Long> confirmed = new ArrayList<>();
+  private final List<Long> renewedSendTimes = new ArrayList<>();
   private int goneCount;
 
   private SessionRenewer newRenewer() {
@@ -49,7 +49,7 @@ class SessionRenewerTest {
         new SessionRenewer.Listener() {
           @Override
           public void onRenewed(long sentNanos, long sentWallMillis) {
-            confirmed.add(sentNanos);
+            renewedSendTimes.add(sentNanos);
           }
 
           @Override
@@ -57,7 +57,7 @@ class SessionRenewerTest {
             goneCount++;
           }
         },
-        () -> List.of(HELD));
+        () -> List.of(HELD_LOCK));
   }
 
   @Test
@@ -66,9 +66,9 @@ class SessionRenewerTest {
     for (int period = 1; period <= 5; period++) {
       time.advance(Duration.ofSeconds(10));
       assertThat(session.renewals).hasSize(period);
-      session.last().complete(RenewAnswer.RENEWED);
+      session.lastRenewal().complete(RenewAnswer.RENEWED);
     }
-    assertThat(confirmed).hasSize(5);
+    assertThat(renewedSendTimes).hasSize(5);
   }
 
   @Test
@@ -78,9 +78,9 @@ class SessionRenewerTest {
     for (int period = 1; period <= 30; period++) {
       time.advance(session.ttl.dividedBy(3));
       assertThat(session.renewals).hasSize(period);
-      session.last().complete(RenewAnswer.RENEWED);
+      session.lastRenewal().complete(RenewAnswer.RENEWED);
     }
-    assertThat(confirmed).hasSize(30);
+    assertThat(renewedSendTimes).hasSize(30);
   }
 
   @Test
@@ -88,7 +88,7 @@ class SessionRenewerTest {
     newRenewer().start();
     time.advance(Duration.ofSeconds(10));
     time.advance(Duration.ofSeconds(4));
-    session.last().complete(RenewAnswer.RENEWED);
+    session.lastRenewal().complete(RenewAnswer.RENEWED);
     time.advance(Duration.ofSeconds(6));
     assertThat(session.renewals).hasSize(2);
   }
@@ -99,14 +99,14 @@ class SessionRenewerTest {
     time.advance(Duration.ofSeconds(10));
     for (int failure = 0; failure < 12; failure++) {
       session
-          .last()
+          .lastRenewal()
           .completeExceptionally(
               new StoreUnavailableException("injected failure", "", "test", null));
       time.advance(Duration.ofSeconds(1));
     }
     assertThat(session.renewals).hasSize(13);
-    session.last().complete(RenewAnswer.RENEWED);
-    assertThat(confirmed).hasSize(1);
+    session.lastRenewal().complete(RenewAnswer.RENEWED);
+    assertThat(renewedSendTimes).hasSize(1);
     assertThat(goneCount).isZero();
   }
 
@@ -115,25 +115,26 @@ class SessionRenewerTest {
     newRenewer().start();
     time.advance(Duration.ofSeconds(10));
     session
-        .last()
+        .lastRenewal()
         .completeExceptionally(new StoreUnavailableException("injected failure", "", "t", null));
     time.advance(Duration.ofSeconds(1));
     time.advance(Duration.ofSeconds(5));
-    assertThat(session.verified).containsExactly(List.of(HELD), List.of(), List.of());
+    assertThat(session.verifiedLocksPerRenewal)
+        .containsExactly(List.of(HELD_LOCK), List.of(), List.of());
     session.renewals.get(1).complete(RenewAnswer.RENEWED);
-    session.last().complete(RenewAnswer.RENEWED);
+    session.lastRenewal().complete(RenewAnswer.RENEWED);
     time.advance(Duration.ofSeconds(10));
-    assertThat(session.verified).last().isEqualTo(List.of(HELD));
+    assertThat(session.verifiedLocksPerRenewal).last().isEqualTo(List.of(HELD_LOCK));
   }
 
   @Test
-  void noResponse_secondAttemptIsSentAndConfirms() {
+  void noResponse_secondAttemptIsSentAndRenewsTheSession() {
     newRenewer().start();
     time.advance(Duration.ofSeconds(10));
     time.advance(Duration.ofSeconds(5));
     assertThat(session.renewals).hasSize(2);
-    session.last().complete(RenewAnswer.RENEWED);
-    assertThat(confirmed).containsExactly(time.nanos());
+    session.lastRenewal().complete(RenewAnswer.RENEWED);
+    assertThat(renewedSendTimes).containsExactly(time.nanos());
   }
 
   @Test
@@ -141,7 +142,7 @@ class SessionRenewerTest {
     SessionRenewer renewer = newRenewer();
     renewer.start();
     time.advance(Duration.ofSeconds(10));
-    session.last().complete(RenewAnswer.GONE);
+    session.lastRenewal().complete(RenewAnswer.GONE);
     renewer.stop();
     time.advance(Duration.ofMinutes(5));
     assertThat(goneCount).isEqualTo(1);
@@ -154,9 +155,9 @@ class SessionRenewerTest {
     renewer.start();
     time.advance(Duration.ofSeconds(10));
     renewer.stop();
-    session.last().complete(RenewAnswer.RENEWED);
+    session.lastRenewal().complete(RenewAnswer.RENEWED);
     assertThat(time.timerCount()).isZero();
-    assertThat(confirmed).isEmpty();
+    assertThat(renewedSendTimes).isEmpty();
   }
 
   @Test
@@ -173,9 +174,9 @@ class SessionRenewerTest {
     Duration ttl = Duration.ofSeconds(30);
 
     private final List<CompletableFuture<RenewAnswer>> renewals = new ArrayList<>();
-    private final List<List<Known>> verified = new ArrayList<>();
+    private final List<List<Known>> verifiedLocksPerRenewal = new ArrayList<>();
 
-    CompletableFuture<RenewAnswer> last() {
+    CompletableFuture<RenewAnswer> lastRenewal() {
       return renewals.get(renewals.size() - 1);
     }
 
@@ -191,7 +192,7 @@ class SessionRenewerTest {
 
     @Override
     public CompletionStage<RenewAnswer> renew(List<Known> held) {
-      verified.add(held);
+      verifiedLocksPerRenewal.add(held);
       CompletableFuture<RenewAnswer> answer = new CompletableFuture<>();
       renewals.add(answer);
       return answer;

@@ -26,7 +26,7 @@ class WaiterPollerTest {
   private final List<String> polled = new ArrayList<>();
 
   @Test
-  void longLease_isPolledWithinAThirdOfTheTtl() {
+  void holderHasLongLease_waiterIsPolledWithinAThirdOfTheTtl() {
     poller.add(new RecordingWaiter("a"), Duration.ofMinutes(10));
     time.advance(Duration.ofMillis(7_900));
     assertThat(polled).isEmpty();
@@ -35,7 +35,7 @@ class WaiterPollerTest {
   }
 
   @Test
-  void leaseAboutToExpire_isPolledAtItsExpiry() {
+  void holderAboutToExpire_waiterIsPolledAtThatExpiry() {
     poller.add(new RecordingWaiter("a"), Duration.ofMillis(300));
     time.advance(Duration.ofMillis(299));
     assertThat(polled).isEmpty();
@@ -44,7 +44,7 @@ class WaiterPollerTest {
   }
 
   @Test
-  void expiredLease_isNotPolledInABusyLoop() {
+  void holderExpired_waiterIsNotPolledInABusyLoop() {
     poller.add(new RecordingWaiter("a"), Duration.ZERO);
     time.advance(Duration.ofMillis(19));
     assertThat(polled).isEmpty();

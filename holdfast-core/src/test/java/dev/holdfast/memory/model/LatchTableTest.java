@@ -39,7 +39,10 @@ class LatchTableTest {
 
   private LatchAnswer setCount(String session, String id, long round, long count) {
     return fixture.space.latch(
-        fixture.now(), session, fixture.highestSeen, new SetCount(id(id), LATCH, round, count));
+        fixture.now(),
+        session,
+        fixture.highestSeenSequence,
+        new SetCount(id(id), LATCH, round, count));
   }
 
   private LatchAnswer countDown(String session, String id, long round) {
@@ -106,16 +109,16 @@ class LatchTableTest {
     fixture.open("a");
     long first = startRound(0);
     assertThat(first).isEqualTo(fixture.wallMillis * 1_000);
-    fixture.highestSeen = first + 500;
+    fixture.highestSeenSequence = first + 500;
     assertThat(startRound(0)).isEqualTo(first + 501);
-    fixture.highestSeen = 0;
+    fixture.highestSeenSequence = 0;
     assertThat(LockSpaceFixture.sequence(fixture.send("a", "r1"))).isEqualTo(first + 502);
   }
 
   @Test
-  void exhaustedSequences_changeNothing() {
+  void sequenceNumbersExhausted_setCountFailsAndChangesNothing() {
     fixture.open("a");
-    fixture.highestSeen = Token.SEQUENCE_MAX;
+    fixture.highestSeenSequence = Token.SEQUENCE_MAX;
     assertThatThrownBy(() -> startRound(1)).isInstanceOf(IllegalStateException.class);
     assertThat(read("a")).isEqualTo(LatchState.NONE);
   }

@@ -42,8 +42,8 @@ final class LockSpaceFixture implements SessionNotifier {
 
   long nanos = -5;
   long wallMillis = 1_000_000;
-  long highestSeen;
-  private int changes;
+  long highestSeenSequence;
+  private int permitChangeCount;
 
   @Override
   public void grant(String session, RequestId id, ResourceId resource, Grant grant) {
@@ -95,11 +95,11 @@ final class LockSpaceFixture implements SessionNotifier {
   }
 
   RequestAnswer send(String session, Request request) {
-    return space.request(now(), session, highestSeen, request);
+    return space.request(now(), session, highestSeenSequence, request);
   }
 
   ReleaseAnswer release(String session, String id) {
-    return space.release(now(), session, highestSeen, LOCK, new RequestId(id));
+    return space.release(now(), session, highestSeenSequence, LOCK, new RequestId(id));
   }
 
   SettleAnswer startLeaseTime(String session, String id, Duration leaseTime) {
@@ -107,17 +107,17 @@ final class LockSpaceFixture implements SessionNotifier {
   }
 
   ShrinkAnswer shrink(String session, String id, int units) {
-    return space.shrink(now(), session, highestSeen, LOCK, new RequestId(id), units);
+    return space.shrink(now(), session, highestSeenSequence, LOCK, new RequestId(id), units);
   }
 
   ReleaseAnswer releasePermits(String session, String id) {
-    return space.release(now(), session, highestSeen, SEMAPHORE, new RequestId(id));
+    return space.release(now(), session, highestSeenSequence, SEMAPHORE, new RequestId(id));
   }
 
   PermitsAnswer changePermits(String session, Action action, int permits) {
-    RequestId id = new RequestId("change-" + changes++);
+    RequestId id = new RequestId("change-" + permitChangeCount++);
     return space.changePermits(
-        now(), session, highestSeen, new PermitsChange(id, SEMAPHORE, action, permits));
+        now(), session, highestSeenSequence, new PermitsChange(id, SEMAPHORE, action, permits));
   }
 
   RevokeAnswer revoke(long sequence) {
@@ -134,14 +134,14 @@ final class LockSpaceFixture implements SessionNotifier {
   }
 
   static Request reader(String id) {
-    return units(LOCK, id, 1, true);
+    return requestForUnits(LOCK, id, 1, true);
   }
 
   static Request permits(String id, int units) {
-    return units(SEMAPHORE, id, units, true);
+    return requestForUnits(SEMAPHORE, id, units, true);
   }
 
-  static Request units(ResourceId resource, String id, int units, boolean mayWait) {
+  static Request requestForUnits(ResourceId resource, String id, int units, boolean mayWait) {
     return new Request(
         new RequestId(id), resource, units, mayWait, false, Optional.empty(), "main", "");
   }

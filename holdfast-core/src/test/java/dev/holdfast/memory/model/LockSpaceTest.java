@@ -81,7 +81,7 @@ class LockSpaceTest {
   }
 
   @Test
-  void release_grantsTheFirstWaiter_withAHigherSequence() {
+  void release_grantsTheFirstWaiter_withAHigherSequenceNumber() {
     long first = sequence(fixture.send("a", "a1"));
     fixture.send("b", "b1");
     fixture.send("c", "c1");
@@ -168,7 +168,7 @@ class LockSpaceTest {
   }
 
   @Test
-  void closedSession_holdsNothing_andTriggersNoGrant() {
+  void closedSession_holdsNothing_andWaiterIsGrantedOnlyWhenItPolls() {
     fixture.send("a", "a1");
     fixture.send("b", "b1");
     fixture.space.close(fixture.now(), "a");
@@ -288,7 +288,7 @@ class LockSpaceTest {
   }
 
   @Test
-  void sequence_isAtLeastWallClock_andExceedsHighestSeen() {
+  void grantSequence_isAtLeastWallClockMicros_andExceedsHighestSeenByClient() {
     long first = sequence(fixture.send("a", "a1"));
     assertThat(first).isEqualTo(1_000_000_000L);
     fixture.release("a", "a1");
@@ -296,13 +296,13 @@ class LockSpaceTest {
     long second = sequence(fixture.send("a", "a2"));
     assertThat(second).isEqualTo(first + 1);
     fixture.release("a", "a2");
-    fixture.highestSeen = second + 500;
+    fixture.highestSeenSequence = second + 500;
     assertThat(sequence(fixture.send("a", "a3"))).isGreaterThan(second + 500);
   }
 
   @Test
-  void sequence_exhausted_isRefusedAndChangesNothing() {
-    fixture.highestSeen = Token.SEQUENCE_MAX;
+  void grantSequenceExhausted_requestThrowsAndChangesNothing() {
+    fixture.highestSeenSequence = Token.SEQUENCE_MAX;
     assertThatThrownBy(() -> fixture.send("a", "a1")).isInstanceOf(IllegalStateException.class);
     assertThat(fixture.space.locks(fixture.now())).isEmpty();
   }
@@ -317,7 +317,7 @@ class LockSpaceTest {
   }
 
   @Test
-  void inspect_changesNothing_andShowsPartiesAndTokens() {
+  void inspect_changesNothing_andShowsClientIdentitiesAndTokens() {
     long sequence = sequence(fixture.send("a", "a1"));
     fixture.send("b", "b1");
     LockView view = fixture.inspect();

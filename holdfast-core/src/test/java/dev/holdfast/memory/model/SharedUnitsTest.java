@@ -6,8 +6,8 @@ import static dev.holdfast.memory.model.LockSpaceFixture.TTL;
 import static dev.holdfast.memory.model.LockSpaceFixture.permits;
 import static dev.holdfast.memory.model.LockSpaceFixture.reader;
 import static dev.holdfast.memory.model.LockSpaceFixture.request;
+import static dev.holdfast.memory.model.LockSpaceFixture.requestForUnits;
 import static dev.holdfast.memory.model.LockSpaceFixture.sequence;
-import static dev.holdfast.memory.model.LockSpaceFixture.units;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.LockView;
@@ -77,7 +77,7 @@ class SharedUnitsTest {
   void newReader_doesNotOvertakeAWaitingWriter() {
     fixture.send("a", reader("a1"));
     fixture.send("b", "b1");
-    assertThat(fixture.send("c", units(LOCK, "c1", 1, false))).isEqualTo(new Refused());
+    assertThat(fixture.send("c", requestForUnits(LOCK, "c1", 1, false))).isEqualTo(new Refused());
     assertThat(fixture.send("c", reader("c2"))).isInstanceOf(Queued.class);
   }
 
@@ -110,7 +110,7 @@ class SharedUnitsTest {
   }
 
   @Test
-  void shrink_admitsReaders_keepsTheSequence_andNeverGrows() {
+  void downgrade_admitsReaders_keepsTheFencingToken_andNeverAddsUnits() {
     long sequence = sequence(fixture.send("a", "a1"));
     fixture.send("b", reader("b1"));
     assertThat(fixture.shrink("a", "a1", 1)).isEqualTo(ShrinkAnswer.SHRUNK);

@@ -28,30 +28,30 @@ class StoredValuePropertiesTest {
       @ForAll @IntRange(min = 1, max = Request.ALL) int units,
       @ForAll @LongRange(max = 1L << 53) long number,
       @ForAll boolean force) {
-    var entry = new EntryText(ID, units, number, new Party(text, text, number, text, text));
-    var permits = new PermitsText(units, number, List.of(ID));
-    var latch = new LatchText(number, number, units, ID);
+    var entry = new EntryValue(ID, units, number, new Party(text, text, number, text, text));
+    var permits = new PermitsValue(units, number, List.of(ID));
+    var latch = new LatchValue(number, number, units, ID);
     var revocation =
-        new RevocationText(
+        new RevocationValue(
             new ResourceId(ResourceKind.LOCK, text),
             OptionalLong.of(number),
             force,
             new Party(text, text, number, "", ""));
 
-    assertThat(EntryText.parse(entry.format())).isEqualTo(entry);
-    assertThat(PermitsText.parse(permits.format())).isEqualTo(permits);
-    assertThat(LatchText.parse(latch.format())).isEqualTo(latch);
-    assertThat(RevocationText.parse(revocation.format())).contains(revocation);
+    assertThat(EntryValue.parse(entry.format())).isEqualTo(entry);
+    assertThat(PermitsValue.parse(permits.format())).isEqualTo(permits);
+    assertThat(LatchValue.parse(latch.format())).isEqualTo(latch);
+    assertThat(RevocationValue.parse(revocation.format())).contains(revocation);
   }
 
   @Property(seed = "2")
   void malformedNumber_parsesToSafeDefault(@ForAll("malformedNumbers") String number) {
-    EntryText entry = EntryText.parse("v=1 units=" + number + " lease=" + number);
+    EntryValue entry = EntryValue.parse("v=1 units=" + number + " lease=" + number);
 
     assertThat(entry.units()).isEqualTo(Request.ALL);
     assertThat(entry.leaseTime()).isEmpty();
-    assertThat(PermitsText.parse("v=1 permits=" + number + " granted=" + number))
-        .isEqualTo(new PermitsText(0, 0, List.of()));
+    assertThat(PermitsValue.parse("v=1 permits=" + number + " granted=" + number))
+        .isEqualTo(new PermitsValue(0, 0, List.of()));
   }
 
   @Provide

@@ -8,7 +8,7 @@ import dev.holdfast.spi.Request;
 import dev.holdfast.spi.RequestId;
 import dev.holdfast.spi.ResourceId;
 import dev.holdfast.spi.ResourceKind;
-import dev.holdfast.store.codec.EntryText;
+import dev.holdfast.store.codec.EntryValue;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -27,7 +27,7 @@ class LockViewsTest {
         "[minimum hold until [holder gone, minimum hold until 2030-01-01T00:00:00Z]]",
         "$1\\ [minimum hold until 2030-01-01T00:00:00Z] and more"
       })
-  void storedTextCannotImitateAMinimumHold(String text) {
+  void noteThatImitatesTheMinimumHoldSuffix_isEscaped(String text) {
     Party party = new Party(text, text, 1, text, text);
     QueueSnapshot queue =
         QueueSnapshot.of(LOCK, Optional.empty(), List.of(entry(1, party), entry(2, party)));
@@ -43,6 +43,6 @@ class LockViewsTest {
 
   private static QueueEntry entry(int number, Party party) {
     RequestId id = new RequestId("r" + number);
-    return new QueueEntry(id, id.value(), 7, number, 1, new EntryText(id, Request.ALL, 0, party));
+    return new QueueEntry(id, id.value(), 7, number, 1, new EntryValue(id, Request.ALL, 0, party));
   }
 }

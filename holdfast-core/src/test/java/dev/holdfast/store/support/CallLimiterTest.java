@@ -19,7 +19,7 @@ class CallLimiterTest {
   }
 
   @Test
-  void eachOutcome_startsTheNextCall() {
+  void successOrFailureOfACall_startsTheNextCall() {
     List<CompletableFuture<String>> results =
         IntStream.range(0, 5).mapToObj(i -> limiter.submit(this::send)).toList();
     assertThat(sent).hasSize(2);

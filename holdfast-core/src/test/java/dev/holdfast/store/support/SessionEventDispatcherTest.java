@@ -27,7 +27,7 @@ class SessionEventDispatcherTest {
   }
 
   @Test
-  void expiry_deliversQueuedEvents_thenGoneOnce() {
+  void expiry_deliversQueuedEvents_thenCallsOnGoneOnce() {
     events.execute(
         () -> {
           events.onDetached();
@@ -67,7 +67,7 @@ class SessionEventDispatcherTest {
   }
 
   @Test
-  void failingCleanup_stillReportsGone() {
+  void failingCleanup_stillCallsOnGone() {
     assertThatIllegalStateException()
         .isThrownBy(
             () ->

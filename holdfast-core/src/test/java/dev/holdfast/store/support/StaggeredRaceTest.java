@@ -14,8 +14,8 @@ import org.junit.jupiter.api.Test;
 
 class StaggeredRaceTest {
 
-  private final Exception down = new IOException("down");
-  private final Exception refused = new IOException("refused");
+  private final Exception nonFatalFailure = new IOException("down");
+  private final Exception fatalFailure = new IOException("refused");
 
   private final Map<String, CompletableFuture<String>> started = new HashMap<>();
   private final List<String> discarded = new ArrayList<>();
@@ -25,7 +25,7 @@ class StaggeredRaceTest {
               List.of("a", "b", "c"),
               name -> started.computeIfAbsent(name, key -> new CompletableFuture<>()),
               discarded::add,
-              failure -> refused.equals(failure.getCause()),
+              failure -> fatalFailure.equals(failure.getCause()),
               (task, nanos) -> {
                 timers.add(task);
                 return () -> timers.remove(task);
@@ -48,10 +48,10 @@ class StaggeredRaceTest {
   @Test
   void fatalFailure_startsNoNewAttempt_butAwaitsRunningAttempts() {
     timers.remove(0).run();
-    started.get("b").completeExceptionally(refused);
+    started.get("b").completeExceptionally(fatalFailure);
     assertThat(result).isNotDone();
-    started.get("a").completeExceptionally(down);
+    started.get("a").completeExceptionally(nonFatalFailure);
     assertThat(started).containsOnlyKeys("a", "b");
-    assertThatThrownBy(() -> result.getNow("")).hasCause(refused);
+    assertThatThrownBy(() -> result.getNow("")).hasCause(fatalFailure);
   }
 }

@@ -50,9 +50,9 @@ final class AtomicFile {
   private static void write(Path temp, byte[] content, Path original) throws IOException {
     PosixFileAttributeView view =
         Files.getFileAttributeView(original, PosixFileAttributeView.class);
-    boolean hasPermissions = view != null && Files.exists(original);
+    boolean copiesPermissions = view != null && Files.exists(original);
     FileAttribute<?>[] initialAttributes =
-        hasPermissions
+        copiesPermissions
             ? new FileAttribute<?>[] {
               PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------"))
             }
@@ -62,7 +62,7 @@ final class AtomicFile {
             temp,
             Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE),
             initialAttributes)) {
-      if (hasPermissions) {
+      if (copiesPermissions) {
         copyPermissions(view.readAttributes(), temp);
       }
       ByteBuffer bytes = ByteBuffer.wrap(content);
@@ -77,7 +77,7 @@ final class AtomicFile {
     PosixFileAttributeView view = Files.getFileAttributeView(temp, PosixFileAttributeView.class);
     try {
       view.setGroup(original.group());
-    } catch (IOException notAMember) {
+    } catch (IOException notAGroupMember) {
       // Only a group member can assign a file to that group. The file keeps the writer's group, as
       // documented.
     }

@@ -37,7 +37,7 @@ final class ExclusiveAccess {
 
   /** Waits for exclusive access, then runs the action. */
   static <T> T runLocked(Path lockFile, Work<T> work) throws IOException {
-    acquireInProcess(lockFile);
+    acquireInClassLoader(lockFile);
     try {
       synchronized (("dev.holdfast.guard.file:" + lockFile).intern()) {
         // Unlocked when the channel is closed, or by the operating system when the process dies.
@@ -48,11 +48,11 @@ final class ExclusiveAccess {
         }
       }
     } finally {
-      releaseInProcess(lockFile);
+      releaseInClassLoader(lockFile);
     }
   }
 
-  private static void acquireInProcess(Path lockFile) throws InterruptedIOException {
+  private static void acquireInClassLoader(Path lockFile) throws InterruptedIOException {
     synchronized (LOCKED_FILES) {
       while (!LOCKED_FILES.add(lockFile)) {
         try {
@@ -65,7 +65,7 @@ final class ExclusiveAccess {
     }
   }
 
-  private static void releaseInProcess(Path lockFile) {
+  private static void releaseInClassLoader(Path lockFile) {
     synchronized (LOCKED_FILES) {
       LOCKED_FILES.remove(lockFile);
       LOCKED_FILES.notifyAll();

@@ -49,14 +49,14 @@ enum Dialect {
   MYSQL("mysql", " FOR UPDATE") {
     @Override
     long raiseToken(GuardRow row) throws SQLException {
-      int changed =
+      int updateCount =
           row.execute(
               "INSERT INTO "
                   + row.table()
                   + " (resource, token, checks) VALUES (?, ?, 1) ON DUPLICATE KEY UPDATE"
                   + " checks = checks + (token <= ?), token = GREATEST(token, ?)",
               3);
-      return changed == 2 ? row.token() : row.read().orElseThrow(Dialect::rowVanished);
+      return updateCount == 2 ? row.token() : row.read().orElseThrow(Dialect::rowNotVisibleError);
     }
   },
 
@@ -80,7 +80,7 @@ enum Dialect {
           return row.token();
         }
       }
-      throw rowVanished();
+      throw rowNotVisibleError();
     }
   };
 
@@ -156,7 +156,7 @@ enum Dialect {
   }
 
   private static long raiseByUpsert(GuardRow row) throws SQLException {
-    int changed =
+    int updateCount =
         row.execute(
             "INSERT INTO "
                 + row.table()
@@ -164,7 +164,7 @@ enum Dialect {
                 + " DO UPDATE SET token = excluded.token, checks = g.checks + 1"
                 + " WHERE g.token <= excluded.token",
             1);
-    return changed == 1 ? row.token() : row.read().orElseThrow(Dialect::rowVanished);
+    return updateCount == 1 ? row.token() : row.read().orElseThrow(Dialect::rowNotVisibleError);
   }
 
   /**
@@ -183,7 +183,7 @@ enum Dialect {
    * The error for a row that should exist but cannot be read, because the transaction's snapshot
    * hides a concurrent commit.
    */
-  private static SQLTransactionRollbackException rowVanished() {
+  private static SQLTransactionRollbackException rowNotVisibleError() {
     return new SQLTransactionRollbackException(
         "Another transaction has changed the guard's row; run this transaction again",
         SERIALIZATION_FAILURE);

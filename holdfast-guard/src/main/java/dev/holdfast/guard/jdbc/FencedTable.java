@@ -135,20 +135,20 @@ public final class FencedTable {
    * @throws IllegalArgumentException if the token is not positive
    */
   public boolean delete(Connection connection, Object key, long token) throws SQLException {
-    String sql = "DELETE FROM " + table + condition();
+    String sql = "DELETE FROM " + table + fencedWhereClause();
     return executeFenced(connection, key, token, sql, List.of(key, token));
   }
 
   private boolean write(
       Connection connection, Object key, long token, String set, List<@Nullable Object> values)
       throws SQLException {
-    String sql = "UPDATE " + table + " SET " + set + fenceColumn + " = ?" + condition();
+    String sql = "UPDATE " + table + " SET " + set + fenceColumn + " = ?" + fencedWhereClause();
     List<@Nullable Object> parameters = new ArrayList<>(values);
     parameters.addAll(List.of(token, key, token));
     return executeFenced(connection, key, token, sql, parameters);
   }
 
-  private String condition() {
+  private String fencedWhereClause() {
     return " WHERE " + keyColumn + " = ? AND " + fenceColumn + " <= ?";
   }
 
@@ -203,8 +203,8 @@ public final class FencedTable {
 
   private OptionalLong readFence(Connection connection, Object key) throws SQLException {
     String sql = "SELECT " + fenceColumn + " FROM " + table + " WHERE " + keyColumn + " = ?";
-    String locking = Dialect.of(connection).lockingClause();
-    try (PreparedStatement statement = connection.prepareStatement(sql + locking)) {
+    String lockingClause = Dialect.of(connection).lockingClause();
+    try (PreparedStatement statement = connection.prepareStatement(sql + lockingClause)) {
       statement.setObject(1, key);
       try (ResultSet rows = statement.executeQuery()) {
         if (!rows.next()) {

@@ -26,12 +26,13 @@ record GuardRow(Dialect dialect, Connection connection, String table, String res
   }
 
   /**
-   * Runs a statement whose parameters are the resource, then the token {@code tokenCount} times.
+   * Runs a statement whose parameters are the resource, then the token {@code tokenParameterCount}
+   * times.
    */
-  int execute(String sql, int tokenCount) throws SQLException {
+  int execute(String sql, int tokenParameterCount) throws SQLException {
     try (PreparedStatement statement = connection.prepareStatement(sql)) {
       dialect.bind(statement, 1, resource);
-      for (int i = 0; i < tokenCount; i++) {
+      for (int i = 0; i < tokenParameterCount; i++) {
         statement.setLong(2 + i, token);
       }
       return statement.executeUpdate();

@@ -201,8 +201,8 @@ public final class JdbcGuard {
    * @throws IllegalStateException if auto-commit is on
    */
   public void check(Connection connection, Lease lease) throws SQLException {
-    for (Lease member : lease.members()) {
-      check(connection, member.name(), member.fencingToken());
+    for (Lease singleLockLease : lease.members()) {
+      check(connection, singleLockLease.name(), singleLockLease.fencingToken());
     }
   }
 

@@ -19,8 +19,8 @@ final class TokenColumn {
 
   private static final String OUT_OF_RANGE = "22003";
   private static final int LONG_DIGITS = 19;
-  private static final long FLOAT_MAX = 1L << 24;
-  private static final long DOUBLE_MAX = 1L << 53;
+  private static final long MAX_EXACT_FLOAT = 1L << 24;
+  private static final long MAX_EXACT_DOUBLE = 1L << 53;
 
   private record Capacity(String database, String type, long max) {}
 
@@ -78,7 +78,7 @@ final class TokenColumn {
     if (isText(type)) {
       return 0;
     }
-    return type.matches(".*(REAL|FLOA|DOUB).*") ? DOUBLE_MAX : Long.MAX_VALUE;
+    return type.matches(".*(REAL|FLOA|DOUB).*") ? MAX_EXACT_DOUBLE : Long.MAX_VALUE;
   }
 
   /**
@@ -93,8 +93,8 @@ final class TokenColumn {
       case "SMALLINT", "INT2" -> 0xFFFFL >> signBits;
       case "MEDIUMINT" -> 0xFF_FFFFL >> signBits;
       case "INT", "INTEGER", "INT4" -> 0xFFFF_FFFFL >> signBits;
-      case "FLOAT", "FLOAT4", "REAL" -> FLOAT_MAX;
-      case "DOUBLE", "FLOAT8" -> DOUBLE_MAX;
+      case "FLOAT", "FLOAT4", "REAL" -> MAX_EXACT_FLOAT;
+      case "DOUBLE", "FLOAT8" -> MAX_EXACT_DOUBLE;
       case "DECIMAL", "NUMERIC" -> maxDecimal(columns.getPrecision(1), columns.getScale(1));
       default -> isText(type) ? 0 : Long.MAX_VALUE;
     };

@@ -143,8 +143,8 @@ public final class RedisGuard {
    * Distinct keys get distinct fence keys.
    */
   static String fenceKey(String key) {
-    boolean canBeTag = !key.isEmpty() && key.indexOf('}') < 0;
-    return canBeTag ? "{" + key + "}:fence" : "fence:" + key;
+    boolean canBeHashTag = !key.isEmpty() && key.indexOf('}') < 0;
+    return canBeHashTag ? "{" + key + "}:fence" : "fence:" + key;
   }
 
   private static String zeroPad(long token) {

@@ -62,7 +62,7 @@ public final class JdbcTemplateGuard {
    *     or not valid Unicode
    */
   public void check(String resource, long token) {
-    inTransaction(connection -> guard.check(connection, resource, token));
+    runOnCurrentConnection(connection -> guard.check(connection, resource, token));
   }
 
   /**
@@ -74,7 +74,7 @@ public final class JdbcTemplateGuard {
    * @throws IllegalStateException if there is no transaction
    */
   public void check(Lease lease) {
-    inTransaction(connection -> guard.check(connection, lease));
+    runOnCurrentConnection(connection -> guard.check(connection, lease));
   }
 
   /**
@@ -89,10 +89,10 @@ public final class JdbcTemplateGuard {
    *     or not valid Unicode
    */
   public void checkReader(String resource, long token) {
-    inTransaction(connection -> guard.checkReader(connection, resource, token));
+    runOnCurrentConnection(connection -> guard.checkReader(connection, resource, token));
   }
 
-  private void inTransaction(Check check) {
+  private void runOnCurrentConnection(Check check) {
     jdbc.execute(
         (ConnectionCallback<Boolean>)
             connection -> {

@@ -79,7 +79,7 @@ class FileGuardTest {
   }
 
   @Test
-  void read_fencesOffEarlierHolders() throws IOException {
+  void read_withHigherToken_rejectsLowerTokensAfterwards() throws IOException {
     assertThat(guard.read(TOKEN)).isEmpty();
     guard.write(TOKEN, bytes("x"));
     assertThat(guard.read(TOKEN + 1)).hasValueSatisfying(x -> assertThat(x).isEqualTo(bytes("x")));
@@ -163,7 +163,7 @@ class FileGuardTest {
                     TOKEN,
                     content -> {
                       updateStarted.countDown();
-                      awaitUninterrupted(end);
+                      awaitOrFail(end);
                       return content;
                     });
                 return null;
@@ -181,7 +181,7 @@ class FileGuardTest {
     }
   }
 
-  private static void awaitUninterrupted(CountDownLatch latch) {
+  private static void awaitOrFail(CountDownLatch latch) {
     try {
       latch.await();
     } catch (InterruptedException e) {
@@ -209,11 +209,11 @@ class FileGuardTest {
     Path data = Files.createDirectory(folder.resolve("data"));
     Path current = Files.createSymbolicLink(folder.resolve("current"), Path.of("to-data/report"));
     Files.createSymbolicLink(folder.resolve("to-data"), Path.of("data"));
-    FileGuard byLink = FileGuard.of(current);
+    FileGuard guardViaLink = FileGuard.of(current);
 
     FileGuard.of(data.resolve("report")).write(TOKEN + 1, bytes("new"));
 
-    assertThatThrownBy(() -> byLink.write(TOKEN, bytes("late")))
+    assertThatThrownBy(() -> guardViaLink.write(TOKEN, bytes("late")))
         .isInstanceOf(StaleTokenException.class);
     assertThat(current).isSymbolicLink().hasContent("new");
     Files.createSymbolicLink(folder.resolve("ring"), Path.of("ring"));
@@ -231,11 +231,11 @@ class FileGuardTest {
   }
 
   @Test
-  void privateContent_isPrivateWhileItIsWritten() throws Exception {
+  void ownerOnlyFile_hasAnOwnerOnlyTempFileDuringWrites() throws Exception {
     Files.write(file, bytes("old"));
     Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rw-------"));
     Path temp = folder.resolve(".report.holdfast-new");
-    Set<String> seen = ConcurrentHashMap.newKeySet();
+    Set<String> observedPermissions = ConcurrentHashMap.newKeySet();
     AtomicBoolean end = new AtomicBoolean();
     Thread watcher =
         new Thread(
@@ -243,7 +243,8 @@ class FileGuardTest {
               while (!end.get()) {
                 try {
                   if (Files.size(temp) > 0) {
-                    seen.add(PosixFilePermissions.toString(Files.getPosixFilePermissions(temp)));
+                    observedPermissions.add(
+                        PosixFilePermissions.toString(Files.getPosixFilePermissions(temp)));
                   }
                 } catch (IOException missing) {
                   Thread.onSpinWait();
@@ -252,14 +253,14 @@ class FileGuardTest {
             });
     watcher.start();
     try {
-      while (seen.isEmpty()) {
+      while (observedPermissions.isEmpty()) {
         guard.write(TOKEN, new byte[2_000_000]);
       }
     } finally {
       end.set(true);
       watcher.join();
     }
-    assertThat(seen).containsExactly("rw-------");
+    assertThat(observedPermissions).containsExactly("rw-------");
   }
 
   @Test
@@ -286,20 +287,20 @@ class FileGuardTest {
       List<Future<Void>> futures = new ArrayList<>();
       for (ClassLoader loader : List.of(one, other)) {
         Class<?> type = loader.loadClass(FileGuard.class.getName());
-        Object loaded = type.getMethod("of", Path.class).invoke(null, file);
+        Object loadedGuard = type.getMethod("of", Path.class).invoke(null, file);
         Method update = type.getMethod("update", long.class, UnaryOperator.class);
         UnaryOperator<byte[]> increment = FileGuardTest::increment;
         futures.add(
             threads.submit(
                 () -> {
                   for (int n = 0; n < 50; n++) {
-                    update.invoke(loaded, TOKEN, increment);
+                    update.invoke(loadedGuard, TOKEN, increment);
                   }
                   return null;
                 }));
       }
-      for (Future<Void> each : futures) {
-        each.get(60, TimeUnit.SECONDS);
+      for (Future<Void> future : futures) {
+        future.get(60, TimeUnit.SECONDS);
       }
     } finally {
       threads.shutdownNow();

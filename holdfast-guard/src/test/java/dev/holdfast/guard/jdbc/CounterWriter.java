@@ -94,16 +94,16 @@ public final class CounterWriter {
   /** Returns the lost updates and stale writes in a history. */
   public static List<String> violations(List<Entry> history, long value) {
     List<String> violations = new ArrayList<>();
-    long highest = 0;
+    long highestToken = 0;
     for (int i = 0; i < history.size(); i++) {
       Entry entry = history.get(i);
       if (entry.value() != i + 1) {
         violations.add("lost update: entry " + (i + 1) + " is " + entry);
       }
-      if (entry.token() < highest) {
-        violations.add("stale write: " + entry + " after token " + highest);
+      if (entry.token() < highestToken) {
+        violations.add("stale write: " + entry + " after token " + highestToken);
       }
-      highest = Math.max(highest, entry.token());
+      highestToken = Math.max(highestToken, entry.token());
     }
     if (value != history.size()) {
       violations.add("lost update: the value is " + value + " after " + history.size() + " writes");

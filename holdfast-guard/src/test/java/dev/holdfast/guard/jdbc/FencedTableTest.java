@@ -168,8 +168,8 @@ class FencedTableTest {
                 }
               });
       assertThat(writeStarted.await(10, TimeUnit.SECONDS)).isTrue();
-      String read = body(laterHolder);
-      reports.update(laterHolder, ID, 34, "body = ?", read + " and more");
+      String bodyBeforeUpdate = body(laterHolder);
+      reports.update(laterHolder, ID, 34, "body = ?", bodyBeforeUpdate + " and more");
       laterHolder.commit();
 
       assertThatThrownBy(() -> earlierWrite.get(30, TimeUnit.SECONDS))

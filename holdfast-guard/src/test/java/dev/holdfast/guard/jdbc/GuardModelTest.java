@@ -39,7 +39,7 @@ class GuardModelTest {
   private final String resource = TestDatabase.uniqueName("model");
   private final CounterWriter writer = new CounterWriter(guard, resource);
   private final AtomicLong newestToken = new AtomicLong(1_000);
-  private final Queue<Long> rejectingTokens = new ConcurrentLinkedQueue<>();
+  private final Queue<Long> acceptedTokensInRejections = new ConcurrentLinkedQueue<>();
   private final long seed = Long.getLong("seed", System.nanoTime());
 
   @ParameterizedTest
@@ -55,7 +55,7 @@ class GuardModelTest {
         List<Future<Integer>> writers = new ArrayList<>();
         for (int i = 0; i < WRITERS; i++) {
           Random random = new Random(seed + i);
-          writers.add(threads.submit(() -> write(pool, random)));
+          writers.add(threads.submit(() -> runTransactions(pool, random)));
         }
         for (Future<Integer> first : writers) {
           committed += first.get();
@@ -73,8 +73,8 @@ class GuardModelTest {
     }
     assertThat(history).hasSize((int) committed);
     Set<Long> tokens = history.stream().map(CounterWriter.Entry::token).collect(Collectors.toSet());
-    assertThat(tokens).containsAll(rejectingTokens);
-    assertThat(rejectingTokens).isNotEmpty();
+    assertThat(tokens).containsAll(acceptedTokensInRejections);
+    assertThat(acceptedTokensInRejections).isNotEmpty();
   }
 
   private static HikariDataSource pool(TestDatabase.Level level) {
@@ -88,7 +88,7 @@ class GuardModelTest {
     return new HikariDataSource(config);
   }
 
-  private int write(HikariDataSource pool, Random random) throws SQLException {
+  private int runTransactions(HikariDataSource pool, Random random) throws SQLException {
     int committed = 0;
     for (int transaction = 0; transaction < TRANSACTIONS; transaction++) {
       boolean stale = random.nextInt(3) == 0;
@@ -97,8 +97,8 @@ class GuardModelTest {
       boolean rollback = random.nextInt(10) == 0;
       while (true) {
         try (Connection connection = pool.getConnection()) {
-          long read = writer.read(connection, token);
-          writer.write(connection, token, read);
+          long counterValue = writer.read(connection, token);
+          writer.write(connection, token, counterValue);
           if (rollback) {
             connection.rollback();
           } else {
@@ -109,7 +109,7 @@ class GuardModelTest {
         } catch (StaleTokenException refused) {
           // The connection was closed without a commit, so the pool rolls back.
           assertThat(refused.acceptedToken()).isGreaterThan(token);
-          rejectingTokens.add(refused.acceptedToken());
+          acceptedTokensInRejections.add(refused.acceptedToken());
           break;
         } catch (SQLException e) {
           if (!Conflicts.isConflict(e)) {

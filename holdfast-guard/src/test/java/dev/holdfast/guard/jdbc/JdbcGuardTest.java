@@ -86,7 +86,8 @@ class JdbcGuardTest {
 
   @ParameterizedTest
   @EachDatabase
-  void readers_passInAnyOrder_untilALaterWriter(TestDatabase database) throws SQLException {
+  void readerTokens_areAcceptedInAnyOrder_unlessLowerThanAWritersToken(TestDatabase database)
+      throws SQLException {
     try (Connection connection = database.begin()) {
       for (long token : List.of(5L, 4L)) {
         guard.checkReader(connection, resource, token);
@@ -128,7 +129,7 @@ class JdbcGuardTest {
 
   @ParameterizedTest
   @EachDatabase
-  void repeatedChecksAndABatch_workInOneTransaction(TestDatabase database) throws SQLException {
+  void repeatedChecksAndAJdbcBatch_workInOneTransaction(TestDatabase database) throws SQLException {
     String table = TestDatabase.uniqueName("lines");
     database.execute("CREATE TABLE " + table + " (n INT NOT NULL)");
     try (Connection connection = database.begin();

@@ -20,8 +20,8 @@ import org.junit.jupiter.params.provider.MethodSource;
  */
 class OverlapTest {
 
-  private static final long LOW = 33;
-  private static final long HIGH = 34;
+  private static final long LOW_TOKEN = 33;
+  private static final long HIGH_TOKEN = 34;
   private static final int MAX_RETRIES = 5;
 
   private final JdbcGuard guard = JdbcGuard.create();
@@ -39,16 +39,17 @@ class OverlapTest {
   }
 
   /** The result of the second transaction. */
-  private record Outcome(boolean refused, long read, boolean ranAfterFirst, int failures) {}
+  private record Outcome(boolean refused, long counterValue, boolean ranAfterFirst, int retries) {}
 
   @ParameterizedTest
   @MethodSource("dev.holdfast.guard.jdbc.TestDatabase#levels")
   void higherToken_waitsForOpenTransaction_andReadsItsWrite(TestDatabase.Level level)
       throws Exception {
     for (boolean newResource : new boolean[] {true, false}) {
-      Outcome second = overlap(level, newResource, LOW, Completion.COMMIT, HIGH);
+      Outcome second =
+          runOverlappingTransactions(level, newResource, LOW_TOKEN, Completion.COMMIT, HIGH_TOKEN);
       assertThat(second.refused()).isFalse();
-      assertThat(second.read()).isEqualTo(1);
+      assertThat(second.counterValue()).isEqualTo(1);
       assertThat(second.ranAfterFirst()).isTrue();
     }
   }
@@ -57,7 +58,8 @@ class OverlapTest {
   @MethodSource("dev.holdfast.guard.jdbc.TestDatabase#levels")
   void lowerToken_isRejected_afterHigherTokenCommits(TestDatabase.Level level) throws Exception {
     for (boolean newResource : new boolean[] {true, false}) {
-      Outcome second = overlap(level, newResource, HIGH, Completion.COMMIT, LOW);
+      Outcome second =
+          runOverlappingTransactions(level, newResource, HIGH_TOKEN, Completion.COMMIT, LOW_TOKEN);
       assertThat(second.refused()).isTrue();
       assertThat(second.ranAfterFirst()).isTrue();
     }
@@ -67,9 +69,11 @@ class OverlapTest {
   @MethodSource("dev.holdfast.guard.jdbc.TestDatabase#levels")
   void lowerToken_isAccepted_afterHigherTokenRollsBack(TestDatabase.Level level) throws Exception {
     for (boolean newResource : new boolean[] {true, false}) {
-      Outcome second = overlap(level, newResource, HIGH, Completion.ROLLBACK, LOW);
+      Outcome second =
+          runOverlappingTransactions(
+              level, newResource, HIGH_TOKEN, Completion.ROLLBACK, LOW_TOKEN);
       assertThat(second.refused()).isFalse();
-      assertThat(second.read()).isZero();
+      assertThat(second.counterValue()).isZero();
     }
   }
 
@@ -77,14 +81,15 @@ class OverlapTest {
   @MethodSource("dev.holdfast.guard.jdbc.TestDatabase#levels")
   void twoTransactionsOfOneLease_areSerialized(TestDatabase.Level level) throws Exception {
     for (boolean newResource : new boolean[] {true, false}) {
-      Outcome second = overlap(level, newResource, HIGH, Completion.COMMIT, HIGH);
+      Outcome second =
+          runOverlappingTransactions(level, newResource, HIGH_TOKEN, Completion.COMMIT, HIGH_TOKEN);
       assertThat(second.refused()).isFalse();
-      assertThat(second.read()).isEqualTo(1);
+      assertThat(second.counterValue()).isEqualTo(1);
       assertThat(second.ranAfterFirst()).isTrue();
     }
   }
 
-  private Outcome overlap(
+  private Outcome runOverlappingTransactions(
       TestDatabase.Level level,
       boolean newResource,
       long firstToken,
@@ -94,21 +99,21 @@ class OverlapTest {
     String resource = TestDatabase.uniqueName("overlap");
     CounterWriter.create(level.database(), resource);
     if (!newResource) {
-      try (Connection before = begin(level)) {
-        guard.check(before, resource, 1);
-        before.commit();
+      try (Connection setupConnection = begin(level)) {
+        guard.check(setupConnection, resource, 1);
+        setupConnection.commit();
       }
     }
     CounterWriter writer = new CounterWriter(guard, resource);
     CountDownLatch secondCheckStarted = new CountDownLatch(1);
     CountDownLatch firstEnding = new CountDownLatch(1);
     try (Connection first = begin(level)) {
-      long read = writer.read(first, firstToken);
+      long counterValue = writer.read(first, firstToken);
       Future<Outcome> second =
           executor.submit(
               () -> runSecond(level, writer, secondToken, secondCheckStarted, firstEnding));
       assertThat(secondCheckStarted.await(10, TimeUnit.SECONDS)).isTrue();
-      writer.write(first, firstToken, read);
+      writer.write(first, firstToken, counterValue);
       // If the second transaction was not blocked, it has passed its check by now, or soon will.
       firstEnding.countDown();
       if (completion == Completion.COMMIT) {
@@ -127,19 +132,19 @@ class OverlapTest {
       CountDownLatch secondCheckStarted,
       CountDownLatch firstEnding)
       throws SQLException {
-    for (int failures = 0; ; failures++) {
+    for (int retries = 0; ; retries++) {
       try (Connection connection = begin(level)) {
         secondCheckStarted.countDown();
-        long read = writer.read(connection, token);
+        long counterValue = writer.read(connection, token);
         boolean ranAfterFirst = firstEnding.getCount() == 0;
-        writer.write(connection, token, read);
+        writer.write(connection, token, counterValue);
         connection.commit();
-        return new Outcome(false, read, ranAfterFirst, failures);
+        return new Outcome(false, counterValue, ranAfterFirst, retries);
       } catch (StaleTokenException refused) {
-        return new Outcome(true, -1, firstEnding.getCount() == 0, failures);
+        return new Outcome(true, -1, firstEnding.getCount() == 0, retries);
       } catch (SQLException e) {
         // At higher isolation levels, the transaction that waited may have to be retried.
-        if (failures == MAX_RETRIES || !Conflicts.isConflict(e)) {
+        if (retries == MAX_RETRIES || !Conflicts.isConflict(e)) {
           throw e;
         }
       }

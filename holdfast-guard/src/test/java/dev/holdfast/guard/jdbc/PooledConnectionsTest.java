@@ -67,12 +67,12 @@ class PooledConnectionsTest {
         assertThatThrownBy(() -> guard.check(connection, resource, 33))
             .isInstanceOf(StaleTokenException.class);
       }
-      try (Connection same = pool.getConnection()) {
-        assertThat(same.getAutoCommit()).isTrue();
-        same.setAutoCommit(false);
-        guard.check(same, resource, 35);
-        same.commit();
-        assertThat(guard.acceptedToken(same, resource)).hasValue(35);
+      try (Connection reusedConnection = pool.getConnection()) {
+        assertThat(reusedConnection.getAutoCommit()).isTrue();
+        reusedConnection.setAutoCommit(false);
+        guard.check(reusedConnection, resource, 35);
+        reusedConnection.commit();
+        assertThat(guard.acceptedToken(reusedConnection, resource)).hasValue(35);
       }
     }
   }

@@ -72,11 +72,11 @@ public enum TestDatabase {
 
   private static final AtomicInteger NAME_COUNTER = new AtomicInteger();
 
-  private final List<Integer> isolations;
+  private final List<Integer> isolationLevels;
   private String url;
 
-  TestDatabase(Integer... isolations) {
-    this.isolations = List.of(isolations);
+  TestDatabase(Integer... isolationLevels) {
+    this.isolationLevels = List.of(isolationLevels);
   }
 
   abstract String launch() throws IOException, SQLException;
@@ -131,7 +131,8 @@ public enum TestDatabase {
   /** Each available database with each of its isolation levels from READ COMMITTED upwards. */
   static Stream<Level> levels() {
     return available()
-        .flatMap(database -> database.isolations.stream().map(level -> new Level(database, level)));
+        .flatMap(
+            database -> database.isolationLevels.stream().map(level -> new Level(database, level)));
   }
 
   /** A database and an isolation level. */

@@ -96,7 +96,7 @@ class TokenColumnTest {
   }
 
   @Test
-  void anotherDatabase_isCheckedAgain_andTextIsRefused() throws SQLException {
+  void columnType_isLookedUpPerDatabase_andATextColumnIsRefused() throws SQLException {
     create(TestDatabase.H2, "BIGINT");
     create(TestDatabase.SQLITE, "TEXT");
     try (Connection wide = TestDatabase.H2.connect();

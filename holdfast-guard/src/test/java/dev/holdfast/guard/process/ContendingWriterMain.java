@@ -80,9 +80,10 @@ public final class ContendingWriterMain {
 
   private void write(long token) throws SQLException {
     try {
-      long read = guarded ? writer.read(connection, token) : writer.readUnguarded(connection);
+      long counterValue =
+          guarded ? writer.read(connection, token) : writer.readUnguarded(connection);
       simulateWork();
-      writer.write(connection, token, read);
+      writer.write(connection, token, counterValue);
       simulateWork();
       connection.commit();
       System.out.println("committed");

@@ -18,12 +18,12 @@ public final class FileWriterMain {
   public static void main(String[] arguments) throws Exception {
     FileGuard guard = FileGuard.of(Path.of(arguments[0]));
     long token = Long.parseLong(arguments[1]);
-    int rounds = Integer.parseInt(arguments[2]);
+    int increments = Integer.parseInt(arguments[2]);
     System.out.println("ready");
-    for (int i = 0; i < rounds; i++) {
+    for (int i = 0; i < increments; i++) {
       guard.update(token, FileWriterMain::increment);
     }
-    while (rounds == 0) {
+    while (increments == 0) {
       token++;
       guard.write(token, (token + "\n").repeat(LINES).getBytes(StandardCharsets.UTF_8));
       System.out.println("written " + token);

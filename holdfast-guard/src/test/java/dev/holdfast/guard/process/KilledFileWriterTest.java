@@ -45,9 +45,9 @@ class KilledFileWriterTest {
       token = guard.acceptedToken().orElseThrow();
       List<String> lines = Files.readAllLines(file);
       assertThat(lines).hasSize(FileWriterMain.LINES);
-      long written = Long.parseLong(lines.get(0));
-      assertThat(lines).containsOnly(Long.toString(written));
-      assertThat(token).isBetween(written, written + 1);
+      long tokenInContent = Long.parseLong(lines.get(0));
+      assertThat(lines).containsOnly(Long.toString(tokenInContent));
+      assertThat(token).isBetween(tokenInContent, tokenInContent + 1);
       long staleToken = token - 1;
       assertThatThrownBy(() -> guard.write(staleToken, new byte[0]))
           .isInstanceOf(StaleTokenException.class);

@@ -65,7 +65,7 @@ class PausedWriterTest {
     return process;
   }
 
-  private static String step(LineProcess process, String step) {
+  private static String runStep(LineProcess process, String step) {
     process.send(step);
     return awaitResponse(process);
   }
@@ -90,46 +90,46 @@ class PausedWriterTest {
     try (LineProcess holder = start(database, "");
         LockClient locks = LockClient.connect(redis.uri());
         Connection connection = database.begin()) {
-      String acquired = step(holder, "acquire");
+      String acquireResponse = runStep(holder, "acquire");
       holder.pause();
-      long first;
+      long firstToken;
       try (Lease lease = locks.lock(resource).acquire(LEASE_WAIT)) {
-        first = lease.fencingToken();
-        writer.write(connection, first, writer.read(connection, first));
+        firstToken = lease.fencingToken();
+        writer.write(connection, firstToken, writer.read(connection, firstToken));
         connection.commit();
       }
       holder.resume();
-      assertThat(step(holder, "check")).isEqualTo("refused " + first);
-      assertThat(acquired).isLessThan("done " + first);
-      assertThat(step(holder, "rollback")).isEqualTo("done");
+      assertThat(runStep(holder, "check")).isEqualTo("refused " + firstToken);
+      assertThat(acquireResponse).isLessThan("done " + firstToken);
+      assertThat(runStep(holder, "rollback")).isEqualTo("done");
 
-      long second = Long.parseLong(step(holder, "acquire").substring("done ".length()));
-      assertThat(step(holder, "check")).isEqualTo("done");
-      assertThat(step(holder, "write")).isEqualTo("done");
+      long secondToken = Long.parseLong(runStep(holder, "acquire").substring("done ".length()));
+      assertThat(runStep(holder, "check")).isEqualTo("done");
+      assertThat(runStep(holder, "write")).isEqualTo("done");
       holder.pause();
-      ExecutorService thread = Executors.newSingleThreadExecutor();
+      ExecutorService executor = Executors.newSingleThreadExecutor();
       try (Lease lease = locks.lock(resource).acquire(LEASE_WAIT)) {
-        long third = lease.fencingToken();
-        CountDownLatch checking = new CountDownLatch(1);
-        Future<Long> read =
-            thread.submit(
+        long thirdToken = lease.fencingToken();
+        CountDownLatch checkStarted = new CountDownLatch(1);
+        Future<Long> counterValue =
+            executor.submit(
                 () -> {
-                  checking.countDown();
-                  return writer.read(connection, third);
+                  checkStarted.countDown();
+                  return writer.read(connection, thirdToken);
                 });
-        assertThat(checking.await(10, TimeUnit.SECONDS)).isTrue();
+        assertThat(checkStarted.await(10, TimeUnit.SECONDS)).isTrue();
         holder.resume();
-        assertThat(step(holder, "commit")).isEqualTo("done");
-        writer.write(connection, third, read.get(30, TimeUnit.SECONDS));
+        assertThat(runStep(holder, "commit")).isEqualTo("done");
+        writer.write(connection, thirdToken, counterValue.get(30, TimeUnit.SECONDS));
         connection.commit();
         assertHistory(
             database,
             List.of(
-                new CounterWriter.Entry(1, first),
-                new CounterWriter.Entry(2, second),
-                new CounterWriter.Entry(3, third)));
+                new CounterWriter.Entry(1, firstToken),
+                new CounterWriter.Entry(2, secondToken),
+                new CounterWriter.Entry(3, thirdToken)));
       } finally {
-        thread.shutdownNow();
+        executor.shutdownNow();
       }
     }
   }
@@ -156,16 +156,16 @@ class PausedWriterTest {
     try (LineProcess holder = start(database, option);
         LockClient locks = LockClient.connect(redis.uri());
         Connection connection = database.begin()) {
-      step(holder, "acquire");
-      step(holder, "check");
-      step(holder, "write");
+      runStep(holder, "acquire");
+      runStep(holder, "check");
+      runStep(holder, "write");
       holder.pause();
       try (Lease lease = locks.lock(resource).acquire(LEASE_WAIT)) {
         long token = lease.fencingToken();
         writer.write(connection, token, writer.read(connection, token));
         connection.commit();
         holder.resume();
-        assertThat(step(holder, "commit")).startsWith("failed");
+        assertThat(runStep(holder, "commit")).startsWith("failed");
         assertHistory(database, List.of(new CounterWriter.Entry(1, token)));
       }
     }

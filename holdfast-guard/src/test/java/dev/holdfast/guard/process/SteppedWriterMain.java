@@ -27,7 +27,7 @@ public final class SteppedWriterMain {
   private final String resource;
   private final CounterWriter writer;
   private long token;
-  private long lastRead;
+  private long lastCounterValue;
 
   private SteppedWriterMain(Connection connection, LockClient locks, String resource) {
     this.connection = connection;
@@ -70,8 +70,8 @@ public final class SteppedWriterMain {
         token = lease.fencingToken();
         return "done " + token;
       }
-      case "check" -> lastRead = writer.read(connection, token);
-      case "write" -> writer.write(connection, token, lastRead);
+      case "check" -> lastCounterValue = writer.read(connection, token);
+      case "write" -> writer.write(connection, token, lastCounterValue);
       case "commit" -> connection.commit();
       case "rollback" -> connection.rollback();
       default -> throw new IllegalArgumentException(step);

@@ -25,9 +25,9 @@ import org.junit.jupiter.params.provider.EnumSource;
 class RedisGuardTest {
 
   /** Two tokens that round to the same double. */
-  private static final long LOW = (1L << 60) + 1;
+  private static final long LOW_TOKEN = (1L << 60) + 1;
 
-  private static final long HIGH = LOW + 1;
+  private static final long HIGH_TOKEN = LOW_TOKEN + 1;
 
   private static RedisServer server;
   private static RawRedis raw;
@@ -62,16 +62,16 @@ class RedisGuardTest {
       RedisGuard versionGuard =
           RedisGuard.over((script, keys, arguments) -> eval(redis, script, keys, arguments));
       versionGuard.set("k", 5, "by 5");
-      versionGuard.set("k", LOW, "by low");
-      versionGuard.set("k", HIGH, "by high");
-      versionGuard.set("k", HIGH, "again");
+      versionGuard.set("k", LOW_TOKEN, "by low");
+      versionGuard.set("k", HIGH_TOKEN, "by high");
+      versionGuard.set("k", HIGH_TOKEN, "again");
 
-      assertThatThrownBy(() -> versionGuard.set("k", LOW, "late"))
+      assertThatThrownBy(() -> versionGuard.set("k", LOW_TOKEN, "late"))
           .isInstanceOfSatisfying(
               StaleTokenException.class,
               refusal -> {
-                assertThat(refusal.token()).isEqualTo(LOW);
-                assertThat(refusal.acceptedToken()).isEqualTo(HIGH);
+                assertThat(refusal.token()).isEqualTo(LOW_TOKEN);
+                assertThat(refusal.acceptedToken()).isEqualTo(HIGH_TOKEN);
                 assertThat(refusal.lockName()).isEqualTo("k");
               });
       assertThat(redis.command("GET", "k")).isEqualTo("again");
@@ -80,32 +80,33 @@ class RedisGuardTest {
 
   @Test
   void delete_keepsTheToken() {
-    guard.set("deleted", HIGH, "x");
-    assertThatThrownBy(() -> guard.delete("deleted", LOW)).isInstanceOf(StaleTokenException.class);
-    guard.delete("deleted", HIGH);
+    guard.set("deleted", HIGH_TOKEN, "x");
+    assertThatThrownBy(() -> guard.delete("deleted", LOW_TOKEN))
+        .isInstanceOf(StaleTokenException.class);
+    guard.delete("deleted", HIGH_TOKEN);
 
     assertThat(raw.command("GET", "deleted")).isNull();
-    assertThatThrownBy(() -> guard.set("deleted", LOW, "late"))
+    assertThatThrownBy(() -> guard.set("deleted", LOW_TOKEN, "late"))
         .isInstanceOf(StaleTokenException.class);
   }
 
   @Test
-  void get_fencesOffEarlierHolders() {
-    assertThat(guard.get("read", LOW)).isEmpty();
-    guard.set("read", LOW, "\ud83d\udd12");
-    assertThat(guard.get("read", HIGH)).hasValue("\ud83d\udd12");
+  void get_withHigherToken_rejectsLowerTokensAfterwards() {
+    assertThat(guard.get("read", LOW_TOKEN)).isEmpty();
+    guard.set("read", LOW_TOKEN, "\ud83d\udd12");
+    assertThat(guard.get("read", HIGH_TOKEN)).hasValue("\ud83d\udd12");
 
-    assertThatThrownBy(() -> guard.set("read", LOW, "late"))
+    assertThatThrownBy(() -> guard.set("read", LOW_TOKEN, "late"))
         .isInstanceOf(StaleTokenException.class);
-    assertThatThrownBy(() -> guard.get("read", LOW)).isInstanceOf(StaleTokenException.class);
+    assertThatThrownBy(() -> guard.get("read", LOW_TOKEN)).isInstanceOf(StaleTokenException.class);
   }
 
   @Test
   void ttl_appliesToTheValueOnly() {
-    guard.set("brief", HIGH, "x", Duration.ofSeconds(60));
+    guard.set("brief", HIGH_TOKEN, "x", Duration.ofSeconds(60));
     assertThat((Long) raw.command("PTTL", "brief")).isBetween(1L, 60_000L);
     assertThat(raw.command("PTTL", "{brief}:fence")).isEqualTo(-1L);
-    guard.set("brief", HIGH, "x");
+    guard.set("brief", HIGH_TOKEN, "x");
     assertThat(raw.command("PTTL", "brief")).isEqualTo(-1L);
   }
 
@@ -136,9 +137,9 @@ class RedisGuardTest {
                       ScriptOutputType.MULTI,
                       keys.toArray(new String[0]),
                       arguments.toArray(new String[0])));
-      lettuceGuard.set("lettuce", HIGH, "x");
-      assertThat(lettuceGuard.get("lettuce", HIGH)).hasValue("x");
-      assertThatThrownBy(() -> lettuceGuard.set("lettuce", LOW, "late"))
+      lettuceGuard.set("lettuce", HIGH_TOKEN, "x");
+      assertThat(lettuceGuard.get("lettuce", HIGH_TOKEN)).hasValue("x");
+      assertThatThrownBy(() -> lettuceGuard.set("lettuce", LOW_TOKEN, "late"))
           .isInstanceOf(StaleTokenException.class);
     } finally {
       client.shutdown(Duration.ZERO, Duration.ofSeconds(2));

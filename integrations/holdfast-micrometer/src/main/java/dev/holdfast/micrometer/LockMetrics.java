@@ -78,11 +78,11 @@ public final class LockMetrics {
       }
     }
     for (boolean flag : new boolean[] {false, true}) {
-      var unusedHandoffs = handoffs(flag);
-      var unusedRenewals = renewals(flag);
+      var unusedHandoffs = handoffCounter(flag);
+      var unusedRenewals = renewalTimer(flag);
     }
     for (LossReason reason : LossReason.values()) {
-      var unused = sessionLosses(reason);
+      var unused = sessionLossCounter(reason);
     }
   }
 
@@ -118,7 +118,8 @@ public final class LockMetrics {
         "holdfast.lock.held.oldest",
         "How long the oldest lease of this process has been held",
         statusCache,
-        status -> millis(status.held().stream().map(ClientStatus.Held::since), true));
+        status ->
+            longestOrShortestMillis(status.held().stream().map(ClientStatus.Held::since), true));
     timeGauge(
         "holdfast.session.validity",
         "Shortest remaining session validity without renewal; NaN if there is no session",
@@ -126,10 +127,12 @@ public final class LockMetrics {
         status ->
             status.sessions().isEmpty()
                 ? Double.NaN
-                : millis(status.sessions().stream().map(ClientStatus.Session::remaining), false));
+                : longestOrShortestMillis(
+                    status.sessions().stream().map(ClientStatus.Session::remaining), false));
   }
 
-  private static double millis(java.util.stream.Stream<Duration> durations, boolean longest) {
+  private static double longestOrShortestMillis(
+      java.util.stream.Stream<Duration> durations, boolean longest) {
     var millis = durations.mapToLong(Duration::toMillis);
     return (longest ? millis.max() : millis.min()).orElse(0);
   }
@@ -174,7 +177,7 @@ public final class LockMetrics {
             "outcome",
             tagValue(outcome),
             "via",
-            via(outcome))
+            viaTagValue(outcome))
         .register(registry);
   }
 
@@ -187,7 +190,7 @@ public final class LockMetrics {
     };
   }
 
-  private static String via(AcquireOutcome outcome) {
+  private static String viaTagValue(AcquireOutcome outcome) {
     return switch (outcome) {
       case STORE -> "store";
       case LOCAL -> "local";
@@ -203,7 +206,7 @@ public final class LockMetrics {
         .register(registry);
   }
 
-  private Counter handoffs(boolean local) {
+  private Counter handoffCounter(boolean local) {
     return Counter.builder("holdfast.lock.handoffs")
         .description("Releases, by local handoff or to the store")
         .tags(storeTags)
@@ -211,7 +214,7 @@ public final class LockMetrics {
         .register(registry);
   }
 
-  private Timer renewals(boolean success) {
+  private Timer renewalTimer(boolean success) {
     return Timer.builder("holdfast.session.renewals")
         .description("Duration of session renewal attempts")
         .tags(storeTags)
@@ -219,7 +222,7 @@ public final class LockMetrics {
         .register(registry);
   }
 
-  private Counter sessionLosses(LossReason reason) {
+  private Counter sessionLossCounter(LossReason reason) {
     return Counter.builder("holdfast.session.losses")
         .description("Lost sessions; each loses all its leases")
         .tags(storeTags)
@@ -241,7 +244,7 @@ public final class LockMetrics {
     @Override
     public void onRelease(LockKind kind, String name, Duration held, boolean handedOff) {
       holdTimer(kind, group(name), false).record(held);
-      handoffs(handedOff).increment();
+      handoffCounter(handedOff).increment();
     }
 
     @Override
@@ -252,12 +255,12 @@ public final class LockMetrics {
 
     @Override
     public void onRenewal(boolean success, Duration elapsed) {
-      renewals(success).record(elapsed);
+      renewalTimer(success).record(elapsed);
     }
 
     @Override
     public void onSessionLost(LossReason reason) {
-      sessionLosses(reason).increment();
+      sessionLossCounter(reason).increment();
     }
   }
 }

@@ -43,7 +43,7 @@ class LockMetricsTest {
     return registry.get("holdfast.lock.hold").tags("kind", "lock", "outcome", outcome).timer();
   }
 
-  private double gauge(String name) {
+  private double sumOfGauges(String name) {
     return registry.get(name).gauges().stream().mapToDouble(it -> it.value()).sum();
   }
 
@@ -66,8 +66,8 @@ class LockMetricsTest {
 
       assertThat(registry.getMeters()).hasSize(before);
       assertThat(acquireTimer("acquired", "store").count()).isEqualTo(20_000);
-      await().atMost(TIMEOUT).until(() -> gauge("holdfast.lock.held") == 0);
-      assertThat(gauge("holdfast.lock.waiting")).isZero();
+      await().atMost(TIMEOUT).until(() -> sumOfGauges("holdfast.lock.held") == 0);
+      assertThat(sumOfGauges("holdfast.lock.waiting")).isZero();
     }
   }
 
@@ -81,14 +81,14 @@ class LockMetricsTest {
           .collect(Collectors.groupingBy(it -> it.getId().getName()))
           .forEach(
               (name, meters) ->
-                  assertThat(meters.stream().map(LockMetricsTest::keys).distinct())
+                  assertThat(meters.stream().map(LockMetricsTest::tagKeys).distinct())
                       .as(name)
                       .hasSize(1));
       assertThat(client.status().held()).isEmpty();
     }
   }
 
-  private static Set<String> keys(Meter meter) {
+  private static Set<String> tagKeys(Meter meter) {
     return meter.getId().getTags().stream().map(it -> it.getKey()).collect(Collectors.toSet());
   }
 
@@ -137,14 +137,14 @@ class LockMetricsTest {
                           .timer()
                           .count()
                       > 0);
-      await().atMost(TIMEOUT).until(() -> gauge("holdfast.lock.held") == 0);
-      await().atMost(TIMEOUT).until(() -> gauge("holdfast.lock.waiting") == 0);
+      await().atMost(TIMEOUT).until(() -> sumOfGauges("holdfast.lock.held") == 0);
+      await().atMost(TIMEOUT).until(() -> sumOfGauges("holdfast.lock.waiting") == 0);
     }
-    assertThat(gauge("holdfast.lock.held")).isZero();
+    assertThat(sumOfGauges("holdfast.lock.held")).isZero();
   }
 
   @Test
-  void groups_becomeTags() throws Exception {
+  void lockNameGroup_becomesTheLockTag() throws Exception {
     try (LockClient client = client("groups", name -> name.substring(0, name.indexOf(':')))) {
       client.lock("order:1").acquire(TIMEOUT).close();
       client.lock("order:2").acquire(TIMEOUT).close();

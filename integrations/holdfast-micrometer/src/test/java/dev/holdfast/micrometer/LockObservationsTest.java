@@ -20,10 +20,10 @@ import org.junit.jupiter.api.Test;
 class LockObservationsTest {
 
   private final ObservationRegistry registry = ObservationRegistry.create();
-  private final List<Observation.Context> stopped = new ArrayList<>();
+  private final List<Observation.Context> stoppedObservations = new ArrayList<>();
 
-  private String key(int index, String name) {
-    return stopped.get(index).getAllKeyValues().stream()
+  private String observedValue(int index, String name) {
+    return stoppedObservations.get(index).getAllKeyValues().stream()
         .filter(it -> it.getKey().equals(name))
         .map(it -> it.getValue())
         .findFirst()
@@ -45,7 +45,7 @@ class LockObservationsTest {
 
               @Override
               public void onStop(Observation.Context context) {
-                stopped.add(context);
+                stoppedObservations.add(context);
               }
             });
     LockClient client = LockClient.connect("memory://LockObservationsTest");
@@ -56,13 +56,16 @@ class LockObservationsTest {
     assertThatThrownBy(() -> observations.tryAcquire(client.lock("k"), Duration.ZERO))
         .isInstanceOf(ClientClosedException.class);
 
-    assertThat(stopped).hasSize(3).allMatch(it -> it.getName().equals("holdfast.lock.wait"));
-    assertThat(key(0, "outcome")).isEqualTo("acquired");
-    assertThat(key(0, "holdfast.lock.name")).isEqualTo("k");
-    assertThat(key(0, "holdfast.fencing.token")).isEqualTo(Long.toString(lease.fencingToken()));
-    assertThat(key(1, "outcome")).isEqualTo("busy");
-    assertThat(key(2, "outcome")).isEqualTo("error");
-    assertThat(stopped.get(2).getError()).isInstanceOf(ClientClosedException.class);
+    assertThat(stoppedObservations)
+        .hasSize(3)
+        .allMatch(it -> it.getName().equals("holdfast.lock.wait"));
+    assertThat(observedValue(0, "outcome")).isEqualTo("acquired");
+    assertThat(observedValue(0, "holdfast.lock.name")).isEqualTo("k");
+    assertThat(observedValue(0, "holdfast.fencing.token"))
+        .isEqualTo(Long.toString(lease.fencingToken()));
+    assertThat(observedValue(1, "outcome")).isEqualTo("busy");
+    assertThat(observedValue(2, "outcome")).isEqualTo("error");
+    assertThat(stoppedObservations.get(2).getError()).isInstanceOf(ClientClosedException.class);
     // Meters derived from observations are not tagged with the lock name.
     assertThat(meters.get("holdfast.lock.wait").timers()).hasSize(3);
     assertThat(meters.getMeters()).noneMatch(it -> it.getId().getTag("holdfast.lock.name") != null);

@@ -34,21 +34,21 @@ class MonitoringFilesTest {
   private static final Path RULES = FILES.resolve("alerts.yml");
 
   private static final Pattern SAMPLE = Pattern.compile("(?m)^(holdfast_\\w+)\\{(.*)} ");
-  private static final Pattern KEY = Pattern.compile("(\\w+)=~?\"");
-  private static final Pattern NAME = Pattern.compile("holdfast_\\w+");
-  private static final Pattern BY = Pattern.compile("by \\((\\w+)\\)");
+  private static final Pattern LABEL_NAME = Pattern.compile("(\\w+)=~?\"");
+  private static final Pattern METRIC_NAME = Pattern.compile("holdfast_\\w+");
+  private static final Pattern GROUP_BY_LABEL = Pattern.compile("by \\((\\w+)\\)");
 
   @TempDir Path folder;
 
   /** Returns the label names of each exported series. */
-  private static Map<String, Set<String>> series() {
+  private static Map<String, Set<String>> labelNamesBySeries() {
     PrometheusMeterRegistry registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
     Map<String, Set<String>> series = new HashMap<>();
     try (LockClient client = LockClient.connect("memory:")) {
       new LockMetrics(registry, "memory").watch(client);
       Matcher samples = SAMPLE.matcher(registry.scrape());
       while (samples.find()) {
-        Set<String> keys = findAll(KEY, samples.group(2));
+        Set<String> keys = findAll(LABEL_NAME, samples.group(2));
         // Prometheus adds this label to every scraped series.
         keys.add("instance");
         series.put(samples.group(1), keys);
@@ -82,20 +82,20 @@ class MonitoringFilesTest {
 
   @Test
   void everyExpression_usesExistingSeriesAndLabels() throws IOException {
-    Map<String, Set<String>> series = series();
+    Map<String, Set<String>> series = labelNamesBySeries();
     List<String> expressions = new ArrayList<>(dashboardExpressions());
     expressions.addAll(ruleExpressions());
 
     assertThat(expressions).hasSizeGreaterThan(10);
     for (String expression : expressions) {
-      Set<String> names = findAll(NAME, expression);
+      Set<String> names = findAll(METRIC_NAME, expression);
       assertThat(names).as(expression).isNotEmpty();
       assertThat(series.keySet()).as(expression).containsAll(names);
       for (String name : names) {
         assertThat(series.get(name))
             .as(expression)
-            .containsAll(findAll(KEY, expression))
-            .containsAll(findAll(BY, expression));
+            .containsAll(findAll(LABEL_NAME, expression))
+            .containsAll(findAll(GROUP_BY_LABEL, expression));
       }
     }
   }
@@ -105,12 +105,13 @@ class MonitoringFilesTest {
     StringBuilder rules = new StringBuilder("groups:\n- name: dashboard\n  rules:\n");
     int number = 0;
     for (String expression : dashboardExpressions()) {
-      String plain = expression.replace("$__rate_interval", "5m").replace("$store", ".*");
+      String expandedExpression =
+          expression.replace("$__rate_interval", "5m").replace("$store", ".*");
       rules
           .append("  - record: panel_")
           .append(number++)
           .append("\n    expr: '")
-          .append(plain)
+          .append(expandedExpression)
           .append("'\n");
     }
     Path file = Files.writeString(folder.resolve("dashboard.yml"), rules);

@@ -27,7 +27,7 @@ class PrometheusTest {
 
   private final PrometheusMeterRegistry registry =
       new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
-  private final List<String> refused = new CopyOnWriteArrayList<>();
+  private final List<String> registrationFailures = new CopyOnWriteArrayList<>();
 
   private LockClient client(String store, Function<String, String> groups) {
     LockClient client = LockClient.connect("memory://PrometheusTest-" + store);
@@ -37,7 +37,9 @@ class PrometheusTest {
 
   @Test
   void clientsWithAndWithoutGroups_shareARegistry() throws Exception {
-    registry.config().onMeterRegistrationFailed((id, reason) -> refused.add(id + ": " + reason));
+    registry
+        .config()
+        .onMeterRegistrationFailed((id, reason) -> registrationFailures.add(id + ": " + reason));
     try (LockClient one = client("one", name -> LockMetrics.NO_GROUP);
         LockClient two = client("two", name -> "orders")) {
       one.lock("a").leaseTime(Duration.ofMillis(1)).acquire(TIMEOUT);
@@ -46,27 +48,32 @@ class PrometheusTest {
         assertThat(lease.isHeld()).isTrue();
       }
 
-      String wait = "holdfast_lock_acquire_seconds_count{kind=\"lock\",lock=\"%s\",outcome=\"%s\"";
+      String sampleFormat =
+          "holdfast_lock_acquire_seconds_count{kind=\"lock\",lock=\"%s\",outcome=\"%s\"";
       await()
           .atMost(TIMEOUT)
           .untilAsserted(
               () ->
                   assertThat(registry.scrape())
                       .contains(
-                          wait.formatted("none", "acquired") + ",store=\"one\",via=\"store\"} 1")
+                          sampleFormat.formatted("none", "acquired")
+                              + ",store=\"one\",via=\"store\"} 1")
                       .contains(
-                          wait.formatted("orders", "busy") + ",store=\"two\",via=\"none\"} 1"));
+                          sampleFormat.formatted("orders", "busy")
+                              + ",store=\"two\",via=\"none\"} 1"));
     }
-    assertThat(refused).isEmpty();
+    assertThat(registrationFailures).isEmpty();
   }
 
   @Test
   void pendingWait_isNotReportedAsAnError() throws Exception {
-    ObservationRegistry observed = ObservationRegistry.create();
-    observed.observationConfig().observationHandler(new DefaultMeterObservationHandler(registry));
-    LockObservations observations = new LockObservations(observed, "memory");
+    ObservationRegistry observationRegistry = ObservationRegistry.create();
+    observationRegistry
+        .observationConfig()
+        .observationHandler(new DefaultMeterObservationHandler(registry));
+    LockObservations observations = new LockObservations(observationRegistry, "memory");
     try (LockClient client = LockClient.connect("memory://PrometheusTest-wait")) {
-      Lease busy = client.lock("k").acquire(TIMEOUT);
+      Lease blockingLease = client.lock("k").acquire(TIMEOUT);
       CompletableFuture<Lease> waiting =
           observations.observe("k", client.lock("k").acquireAsync(TIMEOUT), null);
 
@@ -75,7 +82,7 @@ class PrometheusTest {
               "holdfast_lock_wait_active_seconds_count{outcome=\"unknown\",store=\"memory\"} 1")
           .doesNotContain("outcome=\"error\"");
 
-      busy.close();
+      blockingLease.close();
       waiting.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS).close();
       assertThat(registry.scrape())
           .contains(

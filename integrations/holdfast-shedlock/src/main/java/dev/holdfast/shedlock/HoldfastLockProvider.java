@@ -71,14 +71,15 @@ public final class HoldfastLockProvider implements ExtensibleLockProvider {
   public Optional<SimpleLock> lock(LockConfiguration configuration) {
     DistributedLock lock = client.lock(prefix + configuration.getName());
     try {
-      return acquire(lock.atLeast(JobLock.remainingMinimum(configuration)), configuration, true);
-    } catch (UnsupportedOperationException thirdPartyLock) {
+      return acquire(
+          lock.atLeast(JobLock.remainingMinimumHold(configuration)), configuration, true);
+    } catch (UnsupportedOperationException atLeastUnsupported) {
       return acquire(lock, configuration, false);
     }
   }
 
   private static Optional<SimpleLock> acquire(
-      DistributedLock lock, LockConfiguration configuration, boolean minimumStored) {
+      DistributedLock lock, LockConfiguration configuration, boolean storeEnforcesMinimumHold) {
     Optional<Lease> lease;
     try {
       lease = lock.tryAcquire(Duration.ZERO);
@@ -86,6 +87,6 @@ public final class HoldfastLockProvider implements ExtensibleLockProvider {
       Thread.currentThread().interrupt();
       return Optional.empty();
     }
-    return lease.flatMap(held -> JobLock.begin(configuration, held, minimumStored));
+    return lease.flatMap(held -> JobLock.begin(configuration, held, storeEnforcesMinimumHold));
   }
 }

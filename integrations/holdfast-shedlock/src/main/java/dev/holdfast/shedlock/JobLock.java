@@ -24,19 +24,19 @@ final class JobLock extends AbstractSimpleLock {
 
   private final Lease lease;
   // Whether lockAtLeastFor is in the store; if not, the client's timer enforces it.
-  private final boolean minimumStored;
+  private final boolean storeEnforcesMinimumHold;
   private final long startNanos = System.nanoTime();
 
-  private JobLock(LockConfiguration configuration, Lease lease, boolean minimumStored) {
+  private JobLock(LockConfiguration configuration, Lease lease, boolean storeEnforcesMinimumHold) {
     super(configuration);
     this.lease = lease;
-    this.minimumStored = minimumStored;
+    this.storeEnforcesMinimumHold = storeEnforcesMinimumHold;
   }
 
   /** Starts the {@code lockAtMostFor} timer. Returns empty if the lease has already ended. */
   static Optional<SimpleLock> begin(
-      LockConfiguration configuration, Lease lease, boolean minimumStored) {
-    JobLock lock = new JobLock(configuration, lease, minimumStored);
+      LockConfiguration configuration, Lease lease, boolean storeEnforcesMinimumHold) {
+    JobLock lock = new JobLock(configuration, lease, storeEnforcesMinimumHold);
     return lease.closeAfter(configuration.getLockAtMostFor())
         ? Optional.of(lock)
         : Optional.empty();
@@ -46,23 +46,23 @@ final class JobLock extends AbstractSimpleLock {
    * Returns the remainder of {@code lockAtLeastFor}, which counts from the configuration's
    * creation.
    */
-  static Duration remainingMinimum(LockConfiguration configuration) {
+  static Duration remainingMinimumHold(LockConfiguration configuration) {
     Duration left = Duration.between(ClockProvider.now(), configuration.getLockAtLeastUntil());
     return left.isNegative() || configuration.getLockAtLeastFor().isZero() ? Duration.ZERO : left;
   }
 
   @Override
   protected Optional<SimpleLock> doExtend(LockConfiguration newConfiguration) {
-    Duration minimum = remainingMinimum(newConfiguration);
+    Duration minimumHold = remainingMinimumHold(newConfiguration);
     // Restart the timer first, so that the old lockAtMostFor cannot expire during the round trip.
     Optional<SimpleLock> extended = begin(newConfiguration, lease, true);
     if (extended.isEmpty()
-        || (minimum.isZero() && lockConfiguration.getLockAtLeastFor().isZero())) {
+        || (minimumHold.isZero() && lockConfiguration.getLockAtLeastFor().isZero())) {
       return extended;
     }
     try {
-      return lease.holdAtLeast(minimum) ? extended : Optional.empty();
-    } catch (UnsupportedOperationException thirdPartyLease) {
+      return lease.holdAtLeast(minimumHold) ? extended : Optional.empty();
+    } catch (UnsupportedOperationException holdAtLeastUnsupported) {
       return begin(newConfiguration, lease, false);
     } catch (HoldfastException failure) {
       // The lease is still valid, and an exception would stop KeepAliveLockProvider's extensions.
@@ -75,10 +75,10 @@ final class JobLock extends AbstractSimpleLock {
   @Override
   protected void doUnlock() {
     Duration elapsed = Duration.ofNanos(System.nanoTime() - startNanos);
-    Duration remainingHold = remainingMinimum(lockConfiguration);
-    if (!minimumStored
-        && remainingHold.compareTo(Duration.ZERO) > 0
-        && lease.closeAfter(remainingHold)) {
+    Duration remainingMinimumHold = remainingMinimumHold(lockConfiguration);
+    if (!storeEnforcesMinimumHold
+        && remainingMinimumHold.compareTo(Duration.ZERO) > 0
+        && lease.closeAfter(remainingMinimumHold)) {
       return;
     }
     if (elapsed.compareTo(lockConfiguration.getLockAtMostFor()) >= 0) {

@@ -31,13 +31,13 @@ class HoldfastLockProviderTest {
 
   private final String uri = "memory://provider-" + UUID.randomUUID();
   private final LockClient client = LockClient.connect(uri);
-  private final LockClient other = LockClient.connect(uri);
+  private final LockClient otherClient = LockClient.connect(uri);
   private final LockProvider provider = new HoldfastLockProvider(client);
 
   @AfterEach
   void disconnect() {
     client.close();
-    other.close();
+    otherClient.close();
   }
 
   private static LockConfiguration job(Duration atMost, Duration atLeast) {
@@ -48,9 +48,9 @@ class HoldfastLockProviderTest {
   void lockAtLeastFor_outlivesEveryClient() throws Exception {
     provider.lock(job(LONG, LONG)).orElseThrow().unlock();
 
-    assertThat(other.lock("report").tryAcquire(SHORT)).isEmpty();
+    assertThat(otherClient.lock("report").tryAcquire(SHORT)).isEmpty();
     client.close();
-    other.close();
+    otherClient.close();
     try (LockClient restarted = LockClient.connect(uri)) {
       assertThat(new HoldfastLockProvider(restarted).lock(job(LONG, LONG))).isEmpty();
     }
@@ -62,7 +62,7 @@ class HoldfastLockProviderTest {
 
     provider.lock(new LockConfiguration(createdAt, "report", LONG, LONG)).orElseThrow().unlock();
 
-    assertThat(other.lock("report").remaining())
+    assertThat(otherClient.lock("report").remaining())
         .isPositive()
         .isLessThanOrEqualTo(Duration.ofMinutes(1));
   }
@@ -74,7 +74,7 @@ class HoldfastLockProviderTest {
 
     provider.lock(late).orElseThrow().unlock();
 
-    assertThat(other.lock("report").isLocked()).isFalse();
+    assertThat(otherClient.lock("report").isLocked()).isFalse();
   }
 
   @Test
@@ -82,7 +82,7 @@ class HoldfastLockProviderTest {
     provider.lock(job(LONG, LONG)).orElseThrow().extend(LONG, Duration.ZERO).orElseThrow().unlock();
     provider.lock(job(LONG, Duration.ZERO)).orElseThrow().extend(LONG, LONG).orElseThrow().unlock();
     client.close();
-    assertThat(other.lock("report").isLocked()).isTrue();
+    assertThat(otherClient.lock("report").isLocked()).isTrue();
   }
 
   @Test
@@ -96,7 +96,7 @@ class HoldfastLockProviderTest {
                     : method.invoke(client.lock("report"), arguments));
     LockClient wrapper = proxy(LockClient.class, (self, method, arguments) -> lock);
     new HoldfastLockProvider(wrapper).lock(job(LONG, LONG)).orElseThrow().unlock();
-    assertThat(other.lock("report").isLocked()).isTrue();
+    assertThat(otherClient.lock("report").isLocked()).isTrue();
   }
 
   private static <T> T proxy(Class<T> type, InvocationHandler handler) {
@@ -107,7 +107,7 @@ class HoldfastLockProviderTest {
   void hungJob_losesItsLock_andUnlockDoesNotThrow() throws Exception {
     SimpleLock lock = provider.lock(job(SHORT, Duration.ZERO)).orElseThrow();
 
-    assertThat(other.lock("report").tryAcquire(TIMEOUT)).isPresent();
+    assertThat(otherClient.lock("report").tryAcquire(TIMEOUT)).isPresent();
     lock.unlock();
     assertThat(provider.lock(job(SHORT, Duration.ZERO))).isEmpty();
   }
@@ -117,9 +117,9 @@ class HoldfastLockProviderTest {
     DefaultLockingTaskExecutor executor = new DefaultLockingTaskExecutor(provider);
     Runnable job =
         () -> {
-          assertThat(other.lock("report").isLocked()).isTrue();
+          assertThat(otherClient.lock("report").isLocked()).isTrue();
           LockExtender.extendActiveLock(SHORT, Duration.ZERO);
-          await().atMost(TIMEOUT).until(() -> !other.lock("report").isLocked());
+          await().atMost(TIMEOUT).until(() -> !otherClient.lock("report").isLocked());
         };
 
     executor.executeWithLock(job, job(LONG, Duration.ZERO));
@@ -130,8 +130,8 @@ class HoldfastLockProviderTest {
     LockProvider orders = new HoldfastLockProvider(client, "orders");
     SimpleLock lock = orders.lock(job(LONG, Duration.ZERO)).orElseThrow();
 
-    assertThat(other.lock("orders:report").isLocked()).isTrue();
-    assertThat(other.lock("report").isLocked()).isFalse();
+    assertThat(otherClient.lock("orders:report").isLocked()).isTrue();
+    assertThat(otherClient.lock("report").isLocked()).isFalse();
     lock.unlock();
   }
 
@@ -141,7 +141,7 @@ class HoldfastLockProviderTest {
 
     assertThat(provider.lock(job(LONG, LONG))).isEmpty();
     assertThat(Thread.interrupted()).isTrue();
-    assertThat(other.lock("report").isLocked()).isFalse();
+    assertThat(otherClient.lock("report").isLocked()).isFalse();
   }
 
   @Test

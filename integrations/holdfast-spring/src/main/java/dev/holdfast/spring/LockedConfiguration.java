@@ -60,7 +60,7 @@ public class LockedConfiguration {
             methods,
             calls,
             () -> settings.getIfAvailable(LockedSettings::defaults),
-            () -> acquirer.getIfAvailable(() -> LockAcquirer.PLAIN)),
+            () -> acquirer.getIfAvailable(() -> LockAcquirer.UNDECORATED)),
         () -> settings.getIfAvailable(LockedSettings::defaults).order());
   }
 

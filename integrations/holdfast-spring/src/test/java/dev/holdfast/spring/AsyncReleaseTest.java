@@ -28,7 +28,7 @@ class AsyncReleaseTest {
   }
 
   @Test
-  void stagesThatCompleteTogether_useFewThreads() {
+  void manyFuturesCompletingAtOnce_releaseTheirLocksOnFewThreads() {
     try (var context = TestApplication.start("memory://AsyncReleaseTest", Jobs.class)) {
       Jobs jobs = context.getBean(Jobs.class);
       Set<Thread> threads = ConcurrentHashMap.newKeySet();

@@ -100,7 +100,7 @@ class JobsTest {
   }
 
   @Test
-  void customLockWithoutAtLeast_isHeldByTheClient() {
+  void customLockWithoutAtLeastSupport_staysHeldAfterTheCall() {
     try (var context = TestApplication.start(store, Jobs.class, Decorated.class);
         LockClient client = context.getBean(LockClient.class)) {
       context.getBean(Jobs.class).plain();
@@ -132,7 +132,7 @@ class JobsTest {
   }
 
   @Test
-  void periodicJobWithoutAMinimum_isLoggedAtStartup() {
+  void periodicJobWithoutMinimumHold_logsAWarningAtStartup() {
     try (Warnings warnings = new Warnings("intercept.LockedChecks")) {
       TestApplication.start(store, Periodic.class).close();
       assertThat(warnings.texts())

@@ -175,7 +175,7 @@ class LockedTest {
 
   @Test
   void busyLock_skipsThrowsOrCallsTheFallback() throws Exception {
-    try (Lease busy = other.lock("k:e").acquire(TIMEOUT)) {
+    try (Lease otherClientsLease = other.lock("k:e").acquire(TIMEOUT)) {
       assertThat(service.skipped("e")).isNull();
       assertThat(service.skippedOptional("e")).isEmpty();
       assertThat(service.withFallback("e")).isEqualTo("e is busy: k:e");
@@ -183,7 +183,7 @@ class LockedTest {
           .isInstanceOf(LockNotAcquiredException.class)
           .hasMessageContaining("Lock 'k:e' was not acquired within 10ms")
           .hasMessageContaining("held by holdfast");
-      assertThat(busy.isHeld()).isTrue();
+      assertThat(otherClientsLease.isHeld()).isTrue();
     }
     assertThat(service.skipped("e")).isEqualTo("ran");
     assertThat(service.skippedOptional("e")).contains("ran");
@@ -192,9 +192,9 @@ class LockedTest {
 
   @Test
   void job_isSkippedWhenBusy_andHeldForItsMinimumTime() throws Exception {
-    try (Lease busy = other.lock("job").acquire(TIMEOUT)) {
+    try (Lease otherClientsLease = other.lock("job").acquire(TIMEOUT)) {
       service.job();
-      assertThat(busy.isHeld()).isTrue();
+      assertThat(otherClientsLease.isHeld()).isTrue();
     }
     long startNanos = System.nanoTime();
     service.job();
@@ -206,7 +206,7 @@ class LockedTest {
   }
 
   @Test
-  void lostLock_interruptsAndIsReported_andLeavesNoInterruptBehind() {
+  void lostLock_interruptsTheMethod_isReported_andClearsTheInterruptFlag() {
     assertThatThrownBy(() -> service.interrupted("f"))
         .isInstanceOf(InterruptedException.class)
         .satisfies(
@@ -255,14 +255,14 @@ class LockedTest {
     Sinks.One<String> sink = Sinks.one();
     Mono<String> mono = service.mono("h", sink.asMono(), null);
     assertThat(isFree("h")).isTrue();
-    AtomicReference<String> seen = new AtomicReference<>();
-    var subscription = mono.subscribe(seen::set);
+    AtomicReference<String> emitted = new AtomicReference<>();
+    var subscription = mono.subscribe(emitted::set);
     await().atMost(TIMEOUT).until(() -> !isFree("h"));
     assertThatThrownBy(() -> service.mono("h", Mono.just("x"), null).block())
         .isInstanceOf(LockNotAcquiredException.class);
     assertThat(service.flux("h", Flux.just("x")).collectList().block()).isEmpty();
     sink.tryEmitValue("held ").orThrow();
-    await().atMost(TIMEOUT).until(() -> "held true".equals(seen.get()));
+    await().atMost(TIMEOUT).until(() -> "held true".equals(emitted.get()));
     await().atMost(TIMEOUT).until(() -> isFree("h"));
     assertThat(subscription.isDisposed()).isTrue();
     assertThat(service.flux("h", Flux.just("x", "y")).collectList().block())

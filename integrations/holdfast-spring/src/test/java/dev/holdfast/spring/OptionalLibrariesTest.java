@@ -40,17 +40,18 @@ class OptionalLibrariesTest {
 
   @Test
   void lockedMethod_needsNoTransactionLibrary() throws Exception {
-    List<URL> required = new ArrayList<>();
+    List<URL> requiredClassPath = new ArrayList<>();
     for (String entry : System.getProperty("java.class.path").split(File.pathSeparator, -1)) {
       File file = new File(entry);
       if (!file.getName()
           .matches("(spring-(tx|jdbc|orm)|jakarta.persistence|hibernate|mybatis|reactor)-.*")) {
-        required.add(file.toURI().toURL());
+        requiredClassPath.add(file.toURI().toURL());
       }
     }
     ClassLoader original = Thread.currentThread().getContextClassLoader();
     try (var loader =
-        new URLClassLoader(required.toArray(URL[]::new), ClassLoader.getPlatformClassLoader())) {
+        new URLClassLoader(
+            requiredClassPath.toArray(URL[]::new), ClassLoader.getPlatformClassLoader())) {
       Thread.currentThread().setContextClassLoader(loader);
       Object application =
           loader.loadClass(Application.class.getName()).getConstructor().newInstance();

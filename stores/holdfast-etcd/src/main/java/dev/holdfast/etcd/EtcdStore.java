@@ -10,7 +10,7 @@ import dev.holdfast.etcd.admin.RevokeOperation;
 import dev.holdfast.etcd.connection.Cluster;
 import dev.holdfast.etcd.connection.EtcdErrors;
 import dev.holdfast.etcd.connection.EtcdOptions;
-import dev.holdfast.etcd.latch.LatchViews;
+import dev.holdfast.etcd.latch.LatchInspector;
 import dev.holdfast.etcd.session.SessionOpener;
 import dev.holdfast.spi.ListPage;
 import dev.holdfast.spi.LockStore;
@@ -38,14 +38,14 @@ final class EtcdStore implements LockStore {
   private final EtcdOptions options;
   private final EtcdErrors errors;
   private final Cluster cluster;
-  private final PendingReleases releases = new PendingReleases();
+  private final PendingReleases pendingReleases = new PendingReleases();
   private final SessionOpener sessionOpener;
 
   EtcdStore(EtcdOptions options, StoreContext context) {
     this.options = options;
     this.errors = new EtcdErrors(options);
     this.cluster = new Cluster(options, errors, context);
-    this.sessionOpener = new SessionOpener(cluster, releases);
+    this.sessionOpener = new SessionOpener(cluster, pendingReleases);
   }
 
   @Override
@@ -119,8 +119,8 @@ final class EtcdStore implements LockStore {
         resource.name(),
         () ->
             resource.kind() == ResourceKind.LATCH
-                ? new LatchViews(cluster).view(resource)
-                : releases
+                ? new LatchInspector(cluster).view(resource)
+                : pendingReleases
                     .whenCompleted(resource::equals)
                     .thenCompose(done -> inspector().inspect(resource)));
   }
@@ -133,7 +133,7 @@ final class EtcdStore implements LockStore {
     return translateErrors(
         resource.name(),
         () ->
-            releases
+            pendingReleases
                 .whenCompleted(resource::equals)
                 .thenCompose(done -> inspector().inspectHead(resource)));
   }
@@ -145,7 +145,7 @@ final class EtcdStore implements LockStore {
         : translateErrors(
             semaphore.name(),
             () ->
-                releases
+                pendingReleases
                     .whenCompleted(semaphore::equals)
                     .thenCompose(done -> inspector().permits(semaphore)));
   }

@@ -28,10 +28,10 @@ import org.junit.jupiter.params.provider.ValueSource;
 class CredentialsTest {
 
   private static final Duration WAIT = Duration.ofSeconds(30);
-  private static final String WATCHERS = "etcd_debugging_mvcc_watcher_total";
+  private static final String WATCHER_COUNT_METRIC = "etcd_debugging_mvcc_watcher_total";
 
-  private static EtcdServer start(String tokens) {
-    EtcdServer server = EtcdServer.startWith("--bcrypt-cost=4", "--auth-token=" + tokens);
+  private static EtcdServer start(String authTokenType) {
+    EtcdServer server = EtcdServer.startWith("--bcrypt-cost=4", "--auth-token=" + authTokenType);
     server.raw().addUser("locks", "first", "hf/");
     server.raw().enableAuth("s3cret");
     return server;
@@ -53,7 +53,7 @@ class CredentialsTest {
 
   private static void awaitWatchers(EtcdServer server, int count) {
     RawEtcd raw = server.raw();
-    await().atMost(WAIT).until(() -> raw.metric(WATCHERS) == count);
+    await().atMost(WAIT).until(() -> raw.metric(WATCHER_COUNT_METRIC) == count);
   }
 
   @Test
@@ -102,7 +102,7 @@ class CredentialsTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void tokenOfTheWatchStreamIsInvalid_waiterStillGetsAWatch(boolean jwt, @TempDir Path folder)
+  void watchStreamAuthTokenInvalidated_newWaiterIsStillNotified(boolean jwt, @TempDir Path folder)
       throws Exception {
     Path secret = Files.writeString(folder.resolve("secret"), "signing key");
     try (EtcdServer server = start(jwt ? "jwt,sign-method=HS256,priv-key=" + secret : "simple");
@@ -132,7 +132,7 @@ class CredentialsTest {
       server.raw().callAsRoot("s3cret", "auth/user/revoke", role);
       network.cut();
 
-      warnings.awaitOne("refuses a watch");
+      warnings.awaitMessageContaining("refuses a watch");
 
       awaitWatchers(server, 0);
       server.raw().callAsRoot("s3cret", "auth/user/grant", role);

@@ -60,8 +60,8 @@ class DelayedMessagesTest {
             + timeout);
   }
 
-  private void awaitTransactionAfter(long before) {
-    await().atMost(WAIT).until(() -> server.raw().metric(TRANSACTIONS) > before);
+  private void awaitTransactionCountAbove(long countBefore) {
+    await().atMost(WAIT).until(() -> server.raw().metric(TRANSACTIONS) > countBefore);
   }
 
   @Test
@@ -72,18 +72,18 @@ class DelayedMessagesTest {
       other.semaphore("s").trySetPermits(1);
       client.semaphore("s").tryAcquire().orElseThrow().close();
       network.blackHole(Direction.TO_CLIENT);
-      long before = server.raw().metric(TRANSACTIONS);
+      long countBefore = server.raw().metric(TRANSACTIONS);
       CompletableFuture<Optional<Permits>> attempt =
           CompletableFuture.supplyAsync(() -> client.semaphore("s").tryAcquire());
-      awaitTransactionAfter(
-          before); // The read sees a free permit; the write that follows is delayed.
+      awaitTransactionCountAbove(
+          countBefore); // The read sees a free permit; the write that follows is delayed.
       network.delay(Direction.TO_SERVER, Duration.ofSeconds(7));
       network.heal();
       Permits held = other.semaphore("s").tryAcquire().orElseThrow();
       assertThat(attempt.get(10, TimeUnit.SECONDS)).isEmpty();
       held.close();
 
-      awaitTransactionAfter(server.raw().metric(TRANSACTIONS));
+      awaitTransactionCountAbove(server.raw().metric(TRANSACTIONS));
 
       assertThat(other.semaphore("s").tryAcquire()).isPresent();
     }
@@ -100,7 +100,7 @@ class DelayedMessagesTest {
 
   /** Another program reuses one key for all lock requests of its session. */
   @Test
-  void repeatedForcedRelease_keepsTheNextLockOfAnotherProgram() {
+  void repeatedForcedRelease_doesNotDeleteForeignClientsReacquiredLock() {
     server.raw().call("lease/grant", "{\"TTL\":60,\"ID\":4711}");
     String key = "f/" + Long.toHexString(4711);
     server.raw().put(key, "", 4711);

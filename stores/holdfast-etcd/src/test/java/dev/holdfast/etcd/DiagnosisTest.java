@@ -91,14 +91,14 @@ class DiagnosisTest {
       server.raw().addUser("locks", "s3cret", "hf/");
       server.raw().enableAuth("root");
       String uri = "etcd://locks:s3cret@" + server.hostAndPort() + LONG_TIMEOUTS;
-      LockClientBuilder supplied =
+      LockClientBuilder builderWithWrongPrefix =
           LockClient.builder(server.uri() + LONG_TIMEOUTS + "&prefix=other")
               .credentials(() -> new Credentials("locks", "s3cret"));
 
       assertThat(diagnose(uri))
           .contains("version: etcd 3.", "OK quota", "OK handoff")
           .doesNotContain("FAILED");
-      assertThat(diagnose(supplied))
+      assertThat(diagnose(builderWithWrongPrefix))
           .containsPattern("FAILED handoff: .*user 'locks' readwrite on the prefix 'other/'")
           .doesNotContain("s3cret");
     }

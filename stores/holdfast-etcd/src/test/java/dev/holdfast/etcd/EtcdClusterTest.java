@@ -55,11 +55,11 @@ class EtcdClusterTest {
       frozen.pause();
       try {
         long start = System.nanoTime();
-        long last = 0;
+        long lastToken = 0;
         while (System.nanoTime() - start < TTL.multipliedBy(3).toNanos()) {
           try (Lease lease = b.lock("contended").acquire(WAIT)) {
-            assertThat(lease.fencingToken()).isGreaterThan(last);
-            last = lease.fencingToken();
+            assertThat(lease.fencingToken()).isGreaterThan(lastToken);
+            lastToken = lease.fencingToken();
           }
           assertThat(held.isHeld()).isTrue();
         }

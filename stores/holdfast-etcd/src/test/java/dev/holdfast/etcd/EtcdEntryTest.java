@@ -126,10 +126,10 @@ class EtcdEntryTest {
       for (int i = 0; i < 4; i++) {
         waiting.add(client.lock("local").acquireAsync(WAIT).toCompletableFuture());
       }
-      EtcdEntry before = EtcdEntry.of(first);
-      entries.add(before);
+      EtcdEntry firstEntry = EtcdEntry.of(first);
+      entries.add(firstEntry);
       first.close();
-      assertThat(write(before, "late")).isFalse();
+      assertThat(write(firstEntry, "late")).isFalse();
       for (CompletableFuture<Lease> next : waiting) {
         try (Lease lease = next.get(WAIT.toSeconds(), TimeUnit.SECONDS)) {
           entries.add(EtcdEntry.of(lease));
@@ -140,7 +140,7 @@ class EtcdEntryTest {
   }
 
   @Test
-  void multiLock_hasOneEntryPerMember() throws Exception {
+  void multiLock_hasOneEntryPerLock() throws Exception {
     try (LockClient client = LockClient.connect(server.uri());
         Lease both = client.multiLock(List.of(client.lock("x"), client.lock("y"))).acquire(WAIT)) {
       for (Lease member : both.members()) {
@@ -166,8 +166,9 @@ class EtcdEntryTest {
   void documentedTransaction_matchesTheTestedOne() throws Exception {
     String page = Files.readString(Path.of("../../docs/guards.md"));
     int begin = page.indexOf("TxnResponse answer =");
-    String shown = page.substring(begin, page.indexOf("```", begin)).replaceAll("\\s+", " ");
+    String documentedCode =
+        page.substring(begin, page.indexOf("```", begin)).replaceAll("\\s+", " ");
     Path source = Path.of("src", "test", "java", "dev", "holdfast", "etcd", "GuardedWrite.java");
-    assertThat(Files.readString(source).replaceAll("\\s+", " ")).contains(shown);
+    assertThat(Files.readString(source).replaceAll("\\s+", " ")).contains(documentedCode);
   }
 }

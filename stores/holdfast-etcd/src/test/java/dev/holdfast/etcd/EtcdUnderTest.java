@@ -81,18 +81,18 @@ public abstract sealed class EtcdUnderTest implements StoreUnderTest {
 
   private final Deployment deployment;
   private final RawEtcd raw;
-  private final String sessions;
+  private final String sessionKeyPrefix;
 
   private EtcdUnderTest(Deployment deployment) {
     this(deployment, "hf/session/");
   }
 
   /** Warms up: on a busy machine, a JVM's first connection takes longer than the call timeout. */
-  private EtcdUnderTest(Deployment deployment, String sessions) {
+  private EtcdUnderTest(Deployment deployment, String sessionKeyPrefix) {
     LockClient.builder(deployment.uri() + CONNECT_TIMEOUT).connect().close();
     this.deployment = deployment;
     this.raw = deployment.raw();
-    this.sessions = sessions;
+    this.sessionKeyPrefix = sessionKeyPrefix;
   }
 
   @Override
@@ -119,7 +119,7 @@ public abstract sealed class EtcdUnderTest implements StoreUnderTest {
     return raw.keys(prefix).stream()
         .map(RawEtcd.StoredKey::key)
         // Permits remain until they are deleted, and a completed latch round remains for a day.
-        .filter(key -> !key.startsWith(sessions) && !isRetained(key))
+        .filter(key -> !key.startsWith(sessionKeyPrefix) && !isRetained(key))
         .toList();
   }
 
@@ -130,13 +130,13 @@ public abstract sealed class EtcdUnderTest implements StoreUnderTest {
 
   @Override
   public int awaiting(ResourceId latch) {
-    return raw.keys(new Keys("hf").latch(latch).awaits().first()).size();
+    return raw.keys(new Keys("hf").latch(latch).waiterKeys().first()).size();
   }
 
   @Override
   public List<String> sessions() {
-    return raw.keys(sessions).stream()
-        .map(stored -> stored.key().substring(sessions.length()))
+    return raw.keys(sessionKeyPrefix).stream()
+        .map(stored -> stored.key().substring(sessionKeyPrefix.length()))
         .filter(id -> !id.contains("/"))
         .toList();
   }
@@ -151,7 +151,7 @@ public abstract sealed class EtcdUnderTest implements StoreUnderTest {
     forget(new Keys("hf").requests(resource).first());
   }
 
-  final void forget(String folder) {
-    raw.delete(folder);
+  final void forget(String keyPrefix) {
+    raw.delete(keyPrefix);
   }
 }

@@ -136,12 +136,12 @@ class EtcdctlTest {
     server.raw().call("lease/grant", "{\"ID\":\"4711\",\"TTL\":\"60\"}");
     String lock = "{\"name\":\"c2VydmljZQ==\",\"lease\":\"4711\"}";
     Lease lease = client.lock("service").acquire(WAIT);
-    CompletableFuture<String> called =
+    CompletableFuture<String> lockServiceCall =
         CompletableFuture.supplyAsync(() -> server.raw().call("lock/lock", lock));
     awaitRequests("service", 2);
-    assertThat(called).isNotDone();
+    assertThat(lockServiceCall).isNotDone();
     lease.close();
-    assertThat(called.get(WAIT.toSeconds(), TimeUnit.SECONDS)).contains("\"key\"");
+    assertThat(lockServiceCall.get(WAIT.toSeconds(), TimeUnit.SECONDS)).contains("\"key\"");
     assertThat(client.lock("service").tryLock()).isFalse();
     server.raw().revoke(4711);
     client.lock("service").acquire(WAIT).close();

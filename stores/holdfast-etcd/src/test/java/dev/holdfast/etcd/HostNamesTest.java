@@ -29,7 +29,7 @@ class HostNamesTest {
   private static final Duration WAIT = Duration.ofSeconds(20);
 
   @Test
-  void silentAndClosedAddressesAreSkipped_andTheNameIsResolvedAgain(@TempDir Path folder) {
+  void connect_skipsUnreachableAddresses_andResolvesHostNameOnReconnect(@TempDir Path folder) {
     String hosts = folder.resolve("hosts").toString();
     try (LineProcess child =
         ChildJvm.of(Scenario.class, hosts)
@@ -50,10 +50,10 @@ class HostNamesTest {
       Files.writeString(hosts, "127.0.0.2 etcd.test\n127.0.0.3 etcd.test\n127.0.0.1 etcd.test\n");
       try (EtcdServer server = EtcdServer.start();
           TcpProxy network = TcpProxy.ofBytes("127.0.0.1", server.port());
-          ServerSocket silent = new ServerSocket();
-          Socket closed = new Socket()) {
-        silent.bind(new InetSocketAddress("127.0.0.2", network.port()));
-        closed.bind(new InetSocketAddress("127.0.0.3", network.port()));
+          ServerSocket unresponsiveSocket = new ServerSocket();
+          Socket refusingSocket = new Socket()) {
+        unresponsiveSocket.bind(new InetSocketAddress("127.0.0.2", network.port()));
+        refusingSocket.bind(new InetSocketAddress("127.0.0.3", network.port()));
         server.kill();
         server.alsoListenOn("127.0.0.4:" + network.port());
         server.restart();

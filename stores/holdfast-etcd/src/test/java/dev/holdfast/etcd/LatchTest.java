@@ -30,7 +30,7 @@ class LatchTest {
     server.close();
   }
 
-  private StoredKey completionRecord(String name) {
+  private StoredKey completionKey(String name) {
     return raw.keys("hf/latch/" + name + "/ended").get(0);
   }
 
@@ -43,7 +43,7 @@ class LatchTest {
     raw.put("hf/latch/left/tally/of-a-dead-client", "", 0);
     awaited.get(10, TimeUnit.SECONDS);
     await("round completion").until(() -> raw.keys("hf/latch/left/").size() == 1);
-    assertThat(completionRecord("left").lease()).as("the record expires eventually").isNotZero();
+    assertThat(completionKey("left").lease()).as("the record expires eventually").isNotZero();
   }
 
   @Test
@@ -51,7 +51,7 @@ class LatchTest {
     DistributedCountDownLatch latch = client.countDownLatch("first");
     latch.trySetCount(1);
     latch.countDown();
-    long lease = completionRecord("first").lease();
+    long lease = completionKey("first").lease();
     raw.revoke(lease);
     assertThat(raw.keys("hf/latch/")).isEmpty();
 
@@ -60,6 +60,6 @@ class LatchTest {
     CompletableFuture<Void> awaited = next.awaitAsync();
     next.countDown();
     awaited.get(10, TimeUnit.SECONDS);
-    assertThat(completionRecord("next").lease()).isNotEqualTo(lease);
+    assertThat(completionKey("next").lease()).isNotEqualTo(lease);
   }
 }

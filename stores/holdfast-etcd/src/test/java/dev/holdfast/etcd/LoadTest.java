@@ -78,11 +78,11 @@ class LoadTest {
 
   private Cost costOfWaiting(int count, boolean cancelled) throws Exception {
     String name = "s" + count;
-    Permits held = holdAll(name);
+    Permits held = acquireAllPermits(name);
     DistributedSemaphore semaphore = clientWithLongTimeouts(proxy.port()).semaphore(name);
-    long requests = requests();
+    long requestsBefore = transactionCount();
     bytes.set(0);
-    List<CompletableFuture<Permits>> waits = times(count, i -> semaphore.acquireAsync(1, WAIT));
+    List<CompletableFuture<Permits>> waits = listOf(count, i -> semaphore.acquireAsync(1, WAIT));
     awaitEntries(name, 1 + count);
     if (cancelled) {
       waits.forEach(wait -> wait.cancel(false));
@@ -90,22 +90,22 @@ class LoadTest {
     }
     held.close();
     if (!cancelled) {
-      assertThat(allOf(times(count, i -> waits.get(i).thenAcceptAsync(Permits::close))))
+      assertThat(allOf(listOf(count, i -> waits.get(i).thenAcceptAsync(Permits::close))))
           .succeedsWithin(WAIT);
     }
     awaitEntries(name, 0);
-    return new Cost(requests() - requests, bytes.get());
+    return new Cost(transactionCount() - requestsBefore, bytes.get());
   }
 
   @Test
   void cancellingRequestsWithUnknownOutcome_doesNotReadTheQueue() throws Exception {
-    holdAll("s");
+    acquireAllPermits("s");
     DistributedSemaphore semaphore = client(proxy.port(), "ttl=5m&timeout=1s").semaphore("s");
-    List<CompletableFuture<Permits>> waiting = times(1000, i -> semaphore.acquireAsync(1, WAIT));
+    List<CompletableFuture<Permits>> waiting = listOf(1000, i -> semaphore.acquireAsync(1, WAIT));
     awaitEntries("s", 1 + 1000);
     bytes.set(0);
     proxy.blackHole(Direction.TO_CLIENT);
-    List<CompletableFuture<Permits>> inDoubt = times(100, i -> semaphore.acquireAsync(1, WAIT));
+    List<CompletableFuture<Permits>> inDoubt = listOf(100, i -> semaphore.acquireAsync(1, WAIT));
     Waits.await("a request in doubt").atMost(WAIT).until(() -> entries("s") > 1 + 1000);
     inDoubt.forEach(wait -> wait.cancel(false));
     Thread.sleep(1500);
@@ -117,9 +117,9 @@ class LoadTest {
 
   @Test
   void deletedWaiters_areEnqueuedAgain() throws Exception {
-    holdAll("s");
+    acquireAllPermits("s");
     DistributedSemaphore semaphore = clientWithLongTimeouts(server.port()).semaphore("s");
-    List<CompletableFuture<Permits>> waits = times(100, i -> semaphore.acquireAsync(1, WAIT));
+    List<CompletableFuture<Permits>> waits = listOf(100, i -> semaphore.acquireAsync(1, WAIT));
     awaitEntries("s", 1 + 100);
     List<RawEtcd.StoredKey> queue = raw.keys("hf/semaphore/s/");
     String session = queue.get(50).key().substring(0, queue.get(50).key().lastIndexOf('.'));
@@ -134,26 +134,26 @@ class LoadTest {
    */
   @Test
   void manyHandoffsOverSlowLink_doNotStarveRenewals() throws Exception {
-    LockClient first = clientWithLongTimeouts(server.port());
-    assertThat(allOf(times(1500, i -> first.lock("k" + i).acquireAsync(WAIT))))
+    LockClient holderClient = clientWithLongTimeouts(server.port());
+    assertThat(allOf(listOf(1500, i -> holderClient.lock("k" + i).acquireAsync(WAIT))))
         .succeedsWithin(WAIT);
-    LockClient second = client(proxy.port(), "ttl=15s");
-    Lease unrelatedLease = second.lock("bystander").acquire(WAIT);
+    LockClient waiterClient = client(proxy.port(), "ttl=15s");
+    Lease unrelatedLease = waiterClient.lock("bystander").acquire(WAIT);
     List<CompletableFuture<Lease>> waits =
-        times(1500, i -> second.lock("k" + i).acquireAsync(WAIT));
+        listOf(1500, i -> waiterClient.lock("k" + i).acquireAsync(WAIT));
     Waits.await("all watches")
         .atMost(WAIT)
         .until(() -> raw.metric("etcd_debugging_mvcc_watcher_total") >= 1500);
-    long requests = requests();
+    long requestsBefore = transactionCount();
     // At most 50 kB per second.
     nanosPerByte = 20_000;
-    first.close();
+    holderClient.close();
     assertThat(allOf(waits)).succeedsWithin(WAIT);
     assertThat(unrelatedLease.isHeld()).isTrue();
-    assertThat(requests() - requests).isLessThan(1500 * 8);
+    assertThat(transactionCount() - requestsBefore).isLessThan(1500 * 8);
   }
 
-  private Permits holdAll(String name) throws InterruptedException {
+  private Permits acquireAllPermits(String name) throws InterruptedException {
     DistributedSemaphore semaphore = clientWithLongTimeouts(server.port()).semaphore(name);
     semaphore.trySetPermits(4);
     return semaphore.acquire(4, WAIT);
@@ -170,12 +170,12 @@ class LoadTest {
         .until(() -> entries(semaphore) == count);
   }
 
-  private long requests() {
+  private long transactionCount() {
     return raw.metric(
         "grpc_server_started_total{grpc_method=\"Txn\",grpc_service=\"etcdserverpb.KV\",grpc_type=\"unary\"}");
   }
 
-  private static <T> List<T> times(int count, IntFunction<T> each) {
+  private static <T> List<T> listOf(int count, IntFunction<T> each) {
     return IntStream.range(0, count).mapToObj(each).toList();
   }
 

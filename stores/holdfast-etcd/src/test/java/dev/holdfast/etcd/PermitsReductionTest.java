@@ -32,7 +32,7 @@ class PermitsReductionTest {
   private static final String TRANSACTIONS =
       "grpc_server_started_total{grpc_method=\"Txn\",grpc_service=\"etcdserverpb.KV\","
           + "grpc_type=\"unary\"}";
-  private static final String KEYS = "hf/semaphore/p/";
+  private static final String KEY_PREFIX = "hf/semaphore/p/";
 
   private final EtcdServer server = EtcdServer.start();
   private final TcpProxy network = TcpProxy.ofBytes("127.0.0.1", server.port());
@@ -56,43 +56,45 @@ class PermitsReductionTest {
   }
 
   private void awaitKeys(int count) {
-    await().atMost(WAIT).until(() -> server.raw().keys(KEYS).size() == count);
+    await().atMost(WAIT).until(() -> server.raw().keys(KEY_PREFIX).size() == count);
   }
 
-  private static long countHeld(List<CompletableFuture<Permits>> all) {
-    return all.stream()
+  private static long countHeld(List<CompletableFuture<Permits>> waiters) {
+    return waiters.stream()
         .filter(each -> each.isDone() && !each.isCompletedExceptionally() && each.join().isHeld())
         .count();
   }
 
   @Test
   @Tag("slow")
-  void raisedWhileWaitersAreBeingRemoved_newHolderIsNotDeleted() throws Exception {
+  void permitsRaisedWhileWaitersAreBeingRemoved_newHolderIsNotDeleted() throws Exception {
     holderClient.semaphore("p").trySetPermits(2);
     Permits first = holderClient.semaphore("p").acquire(2);
-    List<CompletableFuture<Permits>> all = new ArrayList<>();
+    List<CompletableFuture<Permits>> waiters = new ArrayList<>();
     for (int i = 0; i < 103; i++) {
-      all.add(waiterClient.semaphore("p").acquireAsync(2, WAIT).toCompletableFuture());
+      waiters.add(waiterClient.semaphore("p").acquireAsync(2, WAIT).toCompletableFuture());
     }
     awaitKeys(105);
     network.delay(Direction.TO_CLIENT, Duration.ofSeconds(3));
-    CompletableFuture<Integer> lowered =
+    CompletableFuture<Integer> reduction =
         CompletableFuture.supplyAsync(() -> adminClient.semaphore("p").addPermits(-1));
-    await().atMost(WAIT).until(() -> server.raw().keys(KEYS).get(0).value().contains("permits=1 "));
+    await()
+        .atMost(WAIT)
+        .until(() -> server.raw().keys(KEY_PREFIX).get(0).value().contains("permits=1 "));
     // The response is delayed by 3 s. Only then does the client delete the last refused waiters.
     assertThat(holderClient.semaphore("p").addPermits(1)).isEqualTo(2);
     first.close();
-    await().atMost(WAIT).until(() -> countHeld(all) == 1);
+    await().atMost(WAIT).until(() -> countHeld(waiters) == 1);
     network.delay(Direction.TO_CLIENT, Duration.ZERO);
 
-    lowered.get(WAIT.toSeconds(), TimeUnit.SECONDS);
+    reduction.get(WAIT.toSeconds(), TimeUnit.SECONDS);
 
     assertThat(holderClient.semaphore("p").availablePermits()).isZero();
   }
 
   /** The holders, the waiter that was promoted during a reduction, and that reduction. */
   private record Race(
-      List<Permits> holders, Permits promoted, CompletableFuture<Integer> lowered) {}
+      List<Permits> holders, Permits promoted, CompletableFuture<Integer> reduction) {}
 
   /**
    * Promotes a waiter after a reduction to 1 has read the queue, while the response to that read is
@@ -109,12 +111,12 @@ class PermitsReductionTest {
     awaitKeys(holders + 2);
     network.blackHole(Direction.TO_CLIENT);
     long before = server.raw().metric(TRANSACTIONS);
-    CompletableFuture<Integer> lowered =
+    CompletableFuture<Integer> reduction =
         CompletableFuture.supplyAsync(() -> adminClient.semaphore("p").addPermits(1 - holders));
     await().atMost(WAIT).until(() -> server.raw().metric(TRANSACTIONS) > before);
     held.remove(holders - 1).close();
     held.remove(holders - 2).close();
-    return new Race(held, next.get(WAIT.toSeconds(), TimeUnit.SECONDS), lowered);
+    return new Race(held, next.get(WAIT.toSeconds(), TimeUnit.SECONDS), reduction);
   }
 
   @ParameterizedTest
@@ -122,7 +124,7 @@ class PermitsReductionTest {
   void holdersReleaseDuringReduction_promotedWaiterIsNotDeleted(int holders) throws Exception {
     Race race = promoteDuringReduction(holders);
     network.heal();
-    assertThat(race.lowered()).succeedsWithin(WAIT).isEqualTo(1);
+    assertThat(race.reduction()).succeedsWithin(WAIT).isEqualTo(1);
     race.holders().forEach(Permits::close);
 
     assertThat(race.promoted().isHeld()).isTrue();
@@ -135,7 +137,9 @@ class PermitsReductionTest {
     Race race = promoteDuringReduction(140);
     network.delay(Direction.TO_SERVER, Duration.ofSeconds(1));
     network.heal();
-    await().atMost(WAIT).until(() -> server.raw().keys(KEYS).get(0).value().contains("permits=1 "));
+    await()
+        .atMost(WAIT)
+        .until(() -> server.raw().keys(KEY_PREFIX).get(0).value().contains("permits=1 "));
     network.blackHole();
     race.holders().forEach(Permits::close);
 
@@ -147,7 +151,7 @@ class PermitsReductionTest {
     assertThat(race.promoted().isHeld()).isTrue();
     network.delay(Direction.TO_SERVER, Duration.ZERO);
     network.heal();
-    assertThat(race.lowered()).succeedsWithin(WAIT).isEqualTo(1);
+    assertThat(race.reduction()).succeedsWithin(WAIT).isEqualTo(1);
     assertThat(holderClient.semaphore("p").availablePermits()).isZero();
   }
 
@@ -155,17 +159,17 @@ class PermitsReductionTest {
   void deleteWithMoreWaitersThanTxnLimit_grantsNoWaiter() throws Exception {
     holderClient.semaphore("p").trySetPermits(1);
     Permits held = holderClient.semaphore("p").acquire();
-    List<CompletableFuture<Permits>> all = new ArrayList<>();
+    List<CompletableFuture<Permits>> waiters = new ArrayList<>();
     for (int i = 0; i < 140; i++) {
-      all.add(waiterClient.semaphore("p").acquireAsync(1, WAIT).toCompletableFuture());
+      waiters.add(waiterClient.semaphore("p").acquireAsync(1, WAIT).toCompletableFuture());
     }
     awaitKeys(142);
     network.delay(Direction.TO_CLIENT, Duration.ofMillis(200));
 
     assertThat(adminClient.semaphore("p").delete()).isTrue();
 
-    await().atMost(WAIT).until(() -> all.stream().allMatch(CompletableFuture::isDone));
-    assertThat(all)
+    await().atMost(WAIT).until(() -> waiters.stream().allMatch(CompletableFuture::isDone));
+    assertThat(waiters)
         .allSatisfy(
             each ->
                 assertThatThrownBy(each::join).hasCauseInstanceOf(PermitsNotSetException.class));
@@ -174,8 +178,8 @@ class PermitsReductionTest {
   }
 
   @Test
-  void tombstoneOfAnInterruptedDeletion_countsAsNotSet() {
-    server.raw().put(KEYS, "v=1 permits=0 granted=0 changes= deleted=1", 0);
+  void tombstoneOfInterruptedDeletion_isTreatedAsPermitsNotSet() {
+    server.raw().put(KEY_PREFIX, "v=1 permits=0 granted=0 changes= deleted=1", 0);
     var semaphore = holderClient.semaphore("p");
 
     assertThatThrownBy(semaphore::acquire).isInstanceOf(PermitsNotSetException.class);

@@ -67,11 +67,11 @@ class ProtocolPageTest {
                       .isEmpty());
       Matcher transcript = TRANSCRIPT.matcher(Files.readString(PAGE));
       assertThat(transcript.find()).isTrue();
-      for (String step : transcript.group(1).substring(2).split("(?m)^\\$ ", -1)) {
-        String command = step.substring(0, step.indexOf('\n'));
+      for (String commandAndOutput : transcript.group(1).substring(2).split("(?m)^\\$ ", -1)) {
+        String command = commandAndOutput.substring(0, commandAndOutput.indexOf('\n'));
         assertThat(normalize(run(command, server)))
             .as(command)
-            .isEqualTo(normalize(step.substring(step.indexOf('\n'))));
+            .isEqualTo(normalize(commandAndOutput.substring(commandAndOutput.indexOf('\n'))));
       }
       held.close();
       waiting.get().close();

@@ -48,7 +48,7 @@ class QuotaTest {
     assertThat(raw.call("maintenance/alarm", "{}")).contains("NOSPACE");
   }
 
-  private List<RawEtcd.StoredKey> entries(String name) {
+  private List<RawEtcd.StoredKey> lockKeys(String name) {
     return raw.keys("hf/lock/").stream().filter(stored -> stored.key().contains(name)).toList();
   }
 
@@ -56,48 +56,50 @@ class QuotaTest {
    * Waits for a renewal that was sent after this call, and asserts that the lease is still held.
    */
   private static void awaitRenewal(Lease lease) {
-    long beforeNanos = System.nanoTime() + TTL.toNanos();
+    long unrenewedExpiryBoundNanos = System.nanoTime() + TTL.toNanos();
     await()
         .atMost(WAIT)
         .until(
-            () -> !lease.isHeld() || System.nanoTime() + lease.remaining().toNanos() > beforeNanos);
+            () ->
+                !lease.isHeld()
+                    || System.nanoTime() + lease.remaining().toNanos() > unrenewedExpiryBoundNanos);
     assertThat(lease.isHeld()).isTrue();
   }
 
   @Test
   void quotaExceeded_onlyLeaseWithLongMinimumHoldIsLost() throws Exception {
     try (LockClient client = connect(TTL)) {
-      Lease plain = client.lock("plain").acquire(WAIT);
-      Lease refused = client.lock("refused").acquire(WAIT);
-      Lease minimum = client.lock("minimum").atLeast(TTL.plusSeconds(5)).acquire(WAIT);
+      Lease ordinaryLease = client.lock("plain").acquire(WAIT);
+      Lease leaseWithRefusedMinimumHold = client.lock("refused").acquire(WAIT);
+      Lease minimumHoldLease = client.lock("minimum").atLeast(TTL.plusSeconds(5)).acquire(WAIT);
       exhaustQuota();
-      assertThatThrownBy(() -> refused.holdAtLeast(TTL.plusSeconds(1)))
+      assertThatThrownBy(() -> leaseWithRefusedMinimumHold.holdAtLeast(TTL.plusSeconds(1)))
           .isInstanceOf(StoreRefusedException.class);
 
-      await().atMost(WAIT).until(() -> !minimum.isHeld());
-      assertThat(minimum.lossReason()).contains(LossReason.STORE_SAID);
-      assertThat(entries("minimum")).hasSize(1);
-      await().atMost(WAIT).until(() -> entries("minimum").isEmpty());
+      await().atMost(WAIT).until(() -> !minimumHoldLease.isHeld());
+      assertThat(minimumHoldLease.lossReason()).contains(LossReason.STORE_SAID);
+      assertThat(lockKeys("minimum")).hasSize(1);
+      await().atMost(WAIT).until(() -> lockKeys("minimum").isEmpty());
 
-      awaitRenewal(plain);
-      assertThat(refused.isHeld()).isTrue();
-      plain.close();
-      refused.close();
-      assertThat(entries("plain")).isEmpty();
-      assertThat(entries("refused")).isEmpty();
+      awaitRenewal(ordinaryLease);
+      assertThat(leaseWithRefusedMinimumHold.isHeld()).isTrue();
+      ordinaryLease.close();
+      leaseWithRefusedMinimumHold.close();
+      assertThat(lockKeys("plain")).isEmpty();
+      assertThat(lockKeys("refused")).isEmpty();
     }
   }
 
   @Test
-  void releaseDuringMinimumHold_succeeds_andEntryIsDeletedWhenHoldEnds() throws Exception {
+  void releaseDuringMinimumHold_succeeds_andKeyIsDeletedWhenMinimumHoldEnds() throws Exception {
     try (LockClient client = connect(Duration.ofMinutes(10))) {
-      Lease plain = client.lock("plain").acquire(WAIT);
-      Lease minimum = client.lock("minimum").atLeast(Duration.ofSeconds(8)).acquire(WAIT);
+      Lease ordinaryLease = client.lock("plain").acquire(WAIT);
+      Lease minimumHoldLease = client.lock("minimum").atLeast(Duration.ofSeconds(8)).acquire(WAIT);
       exhaustQuota();
-      minimum.close();
-      assertThat(entries("minimum")).hasSize(1);
-      await().atMost(WAIT).until(() -> entries("minimum").isEmpty());
-      assertThat(plain.isHeld()).isTrue();
+      minimumHoldLease.close();
+      assertThat(lockKeys("minimum")).hasSize(1);
+      await().atMost(WAIT).until(() -> lockKeys("minimum").isEmpty());
+      assertThat(ordinaryLease.isHeld()).isTrue();
     }
   }
 
@@ -108,14 +110,14 @@ class QuotaTest {
       client.lock("minimum").atLeast(Duration.ofMinutes(5)).lock();
       exhaustQuota();
     }
-    assertThat(entries("plain")).isEmpty();
-    assertThat(entries("minimum")).hasSize(1);
+    assertThat(lockKeys("plain")).isEmpty();
+    assertThat(lockKeys("minimum")).hasSize(1);
   }
 
   @Test
   void release_worksAfterATimedOutAcquisition() throws Exception {
     try (LockClient client = connect(Duration.ofMinutes(10))) {
-      Lease plain = client.lock("plain").acquire(WAIT);
+      Lease ordinaryLease = client.lock("plain").acquire(WAIT);
       exhaustQuota();
       server.pause();
       try {
@@ -124,8 +126,8 @@ class QuotaTest {
       } finally {
         server.resume();
       }
-      plain.close();
-      assertThat(entries("plain")).isEmpty();
+      ordinaryLease.close();
+      assertThat(lockKeys("plain")).isEmpty();
     }
   }
 }

@@ -16,27 +16,27 @@ class RequestCountTest {
 
   private static final int ROUNDS = 50;
 
-  private static long started(RawEtcd raw, String service, String method) {
+  private static long callCount(RawEtcd raw, String service, String method) {
     return raw.metric(
         ("grpc_server_started_total{grpc_method=\"%s\",grpc_service=\"etcdserverpb.%s\","
                 + "grpc_type=\"unary\"}")
             .formatted(method, service));
   }
 
-  private static long requests(RawEtcd raw) {
+  private static long requestCount(RawEtcd raw) {
     long requests = 0;
     for (String method : new String[] {"Txn", "Range", "Put", "DeleteRange"}) {
-      requests += started(raw, "KV", method);
+      requests += callCount(raw, "KV", method);
     }
     return requests;
   }
 
-  private static long writes(RawEtcd raw) {
+  private static long writeCount(RawEtcd raw) {
     return raw.metric("etcd_server_proposals_committed_total");
   }
 
   @Test
-  void freeLock_costsTwoRequestsAndTwoWrites() throws Exception {
+  void uncontendedAcquireAndRelease_costTwoRequestsAndTwoWrites() throws Exception {
     try (EtcdServer server = EtcdServer.start();
         LockClient client =
             LockClient.builder(server.uri() + "?timeout=1m")
@@ -52,8 +52,8 @@ class RequestCountTest {
       DistributedLock lock = client.lock("counted");
       // The first round opens the session.
       lock.acquire(Duration.ofMinutes(1)).close();
-      long requests = requests(raw);
-      long writes = writes(raw);
+      long requests = requestCount(raw);
+      long writes = writeCount(raw);
 
       for (int i = 0; i < ROUNDS; i++) {
         try (Lease lease = lock.acquire(Duration.ofMinutes(1))) {
@@ -61,8 +61,8 @@ class RequestCountTest {
         }
       }
 
-      assertThat(requests(raw) - requests).isEqualTo(2 * ROUNDS);
-      assertThat(writes(raw) - writes).isEqualTo(2 * ROUNDS);
+      assertThat(requestCount(raw) - requests).isEqualTo(2 * ROUNDS);
+      assertThat(writeCount(raw) - writes).isEqualTo(2 * ROUNDS);
     }
   }
 }

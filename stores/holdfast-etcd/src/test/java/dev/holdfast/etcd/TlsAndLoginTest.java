@@ -23,7 +23,7 @@ class TlsAndLoginTest {
 
   @TempDir private Path folder;
 
-  private static void assertWorks(String uri) throws Exception {
+  private static void assertLockingWorks(String uri) throws Exception {
     try (LockClient a = LockClient.connect(uri);
         LockClient b = LockClient.connect(uri);
         Lease lease = a.lock("n").acquire(WAIT)) {
@@ -38,10 +38,15 @@ class TlsAndLoginTest {
   void mutualTls_worksWithFileAndInMemoryCertificates() throws Exception {
     TestCertificates certificates = TestCertificates.create(folder);
     try (EtcdServer server = EtcdServer.start(certificates)) {
-      String own = "&cert=" + certificates.clientCertificate() + "&key=" + certificates.clientKey();
-      assertWorks(server.uri() + "?ca=" + certificates.caCertificate() + own);
-      assertWorks(
-          "etcds://localhost:" + server.port() + "?ca=" + certificates.caCertificate() + own);
+      String clientCerts =
+          "&cert=" + certificates.clientCertificate() + "&key=" + certificates.clientKey();
+      assertLockingWorks(server.uri() + "?ca=" + certificates.caCertificate() + clientCerts);
+      assertLockingWorks(
+          "etcds://localhost:"
+              + server.port()
+              + "?ca="
+              + certificates.caCertificate()
+              + clientCerts);
       assertThatThrownBy(() -> LockClient.connect(server.uri()).close())
           .isInstanceOf(StoreRefusedException.class)
           .hasMessageContaining("failed the TLS handshake");
@@ -56,12 +61,13 @@ class TlsAndLoginTest {
 
   @Test
   @Tag("slow")
-  void certificatesRotate_refusalIsLogged_andTheLeaseSurvives(@TempDir Path own) throws Exception {
+  void certificatesRotate_refusalIsLogged_andTheLeaseSurvives(@TempDir Path clientCerts)
+      throws Exception {
     Duration timeout = Duration.ofSeconds(30);
     TestCertificates certificates = TestCertificates.create(folder);
-    Path ca = Files.copy(certificates.caCertificate(), own.resolve("ca"));
-    Path cert = Files.copy(certificates.clientCertificate(), own.resolve("cert"));
-    Path key = Files.copy(certificates.clientKey(), own.resolve("key"));
+    Path ca = Files.copy(certificates.caCertificate(), clientCerts.resolve("ca"));
+    Path cert = Files.copy(certificates.clientCertificate(), clientCerts.resolve("cert"));
+    Path key = Files.copy(certificates.clientKey(), clientCerts.resolve("key"));
     String options = "?ttl=2m&connectTimeout=30s&ca=" + ca + "&cert=" + cert + "&key=" + key;
     try (EtcdServer server = EtcdServer.start(certificates);
         Warnings warnings = new Warnings(server.port());
@@ -69,13 +75,13 @@ class TlsAndLoginTest {
         Lease lease = client.lock("n").acquire(timeout)) {
       server.kill();
       Files.writeString(key, "half written");
-      warnings.awaitOne("previous certificates");
+      warnings.awaitMessageContaining("previous certificates");
       Files.copy(certificates.clientKey(), key, StandardCopyOption.REPLACE_EXISTING);
 
       TestCertificates renewed = TestCertificates.create(folder);
       Files.copy(renewed.caCertificate(), ca, StandardCopyOption.REPLACE_EXISTING);
       server.restart();
-      warnings.awaitOne("TLS handshake");
+      warnings.awaitMessageContaining("TLS handshake");
 
       Files.copy(renewed.clientCertificate(), cert, StandardCopyOption.REPLACE_EXISTING);
       Files.copy(renewed.clientKey(), key, StandardCopyOption.REPLACE_EXISTING);
@@ -88,14 +94,14 @@ class TlsAndLoginTest {
   void passwordAuthentication_acceptsOnlyValidCredentials() throws Exception {
     try (EtcdServer server = EtcdServer.start()) {
       server.raw().enableAuth("s3cret");
-      assertWorks("etcd://root:s3cret@" + server.hostAndPort());
+      assertLockingWorks("etcd://root:s3cret@" + server.hostAndPort());
       assertThatThrownBy(
               () -> LockClient.connect("etcd://root:wrong@" + server.hostAndPort()).close())
           .isInstanceOf(StoreRefusedException.class)
           .hasMessageContaining("check the user and password")
           .hasMessageNotContaining("wrong");
       // Depending on the release, either connecting or the first acquisition is refused.
-      assertThatThrownBy(() -> assertWorks(server.uri()))
+      assertThatThrownBy(() -> assertLockingWorks(server.uri()))
           .isInstanceOf(StoreRefusedException.class)
           .hasMessageContaining("user");
     }
@@ -122,8 +128,8 @@ class TlsAndLoginTest {
       server.raw().addUser("locks", "pw", "hf/");
       server.raw().enableAuth("s3cret");
       String uri = "etcd://locks:pw@" + server.hostAndPort();
-      assertWorks(uri);
-      assertThatThrownBy(() -> assertWorks(uri + "?prefix=other"))
+      assertLockingWorks(uri);
+      assertThatThrownBy(() -> assertLockingWorks(uri + "?prefix=other"))
           .isInstanceOf(StoreRefusedException.class)
           .hasMessageContaining("docs/protocol/etcd.md");
     }

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 class TxnLimitTest {
 
   private static final Duration WAIT = Duration.ofSeconds(30);
-  private static final int MANY = 20;
+  private static final int COUNT_ABOVE_LIMIT = 20;
 
   private static EtcdServer server;
 
@@ -50,11 +50,11 @@ class TxnLimitTest {
   }
 
   private static List<String> names(String prefix) {
-    return IntStream.range(0, MANY).mapToObj(i -> prefix + i).toList();
+    return IntStream.range(0, COUNT_ABOVE_LIMIT).mapToObj(i -> prefix + i).toList();
   }
 
   @Test
-  void deletedEntry_isReportedLost() throws Exception {
+  void deletedKeyAmongManyHeldLocks_isReportedLost() throws Exception {
     try (Warnings warnings = new Warnings(server.port())) {
       List<Lease> leases = new ArrayList<>();
       for (String name : names("held")) {
@@ -66,7 +66,7 @@ class TxnLimitTest {
       await().atMost(WAIT).until(() -> !deleted.isHeld());
 
       assertThat(leases).allMatch(Lease::isHeld);
-      warnings.awaitOne("--max-txn-ops");
+      warnings.awaitMessageContaining("--max-txn-ops");
     }
   }
 
@@ -79,7 +79,7 @@ class TxnLimitTest {
     last.close();
 
     assertThat(all.acquire(WAIT).isHeld()).isTrue();
-    assertThat(server.raw().keys("hf/lock/multi")).hasSize(MANY);
+    assertThat(server.raw().keys("hf/lock/multi")).hasSize(COUNT_ABOVE_LIMIT);
   }
 
   @Test
@@ -87,15 +87,15 @@ class TxnLimitTest {
     names("latch").forEach(name -> client.countDownLatch(name).trySetCount(1));
     client.countDownLatch("latch0").countDown();
 
-    assertThat(client.list("latch*")).hasSize(MANY - 1);
+    assertThat(client.list("latch*")).hasSize(COUNT_ABOVE_LIMIT - 1);
   }
 
   @Test
   void semaphore_grantsAndRefusesMoreWaitersThanTxnLimit() throws Exception {
-    client.semaphore("p").trySetPermits(2 * MANY);
-    Permits all = client.semaphore("p").acquire(2 * MANY);
+    client.semaphore("p").trySetPermits(2 * COUNT_ABOVE_LIMIT);
+    Permits all = client.semaphore("p").acquire(2 * COUNT_ABOVE_LIMIT);
     var requests =
-        IntStream.range(0, 2 * MANY)
+        IntStream.range(0, 2 * COUNT_ABOVE_LIMIT)
             .mapToObj(
                 i ->
                     other
@@ -103,13 +103,19 @@ class TxnLimitTest {
                         .acquireAsync(2, WAIT.multipliedBy(3))
                         .toCompletableFuture())
             .toList();
-    await().atMost(WAIT).until(() -> server.raw().keys("hf/semaphore/p/").size() == 2 * MANY + 2);
+    await()
+        .atMost(WAIT)
+        .until(() -> server.raw().keys("hf/semaphore/p/").size() == 2 * COUNT_ABOVE_LIMIT + 2);
     all.close();
-    await().atMost(WAIT).until(() -> requests.stream().filter(Future::isDone).count() == MANY);
+    await()
+        .atMost(WAIT)
+        .until(() -> requests.stream().filter(Future::isDone).count() == COUNT_ABOVE_LIMIT);
 
-    assertThat(client.semaphore("p").addPermits(1 - 2 * MANY)).isEqualTo(1);
+    assertThat(client.semaphore("p").addPermits(1 - 2 * COUNT_ABOVE_LIMIT)).isEqualTo(1);
 
     await().atMost(WAIT).until(() -> requests.stream().allMatch(Future::isDone));
-    assertThat(requests).filteredOn(CompletableFuture::isCompletedExceptionally).hasSize(MANY);
+    assertThat(requests)
+        .filteredOn(CompletableFuture::isCompletedExceptionally)
+        .hasSize(COUNT_ABOVE_LIMIT);
   }
 }

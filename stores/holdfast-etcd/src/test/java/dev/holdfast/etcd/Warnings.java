@@ -17,23 +17,23 @@ final class Warnings extends StreamHandler implements AutoCloseable {
 
   private final Logger logger = Logger.getLogger("dev.holdfast.etcd");
   private final List<String> messages = new CopyOnWriteArrayList<>();
-  private final String server;
+  private final String portSuffix;
 
   Warnings(int port) {
-    this.server = ":" + port;
+    this.portSuffix = ":" + port;
     logger.addHandler(this);
   }
 
-  void awaitOne(String text) {
+  void awaitMessageContaining(String text) {
     await()
         .atMost(Duration.ofSeconds(30))
         .untilAsserted(() -> assertThat(messages).anyMatch(message -> message.contains(text)));
   }
 
   @Override
-  public synchronized void publish(LogRecord entry) {
-    String message = new SimpleFormatter().formatMessage(entry);
-    if (entry.getLevel().equals(Level.WARNING) && message.contains(server)) {
+  public synchronized void publish(LogRecord logRecord) {
+    String message = new SimpleFormatter().formatMessage(logRecord);
+    if (logRecord.getLevel().equals(Level.WARNING) && message.contains(portSuffix)) {
       messages.add(message);
     }
   }

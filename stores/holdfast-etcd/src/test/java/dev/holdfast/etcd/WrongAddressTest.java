@@ -20,10 +20,10 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** The error messages for addresses that do not lead to etcd. */
 class WrongAddressTest {
 
-  private static final int PREFACE_BYTES = 24;
-  private static final int HEADERS = 1;
-  private static final int SETTINGS = 4;
-  private static final int NOT_FOUND = 0x8D;
+  private static final int HTTP2_PREFACE_BYTES = 24;
+  private static final int HEADERS_FRAME = 1;
+  private static final int SETTINGS_FRAME = 4;
+  private static final int HPACK_STATUS_404 = 0x8D;
 
   private static void connect(String uri) {
     LockClient.builder(uri).connectWait(Duration.ofSeconds(20)).connect().close();
@@ -46,34 +46,34 @@ class WrongAddressTest {
 
   @Test
   void webServer_isReportedAsAnotherProtocol() throws Exception {
-    try (ServerSocket port = new ServerSocket(0, 0, InetAddress.getLoopbackAddress())) {
-      Thread server = new Thread(() -> serveNotFound(port), "web-server");
+    try (ServerSocket serverSocket = new ServerSocket(0, 0, InetAddress.getLoopbackAddress())) {
+      Thread server = new Thread(() -> serveNotFound(serverSocket), "web-server");
       server.start();
-      assertThatThrownBy(() -> connect("etcd://127.0.0.1:" + port.getLocalPort()))
+      assertThatThrownBy(() -> connect("etcd://127.0.0.1:" + serverSocket.getLocalPort()))
           .isInstanceOf(StoreUnavailableException.class)
           .hasMessageContaining("uses another protocol");
-      port.close();
+      serverSocket.close();
       server.join();
     }
   }
 
   /** Responds with 404 to every HTTP/2 request, until the port is closed. */
-  private static void serveNotFound(ServerSocket port) {
-    while (!port.isClosed()) {
-      try (Socket client = port.accept()) {
+  private static void serveNotFound(ServerSocket serverSocket) {
+    while (!serverSocket.isClosed()) {
+      try (Socket client = serverSocket.accept()) {
         DataInputStream in = new DataInputStream(client.getInputStream());
         DataOutputStream out = new DataOutputStream(client.getOutputStream());
-        in.skipNBytes(PREFACE_BYTES);
-        out.write(new byte[] {0, 0, 0, SETTINGS, 0, 0, 0, 0, 0});
+        in.skipNBytes(HTTP2_PREFACE_BYTES);
+        out.write(new byte[] {0, 0, 0, SETTINGS_FRAME, 0, 0, 0, 0, 0});
         while (true) {
           int length = in.readUnsignedByte() << 16 | in.readUnsignedShort();
           int type = in.readUnsignedShort() >> 8;
           int stream = in.readInt();
           in.skipNBytes(length);
-          if (type == HEADERS) {
-            out.write(new byte[] {0, 0, 1, HEADERS, 5});
+          if (type == HEADERS_FRAME) {
+            out.write(new byte[] {0, 0, 1, HEADERS_FRAME, 5});
             out.writeInt(stream);
-            out.write(NOT_FOUND);
+            out.write(HPACK_STATUS_404);
           }
         }
       } catch (IOException closed) {
@@ -83,7 +83,7 @@ class WrongAddressTest {
   }
 
   @Test
-  void tlsToPlaintextPort_failsWithoutDriverInternals() {
+  void tlsToPlaintextPort_errorOmitsNettyInternals() {
     try (EtcdServer server = EtcdServer.start()) {
       assertThatThrownBy(() -> connect("etcds://" + server.hostAndPort()))
           .isInstanceOf(StoreUnavailableException.class)

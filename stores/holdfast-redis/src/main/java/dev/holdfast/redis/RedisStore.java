@@ -43,7 +43,7 @@ final class RedisStore implements LockStore {
    * The TTL that clients of release 0.1 may set on these records. Refreshing a record removes that
    * TTL.
    */
-  private static final Duration RECORD_TTL = Duration.ofDays(1);
+  private static final Duration LEGACY_RECORD_TTL = Duration.ofDays(1);
 
   /**
    * Successive attempts use shards that are far apart in the slot range, so each reaches a
@@ -58,7 +58,7 @@ final class RedisStore implements LockStore {
   private final List<RedisShard> shards;
   private final StoreContext context;
   // Null unless the address has layout=redisson.
-  private final @Nullable HashCommands redissonHashes;
+  private final @Nullable HashCommands redissonCommands;
   private final CompletableFuture<Void> closed = new CompletableFuture<>();
 
   RedisStore(RedisOptions options, StoreContext context) {
@@ -74,7 +74,7 @@ final class RedisStore implements LockStore {
                         number, options, context, errors, connectionManager, outOfMemoryRetry))
             .toList();
     this.context = context;
-    this.redissonHashes =
+    this.redissonCommands =
         options.redissonLayout()
             ? new HashCommands(connectionManager.router(), options, errors)
             : null;
@@ -130,7 +130,7 @@ final class RedisStore implements LockStore {
 
   @Override
   public Optional<Duration> recordTtl() {
-    return Optional.of(RECORD_TTL);
+    return Optional.of(LEGACY_RECORD_TTL);
   }
 
   @Override
@@ -155,7 +155,7 @@ final class RedisStore implements LockStore {
 
   @Override
   public boolean sharesUnits() {
-    return redissonHashes == null;
+    return redissonCommands == null;
   }
 
   @Override
@@ -166,7 +166,7 @@ final class RedisStore implements LockStore {
   @Override
   public boolean takesTogether() {
     // With minReplicas, each grant is confirmed, and if necessary released, individually.
-    return options.minReplicas() == 0 && redissonHashes == null;
+    return options.minReplicas() == 0 && redissonCommands == null;
   }
 
   /**
@@ -197,10 +197,10 @@ final class RedisStore implements LockStore {
   @Override
   public CompletionStage<StoreSession> openSession(
       int shard, Duration ttl, SessionListener listener) {
-    return redissonHashes == null
+    return redissonCommands == null
         ? shards.get(shard).openSession(ttl, listener)
         : RedissonSession.open(
-            redissonHashes,
+            redissonCommands,
             context,
             listener,
             events -> shards.get(shard).openSession(ttl, events));
@@ -208,21 +208,22 @@ final class RedisStore implements LockStore {
 
   @Override
   public CompletionStage<LockView> inspect(ResourceId resource) {
-    return redissonHashes == null
-        ? inspectNative(resource)
-        : new RedissonViews(redissonHashes, this::inspectNative).inspect(resource);
+    return redissonCommands == null
+        ? inspectHoldfastLayout(resource)
+        : new RedissonViews(redissonCommands, this::inspectHoldfastLayout).inspect(resource);
   }
 
-  private CompletionStage<LockView> inspectNative(ResourceId resource) {
+  private CompletionStage<LockView> inspectHoldfastLayout(ResourceId resource) {
     return shards.get(shardOf(resource)).admin().inspect(resource);
   }
 
   @Override
   public CompletionStage<QueueHead> inspectHead(ResourceId resource) {
     CompletionStage<QueueHead> head = shards.get(shardOf(resource)).admin().inspectHead(resource);
-    return redissonHashes == null
+    return redissonCommands == null
         ? head
-        : new RedissonViews(redissonHashes, this::inspectNative).inspectHead(resource, head);
+        : new RedissonViews(redissonCommands, this::inspectHoldfastLayout)
+            .inspectHead(resource, head);
   }
 
   @Override
@@ -232,19 +233,19 @@ final class RedisStore implements LockStore {
 
   @Override
   public CompletionStage<ListPage> list(NamePattern pattern, String cursor) {
-    return redissonHashes == null
-        ? listNative(pattern, cursor)
-        : new RedissonViews(redissonHashes, this::inspectNative)
-            .list(pattern, cursor, from -> listNative(pattern, from));
+    return redissonCommands == null
+        ? listHoldfastLayout(pattern, cursor)
+        : new RedissonViews(redissonCommands, this::inspectHoldfastLayout)
+            .list(pattern, cursor, from -> listHoldfastLayout(pattern, from));
   }
 
-  private CompletionStage<ListPage> listNative(NamePattern pattern, String cursor) {
-    int space = cursor.indexOf(' ');
-    int shard = space < 0 ? 0 : Integer.parseInt(cursor.substring(0, space));
+  private CompletionStage<ListPage> listHoldfastLayout(NamePattern pattern, String cursor) {
+    int separatorIndex = cursor.indexOf(' ');
+    int shard = separatorIndex < 0 ? 0 : Integer.parseInt(cursor.substring(0, separatorIndex));
     return shards
         .get(shard)
         .admin()
-        .list(pattern, cursor.substring(space + 1))
+        .list(pattern, cursor.substring(separatorIndex + 1))
         .thenApply(page -> new ListPage(page.found(), nextCursor(shard, page.next())));
   }
 
@@ -265,9 +266,9 @@ final class RedisStore implements LockStore {
         .revoke(resource, sequence, token, force)
         .thenCompose(
             reply ->
-                redissonHashes == null
+                redissonCommands == null
                     ? CompletableFuture.completedFuture(reply)
-                    : redissonHashes.revoke(resource.name(), sequence, reply));
+                    : redissonCommands.revoke(resource.name(), sequence, reply));
   }
 
   @Override

@@ -23,7 +23,7 @@ class AddressMistakesTest {
   @Tag("slow")
   void newlineInRejectedPassword_isReported() {
     try (RedisServer server = RedisServer.builder().password("s3cret").start()) {
-      assertThat(refusalStackTrace("valkey://:s3cret\n@" + host(server)))
+      assertThat(refusalStackTrace("valkey://:s3cret\n@" + hostAndPort(server)))
           .contains("the password ends with a newline")
           .doesNotContain("s3cret");
     }
@@ -37,7 +37,7 @@ class AddressMistakesTest {
             .config("rename-command HELLO \"\"")
             .start()) {
       for (String scheme : List.of("redis", "redis-cluster", "redis-plain")) {
-        assertThat(refusalStackTrace(scheme + "://:s3cret@" + host(server)))
+        assertThat(refusalStackTrace(scheme + "://:s3cret@" + hostAndPort(server)))
             .contains("unknown command")
             .doesNotContain("s3cret");
       }
@@ -48,7 +48,7 @@ class AddressMistakesTest {
   @Tag("slow")
   void sentinelAddressVariants_shareLocks_orSuggestTheCorrectForm() throws InterruptedException {
     try (RedisSentinel group = RedisSentinel.builder().start()) {
-      String base = "redis-sentinel://" + host(group.sentinels().get(0));
+      String base = "redis-sentinel://" + hostAndPort(group.sentinels().get(0));
       try (LockClient holder = LockClient.connect(base + "/main" + LONG_TIMEOUTS + "&db=3");
           Lease lease = holder.lock("job").acquire()) {
         for (String suffix : List.of("#main", "&sentinelMasterId=main")) {
@@ -62,7 +62,7 @@ class AddressMistakesTest {
     }
   }
 
-  private static String host(RedisServer server) {
+  private static String hostAndPort(RedisServer server) {
     return server.host() + ":" + server.port();
   }
 

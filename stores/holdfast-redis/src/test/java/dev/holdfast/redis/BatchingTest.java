@@ -96,7 +96,7 @@ class BatchingTest {
   @ParameterizedTest
   @CsvSource({"''", "&protocol=resp2"})
   @Tag("slow")
-  void closeHolding_releasesAllLocks_grantsWaiters_andKeepsMinimumHolds(String option)
+  void closeWithHeldLocks_releasesThem_grantsWaiters_andKeepsMinimumHolds(String option)
       throws Exception {
     try (Peer closing = Peer.connect(server.uri() + Peer.LONG_TIMEOUT + option, "b")) {
       assertGranted(acquire(closing, 500));
@@ -126,7 +126,7 @@ class BatchingTest {
   }
 
   @Test
-  void closeHolding_succeeds_whenItsKeysCannotBeDeleted() throws Exception {
+  void closeWithHeldLocks_succeeds_whenTheirKeysCannotBeDeleted() throws Exception {
     assertGranted(acquire(peer, 1));
     raw.command("ACL", "SETUSER", "default", "-del");
     Peer.get(
@@ -140,13 +140,13 @@ class BatchingTest {
     raw.command("CONFIG", "SET", "repl-diskless-sync-delay", "0");
     try (RedisServer replica = RedisServer.builder().replicaOf(server).start()) {
       server.awaitReplicas(1);
-      try (Peer confirming =
+      try (Peer minReplicasPeer =
           Peer.connect(
               server.uri() + Peer.LONG_TIMEOUT + "&minReplicas=1&minReplicasTimeout=1m", "b")) {
         List<CompletionStage<RequestAnswer>> replies;
         replica.pause();
         try {
-          replies = confirming.callOnNetworkThread(raw, () -> acquire(confirming, 10));
+          replies = minReplicasPeer.callOnNetworkThread(raw, () -> acquire(minReplicasPeer, 10));
           await().until(() -> raw.info("clients").get("blocked_clients").equals("1"));
           assertThat((List<?>) raw.command("KEYS", "{hf:0}:l:*")).hasSize(10);
           assertThat(raw.commandStats().get("time")).as("batched").isLessThan(10);

@@ -75,7 +75,7 @@ class ClusterPrimaryFailureTest {
     return ShardKeys.inCluster("hf", shard).sessions();
   }
 
-  private static String name(String prefix, int shard) {
+  private static String lockNameInShard(String prefix, int shard) {
     for (int i = 0; ; i++) {
       String name = prefix + "-" + shard + "-" + i;
       if (ShardKeys.shardOf(name, SHARDS) == shard) {
@@ -92,13 +92,14 @@ class ClusterPrimaryFailureTest {
   }
 
   /** Acquires one lock per shard, partitioned by whether {@code server} stores it. */
-  private Map<Boolean, List<Lease>> holdInEachShard(String prefix, RedisServer server)
+  private Map<Boolean, List<Lease>> acquireOneLockPerShard(String prefix, RedisServer server)
       throws Exception {
     List<Lease> onServer = new ArrayList<>();
     List<Lease> others = new ArrayList<>();
     for (int shard = 0; shard < SHARDS; shard++) {
       boolean storedOnServer = primaryOf(shard) == server;
-      (storedOnServer ? onServer : others).add(client.lock(name(prefix, shard)).acquire(TIMEOUT));
+      (storedOnServer ? onServer : others)
+          .add(client.lock(lockNameInShard(prefix, shard)).acquire(TIMEOUT));
     }
     assertThat(onServer).isNotEmpty();
     assertThat(others).hasSizeGreaterThan(onServer.size());
@@ -126,15 +127,16 @@ class ClusterPrimaryFailureTest {
   @Test
   void frozenPrimary_doesNotAffectLocksOnOtherPrimaries() throws Exception {
     RedisServer frozen = primaryOf(0);
-    Map<Boolean, List<Lease>> leases = holdInEachShard("frozen", frozen);
+    Map<Boolean, List<Lease>> leases = acquireOneLockPerShard("frozen", frozen);
     frozen.pause();
     try {
       await().atMost(TIMEOUT).until(() -> noneHeld(leases.get(true)));
       assertStayHeld(leases.get(false));
-      assertThatThrownBy(() -> client.lock(name("while-frozen", 0)).tryLock(Duration.ofSeconds(1)))
+      assertThatThrownBy(
+              () -> client.lock(lockNameInShard("while-frozen", 0)).tryLock(Duration.ofSeconds(1)))
           .isInstanceOf(StoreUnavailableException.class);
       int otherShard = ShardKeys.shardOf(leases.get(false).get(0).name(), SHARDS);
-      client.lock(name("meanwhile", otherShard)).acquire(TIMEOUT).close();
+      client.lock(lockNameInShard("meanwhile", otherShard)).acquire(TIMEOUT).close();
     } finally {
       frozen.resume();
     }
@@ -164,7 +166,7 @@ class ClusterPrimaryFailureTest {
   void primaryLosesData_onlyItsLocksAreLost_andTokensKeepIncreasing(DataLoss dataLoss)
       throws Exception {
     RedisServer primary = primaryOf(0);
-    Map<Boolean, List<Lease>> leases = holdInEachShard(dataLoss.name(), primary);
+    Map<Boolean, List<Lease>> leases = acquireOneLockPerShard(dataLoss.name(), primary);
     switch (dataLoss) {
       case FLUSHED -> {
         try (RawRedis raw = primary.raw()) {
@@ -189,7 +191,7 @@ class ClusterPrimaryFailureTest {
   @Test
   void unassignedSlot_isReportedAsUnavailable_notAsLocked() throws Exception {
     RedisServer primary = primaryOf(3);
-    DistributedLock lock = client.lock(name("unassigned", 3));
+    DistributedLock lock = client.lock(lockNameInShard("unassigned", 3));
     lock.acquire(TIMEOUT).close();
     try (RawRedis raw = primary.raw()) {
       String slot = String.valueOf(raw.command("CLUSTER", "KEYSLOT", sessionTable(3)));
@@ -212,11 +214,11 @@ class ClusterPrimaryFailureTest {
   @Test
   void primaryOutOfMemory_refusesAcquires_andAllowsReleases() throws Exception {
     RedisServer primary = primaryOf(0);
-    Map<Boolean, List<Lease>> leases = holdInEachShard("full", primary);
+    Map<Boolean, List<Lease>> leases = acquireOneLockPerShard("full", primary);
     try (RawRedis raw = primary.raw()) {
       raw.command("CONFIG", "SET", "maxmemory", "1");
       try {
-        assertThatThrownBy(() -> client.lock(name("out-of-memory", 0)).tryLock())
+        assertThatThrownBy(() -> client.lock(lockNameInShard("out-of-memory", 0)).tryLock())
             .isInstanceOf(StoreRefusedException.class)
             .hasMessageContaining("OOM");
         assertStayHeld(leases.values().stream().flatMap(List::stream).collect(Collectors.toList()));
@@ -230,7 +232,7 @@ class ClusterPrimaryFailureTest {
 
   @Test
   void flushedScripts_areResent() throws Exception {
-    DistributedLock lock = client.lock(name("scripts", 0));
+    DistributedLock lock = client.lock(lockNameInShard("scripts", 0));
     lock.acquire(TIMEOUT).close();
     for (RedisServer server : cluster.servers()) {
       try (RawRedis raw = server.raw()) {
@@ -254,12 +256,12 @@ class ClusterPrimaryFailureTest {
     RedisServer primary = primaryOf(0);
     try (RawRedis raw = primary.raw();
         RawRedis looping = primary.raw();
-        Lease held = client.lock(name("long-script", 0)).acquire(TIMEOUT)) {
+        Lease held = client.lock(lockNameInShard("long-script", 0)).acquire(TIMEOUT)) {
       raw.command("CONFIG", "SET", "lua-time-limit", "50");
       looping.send("EVAL", "while true do end", "0");
       await().atMost(TIMEOUT).until(() -> isBusy(primary));
       try {
-        assertThatThrownBy(() -> client.lock(name("while-it-runs", 0)).tryLock())
+        assertThatThrownBy(() -> client.lock(lockNameInShard("while-it-runs", 0)).tryLock())
             .isInstanceOf(StoreUnavailableException.class)
             .hasMessageContaining("BUSY Redis is busy running a script");
       } finally {

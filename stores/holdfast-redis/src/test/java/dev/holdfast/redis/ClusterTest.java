@@ -95,7 +95,7 @@ class ClusterTest {
   }
 
   /** Returns a lock name in shard 0, where the peers have their sessions. */
-  private static String name(String prefix) {
+  private static String nameInShardZero(String prefix) {
     for (int i = 0; ; i++) {
       if (ShardKeys.shardOf(prefix + i, ShardKeys.shardCount(true)) == 0) {
         return prefix + i;
@@ -103,7 +103,7 @@ class ClusterTest {
     }
   }
 
-  private static String record(String name) {
+  private static String lockKey(String name) {
     return KEYS.lock(lock(name)).record();
   }
 
@@ -121,7 +121,7 @@ class ClusterTest {
         .orElseThrow();
   }
 
-  private static Known held(String id, String name) {
+  private static Known heldRequest(String id, String name) {
     return new Known(new RequestId(id), lock(name), true);
   }
 
@@ -150,9 +150,9 @@ class ClusterTest {
 
   @Test
   void migratedSlot_isFollowed_andLocksStayHeld() throws Exception {
-    String name = name("moved");
+    String name = nameInShardZero("moved");
     Granted granted = (Granted) a.request(waitingRequest("r1", name));
-    a.log.setKnown(held("r1", name));
+    a.log.setKnown(heldRequest("r1", name));
     RedisServer from = primary();
     RedisServer to = otherPrimary(from);
     cluster.slotMigration(SESSION_TABLE, from, to).begin().complete();
@@ -179,18 +179,18 @@ class ClusterTest {
   @EnumSource(MigratedKeys.class)
   void partlyMigratedSlot_neverAppearsFree_andRenewalsContinue(MigratedKeys migrated)
       throws Exception {
-    String name = name("half-" + migrated);
+    String name = nameInShardZero("half-" + migrated);
     a.request(waitingRequest("r1", name));
-    a.log.setKnown(held("r1", name));
+    a.log.setKnown(heldRequest("r1", name));
     RedisServer from = primary();
     RedisServer to = otherPrimary(from);
     SlotMigration migration = cluster.slotMigration(SESSION_TABLE, from, to).begin();
     switch (migrated) {
       case NOTHING -> {}
       case SESSIONS -> migration.migrateKeys(SESSION_TABLE);
-      case LOCK -> migration.migrateKeys(record(name));
+      case LOCK -> migration.migrateKeys(lockKey(name));
       case ALL ->
-          migration.migrateKeys(SESSION_TABLE, KEYS.descriptions(), KEYS.layout(), record(name));
+          migration.migrateKeys(SESSION_TABLE, KEYS.descriptions(), KEYS.layout(), lockKey(name));
     }
     for (int i = 0; i < 20; i++) {
       assertThat(get(a.session().renew())).isEqualTo(RenewAnswer.RENEWED);
@@ -208,16 +208,16 @@ class ClusterTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void migratingSlot_withMinReplicas_confirmsRenewalsWhereTheyWereWritten(boolean tableMigrated)
-      throws Exception {
+  void migratingSlot_withMinReplicas_confirmsRenewalsWhereTheyWereWritten(
+      boolean sessionTableMigrated) throws Exception {
     try (Peer peer = Peer.connect(cluster.uri() + "?minReplicas=1", "confirmed")) {
       assertThat(renewWithRetry(peer)).isEqualTo(RenewAnswer.RENEWED);
       RedisServer from = primary();
       RedisServer to = otherPrimary(from);
       SlotMigration migration = cluster.slotMigration(SESSION_TABLE, from, to).begin();
-      RedisServer replica = cluster.replicasOf(tableMigrated ? to : from).get(0);
+      RedisServer replica = cluster.replicasOf(sessionTableMigrated ? to : from).get(0);
       try {
-        if (tableMigrated) {
+        if (sessionTableMigrated) {
           migration.migrateKeys(SESSION_TABLE);
         }
         assertThat(get(peer.session().renew())).isEqualTo(RenewAnswer.RENEWED);
@@ -236,12 +236,12 @@ class ClusterTest {
   @EnumSource(MigratedKeys.class)
   void batch_inAMigratingSlot_changesNothing_andSucceedsAfterwards(MigratedKeys migrated)
       throws Exception {
-    String name = name("batch-" + migrated);
+    String name = nameInShardZero("batch-" + migrated);
     a.request(waitingRequest("r1", name));
-    a.log.setKnown(held("r1", name));
+    a.log.setKnown(heldRequest("r1", name));
     List<Request> requests =
         IntStream.range(0, 8)
-            .mapToObj(i -> tryOnceRequest("b" + i, i == 0 ? name : name(name + "-" + i)))
+            .mapToObj(i -> tryOnceRequest("b" + i, i == 0 ? name : nameInShardZero(name + "-" + i)))
             .toList();
     RedisServer from = primary();
     RedisServer to = otherPrimary(from);
@@ -256,7 +256,7 @@ class ClusterTest {
                 switch (migrated) {
                   case NOTHING -> {}
                   case SESSIONS -> migration.migrateKeys(SESSION_TABLE);
-                  case LOCK -> migration.migrateKeys(record(name));
+                  case LOCK -> migration.migrateKeys(lockKey(name));
                   case ALL -> migration.complete();
                 }
                 return requests.stream().map(b.session()::request).toList();
@@ -282,7 +282,7 @@ class ClusterTest {
     assertThat(b.requestWithRetry(requests.get(0))).isEqualTo(new Refused());
     assertThat(releaseWithRetry(a, "r1", name)).isEqualTo(Outcome.RELEASED);
     try (RawRedis raw = to.raw()) {
-      assertThat((List<?>) raw.command("KEYS", record(name) + "*")).isEmpty();
+      assertThat((List<?>) raw.command("KEYS", lockKey(name) + "*")).isEmpty();
       for (CompletionStage<RequestAnswer> reply :
           b.callOnNetworkThread(raw, () -> requests.stream().map(b.session()::request).toList())) {
         assertThat(get(reply)).isInstanceOf(Granted.class);
@@ -305,35 +305,35 @@ class ClusterTest {
 
   @Test
   void list_duringSlotMigration_includesOtherShards() throws Exception {
-    String migratingName = name("listed");
+    String migratingName = nameInShardZero("listed");
     String otherShardName = "listed-elsewhere";
     assertThat(ShardKeys.shardOf(otherShardName, ShardKeys.shardCount(true))).isNotZero();
     RedisServer from = primary();
     try (LockClient client = LockClient.connect(cluster.uri());
         Lease migratingLease = client.lock(migratingName).acquire();
         Lease other = client.lock(otherShardName).acquire()) {
-      assertThat(listed(client)).containsExactlyInAnyOrder(migratingName, otherShardName);
+      assertThat(listLockNames(client)).containsExactlyInAnyOrder(migratingName, otherShardName);
       SlotMigration migration =
           cluster.slotMigration(SESSION_TABLE, from, otherPrimary(from)).begin();
-      assertThat(listed(client)).contains(otherShardName);
+      assertThat(listLockNames(client)).contains(otherShardName);
       migration.complete();
       await()
           .atMost(TIMEOUT)
           .ignoreExceptions()
-          .until(() -> listed(client).containsAll(List.of(migratingName, otherShardName)));
+          .until(() -> listLockNames(client).containsAll(List.of(migratingName, otherShardName)));
       assertThat(List.of(migratingLease, other)).allMatch(Lease::isHeld);
     }
   }
 
-  private static List<String> listed(LockClient client) {
+  private static List<String> listLockNames(LockClient client) {
     return client.list("listed*").map(LockSummary::name).toList();
   }
 
   @Test
   void contendedLock_isHandedOffAfterSlotMigrationCompletes() throws Exception {
-    String name = name("contended");
+    String name = nameInShardZero("contended");
     a.request(waitingRequest("r1", name));
-    a.log.setKnown(held("r1", name));
+    a.log.setKnown(heldRequest("r1", name));
     b.request(waitingRequest("r2", name));
     b.log.setKnown(new Known(new RequestId("r2"), lock(name), false));
     RedisServer from = primary();
@@ -352,9 +352,9 @@ class ClusterTest {
 
   @Test
   void manualFailover_isFollowed() throws Exception {
-    String name = name("manual");
+    String name = nameInShardZero("manual");
     Granted granted = (Granted) a.request(waitingRequest("r1", name));
-    a.log.setKnown(held("r1", name));
+    a.log.setKnown(heldRequest("r1", name));
     RedisServer former = primary();
     cluster.failOverTo(cluster.replicasOf(former).get(0));
     assertThat(a.requestWithRetry(waitingRequest("r1", name))).isEqualTo(granted);
@@ -365,9 +365,9 @@ class ClusterTest {
   /** The waiter is still connected to the former primary, which forwards published messages. */
   @Test
   void waiterUnawareOfFailover_receivesNoFalseGrant() throws Exception {
-    String name = name("unaware");
+    String name = nameInShardZero("unaware");
     a.request(waitingRequest("r1", name));
-    a.log.setKnown(held("r1", name));
+    a.log.setKnown(heldRequest("r1", name));
     b.request(waitingRequest("r2", name));
     b.log.setKnown(new Known(new RequestId("r2"), lock(name), false));
     RedisServer former = primary();
@@ -388,9 +388,9 @@ class ClusterTest {
 
   @Test
   void killedPrimary_isReplacedByItsReplica() throws Exception {
-    String name = name("killed");
+    String name = nameInShardZero("killed");
     Granted granted = (Granted) a.request(waitingRequest("r1", name));
-    a.log.setKnown(held("r1", name));
+    a.log.setKnown(heldRequest("r1", name));
     RedisServer former = primary();
     try (RawRedis raw = former.raw()) {
       // WAIT covers only the replication offset that this connection has seen.
@@ -410,7 +410,7 @@ class ClusterTest {
 
   @Test
   void frozenPrimary_clientSwitchesToThePromotedReplica() throws Exception {
-    String name = name("frozen");
+    String name = nameInShardZero("frozen");
     RedisServer former = primary();
     try (Peer peer = Peer.connect(cluster.uri(), "quick")) {
       former.pause();
@@ -443,7 +443,7 @@ class ClusterTest {
 
   @Test
   void afterSlotMigration_waiterIsStillNotified() throws Exception {
-    String name = name("notified");
+    String name = nameInShardZero("notified");
     RedisServer from = primary();
     RedisServer to = otherPrimary(from);
     cluster.slotMigration(SESSION_TABLE, from, to).begin().complete();
@@ -458,8 +458,8 @@ class ClusterTest {
 
   @Test
   void schemeThatDoesNotMatchTheServerMode_isRefused() {
-    RedisServer member = cluster.servers().get(0);
-    assertThatThrownBy(() -> Peer.connect(member.uri(), "a"))
+    RedisServer node = cluster.servers().get(0);
+    assertThatThrownBy(() -> Peer.connect(node.uri(), "a"))
         .isInstanceOf(StoreRefusedException.class)
         .hasMessageContaining("it runs as a cluster")
         .hasMessageContaining("redis-cluster://");
@@ -481,7 +481,7 @@ class ClusterTest {
       return;
     }
     try (Peer peer = Peer.connect(uri, "p")) {
-      String name = name("protocol");
+      String name = nameInShardZero("protocol");
       a.request(waitingRequest("r1", name));
       peer.request(waitingRequest("r2", name));
       a.release("r1", name);

@@ -73,7 +73,7 @@ class CommandCountTest {
   }
 
   @Test
-  void uncontended_twoScriptCalls_andEightNestedCommands() throws Exception {
+  void uncontendedAcquireAndRelease_useTwoScriptCalls_thatRunEightCommands() throws Exception {
     a.request(waitingRequest("r1", "n"));
     a.release("r1", "n");
     assertThat(drainCommandCounts())

@@ -85,7 +85,7 @@ class DiagnosisTest {
   }
 
   @Test
-  void storeInUse_keepsItsCounter() throws Exception {
+  void storeInUse_diagnosisKeepsItsExistingKeys() throws Exception {
     try (RedisServer server = RedisServer.start()) {
       try (LockClient client = TestClients.lenientBuilder(server.uri()).connect()) {
         TestClients.assertCanLock(client);
@@ -117,7 +117,7 @@ class DiagnosisTest {
     "aof_enabled,persistence",
     "connected_slaves,replication"
   })
-  void hiddenSetting_isUnknown(String field, String check) throws IOException {
+  void fieldMissingFromInfo_isReportedAsUnknown(String field, String check) throws IOException {
     try (RedisServer server = startDurableServer();
         RewritingProxy proxy = RewritingProxy.hiding(server, field)) {
       assertCheck(diagnose("redis://" + proxy.address()), check, Status.UNKNOWN);
@@ -262,14 +262,14 @@ class DiagnosisTest {
       group.sentinels().get(2).kill();
 
       List<StoreFinding> findings = diagnose(group.uri());
-      List<StoreFinding> confirmed =
+      List<StoreFinding> findingsWithMinReplicas =
           diagnose(group.uri() + "?minReplicas=1&minReplicasTimeout=10s");
 
       assertCheck(findings, "eviction", Status.OK, Status.OK, Status.UNSAFE);
       assertCheck(findings, "sentinel", Status.OK, Status.OK, Status.WARNING);
       assertCheck(findings, "replication", Status.WARNING);
-      assertCheck(confirmed, "replication", Status.OK);
-      assertCheck(confirmed, "handoff", Status.OK);
+      assertCheck(findingsWithMinReplicas, "replication", Status.OK);
+      assertCheck(findingsWithMinReplicas, "handoff", Status.OK);
       assertThat(keys(primary)).isEmpty();
     }
   }

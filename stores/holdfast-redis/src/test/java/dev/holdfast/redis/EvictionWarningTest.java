@@ -36,22 +36,23 @@ class EvictionWarningTest {
     "redis-plain, 100mb, volatile-lru, nothing, volatile-lru",
     "redlock, 0, volatile-ttl, maxmemory, volatile-ttl"
   })
-  void unsafeServer_isReported_refused_orIgnored(
-      String scheme, String limit, String policy, String hidden, String reason) throws Exception {
+  void evictingServer_isReportedRefusedOrIgnored_dependingOnTheEvictionOption(
+      String scheme, String limit, String policy, String hiddenInfoField, String reason)
+      throws Exception {
     try (RedisServer server = server(limit, policy);
-        RewritingProxy proxy = RewritingProxy.hiding(server, hidden);
+        RewritingProxy proxy = RewritingProxy.hiding(server, hiddenInfoField);
         WarningCapture log = WarningCapture.of("dev.holdfast.redis.connection")) {
       String uri = scheme + "://" + proxy.address();
-      try (LockClient warned = lenientBuilder(uri).connect();
+      try (LockClient warningClient = lenientBuilder(uri).connect();
           LockClient ignoring = lenientBuilder(uri + "?eviction=ignore").connect()) {
-        assertThat(warned.storeWarnings())
+        assertThat(warningClient.storeWarnings())
             .singleElement()
             .asString()
             .contains(proxy.address(), reason, "noeviction");
         assertThat(ignoring.storeWarnings()).isEmpty();
         command(server, "CLIENT", "KILL", "USER", "default");
-        assertCanLock(warned);
-        assertThat(log.warnings()).containsOnlyOnceElementsOf(warned.storeWarnings());
+        assertCanLock(warningClient);
+        assertThat(log.warnings()).containsOnlyOnceElementsOf(warningClient.storeWarnings());
       }
       assertThatThrownBy(() -> lenientBuilder(uri + "?eviction=refuse").connect())
           .isInstanceOf(StoreRefusedException.class)
@@ -91,30 +92,30 @@ class EvictionWarningTest {
       group
           .replicas()
           .forEach(replica -> command(replica, "CONFIG", "SET", "maxmemory-policy", "allkeys-lru"));
-      try (LockClient warned = lenientBuilder(group.uri()).connect();
-          LockClient strict = lenientBuilder(group.uri() + "?eviction=refuse").connect()) {
-        assertThat(warned.storeWarnings()).isEmpty();
+      try (LockClient warningClient = lenientBuilder(group.uri()).connect();
+          LockClient refusingClient = lenientBuilder(group.uri() + "?eviction=refuse").connect()) {
+        assertThat(warningClient.storeWarnings()).isEmpty();
 
         RedisServer promoted = group.failOver();
         await()
             .atMost(WAIT_TIMEOUT)
             .untilAsserted(
                 () -> {
-                  assertThat(warned.storeWarnings())
+                  assertThat(warningClient.storeWarnings())
                       .singleElement()
                       .asString()
                       .contains(hostAndPort(promoted));
-                  assertThatThrownBy(() -> strict.list("*").toList())
+                  assertThatThrownBy(() -> refusingClient.list("*").toList())
                       .hasMessageContaining("eviction=refuse");
                 });
 
         command(promoted, "CONFIG", "SET", "maxmemory-policy", "noeviction");
         command(promoted, "CLIENT", "KILL", "USER", "default");
-        await().atMost(WAIT_TIMEOUT).until(() -> warned.storeWarnings().isEmpty());
+        await().atMost(WAIT_TIMEOUT).until(() -> warningClient.storeWarnings().isEmpty());
         await()
             .atMost(WAIT_TIMEOUT)
             .ignoreExceptionsInstanceOf(StoreRefusedException.class)
-            .untilAsserted(() -> assertCanLock(strict));
+            .untilAsserted(() -> assertCanLock(refusingClient));
       }
     }
   }

@@ -66,11 +66,11 @@ class FailoverRecoveryTest {
     server.close();
   }
 
-  private static Known held(String id, String name) {
+  private static Known heldRequest(String id, String name) {
     return new Known(new RequestId(id), lock(name), true);
   }
 
-  private static Known queued(String id, String name) {
+  private static Known queuedRequest(String id, String name) {
     return new Known(new RequestId(id), lock(name), false);
   }
 
@@ -89,8 +89,8 @@ class FailoverRecoveryTest {
     try (Peer other = Peer.connect(server.uri(), "b")) {
       other.request(waitingRequest("r2", "m"));
       peer.request(fairRequest("r3", "m"));
-      peer.log.setKnown(held("r1", "n"), queued("r3", "m"));
-      other.log.setKnown(held("r2", "m"));
+      peer.log.setKnown(heldRequest("r1", "n"), queuedRequest("r3", "m"));
+      other.log.setKnown(heldRequest("r2", "m"));
       server.restartWithData();
       peer.awaitEvents(Event.Attached.class, 1);
       other.awaitEvents(Event.Attached.class, 1);
@@ -119,7 +119,7 @@ class FailoverRecoveryTest {
   @Test
   void restartWithoutData_heldLocksAreReportedMissing_andSequencesIncrease() throws Exception {
     Granted before = (Granted) peer.request(waitingRequest("r1", "n"));
-    peer.log.setKnown(held("r1", "n"), queued("r2", "m"));
+    peer.log.setKnown(heldRequest("r1", "n"), queuedRequest("r2", "m"));
     server.restartWithoutData();
     peer.awaitEvents(Event.Attached.class, 1);
     assertThat(lastAttached().processChanged()).isTrue();
@@ -133,7 +133,7 @@ class FailoverRecoveryTest {
   void dataOlderThanTheGrant_requestIsReportedMissingAndDequeued() throws Exception {
     peer.request(waitingRequest("r1", "n"));
     peer.request(waitingRequest("r2", "n"));
-    peer.log.setKnown(held("r2", "n"));
+    peer.log.setKnown(heldRequest("r2", "n"));
     server.restartWithData();
     peer.awaitEvents(Event.Attached.class, 1);
     assertThat(lastAttached().missing()).containsExactly(new RequestId("r2"));
@@ -146,15 +146,15 @@ class FailoverRecoveryTest {
     ResourceId permits = new ResourceId(ResourceKind.SEMAPHORE, "n");
     RequestId set = new RequestId("set");
     get(peer.session().changePermits(new PermitsChange(set, permits, Action.SET, 5)));
-    Granted reader = (Granted) peer.request(units("r1", lock("n"), 1));
-    peer.request(units("r2", lock("n"), 1));
-    peer.request(units("p1", permits, 2));
-    peer.request(units("p2", permits, 3));
-    peer.log.setKnown(held("r1", "n"), new Known(new RequestId("p1"), permits, true));
+    Granted reader = (Granted) peer.request(unitsRequest("r1", lock("n"), 1));
+    peer.request(unitsRequest("r2", lock("n"), 1));
+    peer.request(unitsRequest("p1", permits, 2));
+    peer.request(unitsRequest("p2", permits, 3));
+    peer.log.setKnown(heldRequest("r1", "n"), new Known(new RequestId("p1"), permits, true));
     server.restartWithData();
     peer.awaitEvents(Event.Attached.class, 1);
     assertThat(lastAttached().missing()).isEmpty();
-    assertThat(peer.request(units("r1", lock("n"), 1))).isEqualTo(reader);
+    assertThat(peer.request(unitsRequest("r1", lock("n"), 1))).isEqualTo(reader);
     assertThat(get(peer.store().inspect(lock("n"))).holders()).hasSize(1);
     assertThat(get(peer.store().permits(permits))).contains(new Permits(5, 3));
   }
@@ -171,7 +171,7 @@ class FailoverRecoveryTest {
         .containsExactly(1);
   }
 
-  private static Request units(String id, ResourceId resource, int units) {
+  private static Request unitsRequest(String id, ResourceId resource, int units) {
     return new Request(
         new RequestId(id), resource, units, true, false, Optional.empty(), "main", "");
   }
@@ -179,7 +179,7 @@ class FailoverRecoveryTest {
   @Test
   void sessionThatEndedBeforeTheReconnect_isStillReplaced() throws Exception {
     peer.request(waitingRequest("r1", "n"));
-    peer.log.setKnown(held("r1", "n"));
+    peer.log.setKnown(heldRequest("r1", "n"));
     proxy.refuse();
     proxy.cut();
     peer.awaitEvents(Event.Detached.class, 1);
@@ -215,7 +215,7 @@ class FailoverRecoveryTest {
     List<Known> tracked = new ArrayList<>();
     for (int i = 0; i < 20; i++) {
       peer.request(waitingRequest("held-" + i, "n" + i));
-      tracked.add(held("held-" + i, "n" + i));
+      tracked.add(heldRequest("held-" + i, "n" + i));
     }
     peer.log.setKnown(tracked.toArray(Known[]::new));
     for (int nth : List.of(1, 2, 5, 20, 21, 22)) {
@@ -249,7 +249,7 @@ class FailoverRecoveryTest {
   @Test
   void pendingRevocation_isDeliveredToTheNewSession() throws Exception {
     Granted granted = (Granted) peer.request(waitingRequest("r1", "n"));
-    peer.log.setKnown(held("r1", "n"));
+    peer.log.setKnown(heldRequest("r1", "n"));
     try (Peer operator = Peer.connect(server.uri(), "b")) {
       get(
           operator
@@ -267,9 +267,9 @@ class FailoverRecoveryTest {
   }
 
   @Test
-  void delayedMoveOfAnEarlierAttempt_hasNoEffect() throws Exception {
+  void delayedCommandOfAnEarlierRecoveryAttempt_hasNoEffect() throws Exception {
     Granted granted = (Granted) peer.request(waitingRequest("req-1", "n"));
-    peer.log.setKnown(held("req-1", "n"));
+    peer.log.setKnown(heldRequest("req-1", "n"));
     HeldRequest late = proxy.hold(MessageMatcher.containing("req-1"));
     server.restartWithData();
     late.awaitIntercepted(TIMEOUT);
@@ -295,7 +295,7 @@ class FailoverRecoveryTest {
   void manyHeldLocks_areMovedInChunks() throws Exception {
     List<Known> tracked = new ArrayList<>();
     for (int i = 0; i < 1_234; i++) {
-      tracked.add(held("held-" + i, "n" + i));
+      tracked.add(heldRequest("held-" + i, "n" + i));
     }
     for (Known request : tracked) {
       peer.session().request(waitingRequest(request.id().value(), request.resource().name()));
@@ -326,7 +326,7 @@ class FailoverRecoveryTest {
   @Test
   void replyLostDuringRecovery_losesNoLock() throws Exception {
     peer.request(waitingRequest("req-1", "n"));
-    peer.log.setKnown(held("req-1", "n"));
+    peer.log.setKnown(heldRequest("req-1", "n"));
     FaultTrap lost = proxy.dropReply(MessageMatcher.containing("req-1"), AfterDrop.CUT);
     server.restartWithData();
     lost.awaitTriggered(TIMEOUT);

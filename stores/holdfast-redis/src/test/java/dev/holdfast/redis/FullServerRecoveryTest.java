@@ -95,7 +95,7 @@ class FullServerRecoveryTest {
       try (Peer peer = Peer.connect(server.uri() + Peer.LONG_TIMEOUT, "killed")) {
         peer.request(Peer.tryOnceRequest("r", "dead"));
         raw.command("SETRANGE", "{hf:0}:h:dead", Long.toString(4 * EXCESS_BYTES), "x");
-        expire(peer, raw, "{hf:0}:s");
+        expireSession(peer, raw, "{hf:0}:s");
       }
       reduceMemoryLimit(raw);
       boolean succeeded =
@@ -172,12 +172,12 @@ class FullServerRecoveryTest {
                           .toCompletableFuture())
               .toList();
       calls.forEach(call -> assertThat(call).succeedsWithin(WAIT_TIMEOUT));
-      expire(peer, raw, sessionTable);
+      expireSession(peer, raw, sessionTable);
     }
     assertThat(keyCount(raw)).isEqualTo(PERMANENT_KEYS + LOCKS);
   }
 
-  private static void expire(Peer peer, RawRedis raw, String sessionTable) {
+  private static void expireSession(Peer peer, RawRedis raw, String sessionTable) {
     raw.command("HSET", sessionTable, peer.session().id(), "1000000000000 0000030000 1");
   }
 

@@ -37,8 +37,8 @@ class FullServerTest {
   /** A lock name that maps to shard 9 in a Cluster. */
   private static final String NAME = "orders";
 
-  private static final String CLUSTER_TAG = "{hf:9.42}";
-  private static final String FILLER = CLUSTER_TAG + "filler";
+  private static final String SHARD_HASH_TAG = "{hf:9.42}";
+  private static final String FILLER = SHARD_HASH_TAG + "filler";
   private static final String QUEUE = "{hf:0}:q:" + NAME;
 
   @BeforeAll
@@ -70,7 +70,7 @@ class FullServerTest {
     try (RedisServer server = start();
         LockClient client = connect(scheme + "://" + TestClients.hostAndPort(server) + options)) {
       Lease lease = client.lock(NAME).acquire(WAIT_TIMEOUT);
-      fill(server);
+      exhaustMemory(server);
       if (fault.equals("restart")) {
         server.restartWithData();
       } else {
@@ -81,7 +81,7 @@ class FullServerTest {
   }
 
   @Test
-  void redlock_renewsAndReleases_evenWithoutCounters() throws Exception {
+  void redlock_renewsAndReleases_evenWithoutFencingCounterKeys() throws Exception {
     try (RedisServer a = start();
         RedisServer b = start();
         RedisServer c = start();
@@ -95,7 +95,7 @@ class FullServerTest {
                     + TestClients.hostAndPort(c))) {
       Lease lease = client.lock(NAME).acquire(WAIT_TIMEOUT);
       for (RedisServer node : List.of(a, b, c)) {
-        fill(node);
+        exhaustMemory(node);
         for (String key : keys(node)) {
           if (!key.equals(NAME)) {
             command(node, "DEL", key);
@@ -115,7 +115,7 @@ class FullServerTest {
     try (RedisSentinel group = builder.servers(s -> s.config(LIMIT)).start();
         LockClient client = connect(group.uri() + "?minReplicas=" + minReplicas)) {
       Lease lease = client.lock(NAME).acquire(WAIT_TIMEOUT);
-      fill(group.primary());
+      exhaustMemory(group.primary());
       group.replicas().forEach(FullServerTest::awaitFilled);
       assertRenewedAndReleased(lease, List.of(group.failOver()));
     }
@@ -127,9 +127,9 @@ class FullServerTest {
     try (RedisCluster cluster = RedisCluster.builder().servers(s -> s.config(LIMIT)).start();
         LockClient client = connect(cluster.uri() + "?minReplicas=" + minReplicas)) {
       Lease lease = client.lock(NAME).acquire(WAIT_TIMEOUT);
-      RedisServer primary = cluster.primaryOf(CLUSTER_TAG).orElseThrow();
+      RedisServer primary = cluster.primaryOf(SHARD_HASH_TAG).orElseThrow();
       RedisServer replica = cluster.replicasOf(primary).get(0);
-      fill(primary);
+      exhaustMemory(primary);
       awaitFilled(replica);
       cluster.failOverTo(replica);
       assertRenewedAndReleased(lease, List.of(replica));
@@ -146,7 +146,7 @@ class FullServerTest {
       assumeSubscribeNeedsMemory(raw);
       holder.request(Peer.waitingRequest("h", NAME));
       waiter.request(Peer.waitingRequest("w", NAME));
-      fill(server);
+      exhaustMemory(server);
       raw.command("CLIENT", "KILL", "USER", "default");
       holder.awaitEvents(Event.Attached.class, 1);
       waiter.awaitEvents(Event.Attached.class, 1);
@@ -186,7 +186,7 @@ class FullServerTest {
       await().atMost(WAIT_TIMEOUT).until(() -> Long.valueOf(1).equals(raw.command("ZCARD", QUEUE)));
       var second = waiter.fairLock(NAME).acquireAsync();
       await().atMost(WAIT_TIMEOUT).until(() -> Long.valueOf(2).equals(raw.command("ZCARD", QUEUE)));
-      fill(server);
+      exhaustMemory(server);
       raw.resetStats();
       raw.command("CLIENT", "KILL", "USER", "default");
       await().atMost(WAIT_TIMEOUT).until(() -> raw.commandStats().getOrDefault("zrank", 0L) >= 2);
@@ -199,7 +199,7 @@ class FullServerTest {
   }
 
   @Test
-  void plainWaiter_subscribesOnceMemoryIsAvailable() throws Exception {
+  void redisPlainWaiter_subscribesOnceMemoryIsAvailable() throws Exception {
     try (RedisServer server = start();
         RawRedis raw = server.raw();
         LockClient holder =
@@ -208,7 +208,7 @@ class FullServerTest {
             lenientBuilder("redis-plain://" + TestClients.hostAndPort(server)).connect()) {
       assumeSubscribeNeedsMemory(raw);
       Lease lease = holder.lock(NAME).acquire(WAIT_TIMEOUT);
-      fill(server);
+      exhaustMemory(server);
       var waiting = waiter.lock(NAME).acquireAsync();
       await().atMost(WAIT_TIMEOUT).until(() -> raw.commandStats().containsKey("subscribe"));
       raw.command("DEL", FILLER);
@@ -227,7 +227,7 @@ class FullServerTest {
         RawRedis raw = server.raw();
         LockClient client = lenientBuilder(server.uri()).connect()) {
       assumeSubscribeNeedsMemory(raw);
-      fill(server);
+      exhaustMemory(server);
       assertThat(client.diagnose())
           .filteredOn(finding -> finding.check().equals("notifications"))
           .singleElement()
@@ -241,7 +241,7 @@ class FullServerTest {
         "skipped: this server subscribes without memory; run dev/test-servers redis8");
   }
 
-  private static void fill(RedisServer server) {
+  private static void exhaustMemory(RedisServer server) {
     command(server, "SETRANGE", FILLER, "9000000", "x");
     assertFull(server);
   }
@@ -255,7 +255,7 @@ class FullServerTest {
   }
 
   private static void assertFull(RedisServer server) {
-    assertThatThrownBy(() -> command(server, "SET", CLUSTER_TAG + "probe", ""))
+    assertThatThrownBy(() -> command(server, "SET", SHARD_HASH_TAG + "probe", ""))
         .hasMessageContaining("OOM");
   }
 

@@ -72,12 +72,12 @@ class HostAddressesTest {
     child.close();
   }
 
-  private static String outcome(String uri) {
+  private static String tryLockInChildJvm(String uri) {
     child.send(uri);
     return child.await(uri + " ", WAIT_TIMEOUT.multipliedBy(3)).substring(uri.length() + 1);
   }
 
-  private static ServerSocket unresponsiveFirstAddress(RedisServer server) throws IOException {
+  private static ServerSocket listenSilentlyOnFirstAddress(RedisServer server) throws IOException {
     return new ServerSocket(server.port(), 50, InetAddress.getAllByName(FIRST_ADDRESS)[0]);
   }
 
@@ -85,7 +85,7 @@ class HostAddressesTest {
   @ValueSource(strings = {"redis", "redis-plain", "redlock"})
   void refusingAddress_isSkipped(String scheme) {
     try (RedisServer server = RedisServer.start()) {
-      assertThat(outcome(scheme + "://cache.test:" + server.port())).isEqualTo("locked");
+      assertThat(tryLockInChildJvm(scheme + "://cache.test:" + server.port())).isEqualTo("locked");
     }
   }
 
@@ -98,9 +98,9 @@ class HostAddressesTest {
                 .version(RedisVersion.DISTRIBUTION.assumeAvailable())
                 .tls(files)
                 .start();
-        ServerSocket unresponsive = unresponsiveFirstAddress(server)) {
+        ServerSocket unresponsive = listenSilentlyOnFirstAddress(server)) {
       assertThat(
-              outcome(
+              tryLockInChildJvm(
                   "rediss://cache.test:%d?protocol=resp2&ca=%s"
                       .formatted(server.port(), files.caCertificate())))
           .isEqualTo("locked");
@@ -110,8 +110,8 @@ class HostAddressesTest {
   @Test
   void unresponsiveAddress_ofAClusterSeed_isSkipped() throws IOException {
     try (RedisCluster cluster = RedisCluster.builder().replicas(0).start();
-        ServerSocket unresponsive = unresponsiveFirstAddress(cluster.servers().get(0))) {
-      assertThat(outcome("redis-cluster://cache.test:" + unresponsive.getLocalPort()))
+        ServerSocket unresponsive = listenSilentlyOnFirstAddress(cluster.servers().get(0))) {
+      assertThat(tryLockInChildJvm("redis-cluster://cache.test:" + unresponsive.getLocalPort()))
           .isEqualTo("locked");
     }
   }
@@ -119,9 +119,9 @@ class HostAddressesTest {
   @Test
   void unresponsiveAddress_ofASentinel_isSkipped() throws IOException {
     try (RedisSentinel group = RedisSentinel.builder().start();
-        ServerSocket unresponsive = unresponsiveFirstAddress(group.sentinels().get(0))) {
+        ServerSocket unresponsive = listenSilentlyOnFirstAddress(group.sentinels().get(0))) {
       assertThat(
-              outcome(
+              tryLockInChildJvm(
                   "redis-sentinel://cache.test:"
                       + unresponsive.getLocalPort()
                       + "/"
@@ -133,12 +133,13 @@ class HostAddressesTest {
   @Test
   void serverRefusal_isReportedInsteadOfTheUnreachableAddress() {
     try (RedisServer server = RedisServer.builder().password("secret").start()) {
-      assertThat(outcome("redis://:wrong@cache.test:" + server.port())).contains("WRONGPASS");
+      assertThat(tryLockInChildJvm("redis://:wrong@cache.test:" + server.port()))
+          .contains("WRONGPASS");
     }
   }
 
   @Test
   void unknownName_isReported() {
-    assertThat(outcome("redis://other.test")).contains("host name unknown");
+    assertThat(tryLockInChildJvm("redis://other.test")).contains("host name unknown");
   }
 }

@@ -63,7 +63,7 @@ class LateCommandTest {
     }
   }
 
-  private void releaseAndAwaitExecution(HeldRequest delayed) {
+  private void forwardAndAwaitExecution(HeldRequest delayed) {
     long before = evalshaCalls();
     delayed.release();
     await().atMost(TIMEOUT).until(() -> evalshaCalls() > before);
@@ -73,7 +73,7 @@ class LateCommandTest {
   void lateAcquire_afterItsCancellation_grantsNothing() throws Exception {
     HeldRequest delayed = delayRequestAndReconnect("req-1");
     assertThat(peer.release("req-1", "n").outcome()).isEqualTo(Outcome.NOT_HOLDING);
-    releaseAndAwaitExecution(delayed);
+    forwardAndAwaitExecution(delayed);
     assertFree();
   }
 
@@ -82,7 +82,7 @@ class LateCommandTest {
     HeldRequest delayed = delayRequestAndReconnect("req-1");
     assertThat(peer.request(waitingRequest("req-1", "n"))).isInstanceOf(Granted.class);
     assertThat(peer.release("req-1", "n").outcome()).isEqualTo(Outcome.RELEASED);
-    releaseAndAwaitExecution(delayed);
+    forwardAndAwaitExecution(delayed);
     assertFree();
   }
 
@@ -90,7 +90,7 @@ class LateCommandTest {
   void lateAcquire_afterTheSessionWasClosed_grantsNothing() throws Exception {
     HeldRequest delayed = delayRequestAndReconnect("req-1");
     Peer.get(peer.session().close());
-    releaseAndAwaitExecution(delayed);
+    forwardAndAwaitExecution(delayed);
     assertFree();
   }
 
@@ -102,7 +102,7 @@ class LateCommandTest {
     proxy.cut();
     await().until(() -> lost.toCompletableFuture().isCompletedExceptionally());
     peer.awaitEvents(Event.Attached.class, 1);
-    releaseAndAwaitExecution(delayed);
+    forwardAndAwaitExecution(delayed);
     assertThat(peer.request(waitingRequest("req-1", "n"))).isInstanceOf(Granted.class);
   }
 

@@ -38,14 +38,14 @@ class LongListTest {
       raw.resetStats();
       Iterator<LockSummary> iterator = operator.list("job:*").iterator();
       assertThat(iterator.next().name()).startsWith("job:");
-      assertThat(calls(raw, "scan")).isLessThan(LOCKS / KEYS_PER_SCAN);
+      assertThat(commandCount(raw, "scan")).isLessThan(LOCKS / KEYS_PER_SCAN);
       assertThat(operator.list("job:*").map(LockSummary::name).distinct()).hasSize(LOCKS);
-      assertThat(calls(raw, "scan")).isGreaterThan(LOCKS / KEYS_PER_SCAN);
-      assertThat(calls(raw, "keys")).isZero();
+      assertThat(commandCount(raw, "scan")).isGreaterThan(LOCKS / KEYS_PER_SCAN);
+      assertThat(commandCount(raw, "keys")).isZero();
     }
   }
 
-  private static long calls(RawRedis raw, String command) {
+  private static long commandCount(RawRedis raw, String command) {
     Map<String, Long> stats = raw.commandStats();
     return stats.getOrDefault(command, 0L);
   }

@@ -30,21 +30,21 @@ class ProtocolPageTest {
   private static final String FIRST_SESSION = "A".repeat(22);
   private static final String SECOND_SESSION = "B".repeat(22);
 
-  private record Step(String command, List<String> output) {}
+  private record ConsoleExample(String command, List<String> output) {}
 
-  private static List<Step> steps() throws Exception {
-    List<Step> steps = new ArrayList<>();
+  private static List<ConsoleExample> readExamples() throws Exception {
+    List<ConsoleExample> examples = new ArrayList<>();
     boolean console = false;
     for (String line : Files.readAllLines(PAGE)) {
       if (line.startsWith("```")) {
         console = line.equals("```console");
       } else if (console && line.startsWith("$ ")) {
-        steps.add(new Step(line.substring(2), new ArrayList<>()));
+        examples.add(new ConsoleExample(line.substring(2), new ArrayList<>()));
       } else if (console) {
-        steps.get(steps.size() - 1).output().add(line);
+        examples.get(examples.size() - 1).output().add(line);
       }
     }
-    return steps;
+    return examples;
   }
 
   /** Masks the numbers that vary between runs, and sorts the lines because sets are unordered. */
@@ -73,13 +73,13 @@ class ProtocolPageTest {
             .changePermits(new PermitsChange(change, printers, PermitsChange.Action.SET, 5)));
     reports.request(unitsRequest("Xy9zW2vU.5", printers, 3, "main"));
     prepareLatch(billing, reports);
-    List<Step> steps = steps();
-    assertThat(steps).hasSizeGreaterThan(10);
-    return steps.stream()
+    List<ConsoleExample> examples = readExamples();
+    assertThat(examples).hasSizeGreaterThan(10);
+    return examples.stream()
         .map(
-            step ->
+            example ->
                 DynamicTest.dynamicTest(
-                    step.command(), () -> check(step, server.port(), billing, reports)))
+                    example.command(), () -> check(example, server.port(), billing, reports)))
         .onClose(
             () -> {
               closeQuietly(billing);
@@ -119,20 +119,22 @@ class ProtocolPageTest {
         new RequestId(id), resource, units, true, false, Optional.empty(), thread, "");
   }
 
-  private static void check(Step step, int port, Peer first, Peer second) throws Exception {
+  private static void check(ConsoleExample example, int port, Peer first, Peer second)
+      throws Exception {
     String command =
-        step.command()
+        example
+            .command()
             .replace("redis-cli", "redis-cli -p " + port)
             .replace(FIRST_SESSION, first.session().id())
             .replace(SECOND_SESSION, second.session().id());
     Process process = new ProcessBuilder("bash", "-c", command).redirectErrorStream(true).start();
     String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
     assertThat(process.waitFor()).as(output).isZero();
-    Stream<String> printed =
+    Stream<String> actualOutput =
         output
             .replace(first.session().id(), FIRST_SESSION)
             .replace(second.session().id(), SECOND_SESSION)
             .lines();
-    assertThat(normalize(printed)).isEqualTo(normalize(step.output().stream()));
+    assertThat(normalize(actualOutput)).isEqualTo(normalize(example.output().stream()));
   }
 }

@@ -69,7 +69,8 @@ class QueryRetryTest {
     return queries;
   }
 
-  private static Map<String, Function<LockClient, Object>> nativeLayoutQueries(String name) {
+  private static Map<String, Function<LockClient, Object>> semaphoreLatchAndListQueries(
+      String name) {
     Map<String, Function<LockClient, Object>> queries = new LinkedHashMap<>();
     queries.put("availablePermits", client -> client.semaphore(name).availablePermits() == 3);
     queries.put("inspect permits", client -> client.semaphore(name).inspect().capacity() == 3);
@@ -96,7 +97,7 @@ class QueryRetryTest {
       if (nativeLayout) {
         client.semaphore("name").trySetPermits(3);
         client.countDownLatch("name").trySetCount(2);
-        queries.putAll(nativeLayoutQueries("name"));
+        queries.putAll(semaphoreLatchAndListQueries("name"));
       }
       queries.forEach((queryName, query) -> assertRetried(clientUri, proxies, queryName, query));
       assertThat(held.isHeld()).isTrue();

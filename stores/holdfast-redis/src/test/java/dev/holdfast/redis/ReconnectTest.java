@@ -125,9 +125,9 @@ class ReconnectTest {
     assertThatThrownBy(() -> peer.request(waitingRequest("req-1", "n")))
         .isInstanceOf(StoreUnavailableException.class);
     peer.awaitEvents(Event.Attached.class, 1);
-    long held = holderSequence("n");
+    long storedSequence = holderSequence("n");
     Granted granted = (Granted) peer.request(waitingRequest("req-1", "n"));
-    assertThat(granted.grant().sequence()).isEqualTo(held);
+    assertThat(granted.grant().sequence()).isEqualTo(storedSequence);
     proxy.dropReply(MessageMatcher.containing("req-1"), AfterDrop.CUT);
     assertThatThrownBy(() -> peer.release("req-1", "n"))
         .isInstanceOf(StoreUnavailableException.class);

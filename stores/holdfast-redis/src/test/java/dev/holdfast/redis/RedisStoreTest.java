@@ -129,7 +129,7 @@ class RedisStoreTest {
   }
 
   @Test
-  void settle_grantedFromTheQueue_setsTheLeaseTimeOnce() throws Exception {
+  void leaseTime_ofAGrantFromTheQueue_isStartedOnlyOnce() throws Exception {
     a.request(waitingRequest("r1", "n"));
     b.request(waitingRequest("r2", "n"));
     a.release("r1", "n");
@@ -172,16 +172,16 @@ class RedisStoreTest {
   void inspect_showsHolderAndQueue() throws Exception {
     Granted granted = (Granted) a.request(waitingRequest("r1", "n"));
     b.request(waitingRequest("r2", "n"));
-    LockView view = get(a.store().inspect(lock("n")));
-    assertThat(view.name()).isEqualTo("n");
-    assertThat(view.holders()).hasSize(1);
-    LockView.Holder holder = view.holders().get(0);
+    LockView lockView = get(a.store().inspect(lock("n")));
+    assertThat(lockView.name()).isEqualTo("n");
+    assertThat(lockView.holders()).hasSize(1);
+    LockView.Holder holder = lockView.holders().get(0);
     assertThat(holder.party()).isEqualTo(new LockView.Party("a", "host-of-a", 42, "thread-r1", ""));
     assertThat(holder.fencingToken()).isEqualTo(granted.grant().sequence() << 10);
     assertThat(holder.remaining()).isBetween(Duration.ofSeconds(20), Peer.TTL);
-    assertThat(view.queue()).hasSize(1);
-    assertThat(view.queue().get(0).requestId()).isEqualTo("r2");
-    assertThat(view.queue().get(0).party().client()).isEqualTo("b");
+    assertThat(lockView.queue()).hasSize(1);
+    assertThat(lockView.queue().get(0).requestId()).isEqualTo("r2");
+    assertThat(lockView.queue().get(0).party().client()).isEqualTo("b");
     assertThat(get(a.store().inspect(lock("other"))))
         .isEqualTo(new LockView("other", List.of(), List.of()));
   }

@@ -183,42 +183,43 @@ public abstract sealed class RedisUnderTest implements StoreUnderTest {
     return onEachPrimary(
         raw -> {
           // The session table also holds the sweep index, so reading it per key would be quadratic.
-          Map<String, List<String>> liveByTable = new HashMap<>();
+          Map<String, List<String>> liveSessionsByTable = new HashMap<>();
           return keys(raw, "*").stream()
               .filter(
                   key ->
                       !PERMANENT_KEY.matcher(key).matches()
-                          && !isAllowedLeftover(raw, key, liveByTable))
+                          && !isAllowedLeftover(raw, key, liveSessionsByTable))
               .toList();
         });
   }
 
   private static boolean isAllowedLeftover(
-      RawRedis raw, String key, Map<String, List<String>> liveByTable) {
+      RawRedis raw, String key, Map<String, List<String>> liveSessionsByTable) {
     Matcher parts = KEY.matcher(key);
     if (!parts.matches()) {
       return false;
     }
     String tag = parts.group(1);
     String name = parts.group(3);
-    char kind = parts.group(2).charAt(0);
-    String record = tag + (kind == 'm' || kind == 'd' ? kind : 'l') + ":" + name;
-    if (raw.command("HEXISTS", tag + "s", record).equals(0L)) {
+    char keyKind = parts.group(2).charAt(0);
+    String recordKey = tag + (keyKind == 'm' || keyKind == 'd' ? keyKind : 'l') + ":" + name;
+    if (raw.command("HEXISTS", tag + "s", recordKey).equals(0L)) {
       return raw.command("EXISTS", key).equals(0L);
     }
-    List<String> live = liveByTable.computeIfAbsent(tag + "s", table -> liveSessions(raw, table));
+    List<String> liveSessionIds =
+        liveSessionsByTable.computeIfAbsent(tag + "s", table -> liveSessions(raw, table));
     return switch (parts.group(2)) {
       case "l" -> {
         Object text = raw.command("GET", key);
         String holder = text == null ? "" : text.toString().split(" ", 6)[4];
         yield holder.isEmpty()
-            ? hasOnlyDeadSharedHolders(raw, tag + "w:" + name, live)
-            : !live.contains(holder);
+            ? hasOnlyDeadSharedHolders(raw, tag + "w:" + name, liveSessionIds)
+            : !liveSessionIds.contains(holder);
       }
-      case "w", "h" -> hasOnlyDeadSharedHolders(raw, tag + "w:" + name, live);
-      case "mw", "mh" -> hasOnlyDeadSharedHolders(raw, tag + "mw:" + name, live);
+      case "w", "h" -> hasOnlyDeadSharedHolders(raw, tag + "w:" + name, liveSessionIds);
+      case "mw", "mh" -> hasOnlyDeadSharedHolders(raw, tag + "mw:" + name, liveSessionIds);
       case "d" -> hasEnded(raw, key);
-      case "dw" -> awaiting(raw, key, live) == 0;
+      case "dw" -> awaiting(raw, key, liveSessionIds) == 0;
       default -> false;
     };
   }
@@ -229,9 +230,10 @@ public abstract sealed class RedisUnderTest implements StoreUnderTest {
     return text == null || text.toString().split(" ", 4)[2].equals("0".repeat(16));
   }
 
-  private static int awaiting(RawRedis raw, String key, List<String> live) {
+  private static int awaiting(RawRedis raw, String key, List<String> liveSessionIds) {
     List<?> sessions = (List<?>) raw.command("HVALS", key);
-    return (int) sessions.stream().filter(session -> live.contains(session.toString())).count();
+    return (int)
+        sessions.stream().filter(session -> liveSessionIds.contains(session.toString())).count();
   }
 
   @Override
@@ -251,17 +253,19 @@ public abstract sealed class RedisUnderTest implements StoreUnderTest {
         .sum();
   }
 
-  private static List<String> keysOf(RawRedis raw, String kind, ResourceId resource) {
-    return keys(raw, "{hf:*}:" + kind + ":*").stream()
-        .filter(key -> key.endsWith("}:" + kind + ":" + resource.name()))
+  private static List<String> keysOf(RawRedis raw, String keyKind, ResourceId resource) {
+    return keys(raw, "{hf:*}:" + keyKind + ":*").stream()
+        .filter(key -> key.endsWith("}:" + keyKind + ":" + resource.name()))
         .toList();
   }
 
-  private static boolean hasOnlyDeadSharedHolders(RawRedis raw, String waiters, List<String> live) {
+  private static boolean hasOnlyDeadSharedHolders(
+      RawRedis raw, String waiters, List<String> liveSessionIds) {
     List<?> table = (List<?>) raw.command("HGETALL", waiters);
     for (int i = 0; i < table.size(); i += 2) {
       String[] fields = table.get(i + 1).toString().split(" ", 3);
-      if (!table.get(i).equals("#") && (!fields[0].equals("h") || live.contains(fields[1]))) {
+      if (!table.get(i).equals("#")
+          && (!fields[0].equals("h") || liveSessionIds.contains(fields[1]))) {
         return false;
       }
     }
@@ -271,15 +275,15 @@ public abstract sealed class RedisUnderTest implements StoreUnderTest {
   private static List<String> liveSessions(RawRedis raw, String tableKey) {
     long now = Long.parseLong(((List<?>) raw.command("TIME")).get(0).toString()) * 1_000;
     List<?> table = (List<?>) raw.command("HGETALL", tableKey);
-    List<String> live = new ArrayList<>();
+    List<String> liveSessionIds = new ArrayList<>();
     for (int i = 0; i < table.size(); i += 2) {
       String entry = table.get(i + 1).toString();
       boolean session = table.get(i).toString().matches("[^#!{].*");
       if (session && Long.parseLong(entry.substring(0, 13)) > now) {
-        live.add(table.get(i).toString());
+        liveSessionIds.add(table.get(i).toString());
       }
     }
-    return live;
+    return liveSessionIds;
   }
 
   @Override
@@ -311,7 +315,7 @@ public abstract sealed class RedisUnderTest implements StoreUnderTest {
     onEachPrimary(
         raw -> {
           kinds.stream()
-              .flatMap(kind -> keysOf(raw, kind, resource).stream())
+              .flatMap(keyKind -> keysOf(raw, keyKind, resource).stream())
               .forEach(key -> raw.command("DEL", key));
           return List.of();
         });

@@ -46,7 +46,7 @@ import org.junit.jupiter.api.Test;
 class RedissonLayoutTest {
 
   private static final Duration WAIT = TestClients.WAIT_TIMEOUT;
-  private static final String OWNER = "0f8fad5b-d9cb-469f-a165-70867728950e:7";
+  private static final String REDISSON_OWNER = "0f8fad5b-d9cb-469f-a165-70867728950e:7";
   private static final String OPTIONS = "?layout=redisson&timeout=20s&connectTimeout=30s";
 
   @AutoClose private final RedisServer server = RedisServer.start();
@@ -55,7 +55,7 @@ class RedissonLayoutTest {
   private final String uri = "redis://127.0.0.1:" + proxy.port() + OPTIONS;
 
   private void lockAsRedisson() {
-    raw.command("HSET", "n", OWNER, "1");
+    raw.command("HSET", "n", REDISSON_OWNER, "1");
     raw.command("PEXPIRE", "n", "600000");
   }
 

@@ -219,7 +219,7 @@ class RefusalTest {
   }
 
   @Test
-  void anotherLayout_isRefused() throws Exception {
+  void otherKeyLayoutVersion_isRefused() throws Exception {
     try (RedisServer server = RedisServer.start(version.assumeAvailable());
         RawRedis raw = server.raw()) {
       raw.command("SET", "{hf:0}:v", "2");

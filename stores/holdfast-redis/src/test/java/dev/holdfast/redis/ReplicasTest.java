@@ -79,7 +79,7 @@ class ReplicasTest {
     return resource;
   }
 
-  private LockClient confirmingClient(String timeout) {
+  private LockClient minReplicasClient(String timeout) {
     return client("?minReplicas=1&minReplicasTimeout=" + timeout);
   }
 
@@ -94,7 +94,7 @@ class ReplicasTest {
     }
   }
 
-  private long calls(String command) {
+  private long commandCount(String command) {
     try (RawRedis raw = primary.raw()) {
       return raw.commandStats().getOrDefault(command, 0L);
     }
@@ -137,7 +137,7 @@ class ReplicasTest {
   void noReplicaConnected_isRefusedImmediately_andLeavesNoKeys() throws Exception {
     replica.kill();
     primary.awaitReplicas(0);
-    LockClient client = confirmingClient(LONGER_THAN_THE_TEST);
+    LockClient client = minReplicasClient(LONGER_THAN_THE_TEST);
     assertThatThrownBy(() -> client.lock("k").tryLock())
         .isInstanceOf(StoreRefusedException.class)
         .hasMessageStartingWith("Lock 'k': Redis at " + primary.host() + ":" + primary.port())
@@ -149,7 +149,7 @@ class ReplicasTest {
 
   @Test
   void lostReplica_isRefusedImmediately_untilAReplicaConnects() throws Exception {
-    LockClient client = confirmingClient(LONGER_THAN_THE_TEST);
+    LockClient client = minReplicasClient(LONGER_THAN_THE_TEST);
     client.lock("k").acquire().close();
     replica.kill();
     primary.awaitReplicas(0);
@@ -163,7 +163,7 @@ class ReplicasTest {
 
   @Test
   void frozenReplica_isRefusedAfterTheTimeout_andLeavesNoKeys() throws Exception {
-    LockClient client = confirmingClient("2s");
+    LockClient client = minReplicasClient("2s");
     client.lock("k").acquire().close();
     replica.pause();
     long start = System.nanoTime();
@@ -202,9 +202,9 @@ class ReplicasTest {
 
   @Test
   void concurrentAcquires_shareWaitCommands() throws Exception {
-    LockClient client = confirmingClient("10s");
+    LockClient client = minReplicasClient("10s");
     client.lock("first").acquire().close();
-    long before = calls("wait");
+    long before = commandCount("wait");
     List<Future<?>> rounds = new ArrayList<>();
     for (int i = 0; i < 64; i++) {
       String name = "k" + i;
@@ -220,12 +220,12 @@ class ReplicasTest {
     for (Future<?> round : rounds) {
       round.get(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
     }
-    assertThat(calls("wait") - before).isLessThan(64 * 20 / 4);
+    assertThat(commandCount("wait") - before).isLessThan(64 * 20 / 4);
   }
 
   @Test
   void slowReplica_doesNotBlockOtherCalls() throws Exception {
-    LockClient client = confirmingClient(LONGER_THAN_THE_TEST);
+    LockClient client = minReplicasClient(LONGER_THAN_THE_TEST);
     Lease held = client.lock("held").acquire();
     replica.pause();
     CompletableFuture<Lease> pending = client.lock("k").acquireAsync(TIMEOUT).toCompletableFuture();
@@ -240,7 +240,7 @@ class ReplicasTest {
 
   @Test
   void grantFromTheQueue_isDeliveredOnlyWhenConfirmed() throws Exception {
-    LockClient client = confirmingClient("5s");
+    LockClient client = minReplicasClient("5s");
     for (String protocol : List.of("auto", "resp2")) {
       LockClient waiting = client("?minReplicas=1&minReplicasTimeout=5s&protocol=" + protocol);
       Lease held = client.lock("k").acquire();
@@ -261,7 +261,7 @@ class ReplicasTest {
   @Test
   void grantFromTheQueue_isRefusedIfUnconfirmed() throws Exception {
     Lease held = client("").lock("k").acquire();
-    LockClient client = confirmingClient("2s");
+    LockClient client = minReplicasClient("2s");
     CompletableFuture<Lease> pending = client.lock("k").acquireAsync(TIMEOUT).toCompletableFuture();
     await().atMost(TIMEOUT).until(() -> client.lock("k").inspect().queue().size() == 1);
     replica.pause();
@@ -272,7 +272,7 @@ class ReplicasTest {
 
   @Test
   void unconfirmedRenewals_doNotExtendTheLease() throws Exception {
-    LockClient client = confirmingClient("2s&ttl=6s");
+    LockClient client = minReplicasClient("2s&ttl=6s");
     Lease lease = client.lock("k").acquire();
     replica.pause();
     long deadline = deadlineNanos(lease);
@@ -287,7 +287,7 @@ class ReplicasTest {
 
   @Test
   void unconfirmedReattach_doesNotExtendTheLease() throws Exception {
-    LockClient client = confirmingClient("2s&ttl=6s");
+    LockClient client = minReplicasClient("2s&ttl=6s");
     Lease lease = client.lock("k").acquire();
     replica.pause();
     long deadline = deadlineNanos(lease);
@@ -303,12 +303,12 @@ class ReplicasTest {
 
   @Test
   void shortReplicaFreeze_keepsTheLease() throws Exception {
-    LockClient client = confirmingClient("2s&ttl=15s");
+    LockClient client = minReplicasClient("2s&ttl=15s");
     Lease lease = client.lock("k").acquire();
     replica.pause();
     long deadline = deadlineNanos(lease);
-    long waitsBefore = calls("wait");
-    await().atMost(TIMEOUT).until(() -> calls("wait") > waitsBefore + 1);
+    long waitsBefore = commandCount("wait");
+    await().atMost(TIMEOUT).until(() -> commandCount("wait") > waitsBefore + 1);
     replica.resume();
     await()
         .atMost(TIMEOUT)
@@ -337,7 +337,7 @@ class ReplicasTest {
 
   @Test
   void eachWaitCommand_isPrecededByAWrite() throws Exception {
-    LockClient client = confirmingClient("5s");
+    LockClient client = minReplicasClient("5s");
     client.lock("k").acquire().close();
     try (RawRedis raw = primary.raw()) {
       Map<String, Long> stats = raw.commandStats();
@@ -348,7 +348,7 @@ class ReplicasTest {
 
   @Test
   void minimumHold_requiresReplicaConfirmation() throws Exception {
-    Lease lease = confirmingClient("2s").lock("job").atLeast(TIMEOUT).acquire(TIMEOUT);
+    Lease lease = minReplicasClient("2s").lock("job").atLeast(TIMEOUT).acquire(TIMEOUT);
     replica.kill();
     assertThatThrownBy(() -> lease.holdAtLeast(TIMEOUT)).isInstanceOf(StoreRefusedException.class);
     assertThat(lease.holdAtLeast(Duration.ZERO)).isTrue();

@@ -66,7 +66,7 @@ class RestrictedServerTest {
   }
 
   @Test
-  void forbiddenProbe_doesNotPreventLocking() throws Exception {
+  void forbiddenEval_doesNotPreventLocking() throws Exception {
     try (RedisServer server = startServerWithout("eval", RedisVersion.EMBEDDED_6_2);
         LockClient client = lenientBuilder(server.uri()).connect()) {
       assertCanLock(client);
@@ -74,7 +74,7 @@ class RestrictedServerTest {
   }
 
   @Test
-  void clientLimit_isTemporary() {
+  void maxClientsReached_isReportedAsUnavailable() {
     try (RedisServer server = RedisServer.start();
         RawRedis raw = server.raw()) {
       raw.command("CONFIG", "SET", "maxclients", "1");

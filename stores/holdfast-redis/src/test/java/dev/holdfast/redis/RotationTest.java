@@ -167,10 +167,10 @@ class RotationTest {
 
   @Test
   @Tag("slow")
-  void certificateFiles_areReadForEachConnection(@TempDir Path folder, @TempDir Path other)
+  void certificateFiles_areReadForEachConnection(@TempDir Path folder, @TempDir Path renewedFolder)
       throws Exception {
     TestCertificates files = TestCertificates.create(folder);
-    TestCertificates.create(other);
+    TestCertificates.create(renewedFolder);
     String options =
         "?ca=%s&cert=%s&key=%s"
             .formatted(files.caCertificate(), files.clientCertificate(), files.clientKey());
@@ -180,18 +180,18 @@ class RotationTest {
                 .tlsWithClientCertificates(files)
                 .start();
         LockClient client = lenientBuilder(server.uri() + options).connect();
-        LockClient plain =
+        LockClient plainFormatClient =
             lenientBuilder("rediss-plain://" + hostAndPort(server) + options).connect();
         Lease lease = client.lock("n").acquire(WAIT_TIMEOUT)) {
       server.shutDown();
-      try (Stream<Path> renewed = Files.list(other)) {
+      try (Stream<Path> renewed = Files.list(renewedFolder)) {
         for (Path file : renewed.toList()) {
           Files.copy(file, folder.resolve(file.getFileName()), StandardCopyOption.REPLACE_EXISTING);
         }
       }
       server.restartWithData();
       assertCanLock(client);
-      assertCanLock(plain);
+      assertCanLock(plainFormatClient);
       assertThat(lease.isHeld()).isTrue();
     }
   }

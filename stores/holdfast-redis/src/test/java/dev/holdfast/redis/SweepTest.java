@@ -37,7 +37,7 @@ class SweepTest {
 
   @ParameterizedTest
   @EnumSource(RedisVersion.class)
-  void shortLivedClients_withTheDocumentedAcl_eachCompleteASweepStep(RedisVersion version)
+  void shortLivedClients_withTheDocumentedAcl_eachRemoveSomeDeadKeys(RedisVersion version)
       throws Exception {
     try (RedisServer server =
             RedisServer.builder()

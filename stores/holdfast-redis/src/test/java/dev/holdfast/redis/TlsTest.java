@@ -28,8 +28,9 @@ class TlsTest {
 
   private RedisServer server;
 
-  private TestCertificates startServer(String names, boolean clientCertificates) throws Exception {
-    TestCertificates certificates = TestCertificates.create(folder, names);
+  private TestCertificates startServer(String subjectAltNames, boolean clientCertificates)
+      throws Exception {
+    TestCertificates certificates = TestCertificates.create(folder, subjectAltNames);
     var builder = RedisServer.builder().version(RedisVersion.DISTRIBUTION.assumeAvailable());
     server =
         clientCertificates
@@ -132,7 +133,7 @@ class TlsTest {
   }
 
   @Test
-  void plainConnectionToATlsPort_failsInsteadOfHanging() throws Exception {
+  void plaintextConnectionToATlsPort_failsInsteadOfHanging() throws Exception {
     startServer("IP:127.0.0.1", false);
     assertThatThrownBy(
             () -> Peer.connect("redis://127.0.0.1:" + server.port() + "?connectTimeout=2s", "a"))
@@ -140,9 +141,9 @@ class TlsTest {
   }
 
   @Test
-  void tlsConnectionToAPlainPort_isRefused() {
-    try (RedisServer plain = RedisServer.start()) {
-      assertThatThrownBy(() -> Peer.connect("rediss://127.0.0.1:" + plain.port(), "a"))
+  void tlsConnectionToAPlaintextPort_isRefused() {
+    try (RedisServer plaintextServer = RedisServer.start()) {
+      assertThatThrownBy(() -> Peer.connect("rediss://127.0.0.1:" + plaintextServer.port(), "a"))
           .isInstanceOfAny(StoreRefusedException.class, StoreUnavailableException.class);
     }
   }

@@ -32,7 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("slow")
 class TlsTopologiesTest {
 
-  private static final String NAME_ONLY = "DNS:localhost";
+  private static final String HOST_NAME_WITHOUT_IP = "DNS:localhost";
 
   @TempDir private Path folder;
 
@@ -41,7 +41,7 @@ class TlsTopologiesTest {
   @BeforeEach
   void createCertificates() throws Exception {
     RedisVersion.DISTRIBUTION.assumeAvailable();
-    certificates = TestCertificates.create(folder, NAME_ONLY);
+    certificates = TestCertificates.create(folder, HOST_NAME_WITHOUT_IP);
   }
 
   private String trustOptions() {
@@ -59,7 +59,7 @@ class TlsTopologiesTest {
     }
   }
 
-  private static void hold(Peer peer, String name) throws Exception {
+  private static void acquireAndTrack(Peer peer, String name) throws Exception {
     assertThat(peer.request(waitingRequest("r1", name))).isInstanceOf(Granted.class);
     peer.log.setKnown(new Known(new RequestId("r1"), lock(name), true));
   }
@@ -88,7 +88,7 @@ class TlsTopologiesTest {
       String login = "&sentinelPassword=of-sentinels";
       try (Peer peer =
           Peer.connect(group.uri() + trustOptions() + identityOptions() + login, "a")) {
-        hold(peer, "n");
+        acquireAndTrack(peer, "n");
         awaitReplication(group.primary(), 2);
         group.failOver();
         peer.awaitEvents(Event.Attached.class, 1);
@@ -115,7 +115,7 @@ class TlsTopologiesTest {
             .announceHostnames()
             .start()) {
       try (Peer peer = Peer.connect(cluster.uri() + trustOptions() + identityOptions(), "a")) {
-        hold(peer, name);
+        acquireAndTrack(peer, name);
         RedisServer primary = cluster.primaryOf(sessionTable).orElseThrow();
         awaitReplication(primary, 1);
         cluster.failOverTo(cluster.replicasOf(primary).get(0));

@@ -101,7 +101,7 @@ class UnreachableServerTest {
   }
 
   @Test
-  void tlsToAPlainPort_isReported() {
+  void tlsToAPlaintextPort_isReported() {
     try (RedisServer server = RedisServer.builder().start()) {
       String address = "127.0.0.1:" + server.port();
       assertUnreachable(

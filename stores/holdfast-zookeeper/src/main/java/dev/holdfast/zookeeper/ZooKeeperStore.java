@@ -15,8 +15,8 @@ import dev.holdfast.spi.RevokeAnswer;
 import dev.holdfast.spi.SessionListener;
 import dev.holdfast.spi.StoreContext;
 import dev.holdfast.spi.StoreSession;
-import dev.holdfast.store.codec.EntryText;
-import dev.holdfast.store.codec.RevocationText;
+import dev.holdfast.store.codec.EntryValue;
+import dev.holdfast.store.codec.RevocationValue;
 import dev.holdfast.zookeeper.admin.Inspector;
 import dev.holdfast.zookeeper.admin.Lister;
 import dev.holdfast.zookeeper.admin.Revoker;
@@ -139,9 +139,9 @@ final class ZooKeeperStore implements LockStore {
   @Override
   public CompletionStage<RevokeAnswer> revoke(
       ResourceId resource, long sequence, OptionalLong token, boolean force) {
-    RevocationText text =
-        new RevocationText(resource, token, force, EntryText.partyOf(context, "", ""));
-    return sessions.query(resource.name(), calls -> new Revoker(calls, text, sequence).run());
+    RevocationValue revocation =
+        new RevocationValue(resource, token, force, EntryValue.partyOf(context, "", ""));
+    return sessions.query(resource.name(), calls -> new Revoker(calls, revocation, sequence).run());
   }
 
   @Override

@@ -18,27 +18,27 @@ import org.junit.jupiter.api.Test;
 /** Tests thousands of concurrent locks with the default timeouts. */
 @Tag("slow")
 class BurstTest extends ServerFixture {
-  private static final Duration LONG = Duration.ofMinutes(2);
+  private static final Duration LONG_WAIT = Duration.ofMinutes(2);
 
   @Test
-  void stall_losesNoLease_andCostIsIndependentOfHeldLeases() throws Exception {
-    long bytesWithFewLeases = bytesToRecover(50);
-    long bytesWithManyLeases = bytesToRecover(5000);
+  void networkStall_losesNoLease_andRecoveryTrafficIsIndependentOfLeaseCount() throws Exception {
+    long bytesWithFewLeases = bytesToRecoverFromStall(50);
+    long bytesWithManyLeases = bytesToRecoverFromStall(5000);
     assertThat(bytesWithManyLeases).isLessThan(3 * bytesWithFewLeases).isLessThan(500 * 5_000);
   }
 
-  private long bytesToRecover(int count) throws Exception {
+  private long bytesToRecoverFromStall(int count) throws Exception {
     AtomicLong bytes = new AtomicLong();
     TcpProxy proxy = countingProxy(bytes);
     LockClient client = defaultClient(proxy.port());
     List<CompletableFuture<Lease>> held = acquire(client, "held" + count, count);
-    assertThat(all(held)).succeedsWithin(LONG);
+    assertThat(all(held)).succeedsWithin(LONG_WAIT);
     bytes.set(0);
     proxy.blackHole();
     List<CompletableFuture<Lease>> duringStall = acquire(client, "more" + count, 500);
     Thread.sleep(2500);
     proxy.heal();
-    assertThat(all(duringStall)).succeedsWithin(LONG);
+    assertThat(all(duringStall)).succeedsWithin(LONG_WAIT);
     assertThat(held).allMatch(lease -> lease.join().isHeld());
     assertThat(requestNodeCount()).isEqualTo(count + 500);
     long total = bytes.get();
@@ -50,9 +50,9 @@ class BurstTest extends ServerFixture {
   @Test
   void requestsBeyondSessionNodeLimit_areRefused_andOthersAreGranted() throws Exception {
     LockClient client = defaultClient(server.getClientPort());
-    Lease bystander = client.lock("bystander").acquire(WAIT);
+    Lease unrelatedLease = client.lock("bystander").acquire(WAIT);
     List<CompletableFuture<Lease>> waits = acquire(client, "twenty-byte-name", 20_000);
-    assertThat(all(waits).exceptionally(refused -> null)).succeedsWithin(LONG);
+    assertThat(all(waits).exceptionally(refused -> null)).succeedsWithin(LONG_WAIT);
     int granted = 0;
     for (CompletableFuture<Lease> wait : waits) {
       try {
@@ -66,7 +66,7 @@ class BurstTest extends ServerFixture {
     }
     assertThat(granted).isBetween(8000, 10_000);
     assertThat(requestNodeCount()).isEqualTo(1 + granted);
-    assertThat(bystander.isHeld()).isTrue();
+    assertThat(unrelatedLease.isHeld()).isTrue();
     client.close();
     await(() -> requestNodeCount() == 0);
   }
@@ -78,10 +78,10 @@ class BurstTest extends ServerFixture {
   @Test
   void manyHandoffsOverSlowLink_doNotStarveRenewals() throws Exception {
     LockClient first = client();
-    assertThat(all(acquire(first, "k", 2000))).succeedsWithin(LONG);
+    assertThat(all(acquire(first, "k", 2000))).succeedsWithin(LONG_WAIT);
     TcpProxy proxy = proxy();
     LockClient second = closeAfterTest(LockClient.connect(address(proxy.port()) + "?ttl=15s"));
-    Lease bystander = second.lock("bystander").acquire(WAIT);
+    Lease unrelatedLease = second.lock("bystander").acquire(WAIT);
     List<CompletableFuture<Lease>> waits = acquire(second, "k", 2000);
     await(() -> server.tree().getWatchCount() >= 2000);
     AtomicLong requests = new AtomicLong();
@@ -93,8 +93,8 @@ class BurstTest extends ServerFixture {
           return chunk;
         });
     first.close();
-    assertThat(all(waits)).succeedsWithin(LONG);
-    assertThat(bystander.isHeld()).isTrue();
+    assertThat(all(waits)).succeedsWithin(LONG_WAIT);
+    assertThat(unrelatedLease.isHeld()).isTrue();
     assertThat(proxy.connectionsOpen()).isOne();
     assertThat(requests.get()).isLessThan(2000 * 10);
     proxy.rewriteChunks(chunk -> chunk);
@@ -102,6 +102,6 @@ class BurstTest extends ServerFixture {
 
   private static List<CompletableFuture<Lease>> acquire(
       LockClient client, String prefix, int count) {
-    return generate(count, i -> client.lock(prefix + i).acquireAsync(LONG));
+    return generate(count, i -> client.lock(prefix + i).acquireAsync(LONG_WAIT));
   }
 }

@@ -43,8 +43,8 @@ class CleanupTest extends ServerFixture {
   @Test
   @Tag("slow")
   void parentsRemovedConcurrently_doNotBreakExclusion() throws Exception {
-    ZooKeeper raw = raw();
-    AtomicInteger inside = new AtomicInteger();
+    ZooKeeper raw = rawClient();
+    AtomicInteger holderCount = new AtomicInteger();
     List<CompletableFuture<Void>> workers = new ArrayList<>();
     for (int i = 0; i < 3; i++) {
       DistributedLock lock = client().lock("k");
@@ -54,9 +54,9 @@ class CleanupTest extends ServerFixture {
                 for (int round = 0; round < 50; round++) {
                   lock.lock();
                   try {
-                    assertThat(inside.incrementAndGet()).isOne();
+                    assertThat(holderCount.incrementAndGet()).isOne();
                     assertThat(lock.inspect().holders()).hasSize(1);
-                    inside.decrementAndGet();
+                    holderCount.decrementAndGet();
                   } finally {
                     lock.unlock();
                   }
@@ -70,7 +70,7 @@ class CleanupTest extends ServerFixture {
   }
 
   @Test
-  void sweep_removesEndedHoldsAndOldLatches() throws Exception {
+  void sweep_removesExpiredMinimumHoldsAndOldLatches() throws Exception {
     LockClient client = client();
     client.countDownLatch("k").trySetCount(0);
     client.lock("k").atLeast(Duration.ofMillis(500)).acquire(WAIT).close();
@@ -109,8 +109,9 @@ class CleanupTest extends ServerFixture {
     assertThat(children(path("k"))).singleElement().asString().startsWith("v1~hold~");
     await(
         () -> {
-          try (LockClient once = LockClient.connect(uri(server.getClientPort(), LONG_TTL))) {
-            return once.lock("k").tryAcquire(Duration.ZERO).isPresent();
+          try (LockClient shortLivedClient =
+              LockClient.connect(uri(server.getClientPort(), LONG_TTL))) {
+            return shortLivedClient.lock("k").tryAcquire(Duration.ZERO).isPresent();
           }
         });
     assertThat(System.currentTimeMillis() - start).isGreaterThanOrEqualTo(7_000);

@@ -69,7 +69,7 @@ class CuratorTest extends ServerFixture {
   }
 
   @Test
-  void nameThatResemblesARequest_isListedAsALock() throws Exception {
+  void lockNameThatResemblesAQueueNode_isListedAsALock() throws Exception {
     String name = "/chain/block-1700000000";
     client.lock(name).acquire(WAIT);
     assertThat(client.list("/chain*")).extracting(LockSummary::name).containsExactly(name);

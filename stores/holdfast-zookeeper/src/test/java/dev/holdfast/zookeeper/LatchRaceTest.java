@@ -13,28 +13,28 @@ import org.junit.jupiter.api.Test;
 
 /** Tests a latch round that ends just before or after the transaction that registers a waiter. */
 final class LatchRaceTest extends ServerFixture {
-  private final DistributedCountDownLatch other = client().countDownLatch("l");
+  private final DistributedCountDownLatch otherClientLatch = client().countDownLatch("l");
   private CompletableFuture<Void> awaited;
-  private Runnable registration;
+  private Runnable commitRegistration;
 
   @BeforeEach
   void delayTheRegistration() {
-    other.trySetCount(1);
+    otherClientLatch.trySetCount(1);
     DistributedCountDownLatch latch = client().countDownLatch("l");
     // Opens the session first, so that its own transactions are not the ones delayed.
     assertThat(latch.trySetCount(1)).isFalse();
     CompletableFuture<Runnable> write = server.delayNextTransaction();
     awaited = latch.awaitAsync();
     assertThat(write).succeedsWithin(WAIT);
-    registration = write.join();
+    commitRegistration = write.join();
   }
 
   @Test
   void deletedRightAfterTheRegistration_throwsLatchLostException() {
     CompletableFuture<Runnable> deletion = server.delayNextTransaction();
-    CompletableFuture<Boolean> deleted = CompletableFuture.supplyAsync(other::delete);
+    CompletableFuture<Boolean> deleted = CompletableFuture.supplyAsync(otherClientLatch::delete);
     assertThat(deletion).succeedsWithin(WAIT);
-    registration.run();
+    commitRegistration.run();
     deletion.join().run();
 
     assertThat(deleted).succeedsWithin(WAIT).isEqualTo(true);
@@ -46,8 +46,8 @@ final class LatchRaceTest extends ServerFixture {
 
   @Test
   void countedDownBeforeTheRegistration_returnsAndLeavesNoWaiter() {
-    other.countDown();
-    registration.run();
+    otherClientLatch.countDown();
+    commitRegistration.run();
 
     assertThat(awaited).succeedsWithin(WAIT);
     assertThat(children(new NodePaths("/hf", false).of(new ResourceId(ResourceKind.LATCH, "l"))))

@@ -30,7 +30,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** The cost and the correctness of queues that are too long to list for each waiter. */
 @Timeout(300)
 class LongQueueTest extends ServerFixture {
-  private static final Duration LONG = Duration.ofMinutes(4);
+  private static final Duration LONG_WAIT = Duration.ofMinutes(4);
   private static final int WAITERS = 100;
 
   enum Kind {
@@ -61,8 +61,8 @@ class LongQueueTest extends ServerFixture {
   })
   void fourTimesTheWaiters_costAboutFourTimesAsMuch(Kind kind, WaitOutcome outcome)
       throws Exception {
-    Cost small = cost(kind, outcome, 250);
-    Cost large = cost(kind, outcome, 1000);
+    Cost small = measureCost(kind, outcome, 250);
+    Cost large = measureCost(kind, outcome, 1000);
     assertThat(large.requests()).isLessThan(6 * small.requests()).isLessThan(1000 * 15);
     assertThat(large.bytes()).isLessThan(6 * small.bytes()).isLessThan(1000 * 8_000);
   }
@@ -71,19 +71,19 @@ class LongQueueTest extends ServerFixture {
    * Measures the cost of a queue in which two clients alternately add waiters behind a third
    * client.
    */
-  private Cost cost(Kind kind, WaitOutcome outcome, int count) throws Exception {
+  private Cost measureCost(Kind kind, WaitOutcome outcome, int count) throws Exception {
     String name = "q" + count;
     AtomicLong bytes = new AtomicLong();
     AtomicLong requests = new AtomicLong();
     TcpProxy proxy = countingProxy(bytes);
     List<LockClient> clients =
         List.of(client(proxy.port(), LONG_TTL), client(proxy.port(), LONG_TTL));
-    AutoCloseable blocker = block(kind, name);
+    AutoCloseable blocker = blockWaiters(kind, name);
     int before = requestNodeCount();
     server.observe(request -> requests.incrementAndGet());
     List<CompletableFuture<?>> waits = new ArrayList<>();
     for (int i = 0; i < count; i++) {
-      waits.add(waitFor(kind, clients.get(i % 2), name));
+      waits.add(addWaiter(kind, clients.get(i % 2), name));
     }
     // A client's latch waiters share a node.
     int nodes = kind == Kind.LATCH ? 2 : count;
@@ -99,13 +99,13 @@ class LongQueueTest extends ServerFixture {
     }
     blocker.close();
     if (outcome == WaitOutcome.SERVED) {
-      assertThat(all(waits)).succeedsWithin(LONG);
+      assertThat(all(waits)).succeedsWithin(LONG_WAIT);
     }
     await(() -> requestNodeCount() == 0);
     return new Cost(requests.get(), bytes.get());
   }
 
-  private AutoCloseable block(Kind kind, String name) throws InterruptedException {
+  private AutoCloseable blockWaiters(Kind kind, String name) throws InterruptedException {
     LockClient client = client();
     return switch (kind) {
       case SEMAPHORE -> semaphore(client, name, 4).acquire(4, WAIT);
@@ -118,14 +118,14 @@ class LongQueueTest extends ServerFixture {
     };
   }
 
-  private static CompletableFuture<?> waitFor(Kind kind, LockClient client, String name) {
+  private static CompletableFuture<?> addWaiter(Kind kind, LockClient client, String name) {
     return switch (kind) {
       case SEMAPHORE ->
-          closeWhenGranted(client.semaphore(name).acquireAsync(1, LONG), Permits::close);
-      case FAIR -> closeWhenGranted(client.fairLock(name).acquireAsync(LONG), Lease::close);
+          closeWhenGranted(client.semaphore(name).acquireAsync(1, LONG_WAIT), Permits::close);
+      case FAIR -> closeWhenGranted(client.fairLock(name).acquireAsync(LONG_WAIT), Lease::close);
       case READERS ->
           closeWhenGranted(
-              client.readWriteLock(name).readLock().note("own node").acquireAsync(LONG),
+              client.readWriteLock(name).readLock().note("own node").acquireAsync(LONG_WAIT),
               Lease::close);
       case LATCH -> client.countDownLatch(name).awaitAsync();
     };
@@ -142,10 +142,10 @@ class LongQueueTest extends ServerFixture {
   void fullQueue_isServed_andRefusesTheNextWaiter() throws Exception {
     AtomicLong bytes = new AtomicLong();
     LockClient client = defaultClient(countingProxy(bytes).port());
-    Lease bystander = client.lock("bystander").acquire(WAIT);
+    Lease unrelatedLease = client.lock("bystander").acquire(WAIT);
     Permits holder = semaphore(client(), "s", 16).acquire(16, WAIT);
-    List<CompletableFuture<?>> waits = generate(8191, i -> waitFor(Kind.SEMAPHORE, client, "s"));
-    Waits.await("a full queue").atMost(LONG).until(() -> requestNodeCount() == 2 + 8191);
+    List<CompletableFuture<?>> waits = generate(8191, i -> addWaiter(Kind.SEMAPHORE, client, "s"));
+    Waits.await("a full queue").atMost(LONG_WAIT).until(() -> requestNodeCount() == 2 + 8191);
     for (LockClient late : List.of(client, client())) {
       assertThatThrownBy(() -> late.semaphore("s").acquire(1, WAIT))
           .isInstanceOf(StoreRefusedException.class)
@@ -153,20 +153,20 @@ class LongQueueTest extends ServerFixture {
     }
     assertThat(requestNodeCount()).isEqualTo(2 + 8191);
     holder.close();
-    assertThat(all(waits)).succeedsWithin(LONG);
-    assertThat(bystander.isHeld()).isTrue();
+    assertThat(all(waits)).succeedsWithin(LONG_WAIT);
+    assertThat(unrelatedLease.isHeld()).isTrue();
     assertThat(bytes.get()).isLessThan(8191 * 12_000L);
   }
 
   @Test
-  void reducedPermits_applyToWaitersThatWereListedBefore() throws Exception {
+  void reducedPermits_applyToWaitersInACachedListing() throws Exception {
     DistributedSemaphore semaphore = semaphore(client(), "s", 3);
     List<Permits> held = new ArrayList<>();
     for (int i = 0; i < 3; i++) {
       held.add(semaphore.acquire(1, WAIT));
     }
     DistributedSemaphore other = client().semaphore("s");
-    List<CompletableFuture<Permits>> waits = enqueueInOrder(i -> other.acquireAsync(1, LONG));
+    List<CompletableFuture<Permits>> waits = enqueueInOrder(i -> other.acquireAsync(1, LONG_WAIT));
     held.get(0).close();
     held.set(0, waits.get(0).get());
     semaphore.addPermits(-2);
@@ -183,7 +183,7 @@ class LongQueueTest extends ServerFixture {
   void morePermitsThanExist_areRefusedAtOnce() throws Exception {
     semaphore(client(), "s", 1).acquire(1, WAIT);
     DistributedSemaphore other = client().semaphore("s");
-    List<CompletableFuture<Permits>> waits = enqueueInOrder(i -> other.acquireAsync(1, LONG));
+    List<CompletableFuture<Permits>> waits = enqueueInOrder(i -> other.acquireAsync(1, LONG_WAIT));
     assertThat(other.acquireAsync(2))
         .failsWithin(WAIT)
         .withThrowableThat()
@@ -192,11 +192,12 @@ class LongQueueTest extends ServerFixture {
   }
 
   @Test
-  void minimumHold_thatBeganAfterTheListing_blocksTheNextWaiter() throws Exception {
+  void minimumHoldMissingFromTheCachedListing_blocksTheNextWaiter() throws Exception {
     Lease holder = client().lock("k").acquire(WAIT);
     DistributedLock lock = client().fairLock("k");
     List<CompletableFuture<Lease>> waits =
-        enqueueInOrder(i -> (i == 2 ? lock.atLeast(Duration.ofHours(1)) : lock).acquireAsync(LONG));
+        enqueueInOrder(
+            i -> (i == 2 ? lock.atLeast(Duration.ofHours(1)) : lock).acquireAsync(LONG_WAIT));
     holder.close();
     for (int i = 0; i < 3; i++) {
       waits.get(i).get().close();
@@ -209,13 +210,13 @@ class LongQueueTest extends ServerFixture {
   void deletedWaiters_areEnqueuedAgain() throws Exception {
     Lease holder = client().lock("k").acquire(WAIT);
     LockClient client = client("ttl=9s");
-    List<CompletableFuture<?>> waits = enqueueInOrder(i -> waitFor(Kind.FAIR, client, "k"));
+    List<CompletableFuture<?>> waits = enqueueInOrder(i -> addWaiter(Kind.FAIR, client, "k"));
     List<EntryName> queue =
         children(path("k")).stream()
             .map(name -> EntryName.parse(name).orElseThrow())
             .sorted(Comparator.comparingInt(EntryName::counter))
             .toList();
-    var raw = raw();
+    var raw = rawClient();
     for (int i = 40; i < 80; i++) {
       raw.delete(path("k") + "/" + queue.get(i).name(), -1);
     }

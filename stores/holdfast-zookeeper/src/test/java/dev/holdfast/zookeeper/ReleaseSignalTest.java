@@ -78,23 +78,23 @@ class ReleaseSignalTest extends ServerFixture {
     Lease lease = grantSecond();
     lease.holdAtLeast(Duration.ofHours(1));
     lease.close();
-    await(() -> watched().contains(EntryName.holdPath(nodes.get(1))));
+    await(() -> watched().contains(EntryName.minimumHoldPath(nodes.get(1))));
     assertThat(third).isNotDone();
   }
 
   @Test
   void changedNode_isReleasedWithoutASignal() throws Exception {
     Lease lease = grantSecond();
-    raw().setData(nodes.get(1), server.tree().getNode(nodes.get(1)).getData(), 0);
-    assertPlainRelease(lease);
+    rawClient().setData(nodes.get(1), server.tree().getNode(nodes.get(1)).getData(), 0);
+    assertReleaseFallsBackToDelete(lease);
   }
 
   @Test
-  void deniedMarker_doesNotPreventTheRelease() throws Exception {
+  void aclThatDeniesTheSignalNode_doesNotPreventTheRelease() throws Exception {
     Lease lease = grantSecond();
     ACL noCreate = new ACL(Perms.ALL & ~Perms.CREATE, ZooDefs.Ids.ANYONE_ID_UNSAFE);
-    raw().setACL(path("k"), new ArrayList<>(List.of(noCreate)), -1);
-    assertPlainRelease(lease);
+    rawClient().setACL(path("k"), new ArrayList<>(List.of(noCreate)), -1);
+    assertReleaseFallsBackToDelete(lease);
   }
 
   @Test
@@ -108,7 +108,7 @@ class ReleaseSignalTest extends ServerFixture {
     return second.get();
   }
 
-  private void assertPlainRelease(Lease lease) {
+  private void assertReleaseFallsBackToDelete(Lease lease) {
     List<Integer> requests = recordRequests();
     lease.close();
     assertThat(third).succeedsWithin(WAIT);

@@ -78,7 +78,7 @@ class RequestCountTest extends ServerFixture {
   }
 
   @Test
-  void singleClient_usesPlainCreate_andDetectsAnotherHolder() throws Exception {
+  void singleClient_createsWithoutTransaction_andDetectsAnotherHolder() throws Exception {
     DistributedLock lock = lockAcquiredTwice(client());
     List<Integer> requests = recordRequests();
     lock.acquire(WAIT).close();

@@ -114,7 +114,7 @@ public abstract class ServerFixture {
     return closeAfterTest(TcpProxy.ofBytes("127.0.0.1", server.getClientPort()));
   }
 
-  protected final ZooKeeper raw() throws Exception {
+  protected final ZooKeeper rawClient() throws Exception {
     return closeAfterTest(new ZooKeeper(server.hostAndPort(), 60_000, event -> {}));
   }
 

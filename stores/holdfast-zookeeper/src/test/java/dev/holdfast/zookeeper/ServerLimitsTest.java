@@ -37,7 +37,7 @@ class ServerLimitsTest extends ServerFixture {
     assertThat(children(path("k"))).filteredOn(name -> name.endsWith("2147483647")).hasSize(4);
     // After an overflow, the server assigns this negative counter to a create that arrives while
     // another create is in flight.
-    raw()
+    rawClient()
         .create(
             path("k") + "/lock--2147483648",
             new byte[0],
@@ -55,7 +55,7 @@ class ServerLimitsTest extends ServerFixture {
   }
 
   @Test
-  void token_isTheCzxid_untilTheEpochNoLongerFits() throws Exception {
+  void fencingToken_isDerivedFromTheCzxid_untilTheLeaderEpochIsTooLarge() throws Exception {
     DistributedLock lock = client().lock("k");
     server.setZxid(Token.SEQUENCE_MAX - 1000);
     try (Lease lease = lock.acquire(WAIT)) {
@@ -71,7 +71,7 @@ class ServerLimitsTest extends ServerFixture {
   }
 
   @Test
-  void leaseClock_usesTheGrantedTimeout() throws Exception {
+  void leaseValidity_usesTheSessionTimeoutThatTheServerGranted() throws Exception {
     server.setMaxSessionTimeout(20_000);
     LockClient client = client();
     client.lock("k").acquire(WAIT).close();
@@ -81,10 +81,11 @@ class ServerLimitsTest extends ServerFixture {
 
   @Test
   void listingOverMaxBuffer_failsClearly_andLeavesNoNode() throws Exception {
-    DistributedLock own = client(LONG_TTL + "&maxBuffer=65536").lock("k");
-    DistributedLock shared = client(LONG_TTL + "&maxBuffer=65536&layout=curator").lock(path("k"));
-    own.acquire(WAIT).close();
-    raw()
+    DistributedLock defaultLayoutLock = client(LONG_TTL + "&maxBuffer=65536").lock("k");
+    DistributedLock curatorLayoutLock =
+        client(LONG_TTL + "&maxBuffer=65536&layout=curator").lock(path("k"));
+    defaultLayoutLock.acquire(WAIT).close();
+    rawClient()
         .multi(
             IntStream.range(0, 1200)
                 .mapToObj(
@@ -95,7 +96,7 @@ class ServerLimitsTest extends ServerFixture {
                             ZooDefs.Ids.OPEN_ACL_UNSAFE,
                             CreateMode.PERSISTENT))
                 .toList());
-    for (DistributedLock lock : List.of(own, shared)) {
+    for (DistributedLock lock : List.of(defaultLayoutLock, curatorLayoutLock)) {
       assertThatThrownBy(() -> lock.acquire(WAIT))
           .isInstanceOf(StoreRefusedException.class)
           .hasMessageContaining("jute.maxbuffer");
@@ -148,7 +149,7 @@ class ServerLimitsTest extends ServerFixture {
   }
 
   @Test
-  void latchWaiters_countTowardsTheNodesOfASession() throws Exception {
+  void latchWaiters_countTowardsTheSessionNodeLimit() throws Exception {
     LockClient client = client(LONG_TTL + "&maxBuffer=16384");
     List<DistributedCountDownLatch> latches =
         IntStream.range(0, 5).mapToObj(i -> client.countDownLatch("/".repeat(1000) + i)).toList();
@@ -186,7 +187,7 @@ class ServerLimitsTest extends ServerFixture {
   }
 
   @Test
-  void permitsOnlyWrite_doesNotOverwriteRecreatedSemaphore() throws Exception {
+  void delayedPermitChangeOnLongQueue_doesNotOverwriteRecreatedSemaphore() throws Exception {
     String name = "s".repeat(1000);
     DistributedSemaphore semaphore = client().semaphore(name);
     semaphore.trySetPermits(40);

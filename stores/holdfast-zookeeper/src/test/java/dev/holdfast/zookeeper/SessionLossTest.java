@@ -71,14 +71,14 @@ class SessionLossTest extends ServerFixture {
   }
 
   @Test
-  void nodeOfAnEarlierSession_isNotAdopted() throws Exception {
+  void lockNodeOfAnEarlierSession_isNotReused() throws Exception {
     LockClient client = client();
     Lease old = client.lock("k").acquire(WAIT);
     long session = EntryName.parse(children(path("k")).get(0)).orElseThrow().session();
     CompletableFuture<Lease> other = client().lock("k").acquireAsync(WAIT);
     awaitChildren(path("k"), 2);
     // The client abandons its session, while the server keeps its lock node.
-    raw().delete("/hf/session/" + NodePaths.sessionId(session), -1);
+    rawClient().delete("/hf/session/" + NodePaths.sessionId(session), -1);
     await(() -> !old.isHeld());
     CompletableFuture<Lease> reacquired = client.lock("k").acquireAsync(WAIT);
     awaitChildren(path("k"), 3);
@@ -103,7 +103,7 @@ class SessionLossTest extends ServerFixture {
   }
 
   @Test
-  void interruptsWhileACreateIsInDoubt_leaveNoNode() throws Exception {
+  void interruptsAfterALostCreateResponse_leaveNoNode() throws Exception {
     TcpProxy proxy = proxy();
     DistributedLock lock = client(proxy.port(), LONG_TTL).lock("k");
     lock.acquire(WAIT).close();
@@ -131,7 +131,7 @@ class SessionLossTest extends ServerFixture {
         IntStream.range(0, 6).mapToObj(i -> first.lock("k" + i).acquireAsync(WAIT)).toList();
     assertThat(leases).allMatch(lease -> lease.join().isHeld());
     LockClient second = client();
-    ZooKeeper raw = raw();
+    ZooKeeper raw = rawClient();
     assertThat(first.lock("denied").tryLock()).isTrue();
     raw.setACL(path("denied"), ZooDefs.Ids.READ_ACL_UNSAFE, -1);
     raw.close();
@@ -160,7 +160,7 @@ class SessionLossTest extends ServerFixture {
             .max(Comparator.comparingInt(EntryName::counter))
             .orElseThrow()
             .session();
-    raw().delete("/hf/session/" + NodePaths.sessionId(old), -1);
+    rawClient().delete("/hf/session/" + NodePaths.sessionId(old), -1);
     awaitChildren(path("k"), 3);
     holder.close();
     long oldToken = client.lock("k").inspect().holders().get(0).fencingToken();

@@ -25,12 +25,12 @@ class WriteFailureTest extends ServerFixture {
   private DistributedLock lock;
 
   @BeforeEach
-  void useTwice() throws Exception {
+  void enableFastPath() throws Exception {
     lock = lockAcquiredTwice(client);
   }
 
   @Test
-  void lostCreateResponse_adoptsTheNode() throws Exception {
+  void lostCreateResponse_reusesTheCreatedNode() throws Exception {
     AtomicBoolean lost = loseNextResponse(proxy, OpCode.create2);
     try (Lease lease = lock.acquire(WAIT)) {
       assertThat(lost).isTrue();
@@ -56,7 +56,7 @@ class WriteFailureTest extends ServerFixture {
 
   @Test
   void deniedCreate_isRefused() throws Exception {
-    raw().setACL(path("k"), ZooDefs.Ids.READ_ACL_UNSAFE, -1);
+    rawClient().setACL(path("k"), ZooDefs.Ids.READ_ACL_UNSAFE, -1);
     assertThatThrownBy(lock::tryLock).isInstanceOf(StoreRefusedException.class);
   }
 }

@@ -67,7 +67,7 @@ public abstract sealed class ZooKeeperUnderTest implements StoreUnderTest {
   private record Servers(
       String hosts, Consumer<ClientCnxn> expire, Runnable stop, AtomicInteger users) {}
 
-  private static final Map<Boolean, Servers> RUNNING = new ConcurrentHashMap<>();
+  private static final Map<Boolean, Servers> SERVERS_BY_ENSEMBLE_FLAG = new ConcurrentHashMap<>();
 
   private final boolean ensemble;
   private final Servers servers;
@@ -79,7 +79,7 @@ public abstract sealed class ZooKeeperUnderTest implements StoreUnderTest {
     this.ensemble = ensemble;
     paths = new NodePaths(chroot + "/hf", curator);
     servers =
-        RUNNING.compute(
+        SERVERS_BY_ENSEMBLE_FLAG.compute(
             ensemble,
             (same, running) -> {
               Servers used = running == null ? start(ensemble) : running;
@@ -129,18 +129,18 @@ public abstract sealed class ZooKeeperUnderTest implements StoreUnderTest {
     for (String top : list(paths.root())) {
       String path = paths.root() + "/" + top;
       if (!path.equals(paths.sessions())) {
-        collect(path, leftovers);
+        collectLeftovers(path, leftovers);
       }
     }
     return leftovers;
   }
 
   /** Also removes empty containers, which keeps the next walk short. */
-  private void collect(String path, List<String> leftovers) {
+  private void collectLeftovers(String path, List<String> leftovers) {
     List<String> children = list(path);
     for (String child : children) {
       if (!child.contains("~")) {
-        collect(path + "/" + child, leftovers);
+        collectLeftovers(path + "/" + child, leftovers);
       } else if (!child.startsWith("round~")
           && !(child.startsWith("instance~") && children.contains("permits"))) {
         leftovers.add(path + "/" + child);
@@ -247,7 +247,7 @@ public abstract sealed class ZooKeeperUnderTest implements StoreUnderTest {
   @Override
   public void close() {
     unchecked(() -> raw.close(10_000));
-    RUNNING.computeIfPresent(
+    SERVERS_BY_ENSEMBLE_FLAG.computeIfPresent(
         ensemble,
         (same, running) -> {
           if (running.users().decrementAndGet() > 0) {

@@ -40,8 +40,8 @@ public sealed interface Scenario {
       return new Cycles(other, jvms, threads, contended, holdMillis, pauseMillis);
     }
 
-    Cycles withDelays(int hold, int pause) {
-      return new Cycles(primitive, jvms, threads, contended, hold, pause);
+    Cycles withDelays(int holdMillis, int pauseMillis) {
+      return new Cycles(primitive, jvms, threads, contended, holdMillis, pauseMillis);
     }
 
     /** Whether the lock moves between processes. */

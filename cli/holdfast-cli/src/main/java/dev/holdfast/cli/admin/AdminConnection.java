@@ -35,10 +35,12 @@ final class AdminConnection implements AutoCloseable {
       return Optional.of(new AdminConnection(connect(url.get(), credentials, task), null));
     }
     Optional<SharedRedis> embedded = SharedRedis.joinIfUsed();
-    return embedded.isPresent() ? Optional.of(of(embedded.get(), task)) : Optional.empty();
+    return embedded.isPresent()
+        ? Optional.of(connectEmbedded(embedded.get(), task))
+        : Optional.empty();
   }
 
-  private static AdminConnection of(SharedRedis embedded, AdminCommand.Task task)
+  private static AdminConnection connectEmbedded(SharedRedis embedded, AdminCommand.Task task)
       throws InterruptedException {
     boolean connected = false;
     try {

@@ -31,9 +31,10 @@ enum LockColumn {
    * lock has a minimum hold time.
    */
   static List<List<String>> table(List<LockColumn> columns, List<LockSummary> locks, Instant now) {
-    boolean anyMinimum = locks.stream().anyMatch(lock -> !MIN_HOLD.cell(lock, now).equals(NONE));
+    boolean anyMinimumHold =
+        locks.stream().anyMatch(lock -> !MIN_HOLD.cell(lock, now).equals(NONE));
     List<LockColumn> shown =
-        columns.stream().filter(column -> anyMinimum || column != MIN_HOLD).toList();
+        columns.stream().filter(column -> anyMinimumHold || column != MIN_HOLD).toList();
     List<List<String>> rows = new ArrayList<>();
     rows.add(shown.stream().map(column -> column.name().replace('_', '-')).toList());
     locks.forEach(lock -> rows.add(shown.stream().map(column -> column.cell(lock, now)).toList()));
@@ -55,11 +56,14 @@ enum LockColumn {
           case SINCE -> holder.map(it -> Printable.time(it.since(), now));
           case HELD ->
               holder.map(
-                  it -> it.since().equals(Instant.EPOCH) ? "unknown" : between(it.since(), now));
+                  it ->
+                      it.since().equals(Instant.EPOCH)
+                          ? "unknown"
+                          : formatElapsed(it.since(), now));
           case EXPIRES_IN -> holder.map(it -> Printable.duration(it.remaining()));
           case TOKEN -> holder.map(it -> Long.toString(it.fencingToken()));
           case WAITING -> Optional.of(lock.waiting() + (lock.more() ? "+" : ""));
-          case MIN_HOLD -> holder.flatMap(it -> minimumHold(it, now));
+          case MIN_HOLD -> holder.flatMap(it -> formatMinimumHold(it, now));
         };
     return Printable.text(text.orElse(NONE));
   }
@@ -70,17 +74,17 @@ enum LockColumn {
         + (holders > 1 ? " +" + (holders - 1) : "");
   }
 
-  private static Optional<String> minimumHold(LockView.Holder holder, Instant now) {
+  private static Optional<String> formatMinimumHold(LockView.Holder holder, Instant now) {
     return holder
         .minimumHoldUntil()
         .map(
             until ->
                 holder.minimumHoldOnly()
                     ? Printable.duration(holder.remaining()) + " (holder gone)"
-                    : between(now, until));
+                    : formatElapsed(now, until));
   }
 
-  private static String between(Instant start, Instant end) {
+  private static String formatElapsed(Instant start, Instant end) {
     return Printable.duration(Duration.between(start, end));
   }
 }

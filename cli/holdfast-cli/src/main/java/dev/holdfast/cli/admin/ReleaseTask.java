@@ -58,7 +58,7 @@ public final class ReleaseTask implements AdminCommand.Task {
               + " store");
       return ExitCode.BUSY;
     }
-    if (!force && holders.stream().anyMatch(holder -> isForeign(holder, tokens))) {
+    if (!force && holders.stream().anyMatch(holder -> isOtherProgram(holder, tokens))) {
       command.printNotice(
           "%s is held by another program, which cannot be notified."
                   .formatted("'" + Printable.text(name) + "'")
@@ -84,7 +84,7 @@ public final class ReleaseTask implements AdminCommand.Task {
    * Whether the holder is another program. Holdfast clients always have a name, although plain
    * locks do not store it.
    */
-  private static boolean isForeign(LockView.Holder holder, List<Long> tokens) {
+  private static boolean isOtherProgram(LockView.Holder holder, List<Long> tokens) {
     return holder.party().client().isEmpty()
         && !holder.minimumHoldOnly()
         && tokens.contains(holder.fencingToken());

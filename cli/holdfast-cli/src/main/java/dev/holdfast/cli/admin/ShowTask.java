@@ -54,7 +54,7 @@ public final class ShowTask implements AdminCommand.Task {
           "  %-9s %s%s%s"
               .formatted(
                   "waiter " + (i + 1),
-                  party(waiter.party()),
+                  describeProcess(waiter.party()),
                   formatUnits(view.kind(), waiter.units()),
                   waiter.since().map(since -> ", since " + formatSince(since, now)).orElse("")));
     }
@@ -68,7 +68,8 @@ public final class ShowTask implements AdminCommand.Task {
   }
 
   private void print(LockKind kind, LockView.Holder holder, Instant now, AdminCommand command) {
-    command.print("  holder    " + party(holder.party()) + formatUnits(kind, holder.units()));
+    command.print(
+        "  holder    " + describeProcess(holder.party()) + formatUnits(kind, holder.units()));
     command.print("  since     " + formatSince(holder.since(), now));
     command.print(
         "  remaining "
@@ -85,8 +86,8 @@ public final class ShowTask implements AdminCommand.Task {
     return units == LockView.ALL_UNITS ? "" : ", shared";
   }
 
-  private static String party(LockView.Party party) {
-    return Printable.text(party.toString());
+  private static String describeProcess(LockView.Party describeProcess) {
+    return Printable.text(describeProcess.toString());
   }
 
   private static String formatSince(Instant since, Instant now) {

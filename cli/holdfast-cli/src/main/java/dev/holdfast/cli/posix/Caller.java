@@ -26,7 +26,7 @@ final class Caller {
       Charset.forName(System.getProperty("sun.jnu.encoding", "UTF-8"));
 
   private final Map<String, String> variables;
-  private final List<String> entries;
+  private final List<String> rawEnvironmentEntries;
 
   Caller(Map<String, String> variables) {
     this.variables = variables;
@@ -34,14 +34,14 @@ final class Caller {
     for (int part = 0; variables.containsKey(PREFIX + "ENV" + part); part++) {
       encoded.append(variables.get(PREFIX + "ENV" + part));
     }
-    entries =
-        isRecorded()
+    rawEnvironmentEntries =
+        isRecordedByStartScript()
             ? split(Base64.getDecoder().decode(encoded.toString()))
             : readProcFile("environ");
   }
 
   /** False if the JVM was started without the start script. */
-  boolean isRecorded() {
+  boolean isRecordedByStartScript() {
     return variables.containsKey(PREFIX + "FDS");
   }
 
@@ -62,11 +62,11 @@ final class Caller {
 
   /** Returns a modifiable copy of the caller's environment. */
   Map<String, String> environment() {
-    if (entries.isEmpty() && !isRecorded()) {
+    if (rawEnvironmentEntries.isEmpty() && !isRecordedByStartScript()) {
       return new LinkedHashMap<>(variables); // There is no /proc.
     }
     Map<String, String> environment = new LinkedHashMap<>();
-    for (String entry : entries) {
+    for (String entry : rawEnvironmentEntries) {
       String[] pair = decode(entry).split("=", 2);
       if (pair.length == 2) {
         environment.putIfAbsent(pair[0], pair[1]);
@@ -78,7 +78,7 @@ final class Caller {
   /** The raw entries of an edited {@link #environment}; unchanged ones keep their bytes. */
   List<String> rawEnvironment(Map<String, String> edited) {
     Map<String, String> originals = new LinkedHashMap<>();
-    entries.forEach(entry -> originals.put(decode(entry), entry));
+    rawEnvironmentEntries.forEach(entry -> originals.put(decode(entry), entry));
     return edited.entrySet().stream()
         .map(entry -> entry.getKey() + "=" + entry.getValue())
         .map(entry -> originals.getOrDefault(entry, encode(entry)))

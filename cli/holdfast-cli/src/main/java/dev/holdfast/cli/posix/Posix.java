@@ -23,7 +23,7 @@ public final class Posix implements AutoCloseable {
   private static final int WNOHANG = 1;
 
   /** ILL, BUS, FPE, SEGV and CHLD: the JVM does not work if they are ignored. */
-  private static final Set<Integer> RESERVED = Set.of(4, 7, 8, 11, SIGCHLD);
+  private static final Set<Integer> JVM_RESERVED_SIGNALS = Set.of(4, 7, 8, 11, SIGCHLD);
 
   private final Caller caller;
   private @Nullable Libc libc;
@@ -41,10 +41,11 @@ public final class Posix implements AutoCloseable {
     try {
       Libc loaded = Libc.load();
       parentDeathPipe = loaded.pipe()[0];
-      quitPipe = caller.isRecorded() ? new QuitPipe(loaded, onQuit) : null;
+      quitPipe = caller.isRecordedByStartScript() ? new QuitPipe(loaded, onQuit) : null;
       loaded.call("signal", SIGCHLD, SIG_DFL); // Ignoring it would discard exit codes.
       for (int signal = 1; signal <= Long.SIZE; signal++) {
-        if ((caller.ignoredSignals() & (1L << (signal - 1))) != 0 && !RESERVED.contains(signal)) {
+        if ((caller.ignoredSignals() & (1L << (signal - 1))) != 0
+            && !JVM_RESERVED_SIGNALS.contains(signal)) {
           loaded.ignore(signal);
         }
       }
@@ -77,7 +78,7 @@ public final class Posix implements AutoCloseable {
             caller.rawEnvironment(environment),
             descriptors,
             caller.blockedSignals(),
-            caller.isRecorded() ? caller.ignoredSignals() : -1,
+            caller.isRecordedByStartScript() ? caller.ignoredSignals() : -1,
             false);
     return new NativeChild(libc, spawn.start(libc));
   }

@@ -13,15 +13,15 @@ import java.util.Map;
  * set stands for signal N.
  *
  * @param descriptors maps each descriptor of the child to ours; all others are closed
- * @param ignored signals that are not reset to their default action
+ * @param ignoredSignals signals that are not reset to their default action
  */
 record Spawn(
     List<String> command,
     List<String> environment,
     Map<Integer, Integer> descriptors,
-    long blocked,
-    long ignored,
-    boolean ownGroup) {
+    long blockedSignals,
+    long ignoredSignals,
+    boolean ownProcessGroup) {
 
   private static final int SETPGROUP = 2;
   private static final int SETSIGDEF = 4;
@@ -40,9 +40,9 @@ record Spawn(
     try (Memory actions = new Memory(STRUCTURE_BYTES);
         Memory attributes = new Memory(STRUCTURE_BYTES)) {
       libc.call("posix_spawnattr_init", attributes);
-      libc.call("posix_spawnattr_setsigmask", attributes, signalSet(blocked));
-      libc.call("posix_spawnattr_setsigdefault", attributes, signalSet(~ignored));
-      int flags = SETSIGDEF | SETSIGMASK | (ownGroup ? SETPGROUP : 0);
+      libc.call("posix_spawnattr_setsigmask", attributes, signalSet(blockedSignals));
+      libc.call("posix_spawnattr_setsigdefault", attributes, signalSet(~ignoredSignals));
+      int flags = SETSIGDEF | SETSIGMASK | (ownProcessGroup ? SETPGROUP : 0);
       libc.call("posix_spawnattr_setflags", attributes, (short) flags);
       libc.call("posix_spawn_file_actions_init", actions);
       arrangeDescriptors(libc, actions);

@@ -31,7 +31,7 @@ public final class JsonNotices implements Notices {
     line.put("time", Instant.now().toString());
     fields.forEach(
         (name, value) ->
-            line.put(name, value instanceof String text ? Printable.masked(text) : value));
+            line.put(name, value instanceof String text ? Printable.maskPasswords(text) : value));
     out.print(JsonLine.of(line) + "\n");
     out.flush();
   }
@@ -77,7 +77,7 @@ public final class JsonNotices implements Notices {
   }
 
   @Override
-  public void losing(String lock, Optional<LossReason> reason, Duration killIn) {
+  public void lockLostOrExpiring(String lock, Optional<LossReason> reason, Duration killIn) {
     String value = reason.map(JsonNotices::reasonText).orElse("its validity is nearly over");
     emit("lost", fields("lock", lock, "reason", value, "killInMillis", killIn.toMillis()));
   }

@@ -46,9 +46,9 @@ final class NoticeLogger implements System.Logger {
       @Nullable Object... parameters) {
     if (isLoggable(level)) {
       String text = String.valueOf(format);
-      boolean plain = parameters == null || parameters.length == 0;
+      boolean hasNoParameters = parameters == null || parameters.length == 0;
       NoticeLoggerFinder.notices()
-          .log(level, plain ? text : MessageFormat.format(text, parameters));
+          .log(level, hasNoParameters ? text : MessageFormat.format(text, parameters));
     }
   }
 }

@@ -28,7 +28,7 @@ public interface Notices {
    * The lock is lost or, if the reason is empty, about to expire. The command was sent TERM, and
    * KILL follows.
    */
-  void losing(String lock, Optional<LossReason> reason, Duration killIn);
+  void lockLostOrExpiring(String lock, Optional<LossReason> reason, Duration killIn);
 
   /** The command has ended. */
   void commandEnded(String lock, int exitCode);

@@ -39,7 +39,7 @@ public final class Printable {
    * Masks the passwords of URLs in a name or message. {@code StoreAddress.redact} would also mask
    * ordinary names, such as {@code user:bob@example.com}.
    */
-  public static String masked(String text) {
+  public static String maskPasswords(String text) {
     String withoutLogin = LOGIN_PASSWORD.matcher(text).replaceAll("$1***");
     return OPTION_PASSWORD.matcher(withoutLogin).replaceAll("$1***");
   }
@@ -50,7 +50,7 @@ public final class Printable {
    */
   public static String text(String text) {
     StringBuilder line = new StringBuilder();
-    masked(text)
+    maskPasswords(text)
         .codePoints()
         .forEach(
             c -> {
@@ -104,12 +104,12 @@ public final class Printable {
 
   /** Masks passwords and quotes the text as one shell argument on one line. */
   public static String shellQuoted(String original) {
-    String text = masked(original);
+    String text = maskPasswords(original);
     if (!text(text).equals(text)) {
       StringBuilder quoted = new StringBuilder("$'");
       for (byte b : text.getBytes(StandardCharsets.UTF_8)) {
-        boolean plain = b >= ' ' && b <= '~' && b != '\'' && b != '\\';
-        quoted.append(plain ? Character.toString(b) : "\\%03o".formatted(b & 0xff));
+        boolean needsNoEscape = b >= ' ' && b <= '~' && b != '\'' && b != '\\';
+        quoted.append(needsNoEscape ? Character.toString(b) : "\\%03o".formatted(b & 0xff));
       }
       return quoted.append('\'').toString();
     }

@@ -87,7 +87,7 @@ public final class TextNotices implements Notices {
   }
 
   @Override
-  public void losing(String lock, Optional<LossReason> reason, Duration killIn) {
+  public void lockLostOrExpiring(String lock, Optional<LossReason> reason, Duration killIn) {
     print(
         Verbosity.QUIET,
         "the lock '%s' is lost (%s): the command was sent TERM, and KILL follows in %d ms"

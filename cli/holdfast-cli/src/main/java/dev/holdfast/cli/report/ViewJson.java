@@ -18,7 +18,7 @@ public final class ViewJson {
 
   /** The JSON object of one holder. */
   public static Map<String, Object> holder(LockView.Holder holder) {
-    Map<String, Object> fields = party(holder.party());
+    Map<String, Object> fields = processFields(holder.party());
     if (!holder.since().equals(Instant.EPOCH)) {
       fields.put("since", holder.since().toString());
     }
@@ -43,20 +43,20 @@ public final class ViewJson {
   }
 
   private static Map<String, Object> waiter(LockView.Waiter waiter) {
-    Map<String, Object> fields = party(waiter.party());
+    Map<String, Object> fields = processFields(waiter.party());
     waiter.since().ifPresent(since -> fields.put("since", since.toString()));
     fields.put("request", waiter.requestId());
     putUnits(fields, waiter.units());
     return fields;
   }
 
-  private static Map<String, Object> party(LockView.Party party) {
+  private static Map<String, Object> processFields(LockView.Party processFields) {
     Map<String, Object> fields = new LinkedHashMap<>();
-    fields.put("client", party.client());
-    fields.put("host", party.host());
-    fields.put("pid", party.pid());
-    fields.put("thread", party.thread());
-    fields.put("note", party.note());
+    fields.put("client", processFields.client());
+    fields.put("host", processFields.host());
+    fields.put("pid", processFields.pid());
+    fields.put("thread", processFields.thread());
+    fields.put("note", processFields.note());
     return fields;
   }
 

@@ -44,7 +44,7 @@ final class CommandSupervisor {
    * How long to wait for our own TERM handler: a TERM to our process group can end the command
    * before the handler has run.
    */
-  private static final Duration SIGNAL_DELAY = Duration.ofMillis(200);
+  private static final Duration TERM_HANDLER_WAIT = Duration.ofMillis(200);
 
   private static final Duration SURVIVOR_WARNING_DELAY = Duration.ofSeconds(5);
   private static final Duration SLOW_SCAN_INTERVAL = Duration.ofSeconds(1);
@@ -63,7 +63,7 @@ final class CommandSupervisor {
   private boolean killed;
   private long killedNanos;
   private boolean survivorsReported;
-  private RunEvent.@Nullable CommandEnded ended;
+  private RunEvent.@Nullable CommandEnded commandEnded;
   private long endedNanos;
 
   CommandSupervisor(
@@ -105,27 +105,27 @@ final class CommandSupervisor {
       RunEvent event = nextEvent();
       enforceLease();
       if (event instanceof RunEvent.CommandEnded end) {
-        ended = end;
+        commandEnded = end;
         endedNanos = System.nanoTime();
       } else if (event instanceof RunEvent.Signalled s && s.signal() != Signal.CONT) {
         relay.add(s.signal(), System.nanoTime());
       }
       relay.deliver(System.nanoTime(), this::handleSignal);
-      if (ended != null
-          && endedBySignal(ended.exitCode())
-          && hasElapsed(SIGNAL_DELAY, endedNanos)) {
+      if (commandEnded != null
+          && endedBySignal(commandEnded.exitCode())
+          && hasElapsed(TERM_HANDLER_WAIT, endedNanos)) {
         terminate(relay.scopeOf(Signal.TERM, endedNanos));
       }
       if (killed
           || (stopping
-              && ended != null
+              && commandEnded != null
               && hasElapsed(killAfter, endedNanos)
               && hasElapsed(killAfter, stoppingNanos))) {
         kill();
       }
       command.scanDescendants();
-      if (ended != null && mayRelease(ended.exitCode())) {
-        return ended.exitCode();
+      if (commandEnded != null && mayRelease(commandEnded.exitCode())) {
+        return commandEnded.exitCode();
       }
       // Waiting for unkillable processes protects nothing once the store has freed the lock.
       if (survivorsReported
@@ -148,7 +148,8 @@ final class CommandSupervisor {
     if (stopping || endedBySignal(exitCode) || relay.isPending(Signal.TERM)) {
       return command.treeHasEnded();
     }
-    return command.pids().isEmpty() || (hasElapsed(SIGNAL_DELAY, endedNanos) && events.isEmpty());
+    return command.pids().isEmpty()
+        || (hasElapsed(TERM_HANDLER_WAIT, endedNanos) && events.isEmpty());
   }
 
   /**
@@ -166,7 +167,9 @@ final class CommandSupervisor {
 
   private @Nullable RunEvent nextEvent() throws InterruptedException {
     long nanos =
-        ((ended != null || killed) && !survivorsReported ? FAST_SCAN_INTERVAL : SLOW_SCAN_INTERVAL)
+        ((commandEnded != null || killed) && !survivorsReported
+                ? FAST_SCAN_INTERVAL
+                : SLOW_SCAN_INTERVAL)
             .toNanos();
     nanos = Math.min(nanos, relay.nanosUntilNext(System.nanoTime()));
     if (!killed) {
@@ -183,7 +186,7 @@ final class CommandSupervisor {
     switch (monitor.check(nowNanos)) {
       case TERMINATE -> {
         terminate(relay.scopeOf(Signal.TERM, nowNanos));
-        notices.losing(lease.name(), lease.lossReason(), monitor.untilKill(nowNanos));
+        notices.lockLostOrExpiring(lease.name(), lease.lossReason(), monitor.untilKill(nowNanos));
         enforceLease(); // KILL may be due at once.
       }
       case KILL -> kill();

@@ -18,7 +18,7 @@ import java.util.function.Consumer;
  */
 final class Launcher implements AutoCloseable {
 
-  private final ProcessMarker marker = ProcessMarker.create();
+  private final ProcessMarker processMarker = ProcessMarker.create();
   private final List<String> argv = new ArrayList<>();
   private final Watchdog watchdog;
   private final Posix posix;
@@ -27,9 +27,9 @@ final class Launcher implements AutoCloseable {
 
   Launcher(RunOptions options, Map<String, String> environment, RunStore store, Posix posix)
       throws InterruptedException {
-    argv.addAll(marker.commandPrefix());
+    argv.addAll(processMarker.commandPrefix());
     argv.addAll(options.command());
-    watchdog = new Watchdog(marker, store.presencePipe());
+    watchdog = new Watchdog(processMarker, store.keepAlivePipe());
     if (options.killOnParentDeath()) {
       argv.addAll(0, ParentDeathSignal.commandPrefix(environment));
       watchdog.start();
@@ -46,11 +46,13 @@ final class Launcher implements AutoCloseable {
    */
   ChildCommand start(Consumer<Map<String, String>> editEnvironment) throws IOException {
     SignalRelay relay = new SignalRelay(groupWitness::drainSignals, outsideWitness::drainSignals);
-    ProcessTree tree = new ProcessTree(marker);
+    ProcessTree tree = new ProcessTree(processMarker);
     watchdog.watch(tree);
     Child process =
         posix.start(
-            argv, editEnvironment.andThen(edited -> edited.put(marker.variable(), marker.value())));
+            argv,
+            editEnvironment.andThen(
+                edited -> edited.put(processMarker.variable(), processMarker.value())));
     relay.reset();
     tree.addRoot(process);
     watchdog.watch(tree);

@@ -49,7 +49,7 @@ final class LeaseMonitor {
   /** KILL is sent this long before the lease expires, because processes do not die instantly. */
   private static final long KILL_MARGIN_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
-  private static final long SUSPECT_MAX_NANOS = TimeUnit.SECONDS.toNanos(1);
+  private static final long SUSPEND_CONFIRMATION_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(1);
   private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
   private enum State {
@@ -87,7 +87,7 @@ final class LeaseMonitor {
         state = State.SUSPECT;
         suspectSinceNanos = nowNanos;
       }
-      if (nowNanos - suspectSinceNanos < SUSPECT_MAX_NANOS) {
+      if (nowNanos - suspectSinceNanos < SUSPEND_CONFIRMATION_TIMEOUT_NANOS) {
         return Action.SAFE;
       }
     }

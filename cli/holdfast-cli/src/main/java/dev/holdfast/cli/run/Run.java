@@ -41,7 +41,7 @@ public final class Run {
    * Whether the lock was requested, after which signals go to the event queue instead of exiting at
    * once. Guarded by this, so that no request is sent after an exit has begun.
    */
-  private boolean requested;
+  private boolean lockRequested;
 
   public Run(RunOptions options, Notices notices, Map<String, String> environment) {
     this.options = options;
@@ -69,7 +69,7 @@ public final class Run {
 
   /** Runs on the threads that receive signals. */
   private synchronized void onSignal(Signal signal) {
-    if (requested) {
+    if (lockRequested) {
       events.add(new RunEvent.Signalled(signal));
     } else if (signal.abortsLockWait()) {
       System.exit(ExitCode.ofSignal(signal.number()));
@@ -101,7 +101,7 @@ public final class Run {
       return code;
     }
     synchronized (this) {
-      requested = true;
+      lockRequested = true;
     }
     LockWait.Result result = new LockWait(events, notices).await(lock, options, client.store());
     if (result instanceof LockWait.Granted granted) {

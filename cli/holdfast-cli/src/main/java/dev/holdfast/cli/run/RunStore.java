@@ -61,8 +61,8 @@ final class RunStore implements AutoCloseable {
     }
   }
 
-  Optional<Path> presencePipe() {
-    return Optional.ofNullable(embedded).map(SharedRedis::presencePipe);
+  Optional<Path> keepAlivePipe() {
+    return Optional.ofNullable(embedded).map(SharedRedis::keepAlivePipe);
   }
 
   @Override

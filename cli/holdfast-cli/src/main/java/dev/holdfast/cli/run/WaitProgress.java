@@ -22,7 +22,7 @@ final class WaitProgress {
   private static final long INTERVAL_MAX_NANOS = Duration.ofMinutes(1).toNanos();
 
   private final String lock;
-  private final Supplier<LockView> inspector;
+  private final Supplier<LockView> lockQuery;
   private final Queue<RunEvent> events;
   private final Notices notices;
   private final long startNanos;
@@ -31,12 +31,12 @@ final class WaitProgress {
 
   WaitProgress(
       String lock,
-      Supplier<LockView> inspector,
+      Supplier<LockView> lockQuery,
       Queue<RunEvent> events,
       Notices notices,
       long nowNanos) {
     this.lock = lock;
-    this.inspector = inspector;
+    this.lockQuery = lockQuery;
     this.events = events;
     this.notices = notices;
     this.startNanos = nowNanos;
@@ -62,7 +62,7 @@ final class WaitProgress {
 
   private Optional<LockView> inspect() {
     try {
-      return Optional.of(inspector.get());
+      return Optional.of(lockQuery.get());
     } catch (HoldfastException e) {
       return Optional.empty(); // If the store stays unavailable, the acquisition itself fails.
     }

@@ -8,7 +8,7 @@ import java.util.regex.Pattern;
 /** Inspects the ancestors of this process. */
 public final class Ancestors {
 
-  private static final Pattern IGNORED =
+  private static final Pattern IGNORED_SIGNALS_LINE =
       Pattern.compile("(?m)^SigIgn:\\s*\\p{XDigit}*(\\p{XDigit})$");
   private static final int SIGINT_BIT = 2;
 
@@ -29,7 +29,8 @@ public final class Ancestors {
 
   private static boolean ignoresInt(ProcessHandle process) {
     Matcher mask =
-        IGNORED.matcher(ProcessInfo.of(process.pid()).map(it -> it.read("status")).orElse(""));
+        IGNORED_SIGNALS_LINE.matcher(
+            ProcessInfo.of(process.pid()).map(it -> it.read("status")).orElse(""));
     return mask.find() && (Integer.parseInt(mask.group(1), 16) & SIGINT_BIT) != 0;
   }
 }

@@ -16,9 +16,9 @@ import java.util.concurrent.TimeUnit;
  * {@code env -i} and programs that overwrite their environment with a process title.
  *
  * @param id the random number
- * @param since the start time of the CLI; older processes need not be examined
+ * @param cliStartTime the start time of the CLI; older processes need not be examined
  */
-public record ProcessMarker(long id, long since) {
+public record ProcessMarker(long id, long cliStartTime) {
 
   private static final String PREFIX = "HOLDFAST_RUN_";
   private static final long PROBE_SECONDS = 10;

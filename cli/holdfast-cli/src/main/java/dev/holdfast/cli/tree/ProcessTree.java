@@ -39,14 +39,14 @@ public final class ProcessTree {
     SERVER
   }
 
-  private record Member(ProcessInfo process, Role role) {}
+  private record TrackedProcess(ProcessInfo process, Role role) {}
 
   private final ProcessMarker marker;
 
   /**
    * By pid, parents first: a shell must be signalled before it sees its child exit and continues.
    */
-  private Map<Long, Member> members = new LinkedHashMap<>();
+  private Map<Long, TrackedProcess> trackedProcesses = new LinkedHashMap<>();
 
   /**
    * The pids in the previous listing of {@code /proc}. A scan skips them unless they are members.
@@ -86,7 +86,7 @@ public final class ProcessTree {
   }
 
   private void add(ProcessInfo process) {
-    members.put(process.pid(), new Member(process, Role.COMMAND));
+    trackedProcesses.put(process.pid(), new TrackedProcess(process, Role.COMMAND));
   }
 
   /** The processes that were running at the last scan. */
@@ -96,7 +96,7 @@ public final class ProcessTree {
 
   private List<ProcessInfo> awaitedProcesses() {
     List<ProcessInfo> processes = new ArrayList<>();
-    for (Member member : members.values()) {
+    for (TrackedProcess member : trackedProcesses.values()) {
       if (member.role() != Role.SERVER) {
         processes.add(member.process());
       }
@@ -111,12 +111,13 @@ public final class ProcessTree {
    */
   public void terminateExcept(long alreadySignalled, SignalScope scope) {
     Set<Long> nestedRunPids = new HashSet<>();
-    for (Member member : members.values()) {
-      if (member.role() == Role.WATCHDOG && members.containsKey(member.process().parent())) {
+    for (TrackedProcess member : trackedProcesses.values()) {
+      if (member.role() == Role.WATCHDOG
+          && trackedProcesses.containsKey(member.process().parent())) {
         nestedRunPids.add(member.process().parent());
       }
     }
-    for (Member member : members.values()) {
+    for (TrackedProcess member : trackedProcesses.values()) {
       ProcessInfo process = member.process();
       if (nestedRunPids.contains(process.parent())) {
         nestedRunPids.add(process.pid());
@@ -130,7 +131,7 @@ public final class ProcessTree {
 
   /** Sends KILL to the processes of the last scan. */
   public void kill() {
-    for (Member member : members.values()) {
+    for (TrackedProcess member : trackedProcesses.values()) {
       if (member.role() == Role.COMMAND) {
         member.process().handle().ifPresent(ProcessHandle::destroyForcibly);
       }
@@ -179,7 +180,7 @@ public final class ProcessTree {
   private final class ScanPass {
 
     private final Map<Long, ProcessInfo> pending = new HashMap<>();
-    private final Map<Long, Member> found = new LinkedHashMap<>();
+    private final Map<Long, TrackedProcess> found = new LinkedHashMap<>();
     private boolean complete = true;
 
     /**
@@ -190,19 +191,19 @@ public final class ProcessTree {
       Set<Long> listed = ProcessInfo.pids();
       Set<Long> candidates = new HashSet<>(listed);
       candidates.removeAll(examinedPids);
-      candidates.addAll(members.keySet());
+      candidates.addAll(trackedProcesses.keySet());
       for (long pid : candidates) {
         Optional<ProcessInfo> process = ProcessInfo.of(pid);
         if (process.isEmpty()) {
           complete = false;
-        } else if (process.get().startTime() >= marker.since()) {
+        } else if (process.get().startTime() >= marker.cliStartTime()) {
           pending.put(pid, process.get());
         }
       }
       for (long pid : candidates) {
         classify(pid);
       }
-      members = found;
+      trackedProcesses = found;
       examinedPids = listed;
       return complete;
     }
@@ -216,14 +217,15 @@ public final class ProcessTree {
       Role role = roleOf(process);
       if (role != null) {
         found.put(
-            pid, new Member(process, role == Role.COMMAND ? roleByCommandLine(process) : role));
+            pid,
+            new TrackedProcess(process, role == Role.COMMAND ? roleByCommandLine(process) : role));
       } else if (!process.isAlive()) {
         complete = false;
       }
     }
 
     private @Nullable Role roleOf(ProcessInfo process) {
-      Member previous = members.get(process.pid());
+      TrackedProcess previous = trackedProcesses.get(process.pid());
       Role role =
           previous != null && previous.process().startTime() == process.startTime()
               ? previous.role()
@@ -231,7 +233,7 @@ public final class ProcessTree {
       if (role != null && role != Role.COMMAND) {
         return role;
       }
-      Member parent = found.get(process.parent());
+      TrackedProcess parent = found.get(process.parent());
       if (parent != null && parent.process().startTime() <= process.startTime()) {
         return parent.role();
       }

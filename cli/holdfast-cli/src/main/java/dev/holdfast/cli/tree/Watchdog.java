@@ -33,18 +33,18 @@ public final class Watchdog implements AutoCloseable {
       Set.of("PATH", "LD_LIBRARY_PATH", "LANG", "LC_ALL", "LC_CTYPE");
 
   private final ProcessMarker marker;
-  private final Optional<Path> presencePipe;
+  private final Optional<Path> keepAlivePipe;
   private @Nullable Process shell;
   private @Nullable String lastSentSnapshot;
 
   /**
    * Creates a watchdog that does nothing until it is started.
    *
-   * @param presencePipe the pipe that keeps the embedded Redis running, if that is the store
+   * @param keepAlivePipe the pipe that keeps the embedded Redis running, if that is the store
    */
-  public Watchdog(ProcessMarker marker, Optional<Path> presencePipe) {
+  public Watchdog(ProcessMarker marker, Optional<Path> keepAlivePipe) {
     this.marker = marker;
-    this.presencePipe = presencePipe;
+    this.keepAlivePipe = keepAlivePipe;
   }
 
   /** Starts the shell and waits until it is ready; warns if this system cannot run it. */
@@ -69,7 +69,9 @@ public final class Watchdog implements AutoCloseable {
   private ProcessBuilder builder() throws IOException {
     ProcessBuilder builder = new ProcessBuilder(UtilLinux.path("setsid"));
     builder.command().addAll(COMMAND);
-    builder.command().addAll(List.of(Long.toString(marker.id()), Long.toString(marker.since())));
+    builder
+        .command()
+        .addAll(List.of(Long.toString(marker.id()), Long.toString(marker.cliStartTime())));
     Map<String, String> environment = builder.environment();
     environment.keySet().removeIf(name -> !INHERITED.contains(name));
     try (InputStream script =
@@ -79,7 +81,7 @@ public final class Watchdog implements AutoCloseable {
     environment.put("JAVA", System.getProperty("java.home") + "/bin/java");
     environment.put("CLASSPATH", System.getProperty("java.class.path"));
     environment.put("REAPER", Reaper.class.getName());
-    environment.put("PRESENCE", presencePipe.map(Path::toString).orElse(""));
+    environment.put("PRESENCE", keepAlivePipe.map(Path::toString).orElse(""));
     return builder.redirectError(Redirect.DISCARD);
   }
 

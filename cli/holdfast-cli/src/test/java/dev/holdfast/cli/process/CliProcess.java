@@ -85,8 +85,8 @@ final class CliProcess {
      * Creates the installation. Its jar is a placeholder: the JVM options supply the classes under
      * test.
      */
-    private List<String> install(Path run) throws IOException {
-      Path home = run.resolve("an installation");
+    private List<String> install(Path invocationFolder) throws IOException {
+      Path home = invocationFolder.resolve("an installation");
       Files.createFile(Files.createDirectories(home.resolve("lib")).resolve("empty.jar"));
       Path script = Files.createDirectory(home.resolve("bin")).resolve("holdfast");
       Files.copy(Path.of("src/main/sh/holdfast"), script);
@@ -95,10 +95,11 @@ final class CliProcess {
       // This option would override the start script's own class list recording.
       options.removeIf(option -> option.startsWith("-XX:DumpLoadedClassList"));
       options.replaceAll(option -> '"' + option + '"');
-      environment.put("HOLDFAST_JAVA_OPTS", "@" + Files.write(run.resolve("options"), options));
+      environment.put(
+          "HOLDFAST_JAVA_OPTS", "@" + Files.write(invocationFolder.resolve("options"), options));
       environment.put("HOLDFAST_JAVA", java());
       environment.putIfAbsent("XDG_CACHE_HOME", "/dev/null/none");
-      return List.of(Files.createSymbolicLink(run.resolve("link"), script).toString());
+      return List.of(Files.createSymbolicLink(invocationFolder.resolve("link"), script).toString());
     }
 
     Builder input(String text) {
@@ -107,23 +108,25 @@ final class CliProcess {
     }
 
     CliProcess start() throws IOException {
-      Path run = Files.createTempDirectory(folder, "run-");
-      Path in = Files.writeString(run.resolve("in"), input);
+      Path invocationFolder = Files.createTempDirectory(folder, "run-");
+      Path in = Files.writeString(invocationFolder.resolve("in"), input);
       List<String> command =
           new ArrayList<>(List.of("setsid", "env", "--default-signal=HUP,INT,QUIT"));
       command.addAll(wrapper);
-      command.addAll(installed ? install(run) : cliCommand(jvmOptions));
+      command.addAll(installed ? install(invocationFolder) : cliCommand(jvmOptions));
       command.addAll(arguments);
       ProcessBuilder builder =
           new ProcessBuilder(command)
               .directory(folder.toFile())
               .redirectInput(in.toFile())
-              .redirectOutput(run.resolve("out").toFile())
-              .redirectError(run.resolve("err").toFile());
+              .redirectOutput(invocationFolder.resolve("out").toFile())
+              .redirectError(invocationFolder.resolve("err").toFile());
       builder.environment().keySet().removeIf(name -> name.startsWith("HOLDFAST_"));
       builder.environment().putAll(environment);
       return new CliProcess(
-          ChildProcess.start("holdfast", builder), run.resolve("out"), run.resolve("err"));
+          ChildProcess.start("holdfast", builder),
+          invocationFolder.resolve("out"),
+          invocationFolder.resolve("err"));
     }
 
     /** Starts the CLI and waits for it to exit. */

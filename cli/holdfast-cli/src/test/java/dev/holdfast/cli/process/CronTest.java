@@ -31,7 +31,7 @@ class CronTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"exit 137", "kill -s KILL $PPID"})
-  void minimumHold_outlivesTheRunAndTheServer_untilReleased(String script) throws IOException {
+  void minimumHold_survivesCliAndServerExit_untilRevoked(String script) throws IOException {
     job(script).run().expect(137);
     Polling.until(
         CliProcess.TIMEOUT,

@@ -108,12 +108,13 @@ class DoctorAndWatchTest {
 
   @Test
   void lineBreakInAName_doesNotSplitAnError() throws Exception {
-    String plain = server.uri().replace("redis:", "redis-plain:") + CliProcess.LONG_CONNECT_TIMEOUT;
+    String plainFormatUrl =
+        server.uri().replace("redis:", "redis-plain:") + CliProcess.LONG_CONNECT_TIMEOUT;
 
-    try (LockClient client = LockClient.connect(plain)) {
+    try (LockClient client = LockClient.connect(plainFormatUrl)) {
       String token = Long.toString(client.lock("a\nb").acquire().fencingToken());
       assertThat(
-              command("release", "a\nb", "--token", token, "--force", "--url", plain)
+              command("release", "a\nb", "--token", token, "--force", "--url", plainFormatUrl)
                   .run()
                   .expect(69)
                   .err())

@@ -32,7 +32,7 @@ class InheritanceTest {
   }
 
   /** Runs the script twice: with Holdfast as {@code "$@"}, and with {@code env}. */
-  private void assertSameAsEnv(String script) throws IOException {
+  private void assertSameOutputWithoutHoldfast(String script) throws IOException {
     CliProcess.Result result =
         script("f() {\n" + script + "\n}; f \"$@\" >a; f env >b; test -s a && diff a b | cat -v")
             .run()
@@ -42,7 +42,7 @@ class InheritanceTest {
 
   @Test
   void descriptors_areInherited() throws IOException {
-    assertSameAsEnv(
+    assertSameOutputWithoutHoldfast(
         """
         printf 'skipped\\nrest\\n' >file; exec 3<file 30<<<text 200>written; read -r <&3
         "$@" bash -c 'ls /proc/$$/fd; cat $0; cat <&3; cat <&30; echo w >&200' <(echo pipe)
@@ -52,23 +52,25 @@ class InheritanceTest {
 
   @Test
   void undecodableArguments_keepTheirBytes() throws IOException {
-    assertSameAsEnv("\"$@\" printf '[%s]' $'caf\\xe9' '' $'\\xff\\xfe' $'\\xe2\\x82' ''");
+    assertSameOutputWithoutHoldfast(
+        "\"$@\" printf '[%s]' $'caf\\xe9' '' $'\\xff\\xfe' $'\\xe2\\x82' ''");
   }
 
   @Test
   void closedDescriptorsAndLimits_areInherited() throws IOException {
-    assertSameAsEnv("ulimit -Sn 100; \"$@\" sh -c 'ls /proc/$$/fd; ulimit -n' <&-");
+    assertSameOutputWithoutHoldfast("ulimit -Sn 100; \"$@\" sh -c 'ls /proc/$$/fd; ulimit -n' <&-");
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"", "--block-signal=USR1,TERM --ignore-signal=HUP,QUIT,PIPE,USR2"})
   void signalSettings_areInherited(String settings) throws IOException {
-    assertSameAsEnv("env " + settings + " \"$@\" grep -E 'Sig(Blk|Ign)' /proc/self/status");
+    assertSameOutputWithoutHoldfast(
+        "env " + settings + " \"$@\" grep -E 'Sig(Blk|Ign)' /proc/self/status");
   }
 
   @Test
   void environment_isInherited() throws IOException {
-    assertSameAsEnv(
+    assertSameOutputWithoutHoldfast(
         """
         export -f f
         env -u PWD -u LC_ALL a.b=1 IFS=x bytes=$'\\xff\\n' big=$(printf %0120000d 0) LANG=xx_XX.UTF-8 \\

@@ -94,7 +94,7 @@ class SignalDeliveryTest {
   }
 
   @Test
-  void asPid1_reapsOrphans_andForwards() throws Exception {
+  void asPid1_reapsOrphansAndForwardsSignals() throws Exception {
     String unshare = "unshare -Urpf --mount-proc ";
     assumeTrue(new ProcessBuilder("sh", "-c", unshare + "true").start().waitFor() == 0);
     String script =

@@ -46,7 +46,7 @@ class SignalTest {
   }
 
   @Test
-  void secondTerm_kills() throws IOException {
+  void secondTerm_killsTheCommand() throws IOException {
     CliProcess run = start(PRINT_SIGNALS_SCRIPT);
     run.signal("TERM");
     run.awaitOut("got-TERM");

@@ -55,7 +55,7 @@ class StoreFaultTest {
   }
 
   @Test
-  void plainLock_deletedAndAcquiredByAnother_isLost() throws Exception {
+  void redisPlainLock_deletedAndAcquiredByAnotherClient_isLost() throws Exception {
     try (RedisServer server = RedisServer.start()) {
       String url = "redis-plain://127.0.0.1:" + server.port() + CliProcess.LONG_CONNECT_TIMEOUT;
       try (LockClient other = LockClient.connect(url);
@@ -64,7 +64,7 @@ class StoreFaultTest {
         holder.awaitOut("ready");
         holder
             .pause(); // The holder's next renewal must find no key, rather than the other client's
-                      // value.
+        // value.
         assertThat(admin.command("DEL", "demo")).isEqualTo(1L);
         other.lock("demo").tryAcquire(CliProcess.TIMEOUT).orElseThrow().close();
         holder.resume();

@@ -63,9 +63,9 @@ class ZooKeeperTest {
   @Test
   void killedHolder_releasesItsLock_butNotItsMinimumHold() throws Exception {
     CliProcess cron = startHolder("cron --ttl 4s --at-least 10m");
-    CliProcess plain = startHolder("plain --ttl 4s");
+    CliProcess withoutMinimumHold = startHolder("plain --ttl 4s");
 
-    for (CliProcess holder : List.of(cron, plain)) {
+    for (CliProcess holder : List.of(cron, withoutMinimumHold)) {
       ProcessHandle.of(holder.pid()).orElseThrow().destroyForcibly();
     }
     await()

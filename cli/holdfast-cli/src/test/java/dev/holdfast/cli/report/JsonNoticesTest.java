@@ -26,7 +26,7 @@ class JsonNoticesTest {
     ByteArrayOutputStream out = new ByteArrayOutputStream();
 
     new JsonNotices(new PrintStream(out, true, UTF_8), Verbosity.QUIET)
-        .losing("a", Optional.ofNullable(reason), Duration.ZERO);
+        .lockLostOrExpiring("a", Optional.ofNullable(reason), Duration.ZERO);
 
     assertThat(out.toString(UTF_8)).contains("\"reason\":\"" + value + "\"");
   }

@@ -49,7 +49,7 @@ class CommandCheckTest {
   }
 
   @Test
-  void plainFileOrDirectory_isNotExecutable() throws IOException {
+  void fileWithoutExecutePermissionOrDirectory_isNotExecutable() throws IOException {
     Path program = file(first.resolve("tool"), "text", false);
     assertThat(codeOf("tool")).isEqualTo(ExitCode.NOT_EXECUTABLE);
     assertThat(codeOf(program.toString())).isEqualTo(ExitCode.NOT_EXECUTABLE);
@@ -57,7 +57,7 @@ class CommandCheckTest {
   }
 
   @Test
-  void notExecutable_showsThePath_ifResolvedThroughPath() throws IOException {
+  void notExecutable_foundInSearchPath_showsTheResolvedFile() throws IOException {
     Path program = file(first.resolve("tool"), "text", false);
     assertThat(messageOf("tool"))
         .isEqualTo("command can't be executed: tool: permission denied (" + program + ")");

@@ -108,7 +108,7 @@ class LeaseMonitorTest {
   }
 
   @Test
-  void revoked_nearTheObservedExpiry_killsBeforeIt() {
+  void revoked_shortlyBeforeExpiry_killsBeforeExpiry() {
     LeaseMonitor monitor = newMonitor(Duration.ofSeconds(5));
     assertThat(monitor.nanosUntilNextCheck(nowNanos)).isEqualTo(Duration.ofSeconds(25).toNanos());
     nowNanos += Duration.ofSeconds(28).toNanos(); // The check is late.
@@ -139,7 +139,7 @@ class LeaseMonitorTest {
   }
 
   @Test
-  void lostAfterTerm_advancesTheKillDeadline() {
+  void lostAfterTerm_killsEarlier() {
     LeaseMonitor monitor = newMonitor(Duration.ofSeconds(5));
     advance(Duration.ofSeconds(26));
     assertThat(monitor.check(nowNanos)).isEqualTo(TERMINATE);

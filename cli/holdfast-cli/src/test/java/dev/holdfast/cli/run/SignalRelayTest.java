@@ -29,7 +29,7 @@ class SignalRelayTest {
   }
 
   @Test
-  void pidThenGroup_isOneSignal() {
+  void signalSentToPidThenToGroup_isDeliveredOnce() {
     sendHup(0, false);
     sendHup(WINDOW_NANOS - 1, true);
     advance(2 * WINDOW_NANOS);

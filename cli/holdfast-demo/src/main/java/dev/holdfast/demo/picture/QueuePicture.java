@@ -21,7 +21,7 @@ public record QueuePicture(String title, List<Series> allSeries) {
   /** The start of the logarithmic latency axis. */
   private static final double AXIS_MIN_MILLIS = 0.1;
 
-  private static final int DECADES = 4;
+  private static final int AXIS_POWERS_OF_TEN = 4;
 
   /**
    * The measurements of one variant.
@@ -110,8 +110,8 @@ public record QueuePicture(String title, List<Series> allSeries) {
     svg.text(10, top, "half", "Handoff latency, from release to acquisition");
     double rowsTop = top + 16;
     double rowsBottom = rowsTop + ROW_HEIGHT * allSeries.size();
-    for (int decade = 0; decade <= DECADES; decade++) {
-      double x = PLOT_LEFT + PLOT_WIDTH * decade / DECADES;
+    for (int decade = 0; decade <= AXIS_POWERS_OF_TEN; decade++) {
+      double x = PLOT_LEFT + PLOT_WIDTH * decade / AXIS_POWERS_OF_TEN;
       svg.line(x, rowsTop - 4, x, rowsBottom, "grid");
       svg.text(x, rowsBottom + 14, "small middle", label(AXIS_MIN_MILLIS * Math.pow(10, decade)));
     }
@@ -128,7 +128,7 @@ public record QueuePicture(String title, List<Series> allSeries) {
 
   private static double x(double latencyMillis) {
     double decades = Math.log10(Math.max(latencyMillis, AXIS_MIN_MILLIS) / AXIS_MIN_MILLIS);
-    return PLOT_LEFT + PLOT_WIDTH * Math.min(decades, DECADES) / DECADES;
+    return PLOT_LEFT + PLOT_WIDTH * Math.min(decades, AXIS_POWERS_OF_TEN) / AXIS_POWERS_OF_TEN;
   }
 
   private static String label(double millis) {

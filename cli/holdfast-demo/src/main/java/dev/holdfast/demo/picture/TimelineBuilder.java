@@ -56,9 +56,9 @@ public final class TimelineBuilder {
     List<Bar> bars = new ArrayList<>();
     List<Mark> marks = new ArrayList<>();
     @Nullable Bar waiting = null;
-    @Nullable Bar holding = null;
+    @Nullable Bar assumedHeld = null;
     @Nullable Bar paused = null;
-    @Nullable Bar holder = null;
+    @Nullable Bar storeHolder = null;
     for (Event event : events) {
       if (!event.lane().equals(name)) {
         continue;
@@ -68,25 +68,25 @@ public final class TimelineBuilder {
         case REQUESTED -> waiting = openBar(Bar.Kind.WAITING, now, "");
         case ACQUIRED -> {
           waiting = closeBar(bars, waiting, now);
-          holding = openBar(Bar.Kind.ASSUMED_HELD, now, token(event.number(0)));
+          assumedHeld = openBar(Bar.Kind.ASSUMED_HELD, now, tokenLabel(event.number(0)));
         }
-        case RELEASING -> holding = closeBar(bars, holding, now);
+        case RELEASING -> assumedHeld = closeBar(bars, assumedHeld, now);
         case PAUSED -> paused = openBar(Bar.Kind.PAUSED, now, "stopped");
         case RESUMED -> paused = closeBar(bars, paused, now);
         case HOLDER -> {
-          holder = closeBar(bars, holder, now);
+          storeHolder = closeBar(bars, storeHolder, now);
           if (!event.detail().isEmpty()) {
-            holder = openBar(Bar.Kind.HOLDER, now, event.detail());
+            storeHolder = openBar(Bar.Kind.HOLDER, now, event.detail());
           }
         }
         case LOST, WRITE_REJECTED -> {
-          holding = closeBar(bars, holding, now);
+          assumedHeld = closeBar(bars, assumedHeld, now);
           marks.add(mark(event, now));
         }
         case KILLED -> {
           waiting = closeBar(bars, waiting, now);
-          holding = closeBar(bars, holding, now);
-          holder = closeBar(bars, holder, now);
+          assumedHeld = closeBar(bars, assumedHeld, now);
+          storeHolder = closeBar(bars, storeHolder, now);
           marks.add(mark(event, now));
         }
         case WROTE, NOT_GRANTED, CLEARED, PROMOTED -> marks.add(mark(event, now));
@@ -96,9 +96,9 @@ public final class TimelineBuilder {
       }
     }
     closeBar(bars, waiting, seconds);
-    closeBar(bars, holding, seconds);
+    closeBar(bars, assumedHeld, seconds);
     closeBar(bars, paused, seconds);
-    closeBar(bars, holder, seconds);
+    closeBar(bars, storeHolder, seconds);
     return new Swimlane(name, bars, marks);
   }
 
@@ -113,7 +113,7 @@ public final class TimelineBuilder {
     return null;
   }
 
-  private String token(long token) {
+  private String tokenLabel(long token) {
     return token == 0 ? "" : "token " + (tokens.indexOf(token) + 1);
   }
 

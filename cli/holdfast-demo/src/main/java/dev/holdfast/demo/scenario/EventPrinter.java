@@ -32,12 +32,12 @@ final class EventPrinter {
       // A single write, so that lines of two threads do not interleave.
       out.print(
           String.format(Locale.ROOT, "%7.2f s  %-8s %s%n", seconds, event.lane(), description));
-      flush(out);
+      flushOrAbort(out);
     }
   }
 
   /** Flushes, and aborts the demo if the output has been closed. */
-  static void flush(PrintStream out) {
+  static void flushOrAbort(PrintStream out) {
     if (out.checkError()) {
       throw new DemoFailedException("the output is closed", true);
     }

@@ -78,9 +78,11 @@ final class QueueDemo implements Demo {
       measurements.add(runVariant(variant, store, out));
     }
     QueueMeasurement naive = measurements.get(0);
-    QueueMeasurement ours = measurements.get(1);
+    QueueMeasurement holdfast = measurements.get(1);
     boolean passed =
-        ours.acquisitions() == WAITERS && ours.exclusive() && ours.commands() < naive.commands();
+        holdfast.acquisitions() == WAITERS
+            && holdfast.exclusive()
+            && holdfast.commands() < naive.commands();
     QueuePicture picture =
         new QueuePicture(
             "queue: " + title(), measurements.stream().map(QueueDemo::toSeries).toList());
@@ -147,7 +149,7 @@ final class QueueDemo implements Demo {
 
   private static void printProgress(PrintStream out, String format, Object... values) {
     out.print("  " + String.format(Locale.ROOT, format, values) + "\n");
-    EventPrinter.flush(out);
+    EventPrinter.flushOrAbort(out);
   }
 
   private static QueueMeasurement evaluate(

@@ -16,7 +16,7 @@ interface DemoLock extends AutoCloseable {
   void release();
 
   /** Cleans up after a restart, as tutorials for this kind of lock recommend. */
-  void clear();
+  void cleanUpAfterRestart();
 
   @Override
   void close();

@@ -103,7 +103,7 @@ final class HoldfastDemoLock implements DemoLock {
 
   /** Does nothing: a crashed holder's lock expires with its session. */
   @Override
-  public void clear() {}
+  public void cleanUpAfterRestart() {}
 
   @Override
   public void close() {

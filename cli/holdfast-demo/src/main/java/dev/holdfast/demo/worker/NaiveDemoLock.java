@@ -81,7 +81,7 @@ final class NaiveDemoLock implements DemoLock {
   }
 
   @Override
-  public void clear() {
+  public void cleanUpAfterRestart() {
     redis().del(options.lock());
     reporter.report(EventType.CLEARED);
   }

@@ -57,7 +57,7 @@ public final class WorkerMain {
     for (String line = commands.readLine(); line != null; line = commands.readLine()) {
       String[] args = line.split(" ", -1);
       if (args[0].equals("clear")) {
-        lock.clear();
+        lock.cleanUpAfterRestart();
       } else {
         waitForGo = args.length > 2;
         round(Long.parseLong(args[1]));

@@ -14,7 +14,7 @@ class TimelineTest {
 
   private final List<Event> events = new ArrayList<>();
 
-  private TimelineTest at(double seconds, String lane, EventType type, String detail) {
+  private TimelineTest addEvent(double seconds, String lane, EventType type, String detail) {
     events.add(new Event(1_000_000 + Math.round(seconds * 1e6), lane, type, detail));
     return this;
   }
@@ -26,19 +26,19 @@ class TimelineTest {
 
   /** A is paused until its lock expires, B acquires it, and A then writes. */
   private Timeline pausedHolder() {
-    at(0, "A", EventType.REQUESTED, "")
-        .at(0, "A", EventType.ACQUIRED, "1001")
-        .at(0, "store", EventType.HOLDER, "A");
-    at(1, "A", EventType.PAUSED, "")
-        .at(1, "B", EventType.REQUESTED, "")
-        .at(2, "store", EventType.HOLDER, "B");
-    at(2, "B", EventType.ACQUIRED, "1007")
-        .at(3, "B", EventType.WROTE, "1 0 1")
-        .at(3, "B", EventType.RELEASING, "");
-    at(3, "store", EventType.HOLDER, "")
-        .at(4, "A", EventType.RESUMED, "")
-        .at(4, "A", EventType.WROTE, "2 0 1");
-    return at(5, "A", EventType.RELEASING, "").timeline();
+    addEvent(0, "A", EventType.REQUESTED, "")
+        .addEvent(0, "A", EventType.ACQUIRED, "1001")
+        .addEvent(0, "store", EventType.HOLDER, "A");
+    addEvent(1, "A", EventType.PAUSED, "")
+        .addEvent(1, "B", EventType.REQUESTED, "")
+        .addEvent(2, "store", EventType.HOLDER, "B");
+    addEvent(2, "B", EventType.ACQUIRED, "1007")
+        .addEvent(3, "B", EventType.WROTE, "1 0 1")
+        .addEvent(3, "B", EventType.RELEASING, "");
+    addEvent(3, "store", EventType.HOLDER, "")
+        .addEvent(4, "A", EventType.RESUMED, "")
+        .addEvent(4, "A", EventType.WROTE, "2 0 1");
+    return addEvent(5, "A", EventType.RELEASING, "").timeline();
   }
 
   @Test
@@ -76,11 +76,11 @@ class TimelineTest {
   }
 
   @Test
-  void killOrRejectedWrite_endsTheHold() {
-    at(0, "A", EventType.ACQUIRED, "5")
-        .at(1, "A", EventType.KILLED, "")
-        .at(1, "B", EventType.ACQUIRED, "6");
-    at(2, "B", EventType.WRITE_REJECTED, "7").at(3, "B", EventType.LOST, "");
+  void killOrRejectedWrite_endsTheAssumedHeldBar() {
+    addEvent(0, "A", EventType.ACQUIRED, "5")
+        .addEvent(1, "A", EventType.KILLED, "")
+        .addEvent(1, "B", EventType.ACQUIRED, "6");
+    addEvent(2, "B", EventType.WRITE_REJECTED, "7").addEvent(3, "B", EventType.LOST, "");
     Timeline timeline = timeline();
 
     assertThat(timeline.overlaps()).isEmpty();
@@ -94,10 +94,10 @@ class TimelineTest {
    */
   @Test
   void simultaneousMarks_areDrawnSideBySide() {
-    at(0, "A", EventType.ACQUIRED, "5")
-        .at(1, "A", EventType.WRITE_REJECTED, "7")
-        .at(1, "A", EventType.LOST, "");
-    at(2, "A", EventType.WROTE, "1 0 1");
+    addEvent(0, "A", EventType.ACQUIRED, "5")
+        .addEvent(1, "A", EventType.WRITE_REJECTED, "7")
+        .addEvent(1, "A", EventType.LOST, "");
+    addEvent(2, "A", EventType.WROTE, "1 0 1");
 
     assertThat(TextPicture.draw(timeline()).get(2)).matches("  A +=+RL +W");
   }
@@ -105,10 +105,10 @@ class TimelineTest {
   /** The label must not appear to describe the lease that starts at the same moment. */
   @Test
   void simultaneousLossMarks_shareALabelLeftOfTheNextLease() {
-    at(0, "A", EventType.ACQUIRED, "5")
-        .at(2, "A", EventType.LOST, "")
-        .at(2, "A", EventType.WRITE_REJECTED, "7");
-    at(2.01, "A", EventType.ACQUIRED, "8").at(3, "A", EventType.WROTE, "1 0 1");
+    addEvent(0, "A", EventType.ACQUIRED, "5")
+        .addEvent(2, "A", EventType.LOST, "")
+        .addEvent(2, "A", EventType.WRITE_REJECTED, "7");
+    addEvent(2.01, "A", EventType.ACQUIRED, "8").addEvent(3, "A", EventType.WROTE, "1 0 1");
 
     Matcher text =
         Pattern.compile("<text x=\"([0-9.]+)\"[^>]*>lease lost, refused<")
@@ -120,8 +120,8 @@ class TimelineTest {
 
   @Test
   void killedServer_showsNoHolder() {
-    at(0, "store", EventType.HOLDER, "A").at(1, "store", EventType.KILLED, "");
-    at(2, "store", EventType.PROMOTED, "").at(3, "store", EventType.HOLDER, "");
+    addEvent(0, "store", EventType.HOLDER, "A").addEvent(1, "store", EventType.KILLED, "");
+    addEvent(2, "store", EventType.PROMOTED, "").addEvent(3, "store", EventType.HOLDER, "");
 
     assertThat(TextPicture.draw(timeline()).get(4)).matches("  store +A+X +P");
   }

@@ -109,7 +109,7 @@ class ActuatorTest {
   }
 
   @Test
-  void locks_showLocalLeases_andTheStoresView() throws Exception {
+  void locksEndpoint_showsLocalLeases_andTheHoldersInTheStore() throws Exception {
     HttpResponse<String> free = instance.get("/actuator/locks?name=" + encoded(NAME));
     assertThat(free.statusCode()).isEqualTo(404);
     assertThat(free.body()).contains("\"reason\":\"nobody holds '" + NAME + "' or waits for it");

@@ -55,11 +55,11 @@ class AheadOfTimeTest {
             "--spring.main.web-application-type=none",
             "--holdfast.url=memory:",
             "--name=at-run-time");
-    try (LineProcess running = LineProcess.start("application", new ProcessBuilder(command))) {
-      assertThat(running.await("free: ", Duration.ofSeconds(60))).isEqualTo("free: at-run-time");
-      assertThat(running.await("held: ", Duration.ofSeconds(20)))
+    try (LineProcess process = LineProcess.start("application", new ProcessBuilder(command))) {
+      assertThat(process.await("free: ", Duration.ofSeconds(60))).isEqualTo("free: at-run-time");
+      assertThat(process.await("held: ", Duration.ofSeconds(20)))
           .isEqualTo("held: busy with at-run-time");
-      assertThat(running.awaitExit(Duration.ofSeconds(20))).isZero();
+      assertThat(process.awaitExit(Duration.ofSeconds(20))).isZero();
     }
   }
 
@@ -68,14 +68,19 @@ class AheadOfTimeTest {
     try (StandardJavaFileManager files =
             compiler.getStandardFileManager(null, null, StandardCharsets.UTF_8);
         Stream<Path> found = Files.walk(sources)) {
-      List<Path> java = found.filter(it -> it.toString().endsWith(".java")).toList();
+      List<Path> sourceFiles = found.filter(it -> it.toString().endsWith(".java")).toList();
       String path = classes + File.pathSeparator + System.getProperty("java.class.path");
       List<String> options =
           List.of("-d", classes.toString(), "-cp", path, "-proc:none", "-nowarn");
       assertThat(
               compiler
                   .getTask(
-                      null, files, null, options, null, files.getJavaFileObjectsFromPaths(java))
+                      null,
+                      files,
+                      null,
+                      options,
+                      null,
+                      files.getJavaFileObjectsFromPaths(sourceFiles))
                   .call())
           .isTrue();
     }

@@ -44,8 +44,8 @@ class ApplicationReplicaReadsTest {
         RedisServer replica = RedisServer.builder().replicaOf(primary).start()) {
       primary.awaitReplicas(1);
       // Cut off replication; the replica keeps serving stale reads.
-      try (RawRedis raw = replica.raw()) {
-        raw.command("REPLICAOF", "localhost", "1");
+      try (RawRedis replicaConnection = replica.raw()) {
+        replicaConnection.command("REPLICAOF", "localhost", "1");
       }
       String replicaPort = "replica=" + replica.port();
       try (Instance one = Instance.start(Application.class, primary, replicaPort);

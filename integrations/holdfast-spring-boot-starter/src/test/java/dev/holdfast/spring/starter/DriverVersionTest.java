@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 class DriverVersionTest {
 
   @Test
-  void connectingByNameWithASupplier_causesNoServerError() throws Exception {
+  void connectingByHostNameWithCredentialsSupplier_causesNoServerError() throws Exception {
     try (RedisServer server = RedisServer.builder().password("secret").start();
         RawRedis raw = server.raw();
         LockClient client =

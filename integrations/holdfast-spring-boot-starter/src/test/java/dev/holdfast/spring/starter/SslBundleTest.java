@@ -26,8 +26,8 @@ class SslBundleTest {
   static class Application {}
 
   @Test
-  void locks_useTheRedisSslBundle_andFollowItsReloads(@TempDir Path folder, @TempDir Path next)
-      throws Exception {
+  void locks_useTheRedisSslBundle_andFollowItsReloads(
+      @TempDir Path folder, @TempDir Path renewedFolder) throws Exception {
     TestCertificates certificates = TestCertificates.create(folder, "IP:127.0.0.1");
     String bundle = "spring.ssl.bundle.pem.redis.";
     try (RedisServer redis = RedisServer.builder().tlsWithClientCertificates(certificates).start();
@@ -44,7 +44,7 @@ class SslBundleTest {
         Lease lease = instance.bean(LockClient.class).lock("n").acquire(Duration.ofSeconds(20))) {
       assertThat(instance.bean(LockClient.class).store()).startsWith("rediss://");
 
-      TestCertificates renewed = TestCertificates.create(next, "IP:127.0.0.1");
+      TestCertificates renewed = TestCertificates.create(renewedFolder, "IP:127.0.0.1");
       try (RawRedis raw = redis.raw()) {
         Files.write(certificates.serverKey(), Files.readAllBytes(renewed.serverKey()));
         Files.write(

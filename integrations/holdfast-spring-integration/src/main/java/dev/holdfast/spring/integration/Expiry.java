@@ -12,7 +12,7 @@ final class Expiry {
   static final Duration NEVER = ChronoUnit.FOREVER.getDuration();
 
   private final Duration defaultTtl;
-  private volatile boolean renewing;
+  private volatile boolean autoRenewal;
 
   Expiry(Duration defaultTtl) {
     this.defaultTtl = requirePositive(defaultTtl);
@@ -26,8 +26,8 @@ final class Expiry {
     return ttl;
   }
 
-  void setRenewing(boolean renewing) {
-    this.renewing = renewing;
+  void setAutoRenewal(boolean autoRenewal) {
+    this.autoRenewal = autoRenewal;
   }
 
   Duration defaultTtl() {
@@ -35,11 +35,11 @@ final class Expiry {
   }
 
   /** Returns the TTL to apply when an owner requests {@code ttl}. */
-  Duration effective(Duration ttl) {
+  Duration effectiveTtl(Duration ttl) {
     if (ttl.isNegative()) {
       throw new IllegalArgumentException(
           "A time to live must not be negative: " + DurationText.of(ttl));
     }
-    return renewing ? NEVER : ttl;
+    return autoRenewal ? NEVER : ttl;
   }
 }

@@ -117,7 +117,7 @@ public final class HoldfastLockRegistry implements ExpirableLockRegistry, Renewa
   @Override
   public void renewLock(Object lockKey) {
     Hold hold = holds.requireOwned(name(lockKey));
-    hold.renew(expiry.effective(hold.ttl()));
+    hold.renew(expiry.effectiveTtl(hold.ttl()));
   }
 
   /**
@@ -129,7 +129,7 @@ public final class HoldfastLockRegistry implements ExpirableLockRegistry, Renewa
    */
   @Override
   public void renewLock(Object lockKey, Duration ttl) {
-    holds.requireOwned(name(lockKey)).renew(expiry.effective(ttl));
+    holds.requireOwned(name(lockKey)).renew(expiry.effectiveTtl(ttl));
   }
 
   /**
@@ -140,7 +140,7 @@ public final class HoldfastLockRegistry implements ExpirableLockRegistry, Renewa
    */
   @Override
   public void setRenewalTaskScheduler(@Nullable TaskScheduler renewalTaskScheduler) {
-    expiry.setRenewing(renewalTaskScheduler != null);
+    expiry.setAutoRenewal(renewalTaskScheduler != null);
   }
 
   @Override

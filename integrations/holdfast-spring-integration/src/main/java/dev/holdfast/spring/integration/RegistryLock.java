@@ -32,7 +32,7 @@ class RegistryLock implements Lock {
 
   @Override
   public final void lock() {
-    lockFor(expiry.defaultTtl());
+    lockWithTtl(expiry.defaultTtl());
   }
 
   /**
@@ -40,13 +40,13 @@ class RegistryLock implements Lock {
    *
    * @param ttl the time after which the lock expires
    */
-  final void lockFor(Duration ttl) {
+  final void lockWithTtl(Duration ttl) {
     boolean unused = tryReenter(ttl) || registerHold(acquireUninterruptibly(FOREVER), ttl);
   }
 
   @Override
   public final void lockInterruptibly() throws InterruptedException {
-    boolean unused = tryLockFor(FOREVER, expiry.defaultTtl());
+    boolean unused = tryLockWithTtl(FOREVER, expiry.defaultTtl());
   }
 
   @Override
@@ -57,11 +57,11 @@ class RegistryLock implements Lock {
 
   @Override
   public final boolean tryLock(long time, TimeUnit unit) throws InterruptedException {
-    return tryLockFor(Duration.ofNanos(unit.toNanos(time)), expiry.defaultTtl());
+    return tryLockWithTtl(Duration.ofNanos(unit.toNanos(time)), expiry.defaultTtl());
   }
 
-  /** Like {@link #lockFor}, but interruptible and with a maximum wait. */
-  final boolean tryLockFor(Duration wait, Duration ttl) throws InterruptedException {
+  /** Like {@link #lockWithTtl}, but interruptible and with a maximum wait. */
+  final boolean tryLockWithTtl(Duration wait, Duration ttl) throws InterruptedException {
     if (Thread.interrupted()) {
       throw new InterruptedException("Interrupted before acquiring '" + lock.name() + "'");
     }
@@ -73,7 +73,7 @@ class RegistryLock implements Lock {
     if (hold == null) {
       return false;
     }
-    if (hold.reenter(expiry.effective(ttl))) {
+    if (hold.reenter(expiry.effectiveTtl(ttl))) {
       return true;
     }
     if (hold.isEndKnownToOwner()) {
@@ -92,7 +92,8 @@ class RegistryLock implements Lock {
   private boolean registerHold(Optional<Lease> lease, Duration ttl) {
     String name = lock.name();
     lease.ifPresent(
-        acquired -> holds.begin(name, new Hold(acquired, expiry.effective(ttl), holds.find(name))));
+        acquired ->
+            holds.begin(name, new Hold(acquired, expiry.effectiveTtl(ttl), holds.find(name))));
     return lease.isPresent();
   }
 

@@ -21,11 +21,11 @@ final class TimedLock extends RegistryLock implements DistributedLock {
 
   @Override
   public void lock(Duration ttl) {
-    lockFor(Expiry.requirePositive(ttl));
+    lockWithTtl(Expiry.requirePositive(ttl));
   }
 
   @Override
   public boolean tryLock(Duration waitTime, Duration ttl) throws InterruptedException {
-    return tryLockFor(waitTime, Expiry.requirePositive(ttl));
+    return tryLockWithTtl(waitTime, Expiry.requirePositive(ttl));
   }
 }

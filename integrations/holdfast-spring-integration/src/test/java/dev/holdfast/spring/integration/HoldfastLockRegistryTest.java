@@ -34,9 +34,10 @@ class HoldfastLockRegistryTest {
 
   private final String key = UUID.randomUUID().toString();
   private final HoldfastLockRegistry registry = new HoldfastLockRegistry(PROCESSES.one, "test");
-  private final HoldfastLockRegistry other = new HoldfastLockRegistry(PROCESSES.other, "test");
+  private final HoldfastLockRegistry remoteRegistry =
+      new HoldfastLockRegistry(PROCESSES.other, "test");
   private final Lock lock = registry.obtain(key);
-  private final Lock remoteLock = other.obtain(key);
+  private final Lock remoteLock = remoteRegistry.obtain(key);
 
   @AfterAll
   static void disconnect() {
@@ -98,7 +99,7 @@ class HoldfastLockRegistryTest {
   }
 
   @Test
-  void observedLoss_letsTheThreadLockAgain_andTheOldUnlocksStillThrow() throws Exception {
+  void afterLossIsReported_threadCanRelock_andUnlockingTheLostLockStillThrows() throws Exception {
     lock.lock();
     revoke();
     assertThatThrownBy(lock::lock).isInstanceOf(CannotAcquireLockException.class);
@@ -171,7 +172,7 @@ class HoldfastLockRegistryTest {
   }
 
   @Test
-  void unlock_ofALostLock_throws_andSoDoesTheFirstReentry() throws Exception {
+  void lostLock_firstReentryAndLastUnlockThrow() throws Exception {
     lock.lock();
     lock.lock();
     revoke();
@@ -210,7 +211,7 @@ class HoldfastLockRegistryTest {
   }
 
   @Test
-  void expireUnusedOlderThan_removesOnlyEndedHolds() {
+  void expireUnusedOlderThan_discardsOnlyLocksThatAreNoLongerHeld() {
     lock.lock();
     registry.expireUnusedOlderThan(-1000);
     registry.renewLock(key, SHORT);

@@ -45,7 +45,7 @@ class TimedLockTest {
   record Worker(LockRegistry<DistributedLock> locks) {}
 
   @Test
-  void renewalScheduler_keepsTimedLocks() throws Exception {
+  void renewalScheduler_keepsLockHeldBeyondItsTtl() throws Exception {
     try (LockClient client = LockClient.connect("memory:")) {
       HoldfastLockRegistry registry = new HoldfastLockRegistry(client, "test");
       registry.setRenewalTaskScheduler(new ThreadPoolTaskScheduler());
@@ -58,13 +58,13 @@ class TimedLockTest {
 
   @Test
   void reentry_extendsTheTtl_andNeverShortensIt() throws Exception {
-    Duration second = Duration.ofSeconds(1);
+    Duration oneSecond = Duration.ofSeconds(1);
     try (LockClient client = LockClient.connect("memory:")) {
       DistributedLock lock = (DistributedLock) new HoldfastLockRegistry(client, "test").obtain("a");
-      assertThat(lock.tryLock(LONG, second)).isTrue();
+      assertThat(lock.tryLock(LONG, oneSecond)).isTrue();
       assertThat(lock.tryLock(LONG, LONG)).isTrue();
       assertThat(lock.tryLock(LONG, SHORT)).isTrue();
-      assertThat(client.lock("test:a").tryAcquire(second.plus(SHORT))).isEmpty();
+      assertThat(client.lock("test:a").tryAcquire(oneSecond.plus(SHORT))).isEmpty();
     }
   }
 

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record LockHealth(boolean up, Map<String, Object> details) {
 
-  private static final String PROBE = "holdfast:health";
+  private static final String PROBE_LOCK_NAME = "holdfast:health";
 
   /**
    * Checks a client's health, with one query to its store.
@@ -48,7 +48,7 @@ public record LockHealth(boolean up, Map<String, Object> details) {
 
   private static @Nullable String probeFailure(LockClient client) {
     try {
-      var unused = client.lock(PROBE).isLocked();
+      var unused = client.lock(PROBE_LOCK_NAME).isLocked();
       return null;
     } catch (HoldfastException failure) {
       return failure.getMessage();

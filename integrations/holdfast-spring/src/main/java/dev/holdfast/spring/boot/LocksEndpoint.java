@@ -107,11 +107,11 @@ public class LocksEndpoint {
     }
     Map<String, Object> body = new LinkedHashMap<>();
     body.put("name", name);
-    body.put("kinds", views.stream().map(LocksEndpoint::viewJson).toList());
+    body.put("kinds", views.stream().map(LocksEndpoint::lockStateJson).toList());
     return body;
   }
 
-  private static Map<String, Object> viewJson(LockView view) {
+  private static Map<String, Object> lockStateJson(LockView view) {
     Map<String, Object> json = new LinkedHashMap<>();
     json.put("kind", view.kind().toString());
     putTruncated(
@@ -119,7 +119,7 @@ public class LocksEndpoint {
         "holders",
         view.holders(),
         it -> {
-          Map<String, Object> holder = partyJson(it.party());
+          Map<String, Object> holder = identityJson(it.party());
           // Other clients that share the store's format may not record the time.
           if (!it.since().equals(Instant.EPOCH)) {
             holder.put("since", it.since().toString());
@@ -128,11 +128,11 @@ public class LocksEndpoint {
           holder.put("token", Long.toString(it.fencingToken()));
           return holder;
         });
-    putTruncated(json, "queue", view.queue(), it -> partyJson(it.party()));
+    putTruncated(json, "queue", view.queue(), it -> identityJson(it.party()));
     return json;
   }
 
-  private static Map<String, Object> partyJson(LockView.Party party) {
+  private static Map<String, Object> identityJson(LockView.Party party) {
     Map<String, Object> json = new LinkedHashMap<>();
     json.put("client", party.client());
     json.put("host", party.host());

@@ -32,7 +32,7 @@ final class RedisSettings {
 
   /** Returns the configured store; empty if no Redis property is set. */
   Optional<Store> store() {
-    String url = text("url");
+    String url = stringProperty("url");
     if (url != null) {
       SslBundle ssl = ssl();
       return Optional.of(
@@ -42,51 +42,51 @@ final class RedisSettings {
                   : StoreChoice.parse(url).withSecrets().replaceFirst("^redis:", "rediss:"),
               ssl));
     }
-    String master = text("sentinel.master");
-    List<String> sentinels = list("sentinel.nodes");
-    List<String> cluster = list("cluster.nodes");
-    String host = text("host");
+    String master = stringProperty("sentinel.master");
+    List<String> sentinels = listProperty("sentinel.nodes");
+    List<String> cluster = listProperty("cluster.nodes");
+    String host = stringProperty("host");
     Integer port = bind("port", Integer.class).orElse(null);
     if (master != null && !sentinels.isEmpty()) {
-      return Optional.of(address(Kind.SENTINEL, sentinels, master));
+      return Optional.of(storeAt(Kind.SENTINEL, sentinels, master));
     }
     if (!cluster.isEmpty()) {
-      return Optional.of(address(Kind.CLUSTER, cluster, ""));
+      return Optional.of(storeAt(Kind.CLUSTER, cluster, ""));
     }
     if (host == null && port == null) {
       return Optional.empty();
     }
     String node = RedisAddress.node(host == null ? "localhost" : host, port == null ? 6379 : port);
-    return Optional.of(address(Kind.STANDALONE, List.of(node), ""));
+    return Optional.of(storeAt(Kind.STANDALONE, List.of(node), ""));
   }
 
-  private Store address(Kind kind, List<String> nodes, String master) {
+  private Store storeAt(Kind kind, List<String> nodes, String master) {
     return Store.of(
         new RedisAddress(
             kind,
             nodes,
             master,
             bind("database", Integer.class).orElse(0),
-            text("username"),
-            text("password"),
-            text("sentinel.username"),
-            text("sentinel.password"),
+            stringProperty("username"),
+            stringProperty("password"),
+            stringProperty("sentinel.username"),
+            stringProperty("sentinel.password"),
             ssl()));
   }
 
   private @Nullable SslBundle ssl() {
-    String bundle = text("ssl.bundle");
+    String bundle = stringProperty("ssl.bundle");
     if (bundle != null) {
       return bundles.getObject().getBundle(bundle);
     }
     return bind("ssl.enabled", Boolean.class).orElse(false) ? SslBundle.systemDefault() : null;
   }
 
-  private @Nullable String text(String name) {
+  private @Nullable String stringProperty(String name) {
     return bind(name, String.class).orElse(null);
   }
 
-  private List<String> list(String name) {
+  private List<String> listProperty(String name) {
     return binder.bind(PREFIX + "." + name, Bindable.listOf(String.class)).orElse(List.of());
   }
 

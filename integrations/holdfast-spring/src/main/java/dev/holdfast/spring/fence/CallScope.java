@@ -54,14 +54,15 @@ final class CallScope implements AutoCloseable {
 
   private void fenceUnproxiedSources(int propagation) throws SQLException {
     for (FencedManager manager : fence.setup.managers()) {
-      if (manager.bypassable && propagation == TransactionDefinition.PROPAGATION_NOT_SUPPORTED) {
+      if (manager.proxyBypassable
+          && propagation == TransactionDefinition.PROPAGATION_NOT_SUPPORTED) {
         // Suspend the caller's transaction here. If the transaction advice did so, there would be
         // no chance to bind a connection afterwards.
-        TransactionStatus empty = manager.manager.getTransaction(NO_TRANSACTION);
-        cleanupSteps.push(() -> manager.manager.commit(empty));
+        TransactionStatus nonTransactionalScope = manager.manager.getTransaction(NO_TRANSACTION);
+        cleanupSteps.push(() -> manager.manager.commit(nonTransactionalScope));
       }
     }
-    for (DataSource source : fence.setup.bypassable()) {
+    for (DataSource source : fence.setup.bypassableSources()) {
       BoundConnection bound = BoundConnection.bind(source);
       if (bound != null) {
         cleanupSteps.push(bound::close);
@@ -87,8 +88,10 @@ final class CallScope implements AutoCloseable {
   @Override
   public void close() {
     for (ConnectionFence connection : List.copyOf(fence.connections)) {
-      boolean inCallback = completedConnections.stream().anyMatch(it -> it.fence() == connection);
-      cleanupSteps.push(() -> connection.callEnded(fence, inCallback, returnedNormally));
+      boolean calledFromCompletionCallback =
+          completedConnections.stream().anyMatch(it -> it.fence() == connection);
+      cleanupSteps.push(
+          () -> connection.callEnded(fence, calledFromCompletionCallback, returnedNormally));
     }
     fence
         .openTransactions

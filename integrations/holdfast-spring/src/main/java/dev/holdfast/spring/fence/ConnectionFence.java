@@ -31,7 +31,7 @@ final class ConnectionFence {
    * The call whose tokens are recorded in this database. {@code access} says what that call may do
    * on this connection.
    */
-  private @Nullable Fence recordedCall;
+  private @Nullable Fence callWithRecordedTokens;
 
   private Access access = Access.UNGUARDED;
 
@@ -47,7 +47,7 @@ final class ConnectionFence {
   /** The call whose {@link Fence#connections} set contains this object. */
   private @Nullable Fence trackingCall;
 
-  private SqlDialect.@Nullable Reset idleLimitReset;
+  private SqlDialect.@Nullable Reset idleTimeoutReset;
 
   ConnectionFence(Connection connection, DataSource source) {
     this.connection = connection;
@@ -60,12 +60,12 @@ final class ConnectionFence {
     readOnly = flag && (readOnly || Fence.current() == null || !connection.isReadOnly());
     if (!flag && routedBy != null) {
       routedBy = null;
-      recordedCall = null;
+      callWithRecordedTokens = null;
     }
   }
 
   boolean isWritable() {
-    return recordedCall != null && access == Access.WRITABLE;
+    return callWithRecordedTokens != null && access == Access.WRITABLE;
   }
 
   boolean isReplica() {
@@ -77,9 +77,9 @@ final class ConnectionFence {
    * Spring does not manage; elsewhere the kind is irrelevant.
    */
   SqlKind kindOf(String sql) throws SQLException {
-    boolean irrelevant =
+    boolean kindIsIrrelevant =
         Fence.current() == null && (FencedMethod.isTransactionOpen() || connection.getAutoCommit());
-    return irrelevant ? SqlKind.WRITE : SqlKind.of(sql);
+    return kindIsIrrelevant ? SqlKind.WRITE : SqlKind.of(sql);
   }
 
   /** Registers a statement that is about to run in the open transaction, if there is one. */
@@ -96,8 +96,8 @@ final class ConnectionFence {
       owningCall = fence;
       // Skip settings: they lock no rows, and SET TRANSACTION must be the transaction's first
       // statement.
-      if (idleLimitReset == null && !kind.isSetting() && access != Access.UNGUARDED) {
-        idleLimitReset = Fence.callUnfenced(() -> fence.setup.limitIdleTime(connection));
+      if (idleTimeoutReset == null && !kind.isSetting() && access != Access.UNGUARDED) {
+        idleTimeoutReset = Fence.callUnfenced(() -> fence.setup.limitIdleTime(connection));
       }
     }
     transactionKind = transactionKind.combine(kind);
@@ -120,16 +120,16 @@ final class ConnectionFence {
     if (fence != null) {
       fence.requireLeases();
       fence.connections.add(this);
-      trackingCall = fence.chain.get(0);
+      trackingCall = fence.callChain.get(0);
     }
     if (kind == SqlKind.SCHEMA_SWITCH || kind == SqlKind.LOCAL_SCHEMA_SWITCH) {
       if (owningCall != null && transactionKind.mayWrite()) {
         // At commit time, this schema's guard table will no longer be accessible.
         verifyOrRejectCall(owningCall, false);
       }
-      recordedCall = null;
+      callWithRecordedTokens = null;
     } else if (fence != null
-        && (recordedCall != fence || (access == Access.UNGUARDED && kind.writes()))) {
+        && (callWithRecordedTokens != fence || (access == Access.UNGUARDED && kind.writes()))) {
       recordTokens(fence, kind.writes());
       // A lease may have expired while waiting for the guard row or a replica.
       fence.requireLeases();
@@ -167,7 +167,7 @@ final class ConnectionFence {
       Fence.runUnfenced(() -> check.recordTokensInTransaction(fence, connection));
       access = Access.WRITABLE;
     }
-    recordedCall = fence;
+    callWithRecordedTokens = fence;
   }
 
   void commit() throws SQLException {
@@ -203,7 +203,7 @@ final class ConnectionFence {
    */
   void afterCommitInSql() {
     transactionKind = SqlKind.FUNCTION_CALL;
-    resetIdleLimit();
+    resetIdleTimeout();
   }
 
   /**
@@ -277,7 +277,7 @@ final class ConnectionFence {
   private boolean hasSnapshot(Fence fence) {
     try {
       return owningCall != null
-          && owningCall.chain.contains(fence)
+          && owningCall.callChain.contains(fence)
           && connection.getTransactionIsolation() > Connection.TRANSACTION_READ_COMMITTED;
     } catch (SQLException failure) {
       // That transaction can no longer commit.
@@ -341,12 +341,12 @@ final class ConnectionFence {
   private void transactionEnded() {
     transactionKind = SqlKind.NONE;
     owningCall = null;
-    resetIdleLimit();
+    resetIdleTimeout();
   }
 
-  private void resetIdleLimit() {
-    SqlDialect.Reset reset = idleLimitReset;
-    idleLimitReset = null;
+  private void resetIdleTimeout() {
+    SqlDialect.Reset reset = idleTimeoutReset;
+    idleTimeoutReset = null;
     if (reset != null) {
       try {
         Fence.runUnfenced(reset::close);
@@ -363,8 +363,8 @@ final class ConnectionFence {
    *     commit
    */
   void callEnded(Fence fence, boolean inCallback, boolean returnedNormally) {
-    if (recordedCall == fence) {
-      recordedCall = null;
+    if (callWithRecordedTokens == fence) {
+      callWithRecordedTokens = null;
     }
     if (trackingCall == fence) {
       trackingCall = null;
@@ -400,7 +400,7 @@ final class ConnectionFence {
       rollBackQuietly();
     }
     transactionEnded();
-    recordedCall = null;
+    callWithRecordedTokens = null;
     routedBy = null;
     if (trackingCall != null) {
       trackingCall.connections.remove(this);

@@ -13,13 +13,13 @@ import org.springframework.util.function.SingletonSupplier;
  */
 public final class DataSourcePostProcessor implements BeanPostProcessor {
 
-  private static final boolean JDBC =
+  private static final boolean SPRING_JDBC_PRESENT =
       ClassUtils.isPresent(
           "org.springframework.jdbc.core.JdbcTemplate",
           DataSourcePostProcessor.class.getClassLoader());
 
-  static final boolean JPA =
-      JDBC
+  static final boolean JPA_PRESENT =
+      SPRING_JDBC_PRESENT
           && ClassUtils.isPresent(
               "org.springframework.orm.jpa.JpaTransactionManager",
               DataSourcePostProcessor.class.getClassLoader())
@@ -35,7 +35,7 @@ public final class DataSourcePostProcessor implements BeanPostProcessor {
 
   @Override
   public Object postProcessBeforeInitialization(Object bean, String name) {
-    if (JPA) {
+    if (JPA_PRESENT) {
       Jpa.proxyDataSourceOfFactory(bean, hasFencedMethod);
     }
     return bean;
@@ -43,7 +43,7 @@ public final class DataSourcePostProcessor implements BeanPostProcessor {
 
   @Override
   public Object postProcessAfterInitialization(Object bean, String name) {
-    return JDBC && bean instanceof DataSource source && hasFencedMethod.get()
+    return SPRING_JDBC_PRESENT && bean instanceof DataSource source && hasFencedMethod.get()
         ? DataSourceProxy.forBean(source)
         : bean;
   }

@@ -33,7 +33,7 @@ final class DataSourceProxy implements MethodInterceptor {
 
   /** Returns a proxy of the same class, or the bean itself if that is impossible or unnecessary. */
   static DataSource forBean(DataSource bean) {
-    return needsProxy(bean) && (canSubclass(bean) || hasOnlyInterfaceTypes(bean))
+    return needsProxy(bean) && (canSubclass(bean) || isUsableOnlyThroughInterfaces(bean))
         ? create(bean, true)
         : bean;
   }
@@ -69,10 +69,10 @@ final class DataSourceProxy implements MethodInterceptor {
             && isLazy(wrapper.getTargetDataSource()));
   }
 
-  static boolean isRouter(@Nullable DataSource source) {
+  static boolean isRoutingDataSource(@Nullable DataSource source) {
     return source instanceof AbstractRoutingDataSource
         || (source instanceof DelegatingDataSource wrapper
-            && isRouter(wrapper.getTargetDataSource()));
+            && isRoutingDataSource(wrapper.getTargetDataSource()));
   }
 
   /**
@@ -91,7 +91,7 @@ final class DataSourceProxy implements MethodInterceptor {
                     Modifier.isFinal(it.getModifiers()) && it.getDeclaringClass() != Object.class);
   }
 
-  private static boolean hasOnlyInterfaceTypes(DataSource source) {
+  private static boolean isUsableOnlyThroughInterfaces(DataSource source) {
     Class<?> type = source.getClass();
     return Proxy.isProxyClass(type)
         || (Modifier.isPrivate(type.getModifiers()) && type.getSuperclass() == Object.class);
@@ -121,7 +121,8 @@ final class DataSourceProxy implements MethodInterceptor {
       case "isWrapperFor" -> {
         if (arguments[0] == FencedDataSource.class) {
           // A routing data source would report only on its current target.
-          return replacesBean || (!isRouter(target) && target.isWrapperFor(FencedDataSource.class));
+          return replacesBean
+              || (!isRoutingDataSource(target) && target.isWrapperFor(FencedDataSource.class));
         }
       }
       case "getWrappedObject" -> {

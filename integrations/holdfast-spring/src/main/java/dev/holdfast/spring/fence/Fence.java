@@ -49,7 +49,7 @@ final class Fence {
    * This call and the fenced calls that enclose it, outermost first. Guard rows are locked in this
    * order.
    */
-  final List<Fence> chain;
+  final List<Fence> callChain;
 
   /** The open connections that the outermost call has used. Another thread may close one. */
   final Set<ConnectionFence> connections;
@@ -82,8 +82,8 @@ final class Fence {
     this.setup = setup;
     this.connections = outer == null ? ConcurrentHashMap.newKeySet() : outer.connections;
     this.openTransactions = outer == null ? new ArrayDeque<>() : outer.openTransactions;
-    this.chain = new ArrayList<>(outer == null ? List.of() : outer.chain);
-    chain.add(this);
+    this.callChain = new ArrayList<>(outer == null ? List.of() : outer.callChain);
+    callChain.add(this);
   }
 
   /** The calling thread's innermost fenced call. */
@@ -116,7 +116,7 @@ final class Fence {
 
   /** Recorded before the commit, because a commit that fails may still have taken effect. */
   void markMayHaveCommitted() {
-    chain.forEach(fence -> fence.mayHaveCommitted = true);
+    callChain.forEach(fence -> fence.mayHaveCommitted = true);
   }
 
   /**
@@ -125,12 +125,12 @@ final class Fence {
    */
   void requireLeasesAtCommit() {
     requireLeases();
-    chain.forEach(fence -> fence.reachedCommit = true);
+    callChain.forEach(fence -> fence.reachedCommit = true);
   }
 
   /** Throws unless every lock of the chain is held and none of their calls has been rejected. */
   void requireLeases() {
-    for (Fence fence : chain) {
+    for (Fence fence : callChain) {
       fence.throwIfRejected();
       try {
         fence.lease.requireRemaining(Duration.ZERO);
@@ -140,8 +140,8 @@ final class Fence {
     }
   }
 
-  void throwIfChainRejected() {
-    chain.forEach(Fence::throwIfRejected);
+  void throwIfCallChainRejected() {
+    callChain.forEach(Fence::throwIfRejected);
   }
 
   private void throwIfRejected() {
@@ -164,7 +164,7 @@ final class Fence {
 
   /** Rejects the call because it cannot be fenced. */
   RuntimeException rejectAsUnfenceable(String reason, @Nullable Throwable cause) {
-    LockedDeclarationException refusal = FencedMethod.refusal(methodName, reason);
+    LockedDeclarationException refusal = FencedMethod.unfenceableError(methodName, reason);
     if (cause != null) {
       refusal.initCause(cause);
     }
@@ -180,11 +180,11 @@ final class Fence {
   }
 
   private RuntimeException toCallerException(RuntimeException cause) {
-    boolean unchanged =
+    boolean propagatesUnwrapped =
         cause instanceof LockedDeclarationException
             || cause instanceof DataAccessException
-            || (cause instanceof LockNotAcquiredException && !chain.get(0).mayHaveCommitted);
-    return unchanged ? cause : lossException(lease.name(), cause);
+            || (cause instanceof LockNotAcquiredException && !callChain.get(0).mayHaveCommitted);
+    return propagatesUnwrapped ? cause : lossException(lease.name(), cause);
   }
 
   /**
@@ -192,7 +192,7 @@ final class Fence {
    * retries.
    */
   private RuntimeException lossException(String lockName, Throwable cause) {
-    return chain.get(0).mayHaveCommitted
+    return callChain.get(0).mayHaveCommitted
         ? new PartialCommitException(methodName, lockName, store, cause)
         : new FencedRollbackException(methodName, lockName, store, cause);
   }
@@ -218,7 +218,7 @@ final class Fence {
     }
     if (isFromDataAccess(failure)) {
       // Frameworks wrap our exception, or replace it with that of a failed rollback.
-      for (Fence fence : chain) {
+      for (Fence fence : callChain) {
         if (fence.rejection != null) {
           return fence.toCallerException(fence.rejection);
         }

@@ -34,11 +34,11 @@ final class FencedConnection implements InvocationHandler {
    */
   private ConnectionFence fence;
 
-  private boolean resolved;
+  private boolean fenceResolved;
   private boolean delegateOnly;
 
   /** Whether a transaction has ended on this connection and its manager has not yet reset it. */
-  private boolean completed;
+  private boolean transactionCompleted;
 
   private @Nullable Runnable onRelease;
 
@@ -77,11 +77,11 @@ final class FencedConnection implements InvocationHandler {
     fence.readOnly = true;
   }
 
-  boolean isCompleted() {
-    return completed;
+  boolean isTransactionCompleted() {
+    return transactionCompleted;
   }
 
-  /** Unlike {@link #resolve}, this leaves a lazy connection unopened. */
+  /** Unlike {@link #resolveFence}, this leaves a lazy connection unopened. */
   ConnectionFence fence() {
     return fence;
   }
@@ -106,8 +106,8 @@ final class FencedConnection implements InvocationHandler {
    * Returns the innermost proxy's fence. This forces a lazy connection to choose its database, so
    * call it only when a statement is about to run.
    */
-  ConnectionFence resolve() throws SQLException {
-    if (!resolved) {
+  ConnectionFence resolveFence() throws SQLException {
+    if (!fenceResolved) {
       Fence call = Fence.current();
       boolean routed =
           call != null
@@ -120,13 +120,13 @@ final class FencedConnection implements InvocationHandler {
         Fence.runUnfenced(() -> call.setup.check().beforeRouting(call, source));
       }
       if (target.isWrapperFor(Fenced.class)) {
-        fence = require(target.unwrap(Fenced.class)).resolve();
+        fence = require(target.unwrap(Fenced.class)).resolveFence();
         delegateOnly = true;
       }
       if (routed) {
         fence.routedBy = source;
       }
-      resolved = true;
+      fenceResolved = true;
     }
     return fence;
   }
@@ -135,14 +135,14 @@ final class FencedConnection implements InvocationHandler {
   public @Nullable Object invoke(Object proxy, Method method, @Nullable Object @Nullable [] args)
       throws SQLException {
     String name = method.getName();
-    Object first = args == null ? null : args[0];
-    if (isProxyIdentityMethod(proxy, name, first)) {
-      return invokeProxyIdentityMethod(proxy, name, first);
+    Object firstArgument = args == null ? null : args[0];
+    if (isProxyIdentityMethod(proxy, name, firstArgument)) {
+      return invokeProxyIdentityMethod(proxy, name, firstArgument);
     }
     switch (name) {
-      case "commit" -> completed = true;
-      case "rollback" -> completed |= args == null;
-      case "setAutoCommit" -> completed = false;
+      case "commit" -> transactionCompleted = true;
+      case "rollback" -> transactionCompleted |= args == null;
+      case "setAutoCommit" -> transactionCompleted = false;
       case "close" -> {
         try {
           markReleased();
@@ -152,16 +152,19 @@ final class FencedConnection implements InvocationHandler {
         return null;
       }
       case "createStatement", "prepareStatement", "prepareCall", "setSavepoint", "unwrap" ->
-          resolve();
+          resolveFence();
       default -> {}
     }
     return delegateOnly
         ? invokeTarget(target, method, args)
-        : intercept((Connection) proxy, method, args, first);
+        : intercept((Connection) proxy, method, args, firstArgument);
   }
 
   private @Nullable Object intercept(
-      Connection proxy, Method method, @Nullable Object @Nullable [] args, @Nullable Object first)
+      Connection proxy,
+      Method method,
+      @Nullable Object @Nullable [] args,
+      @Nullable Object firstArgument)
       throws SQLException {
     switch (method.getName()) {
       case "createStatement", "prepareStatement", "prepareCall" -> {
@@ -178,12 +181,12 @@ final class FencedConnection implements InvocationHandler {
         }
       }
       case "setAutoCommit" -> {
-        if (Boolean.TRUE.equals(first)) {
+        if (Boolean.TRUE.equals(firstArgument)) {
           fence.enableAutoCommit();
           return null;
         }
       }
-      case "setReadOnly" -> fence.setReadOnly(Boolean.TRUE.equals(first));
+      case "setReadOnly" -> fence.setReadOnly(Boolean.TRUE.equals(firstArgument));
       case "setSavepoint" -> fence.registerStatement(SqlKind.READ);
       case "unwrap" -> {
         // The driver's own interfaces, such as PostgreSQL's COPY, can write without being
@@ -196,7 +199,7 @@ final class FencedConnection implements InvocationHandler {
       }
       case "setCatalog" -> fence.ensureFenced(SqlKind.SCHEMA_SWITCH);
       case "setSchema" -> {
-        if (resolved || !DataSourceProxy.isLazy(source)) {
+        if (fenceResolved || !DataSourceProxy.isLazy(source)) {
           fence.registerStatement(SqlKind.SCHEMA_SWITCH);
         }
       }
@@ -205,17 +208,19 @@ final class FencedConnection implements InvocationHandler {
     return invokeTarget(target, method, args);
   }
 
-  static boolean isProxyIdentityMethod(Object proxy, String name, @Nullable Object first) {
+  static boolean isProxyIdentityMethod(Object proxy, String name, @Nullable Object firstArgument) {
     return switch (name) {
       case "equals", "hashCode" -> true;
-      case "unwrap", "isWrapperFor" -> first instanceof Class<?> type && type.isInstance(proxy);
+      case "unwrap", "isWrapperFor" ->
+          firstArgument instanceof Class<?> type && type.isInstance(proxy);
       default -> false;
     };
   }
 
-  static Object invokeProxyIdentityMethod(Object proxy, String name, @Nullable Object first) {
+  static Object invokeProxyIdentityMethod(
+      Object proxy, String name, @Nullable Object firstArgument) {
     return switch (name) {
-      case "equals" -> proxy == first;
+      case "equals" -> proxy == firstArgument;
       case "hashCode" -> System.identityHashCode(proxy);
       case "isWrapperFor" -> true;
       default -> proxy;

@@ -28,7 +28,7 @@ final class FencedManager implements TransactionExecutionListener {
   final boolean jpa;
 
   /** Whether the application can use the data source without its proxy. */
-  final boolean bypassable;
+  final boolean proxyBypassable;
 
   /** Whether the JPA provider bypasses the proxy with its statements and commits. */
   private final boolean providerBypassesProxy;
@@ -37,14 +37,14 @@ final class FencedManager implements TransactionExecutionListener {
     this.manager = manager;
     this.source = DataSourceProxy.of(original);
     this.jpa = !(manager instanceof DataSourceTransactionManager);
-    this.bypassable = !DataSourceProxy.isAlwaysFenced(source);
-    this.providerBypassesProxy = jpa && bypassable && !(original instanceof FencedDataSource);
+    this.proxyBypassable = !DataSourceProxy.isAlwaysFenced(source);
+    this.providerBypassesProxy = jpa && proxyBypassable && !(original instanceof FencedDataSource);
   }
 
   void proxyConnections() {
     if (manager instanceof DataSourceTransactionManager jdbc) {
       jdbc.setDataSource(source);
-    } else if (bypassable) {
+    } else if (proxyBypassable) {
       Jpa.proxyExposedConnections(manager, ((FencedDataSource) source).unfenced());
     }
   }
@@ -63,28 +63,31 @@ final class FencedManager implements TransactionExecutionListener {
     if (bound != null) {
       FencedConnection proxy = FencedConnection.require(bound);
       try (SqlDialect.Reset unused = proxy::markReleased) {
-        proxy.resolve().ensureFenced(SqlKind.READ);
+        proxy.resolveFence().ensureFenced(SqlKind.READ);
       }
     } else if (expectsQueries) {
       try (Connection ownConnection = source.getConnection()) {
-        FencedConnection.require(ownConnection).resolve().ensureFenced(SqlKind.READ);
+        FencedConnection.require(ownConnection).resolveFence().ensureFenced(SqlKind.READ);
       }
     }
   }
 
   private boolean routesLazily() {
-    return DataSourceProxy.isRouter(source) && DataSourceProxy.isLazy(source);
+    return DataSourceProxy.isRoutingDataSource(source) && DataSourceProxy.isLazy(source);
   }
 
   /** Records the tokens in the call's own transaction, ahead of a read on another connection. */
   void recordTokensInOwnTransaction(Fence fence, ConnectionFence other) throws SQLException {
-    OpenTransaction open = fence.openTransactions.peek();
+    OpenTransaction openTransaction = fence.openTransactions.peek();
     FencedConnection connection =
-        open != null && open.fence == fence && open.belongsTo(this) && !routesLazily()
+        openTransaction != null
+                && openTransaction.fence == fence
+                && openTransaction.belongsTo(this)
+                && !routesLazily()
             ? connection(fence)
             : null;
-    if (connection != null && connection.resolve() != other) {
-      connection.resolve().ensureFenced(SqlKind.READ);
+    if (connection != null && connection.resolveFence() != other) {
+      connection.resolveFence().ensureFenced(SqlKind.READ);
     }
   }
 
@@ -98,7 +101,7 @@ final class FencedManager implements TransactionExecutionListener {
                 && !(holder instanceof BoundConnection)
             ? FencedConnection.of(holder.getConnection())
             : null;
-    return connection != null && connection.isCompleted() ? connection : null;
+    return connection != null && connection.isTransactionCompleted() ? connection : null;
   }
 
   @Override
@@ -125,41 +128,42 @@ final class FencedManager implements TransactionExecutionListener {
 
   @Override
   public void afterBegin(TransactionExecution transaction, @Nullable Throwable failure) {
-    OpenTransaction open = find(transaction);
-    if (open == null) {
+    OpenTransaction openTransaction = find(transaction);
+    if (openTransaction == null) {
       return;
     }
     if (failure != null) {
-      open.fence.openTransactions.remove(open);
-      open.resumeBoundConnection();
-    } else if (bypassable) {
+      openTransaction.fence.openTransactions.remove(openTransaction);
+      openTransaction.resumeBoundConnection();
+    } else if (proxyBypassable) {
       try {
-        fenceTransaction(open);
+        fenceTransaction(openTransaction);
       } catch (RuntimeException | Error rejected) {
-        abort(open.status, rejected);
+        abort(openTransaction.status, rejected);
         throw rejected;
       }
     }
   }
 
-  private void fenceTransaction(OpenTransaction open) {
-    FencedConnection connection = connection(open.fence);
+  private void fenceTransaction(OpenTransaction openTransaction) {
+    FencedConnection connection = connection(openTransaction.fence);
     if (connection == null) {
       return;
     }
     // Spring has no callback after it has unbound the transaction's connection.
-    connection.onRelease(open::resumeBoundConnection);
+    connection.onRelease(openTransaction::resumeBoundConnection);
     if (TransactionSynchronizationManager.isSynchronizationActive()) {
-      TransactionSynchronizationManager.registerSynchronization(open);
+      TransactionSynchronizationManager.registerSynchronization(openTransaction);
     }
     if (providerBypassesProxy) {
       try {
-        if (open.status.isReadOnly()) {
+        if (openTransaction.status.isReadOnly()) {
           connection.markReadOnly();
         }
         connection
-            .resolve()
-            .registerStatement(open.status.isReadOnly() ? SqlKind.FUNCTION_CALL : SqlKind.WRITE);
+            .resolveFence()
+            .registerStatement(
+                openTransaction.status.isReadOnly() ? SqlKind.FUNCTION_CALL : SqlKind.WRITE);
       } catch (SQLException error) {
         throw Fencing.translate("Record the fencing token", error);
       }
@@ -203,20 +207,20 @@ final class FencedManager implements TransactionExecutionListener {
   /** Must not throw {@code TransactionException}, because Spring would then skip the rollback. */
   @Override
   public void beforeCommit(TransactionExecution transaction) {
-    OpenTransaction open = find(transaction);
-    if (open == null || open.status.isRollbackOnly()) {
+    OpenTransaction openTransaction = find(transaction);
+    if (openTransaction == null || openTransaction.status.isRollbackOnly()) {
       return;
     }
-    open.fence.requireLeasesAtCommit();
-    FencedConnection connection = providerBypassesProxy ? connection(open.fence) : null;
+    openTransaction.fence.requireLeasesAtCommit();
+    FencedConnection connection = providerBypassesProxy ? connection(openTransaction.fence) : null;
     if (connection != null) {
-      if (!open.status.isReadOnly() && Jpa.flushesAutomatically(manager)) {
+      if (!openTransaction.status.isReadOnly() && Jpa.flushesAutomatically(manager)) {
         // JPA would flush inside the commit, after the check, and a flush can block for a long
         // time.
-        open.status.flush();
+        openTransaction.status.flush();
       }
       try {
-        connection.resolve().beforeCommit();
+        connection.resolveFence().beforeCommit();
       } catch (SQLException error) {
         throw Fencing.translate("Check the fencing token", error);
       }
@@ -225,10 +229,10 @@ final class FencedManager implements TransactionExecutionListener {
 
   @Override
   public void afterCommit(TransactionExecution transaction, @Nullable Throwable failure) {
-    OpenTransaction open = untrack(transaction);
-    if (open != null && failure != null) {
+    OpenTransaction openTransaction = untrack(transaction);
+    if (openTransaction != null && failure != null) {
       // JPA has wrapped the rejection. Throw it unwrapped, so that the method can catch it.
-      open.fence.throwIfChainRejected();
+      openTransaction.fence.throwIfCallChainRejected();
     }
   }
 
@@ -238,11 +242,11 @@ final class FencedManager implements TransactionExecutionListener {
   }
 
   private static @Nullable OpenTransaction untrack(TransactionExecution transaction) {
-    OpenTransaction open = find(transaction);
-    if (open != null) {
-      open.fence.openTransactions.remove(open);
+    OpenTransaction openTransaction = find(transaction);
+    if (openTransaction != null) {
+      openTransaction.fence.openTransactions.remove(openTransaction);
     }
-    return open;
+    return openTransaction;
   }
 
   private static @Nullable OpenTransaction find(TransactionExecution transaction) {

@@ -43,7 +43,7 @@ public final class FencedMethod {
   }
 
   /** The exception for a combination that cannot be fenced. */
-  public static LockedDeclarationException refusal(String methodName, String reason) {
+  public static LockedDeclarationException unfenceableError(String methodName, String reason) {
     return new LockedDeclarationException(methodName + " cannot be fenced: " + reason);
   }
 
@@ -66,8 +66,8 @@ public final class FencedMethod {
    * transaction.
    */
   public void checkCallersTransaction() {
-    if (joinsCallersTransaction() && !fencing.setup(methodName).tests().isActive()) {
-      throw refusal(
+    if (joinsCallersTransaction() && !fencing.setup(methodName).testTransactions().isActive()) {
+      throw unfenceableError(
           methodName,
           "its caller's transaction is already open, so it may have read stale data and would"
               + " commit after the lock's release. Acquire the lock around that transaction. In a"
@@ -80,7 +80,7 @@ public final class FencedMethod {
             || propagation == TransactionDefinition.PROPAGATION_MANDATORY)
         && fencing.setup(methodName).managers().stream()
             .anyMatch(it -> it.jpa && Jpa.isInTransaction(it.manager))) {
-      throw refusal(
+      throw unfenceableError(
           methodName,
           "it is called after its caller's JPA transaction has completed, and would join it."
               + " Declare it @Transactional(propagation = REQUIRES_NEW)");
@@ -97,7 +97,8 @@ public final class FencedMethod {
   public static boolean isFenced(Lease lease, boolean exclusive) {
     Fence outer = Fence.current();
     return outer != null
-        && outer.chain.stream().anyMatch(it -> it.lease == lease && (it.exclusive || !exclusive));
+        && outer.callChain.stream()
+            .anyMatch(it -> it.lease == lease && (it.exclusive || !exclusive));
   }
 
   /** Runs the body under a lease that the calling thread holds. */

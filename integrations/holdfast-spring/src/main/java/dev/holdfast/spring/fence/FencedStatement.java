@@ -29,7 +29,7 @@ final class FencedStatement implements InvocationHandler {
 
   private static final Set<String> ROW_WRITES = Set.of("updateRow", "insertRow", "deleteRow");
 
-  private final Connection proxy;
+  private final Connection connectionProxy;
   private final ConnectionFence fence;
   private final Connection connection;
   private final Statement statement;
@@ -44,7 +44,7 @@ final class FencedStatement implements InvocationHandler {
       Statement statement,
       SqlKind preparedKind,
       boolean updatable) {
-    this.proxy = proxy;
+    this.connectionProxy = proxy;
     this.fence = fence;
     this.connection = fence.connection;
     this.statement = statement;
@@ -83,20 +83,20 @@ final class FencedStatement implements InvocationHandler {
   public @Nullable Object invoke(Object self, Method method, @Nullable Object @Nullable [] args)
       throws SQLException {
     String name = method.getName();
-    Object first = args == null ? null : args[0];
-    if (isProxyIdentityMethod(self, name, first)) {
-      return invokeProxyIdentityMethod(self, name, first);
+    Object firstArgument = args == null ? null : args[0];
+    if (isProxyIdentityMethod(self, name, firstArgument)) {
+      return invokeProxyIdentityMethod(self, name, firstArgument);
     }
     if (name.equals("getConnection")) {
-      return proxy;
+      return connectionProxy;
     }
-    if (name.equals("addBatch") && first instanceof String sql) {
+    if (name.equals("addBatch") && firstArgument instanceof String sql) {
       preparedKind = preparedKind.combine(fence.kindOf(sql));
     }
     Object result =
         name.startsWith("execute")
             ? execute(
-                first instanceof String sql
+                firstArgument instanceof String sql
                     ? preparedKind.combine(fence.kindOf(sql))
                     : preparedKind,
                 () -> invokeTarget(statement, method, args))
@@ -111,9 +111,9 @@ final class FencedStatement implements InvocationHandler {
           @Override
           public @Nullable Object invoke(
               Object self, Method method, @Nullable Object @Nullable [] args) throws SQLException {
-            Object first = args == null ? null : args[0];
-            if (isProxyIdentityMethod(self, method.getName(), first)) {
-              return invokeProxyIdentityMethod(self, method.getName(), first);
+            Object firstArgument = args == null ? null : args[0];
+            if (isProxyIdentityMethod(self, method.getName(), firstArgument)) {
+              return invokeProxyIdentityMethod(self, method.getName(), firstArgument);
             }
             return ROW_WRITES.contains(method.getName())
                 ? execute(SqlKind.WRITE, () -> invokeTarget(rows, method, args))
@@ -174,9 +174,9 @@ final class FencedStatement implements InvocationHandler {
       call.markMayHaveCommitted();
       return execution.run();
     }
-    try (var unusedCursor = disableCursor();
-        var unusedFlag = dialect.keepAutoCommitAccessMode(connection);
-        var unusedMode = GuardTable.withAutoCommit(connection, false)) {
+    try (var unusedFetchSizeReset = disableCursor();
+        var unusedReadOnlyReset = dialect.matchAutoCommitWritability(connection);
+        var unusedAutoCommitReset = GuardTable.withAutoCommit(connection, false)) {
       try {
         Object result = executeInTransaction(kind, execution);
         fence.commit();

@@ -50,15 +50,15 @@ public final class Fencing {
    *
    * @param managers the JDBC and JPA transaction managers, with the primary one last
    * @param primary the only or primary manager
-   * @param bypassable proxies of the data sources that the application can also use directly
+   * @param bypassableSources proxies of the data sources that the application can also use directly
    */
   record Setup(
       List<FencedManager> managers,
       @Nullable FencedManager primary,
-      List<DataSource> bypassable,
+      List<DataSource> bypassableSources,
       CommitCheck check,
       FencingTimeouts timeouts,
-      TestTransactions tests) {
+      TestTransactions testTransactions) {
 
     List<DataSource> sources() {
       return managers.stream().map(it -> it.source).distinct().toList();
@@ -97,7 +97,7 @@ public final class Fencing {
   /** Creates the guard table in the primary database, so that a failure shows at startup. */
   void prepare(String methodName) {
     FencedManager primary = setup(methodName).primary();
-    InitializeSchema mode = mode();
+    InitializeSchema mode = schemaInitialization();
     if (primary == null || mode == InitializeSchema.NEVER || prepared.getAndSet(true)) {
       return;
     }
@@ -105,8 +105,8 @@ public final class Fencing {
       Connection connection = primary.source.getConnection();
       try (SqlDialect.Reset unusedClose =
               () -> DataSourceUtils.doCloseConnection(connection, primary.source);
-          var unusedMode = GuardTable.withAutoCommit(connection, true)) {
-        table().create(connection);
+          var unusedAutoCommitReset = GuardTable.withAutoCommit(connection, true)) {
+        guardTable().create(connection);
       }
     } catch (SQLException | RuntimeException failure) {
       // A router throws an unchecked exception if no request has chosen its database.
@@ -118,14 +118,15 @@ public final class Fencing {
     }
   }
 
-  private InitializeSchema mode() {
+  private InitializeSchema schemaInitialization() {
     FencingSettings settings = beans.getBeanProvider(FencingSettings.class).getIfAvailable();
     return settings == null ? InitializeSchema.EMBEDDED : settings.initializeSchema();
   }
 
-  private GuardTable table() {
+  private GuardTable guardTable() {
     return new GuardTable(
-        beans.getBeanProvider(JdbcGuard.class).getIfAvailable(JdbcGuard::create), mode());
+        beans.getBeanProvider(JdbcGuard.class).getIfAvailable(JdbcGuard::create),
+        schemaInitialization());
   }
 
   private Setup attach(String methodName) {
@@ -138,7 +139,7 @@ public final class Fencing {
       }
     }
     if (managers.isEmpty()) {
-      throw FencedMethod.refusal(
+      throw FencedMethod.unfenceableError(
           methodName, "the application has no JDBC or JPA transaction manager with a data source");
     }
     managers.sort(Comparator.comparing(it -> it.manager == primary));
@@ -146,8 +147,8 @@ public final class Fencing {
         new Setup(
             managers,
             managers.stream().filter(it -> it.manager == primary).findAny().orElse(null),
-            bypassable(managers),
-            table(),
+            bypassableSources(managers),
+            guardTable(),
             beans.getBeanProvider(FencingTimeouts.class).getIfAvailable(FencingTimeouts::defaults),
             beans.getBeanProvider(TestTransactions.class).getIfAvailable(() -> () -> false));
     synchronized (this) {
@@ -158,10 +159,10 @@ public final class Fencing {
     }
   }
 
-  private List<DataSource> bypassable(List<FencedManager> managers) {
+  private List<DataSource> bypassableSources(List<FencedManager> managers) {
     Map<Object, DataSource> sources = new LinkedHashMap<>();
     List<DataSource> candidates = new ArrayList<>();
-    managers.stream().filter(it -> it.bypassable).forEach(it -> candidates.add(it.source));
+    managers.stream().filter(it -> it.proxyBypassable).forEach(it -> candidates.add(it.source));
     singletons(DataSource.class).stream()
         .filter(it -> DataSourceProxy.needsProxy(it) && !DataSourceProxy.isAlwaysFenced(it))
         .forEach(candidates::add);
@@ -210,7 +211,7 @@ public final class Fencing {
     DataSource source =
         manager instanceof DataSourceTransactionManager jdbc
             ? jdbc.getDataSource()
-            : DataSourcePostProcessor.JPA ? Jpa.dataSource(manager) : null;
+            : DataSourcePostProcessor.JPA_PRESENT ? Jpa.dataSource(manager) : null;
     TransactionExecutionListener listener = new UnsupportedManager(manager.getClass().getName());
     // Without synchronization, a caller's open transaction could not be detected.
     if (source != null

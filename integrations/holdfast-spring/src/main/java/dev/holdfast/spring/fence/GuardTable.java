@@ -23,18 +23,18 @@ final class GuardTable implements CommitCheck {
   private static final int MAX_ATTEMPTS = 3;
 
   private final JdbcGuard guard;
-  private final InitializeSchema mode;
+  private final InitializeSchema schemaInitialization;
 
-  GuardTable(JdbcGuard guard, InitializeSchema mode) {
+  GuardTable(JdbcGuard guard, InitializeSchema schemaInitialization) {
     this.guard = guard;
-    this.mode = mode;
+    this.schemaInitialization = schemaInitialization;
   }
 
   /** Creates the table if the settings enable that for this database. Requires auto-commit. */
   boolean create(Connection connection) throws SQLException {
     boolean enabled =
-        mode == InitializeSchema.ALWAYS
-            || (mode == InitializeSchema.EMBEDDED
+        schemaInitialization == InitializeSchema.ALWAYS
+            || (schemaInitialization == InitializeSchema.EMBEDDED
                 && String.valueOf(connection.getMetaData().getURL()).startsWith("jdbc:h2:mem:"));
     if (enabled) {
       guard.createTable(connection);
@@ -69,7 +69,7 @@ final class GuardTable implements CommitCheck {
     // With auto-commit, reading the row takes no lock and leaves no snapshot, at any isolation.
     try (var unused = withAutoCommit(connection, true)) {
       Access access = Access.WRITABLE;
-      for (Fence fence : innermost.chain) {
+      for (Fence fence : innermost.callChain) {
         Row row = readOrCreate(fence, dialect, use);
         if (row == null) {
           return Access.UNGUARDED;
@@ -182,13 +182,14 @@ final class GuardTable implements CommitCheck {
     if (isReadOnlyPool(use)) {
       return false;
     }
-    try (var unusedFlag = makeWritable(use);
-        var unusedMode = withAutoCommit(connection, false)) {
+    try (var unusedReadOnlyReset = makeWritable(use);
+        var unusedAutoCommitReset = withAutoCommit(connection, false)) {
       for (int attempt = 1; ; attempt++) {
-        try (var unusedIdle = fence.setup.limitIdleTime(connection);
+        try (var unusedIdleTimeoutReset = fence.setup.limitIdleTime(connection);
             SqlDialect.Reset unusedRollback = connection::rollback) {
           Row row =
-              check(fence, dialect, connection, fence.exclusive || currentRow.checks() == 0, true);
+              checkAndLockRow(
+                  fence, dialect, connection, fence.exclusive || currentRow.checks() == 0, true);
           connection.commit();
           fence.recordedRow = row;
           return true;
@@ -209,7 +210,7 @@ final class GuardTable implements CommitCheck {
    *
    * @param update whether to write the row, as {@link JdbcGuard} does
    */
-  private Row check(
+  private Row checkAndLockRow(
       Fence fence,
       SqlDialect dialect,
       Connection connection,
@@ -267,9 +268,9 @@ final class GuardTable implements CommitCheck {
     if (dialect == null) {
       throw unsupported(innermost, connection);
     }
-    for (Fence fence : innermost.chain) {
+    for (Fence fence : innermost.callChain) {
       try {
-        check(fence, dialect, connection, update.test(fence), false);
+        checkAndLockRow(fence, dialect, connection, update.test(fence), false);
       } catch (SQLException error) {
         if (SqlDialect.isConflict(error) || SqlDialect.isAccessError(error)) {
           connection.rollback();
@@ -307,7 +308,7 @@ final class GuardTable implements CommitCheck {
         !missing
             ? "is not accessible in %s. Create it with a migration, and grant SELECT, INSERT and"
                 + " UPDATE on it"
-            : mode == InitializeSchema.ALWAYS
+            : schemaInitialization == InitializeSchema.ALWAYS
                 ? "is missing in %s and cannot be created here. Create it with a migration"
                 : "is missing in %s. Create it with a migration, or set"
                     + " holdfast.jdbc.initialize-schema=always";

@@ -38,13 +38,13 @@ final class Replicas {
         fence.recordedRow != null
             && fence.connections.stream().anyMatch(ConnectionFence::isWritable);
     if (!connectedToPrimary || (!fence.exclusive && hasSeveralPrimaries(fence))) {
-      record(table, fence, source);
+      recordTokensOnPrimary(table, fence, source);
     }
   }
 
   private static boolean hasSeveralPrimaries(Fence fence) {
     List<DataSource> sources = fence.setup.sources();
-    return sources.size() > 1 || sources.stream().anyMatch(DataSourceProxy::isRouter);
+    return sources.size() > 1 || sources.stream().anyMatch(DataSourceProxy::isRoutingDataSource);
   }
 
   private static List<DataSource> primariesOfManagers(Fence fence, FirstUse use) {
@@ -58,7 +58,8 @@ final class Replicas {
     return primaries;
   }
 
-  private static void record(GuardTable table, Fence fence, DataSource source) throws SQLException {
+  private static void recordTokensOnPrimary(GuardTable table, Fence fence, DataSource source)
+      throws SQLException {
     // Routers commonly choose the replica by this flag.
     boolean readOnly = TransactionSynchronizationManager.isCurrentTransactionReadOnly();
     TransactionSynchronizationManager.setCurrentTransactionReadOnly(false);
@@ -71,9 +72,9 @@ final class Replicas {
 
   /** Returns once the replica shows what the call has recorded on the primary. */
   static void awaitCatchUp(
-      GuardTable table, Fence fence, FirstUse use, Row first, Fence.SqlCallable<Row> read)
+      GuardTable table, Fence fence, FirstUse use, Row initialRow, Fence.SqlCallable<Row> readRow)
       throws SQLException {
-    if (hasCaughtUp(fence, first)) {
+    if (hasCaughtUp(fence, initialRow)) {
       return;
     }
     if (!use.isRouted() || fence.recordedRow == null) {
@@ -89,7 +90,7 @@ final class Replicas {
           null);
     }
     long start = System.nanoTime();
-    for (long pause = 1; !hasCaughtUp(fence, poll(use, read)); ) {
+    for (long pause = 1; !hasCaughtUp(fence, poll(use, readRow)); ) {
       if (System.nanoTime() - start >= fence.maxWait.toNanos()) {
         throw fence.rejectAsTimedOut(
             "the read replica has not caught up with the primary, so it could return data that is"
@@ -105,7 +106,7 @@ final class Replicas {
         // The call may have recorded its token on a primary that does not feed this replica.
         DataSource lazy = use.routedBy();
         for (DataSource primary : lazy == null ? primariesOfManagers(fence, use) : List.of(lazy)) {
-          record(table, fence, primary);
+          recordTokensOnPrimary(table, fence, primary);
         }
       }
       pause = Math.min(2 * pause, MAX_POLL_MILLIS);
@@ -113,9 +114,9 @@ final class Replicas {
     }
   }
 
-  private static Row poll(FirstUse use, Fence.SqlCallable<Row> read) throws SQLException {
+  private static Row poll(FirstUse use, Fence.SqlCallable<Row> readRow) throws SQLException {
     try {
-      return read.run();
+      return readRow.run();
     } catch (SQLException error) {
       if (Objects.requireNonNull(SqlDialect.of(use.connection())).isMissingTable(error)) {
         return new Row(0, 0, true);

@@ -34,7 +34,7 @@ enum SqlDialect {
 
     /** By default, the driver applies the read-only flag only to explicit transactions. */
     @Override
-    Reset keepAutoCommitAccessMode(Connection connection) throws SQLException {
+    Reset matchAutoCommitWritability(Connection connection) throws SQLException {
       if (!connection.isReadOnly()
           || "on".equals(query(connection, "SHOW transaction_read_only"))) {
         return NO_RESET;
@@ -176,7 +176,7 @@ enum SqlDialect {
    * Makes the next transaction writable if a statement in auto-commit mode would be allowed to
    * write.
    */
-  Reset keepAutoCommitAccessMode(Connection connection) throws SQLException {
+  Reset matchAutoCommitWritability(Connection connection) throws SQLException {
     return NO_RESET;
   }
 

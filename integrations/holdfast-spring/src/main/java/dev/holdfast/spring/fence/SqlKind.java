@@ -42,14 +42,14 @@ enum SqlKind {
       Pattern.compile("(?i)^\\s*+set\\s++(?:(local)\\s++|session\\s++)?(?:schema|search_path)\\b");
   private static final Pattern TEMPORARY = Pattern.compile("(?i)\\s++temporary\\b");
   private static final Pattern AUTO_COMMIT = Pattern.compile("(?i)\\bautocommit\\b");
-  private static final Pattern LATER_COMMIT =
+  private static final Pattern COMMIT_AFTER_SEMICOLON =
       Pattern.compile("(?i);\\s*+(?:commit|end|begin|start|create|alter|drop|truncate|call)\\b");
-  private static final Pattern BLOCK = Pattern.compile("(?i)\\bnot\\s++atomic\\b");
+  private static final Pattern COMPOUND_STATEMENT = Pattern.compile("(?i)\\bnot\\s++atomic\\b");
   private static final Set<String> WRITE_WORDS =
       Set.of("insert", "update", "delete", "merge", "into", ";");
 
   /** Keywords that precede a parenthesis, and common functions without side effects. */
-  private static final Set<String> PURE_WORDS =
+  private static final Set<String> SIDE_EFFECT_FREE_WORDS =
       Set.of(
           ("abs all and any as avg between by case cast coalesce concat count date date_format date_trunc distinct else"
                   + " exists extract filter from greatest having ifnull in join lateral least"
@@ -59,7 +59,7 @@ enum SqlKind {
 
   static SqlKind of(String sql) {
     SqlKind first = ofFirstWord(sql);
-    return first != BEGIN && sql.indexOf(';') >= 0 && LATER_COMMIT.matcher(sql).find()
+    return first != BEGIN && sql.indexOf(';') >= 0 && COMMIT_AFTER_SEMICOLON.matcher(sql).find()
         ? COMMIT
         : first;
   }
@@ -94,7 +94,7 @@ enum SqlKind {
           "execute" ->
           IMPLICIT_COMMIT;
       case "commit", "end" -> COMMIT;
-      case "begin", "start" -> BLOCK.matcher(sql).find() ? IMPLICIT_COMMIT : BEGIN;
+      case "begin", "start" -> COMPOUND_STATEMENT.matcher(sql).find() ? IMPLICIT_COMMIT : BEGIN;
       default -> WRITE;
     };
   }
@@ -127,12 +127,12 @@ enum SqlKind {
       if (WRITE_WORDS.contains(word)) {
         // FOR UPDATE writes nothing, but its locks end with the transaction.
         boolean lockingClause =
-            (previous.equals("for") || previous.equals("key")) && !isSet(sql, start);
+            (previous.equals("for") || previous.equals("key")) && !isSetStatement(sql, start);
         if (!quoted && !lockingClause) {
           return WRITE;
         }
         kind = FUNCTION_CALL;
-      } else if (tokens.group(2) != null && !PURE_WORDS.contains(word)) {
+      } else if (tokens.group(2) != null && !SIDE_EFFECT_FREE_WORDS.contains(word)) {
         kind = FUNCTION_CALL;
       }
       previous = word;
@@ -140,7 +140,7 @@ enum SqlKind {
     return kind;
   }
 
-  private static boolean isSet(String sql, int start) {
+  private static boolean isSetStatement(String sql, int start) {
     return sql.regionMatches(true, start, "set", 0, 3);
   }
 

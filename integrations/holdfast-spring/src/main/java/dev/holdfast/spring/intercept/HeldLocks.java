@@ -10,9 +10,9 @@ import org.jspecify.annotations.Nullable;
 /** The locks that the calling thread holds through {@code @Locked} methods, innermost first. */
 public final class HeldLocks {
 
-  private static final ThreadLocal<@Nullable Deque<Entry>> ENTRIES = new ThreadLocal<>();
+  private static final ThreadLocal<@Nullable Deque<HeldLock>> HELD_LOCKS = new ThreadLocal<>();
 
-  private record Entry(LockClient client, String name, boolean exclusive, Lease lease) {}
+  private record HeldLock(LockClient client, String name, boolean exclusive, Lease lease) {}
 
   private HeldLocks() {}
 
@@ -22,12 +22,12 @@ public final class HeldLocks {
    * @return the lease; empty if the thread holds none
    */
   public static Optional<Lease> current() {
-    Deque<Entry> entries = ENTRIES.get();
-    return entries == null ? Optional.empty() : Optional.of(entries.getFirst().lease());
+    Deque<HeldLock> heldLocks = HELD_LOCKS.get();
+    return heldLocks == null ? Optional.empty() : Optional.of(heldLocks.getFirst().lease());
   }
 
   static boolean isAnyHeld() {
-    return ENTRIES.get() != null;
+    return HELD_LOCKS.get() != null;
   }
 
   /**
@@ -37,17 +37,17 @@ public final class HeldLocks {
    *     exclusive access
    */
   static @Nullable Lease find(LockClient client, String name, boolean exclusive) {
-    Deque<Entry> entries = ENTRIES.get();
-    if (entries == null) {
+    Deque<HeldLock> heldLocks = HELD_LOCKS.get();
+    if (heldLocks == null) {
       return null;
     }
     Lease readLease = null;
-    for (Entry entry : entries) {
-      if (entry.client() == client && entry.name().equals(name)) {
-        if (entry.exclusive() || !exclusive) {
-          return entry.lease();
+    for (HeldLock heldLock : heldLocks) {
+      if (heldLock.client() == client && heldLock.name().equals(name)) {
+        if (heldLock.exclusive() || !exclusive) {
+          return heldLock.lease();
         }
-        readLease = entry.lease();
+        readLease = heldLock.lease();
       }
     }
     if (readLease != null) {
@@ -64,20 +64,20 @@ public final class HeldLocks {
   }
 
   static void push(LockClient client, String name, boolean exclusive, Lease lease) {
-    Deque<Entry> entries = ENTRIES.get();
-    if (entries == null) {
-      entries = new ArrayDeque<>(2);
-      ENTRIES.set(entries);
+    Deque<HeldLock> heldLocks = HELD_LOCKS.get();
+    if (heldLocks == null) {
+      heldLocks = new ArrayDeque<>(2);
+      HELD_LOCKS.set(heldLocks);
     }
-    entries.addFirst(new Entry(client, name, exclusive, lease));
+    heldLocks.addFirst(new HeldLock(client, name, exclusive, lease));
   }
 
   static void pop() {
-    Deque<Entry> entries = ENTRIES.get();
-    if (entries != null) {
-      entries.removeFirst();
-      if (entries.isEmpty()) {
-        ENTRIES.remove();
+    Deque<HeldLock> heldLocks = HELD_LOCKS.get();
+    if (heldLocks != null) {
+      heldLocks.removeFirst();
+      if (heldLocks.isEmpty()) {
+        HELD_LOCKS.remove();
       }
     }
   }

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 public interface LockAcquirer {
 
   /** Acquires without any decoration. */
-  LockAcquirer PLAIN = (client, lock, wait) -> lock.tryAcquire(wait);
+  LockAcquirer UNDECORATED = (client, lock, wait) -> lock.tryAcquire(wait);
 
   /**
    * Waits for a lease as {@link DistributedLock#tryAcquire} does.

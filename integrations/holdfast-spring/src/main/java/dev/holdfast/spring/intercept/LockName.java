@@ -46,7 +46,7 @@ final class LockName {
   private final Method method;
   private final BeanFactory beans;
   private final List<Expression> parts;
-  private final boolean strict;
+  private final boolean rejectAmbiguous;
   private final AtomicBoolean warned = new AtomicBoolean();
 
   /** The SpEL root object. */
@@ -56,11 +56,16 @@ final class LockName {
    * Parses a template.
    *
    * @param methodName the method, for messages
-   * @param strict whether ambiguous values are rejected instead of logged
+   * @param rejectAmbiguous whether ambiguous values are rejected instead of logged
    * @throws LockedDeclarationException if it is malformed, or refers to an unknown parameter
    */
-  LockName(String template, String methodName, Method method, BeanFactory beans, boolean strict) {
-    this.strict = strict;
+  LockName(
+      String template,
+      String methodName,
+      Method method,
+      BeanFactory beans,
+      boolean rejectAmbiguous) {
+    this.rejectAmbiguous = rejectAmbiguous;
     this.template = template;
     this.methodName = methodName;
     this.method = method;
@@ -86,7 +91,7 @@ final class LockName {
             : List.of(parsed);
     for (Expression part : expressions) {
       if (part instanceof LiteralExpression) {
-        checkText(part.getExpressionString());
+        checkLiteralText(part.getExpressionString());
       } else if (part instanceof SpelExpression spel) {
         checkVariables(spel.getAST());
       }
@@ -98,7 +103,7 @@ final class LockName {
    * Rejects literal text that looks like a mistyped expression, since all calls would share one
    * lock.
    */
-  private void checkText(String text) {
+  private void checkLiteralText(String text) {
     Matcher variable = VARIABLE.matcher(text);
     while (variable.find()) {
       boolean startsTemplate = variable.start() == 0 && template.startsWith(text);
@@ -234,7 +239,7 @@ final class LockName {
             LOGGER.log(Level.WARNING, messagePrefix(part) + subject + problem);
           }
         };
-    return new NameValueValidator(reject, strict ? reject : warn);
+    return new NameValueValidator(reject, rejectAmbiguous ? reject : warn);
   }
 
   private String messagePrefix(Expression part) {

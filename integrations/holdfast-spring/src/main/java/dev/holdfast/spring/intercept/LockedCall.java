@@ -55,7 +55,7 @@ record LockedCall(
           .atLeast()
           .filter(it -> !it.isZero())
           .map(it -> method.lock(client, name).atLeast(it));
-    } catch (UnsupportedOperationException customLock) {
+    } catch (UnsupportedOperationException atLeastUnsupported) {
       return Optional.empty();
     }
   }

@@ -93,8 +93,8 @@ public final class LockedChecks implements SmartInitializingSingleton {
     return Optional.empty();
   }
 
-  private void check(String bean, Class<?> type) {
-    Object instance = beans.containsSingleton(bean) ? beans.getSingleton(bean) : null;
+  private void check(String beanName, Class<?> type) {
+    Object instance = beans.containsSingleton(beanName) ? beans.getSingleton(beanName) : null;
     Set<String> unfenced = new HashSet<>();
     Map<String, FencedMethod> fenced = new HashMap<>();
     for (Method method : ReflectionUtils.getUniqueDeclaredMethods(type)) {
@@ -122,7 +122,7 @@ public final class LockedChecks implements SmartInitializingSingleton {
         && !(instance instanceof FactoryBean)
         && !(unfenced.isEmpty() && fenced.isEmpty())
         && !isMock(instance)) {
-      checkAdvice(bean, instance, type, !fenced.isEmpty());
+      checkAdvice(beanName, instance, type, !fenced.isEmpty());
       // A method reference would link FencedMethod, which needs the optional spring-tx.
       for (FencedMethod method : fenced.values()) {
         method.prepare();
@@ -136,12 +136,12 @@ public final class LockedChecks implements SmartInitializingSingleton {
    */
   private boolean isMock(Object instance) {
     try {
-      Method inspect =
+      Method mockingDetails =
           ClassUtils.forName("org.mockito.Mockito", beans.getBeanClassLoader())
               .getMethod("mockingDetails", Object.class);
-      Method isMock = inspect.getReturnType().getMethod("isMock");
+      Method isMock = mockingDetails.getReturnType().getMethod("isMock");
       return !(instance instanceof Advised)
-          && (Boolean) isMock.invoke(inspect.invoke(null, instance));
+          && (Boolean) isMock.invoke(mockingDetails.invoke(null, instance));
     } catch (ReflectiveOperationException noMockito) {
       return false;
     }
@@ -150,7 +150,7 @@ public final class LockedChecks implements SmartInitializingSingleton {
   /** A bypassed lock fails startup for a fenced method, and is a warning for others. */
   private void report(boolean fenced, String problem) {
     if (fenced) {
-      throw FencedMethod.refusal("A method", problem);
+      throw FencedMethod.unfenceableError("A method", problem);
     }
     if (warn.getAsBoolean()) {
       LOGGER.log(Level.WARNING, problem);
@@ -205,7 +205,7 @@ public final class LockedChecks implements SmartInitializingSingleton {
     }
   }
 
-  private void checkAdvice(String bean, Object instance, Class<?> type, boolean fenced) {
+  private void checkAdvice(String beanName, Object instance, Class<?> type, boolean fenced) {
     boolean locked = false;
     if (instance instanceof Advised advised) {
       for (Advisor advisor : advised.getAdvisors()) {
@@ -228,7 +228,7 @@ public final class LockedChecks implements SmartInitializingSingleton {
           ("Bean '%s' of %s has @Locked methods and no proxy: calls take no lock. It"
                   + " was created too early, as a dependency of a BeanPostProcessor, or it is"
                   + " final or not a Spring proxy")
-              .formatted(bean, type.getName()));
+              .formatted(beanName, type.getName()));
     }
   }
 }

@@ -74,16 +74,16 @@ public final class LockedInterceptor implements MethodInterceptor {
     LockedCall call = new LockedCall(invocation, target, method, client, name, wait, false);
     return switch (method.result()) {
       case VALUE -> invokeSync(call);
-      case STAGE -> StageCalls.stage(this, call);
+      case STAGE -> StageCalls.invoke(this, call);
       case MONO -> ReactiveCalls.mono(this, call);
       case FLUX -> ReactiveCalls.flux(this, call);
     };
   }
 
   private @Nullable Object invokeSync(LockedCall call) throws Throwable {
-    Lease outer = HeldLocks.find(call.client(), call.name(), call.method().exclusive());
-    if (outer != null) {
-      return call.proceedReentrant(outer);
+    Lease outerLease = HeldLocks.find(call.client(), call.name(), call.method().exclusive());
+    if (outerLease != null) {
+      return call.proceedReentrant(outerLease);
     }
     Optional<Lease> acquired = acquire(call);
     if (acquired.isEmpty()) {
@@ -157,7 +157,7 @@ public final class LockedInterceptor implements MethodInterceptor {
 
   static @Nullable Object handleBusy(LockedCall call) throws Throwable {
     Method fallback = call.method().fallback();
-    if (fallback == null && call.method().skip()) {
+    if (fallback == null && call.method().skipIfBusy()) {
       return call.invocation().getMethod().getReturnType() == Optional.class
           ? Optional.empty()
           : null;
@@ -185,7 +185,7 @@ public final class LockedInterceptor implements MethodInterceptor {
   }
 
   /** Whether the release needs blocking calls, so that {@link #releaseAsync} cannot be used. */
-  boolean releaseBlocks(LockedCall call, Lease lease) {
+  boolean requiresBlockingRelease(LockedCall call, Lease lease) {
     return Releases.mustCancelMinimumHold(calls, call, lease);
   }
 

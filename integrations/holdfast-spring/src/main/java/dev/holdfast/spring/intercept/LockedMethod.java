@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * @param atLeast the minimum hold time; empty if none is declared
  * @param mode the lock mode
  * @param fair whether requests are served in strict FIFO order
- * @param skip whether to skip the call if the lock is busy
+ * @param skipIfBusy whether to skip the call if the lock is busy
  * @param suspendsTransaction whether the method suspends its caller's transaction
  * @param refreshEntities whether an open persistence context is refreshed first
  * @param onLost the policy for a lost lock
@@ -38,7 +38,7 @@ record LockedMethod(
     Optional<Duration> atLeast,
     Mode mode,
     boolean fair,
-    boolean skip,
+    boolean skipIfBusy,
     boolean suspendsTransaction,
     boolean refreshEntities,
     OnLost onLost,

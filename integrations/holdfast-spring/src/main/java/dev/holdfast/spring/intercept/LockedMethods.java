@@ -65,10 +65,10 @@ public final class LockedMethods {
     MethodClassKey key = new MethodClassKey(method, targetClass);
     Optional<LockedMethod> found = cache.get(key);
     if (found == null) {
-      Method specific = AopUtils.getMostSpecificMethod(method, targetClass);
+      Method mostSpecificMethod = AopUtils.getMostSpecificMethod(method, targetClass);
       found =
-          Optional.ofNullable(annotation(specific, targetClass))
-              .map(locked -> parse(locked, specific, targetClass));
+          Optional.ofNullable(annotation(mostSpecificMethod, targetClass))
+              .map(locked -> parse(locked, mostSpecificMethod, targetClass));
       cache.put(key, found);
     }
     return found;
@@ -147,10 +147,10 @@ public final class LockedMethods {
         leaseParameter(method, methodName),
         result,
         locked.client(),
-        locked.fenced() ? fenced(method, targetClass, result) : null);
+        locked.fenced() ? createFencedMethod(method, targetClass, result) : null);
   }
 
-  private FencedMethod fenced(Method method, Class<?> targetClass, ResultKind result) {
+  private FencedMethod createFencedMethod(Method method, Class<?> targetClass, ResultKind result) {
     String methodName = describe(method, targetClass);
     if (!ClassUtils.isPresent(
         "org.springframework.jdbc.core.JdbcTemplate", beans.getBeanClassLoader())) {
@@ -158,7 +158,7 @@ public final class LockedMethods {
           methodName + " cannot be fenced: spring-jdbc is not on the class path");
     }
     if (result != ResultKind.VALUE) {
-      throw FencedMethod.refusal(
+      throw FencedMethod.unfenceableError(
           methodName,
           "the work behind a future, Mono or Flux can run on other threads. Call a synchronous"
               + " fenced method from that work");

@@ -45,7 +45,7 @@ final class NameOperands {
     this.operandConsumer = operandConsumer;
   }
 
-  void visit(SpelNode node, boolean operand) {
+  void visit(SpelNode node, boolean isOperand) {
     if (node instanceof StringLiteral || node instanceof Projection || node instanceof Selection) {
       return;
     }
@@ -53,8 +53,8 @@ final class NameOperands {
       evaluate(
           node.getChild(0),
           condition -> {
-            if (condition instanceof Boolean chosen) {
-              visit(node.getChild(chosen ? 1 : 2), operand);
+            if (condition instanceof Boolean conditionResult) {
+              visit(node.getChild(conditionResult ? 1 : 2), isOperand);
             }
           });
     } else if (node instanceof Elvis) {
@@ -62,16 +62,15 @@ final class NameOperands {
           node.getChild(0),
           value -> {
             boolean absent = ObjectUtils.isEmpty(value);
-            visit(node.getChild(absent ? 1 : 0), operand && absent);
+            visit(node.getChild(absent ? 1 : 0), isOperand && absent);
           });
     } else {
-      if (operand && !(node instanceof OpPlus)) {
+      if (isOperand && !(node instanceof OpPlus)) {
         if (!callBeans && usesBean(node)) {
           operandConsumer.accept(
               node.toStringAST(),
-              node
-                  .toStringAST()); // The bean is not called again, so the source text serves as a
-                                   // non-empty value.
+              node.toStringAST()); // The bean is not called again, so the source text serves as a
+          // non-empty value.
         }
         evaluate(node, value -> operandConsumer.accept(node.toStringAST(), value));
       }
@@ -98,7 +97,7 @@ final class NameOperands {
     }
     try {
       action.accept(node.getValue(state));
-    } catch (EvaluationException skipped) {
+    } catch (EvaluationException notEvaluable) {
       // The whole expression succeeded, so it never reached this operand.
     }
   }

@@ -25,7 +25,7 @@ import org.springframework.util.ObjectUtils;
 final class NameValueValidator {
 
   /** The output of Object.toString for an array, a lambda, or (group 1) a possible class name. */
-  private static final Pattern IDENTITY =
+  private static final Pattern DEFAULT_TO_STRING =
       Pattern.compile(
           "(?:\\[(?:[ZBCSIJFD]|L[\\w.$]++;)|\\$\\$Lambda[\\w$/]*+|(?<![\\w.$])([\\w.$]++))"
               + "@[0-9a-f]{1,8}+(?![\\w.])");
@@ -79,16 +79,16 @@ final class NameValueValidator {
   }
 
   /** Checks one of the operands of a concatenation, where SpEL joins the elements of an array. */
-  void checkOperand(@Nullable Object value, Collection<?> all) {
+  void checkOperand(@Nullable Object value, Collection<?> allParts) {
     checkPart(
         ObjectUtils.isArray(value) ? Arrays.asList(ObjectUtils.toObjectArray(value)) : value,
-        all,
+        allParts,
         "is ");
   }
 
   /** A name with a missing part can still identify a lock if another part has a value. */
-  private void checkPart(@Nullable Object part, Collection<?> all, String messagePrefix) {
-    if (isEmpty(part) && !all.stream().allMatch(NameValueValidator::isEmpty)) {
+  private void checkPart(@Nullable Object part, Collection<?> allParts, String messagePrefix) {
+    if (isEmpty(part) && !allParts.stream().allMatch(NameValueValidator::isEmpty)) {
       onAmbiguous.accept(
           messagePrefix
               + "null or empty, so unrelated calls may share one lock; give it a default");
@@ -142,12 +142,13 @@ final class NameValueValidator {
    * Rejects text that contains the output of Object.toString, for example from a record's field.
    */
   void checkText(String text, @Nullable ClassLoader loader) {
-    Matcher identity = IDENTITY.matcher(text);
-    while (identity.find()) {
-      String type = identity.group(1);
+    Matcher defaultToString = DEFAULT_TO_STRING.matcher(text);
+    while (defaultToString.find()) {
+      String type = defaultToString.group(1);
       if (type == null
           || (CLASS_NAME.matcher(type).matches() && ClassUtils.isPresent(type, loader))) {
-        onInvalid.accept("contains " + identity.group() + UNSTABLE_TEXT_MESSAGE + "use an ID");
+        onInvalid.accept(
+            "contains " + defaultToString.group() + UNSTABLE_TEXT_MESSAGE + "use an ID");
       }
     }
   }

@@ -28,7 +28,7 @@ final class ReactiveCalls {
    * A Reactor context key that marks work under a lock, whose nested calls are admitted during
    * shutdown.
    */
-  private static final String LOCKED_KEY = "holdfast.locked";
+  private static final String UNDER_LOCK_KEY = "holdfast.locked";
 
   /**
    * Distinguishes a busy lock from a {@link LockNotAcquiredException} that the method itself
@@ -56,7 +56,7 @@ final class ReactiveCalls {
 
     private final CompletableFuture<Lease> lease;
     // Set by run() or end(), whichever comes first. If end() wins, the method is never invoked.
-    private final AtomicBoolean claimed = new AtomicBoolean();
+    private final AtomicBoolean runOrEndCalled = new AtomicBoolean();
     private final CompletableFuture<@Nullable Void> methodReturned = new CompletableFuture<>();
 
     LeaseRequest(CompletableFuture<Lease> lease) {
@@ -76,7 +76,7 @@ final class ReactiveCalls {
 
     /** Invokes the method, unless {@link #end} was called first. */
     Publisher<Object> run(Supplier<Publisher<Object>> method) {
-      if (!claimed.compareAndSet(false, true)) {
+      if (!runOrEndCalled.compareAndSet(false, true)) {
         return Mono.empty();
       }
       try {
@@ -91,7 +91,7 @@ final class ReactiveCalls {
       if (lease.cancel(true) || lease.isCompletedExceptionally()) {
         return Mono.empty();
       }
-      if (claimed.compareAndSet(false, true)) {
+      if (runOrEndCalled.compareAndSet(false, true)) {
         methodReturned.complete(null);
       }
       return Mono.fromFuture(methodReturned, true)
@@ -101,12 +101,14 @@ final class ReactiveCalls {
 
   static Mono<?> mono(LockedInterceptor interceptor, LockedCall call) {
     return Mono.deferContextual(
-        context -> lockedMono(interceptor, context.hasKey(LOCKED_KEY) ? call.asNested() : call));
+        context ->
+            lockedMono(interceptor, context.hasKey(UNDER_LOCK_KEY) ? call.asNested() : call));
   }
 
   static Flux<?> flux(LockedInterceptor interceptor, LockedCall call) {
     return Flux.deferContextual(
-        context -> lockedFlux(interceptor, context.hasKey(LOCKED_KEY) ? call.asNested() : call));
+        context ->
+            lockedFlux(interceptor, context.hasKey(UNDER_LOCK_KEY) ? call.asNested() : call));
   }
 
   private static Mono<Object> lockedMono(LockedInterceptor interceptor, LockedCall call) {
@@ -119,7 +121,7 @@ final class ReactiveCalls {
                         lease ->
                             Mono.from(request.run(() -> invokeMethod(interceptor, call, lease)))),
             request -> request.end(lease -> release(interceptor, call, lease)))
-        .contextWrite(context -> context.put(LOCKED_KEY, true))
+        .contextWrite(context -> context.put(UNDER_LOCK_KEY, true))
         .onErrorResume(LockBusyException.class, busy -> Mono.from(handleBusy(call, busy)));
   }
 
@@ -132,7 +134,7 @@ final class ReactiveCalls {
                     .flatMapMany(
                         lease -> request.run(() -> invokeMethod(interceptor, call, lease))),
             request -> request.end(lease -> release(interceptor, call, lease)))
-        .contextWrite(context -> context.put(LOCKED_KEY, true))
+        .contextWrite(context -> context.put(UNDER_LOCK_KEY, true))
         .onErrorResume(LockBusyException.class, busy -> handleBusy(call, busy));
   }
 
@@ -175,7 +177,7 @@ final class ReactiveCalls {
   }
 
   private static Mono<Void> release(LockedInterceptor interceptor, LockedCall call, Lease lease) {
-    if (!interceptor.releaseBlocks(call, lease)) {
+    if (!interceptor.requiresBlockingRelease(call, lease)) {
       return Mono.fromFuture(interceptor.releaseAsync(call, lease, null), true);
     }
     return Mono.<Void>fromRunnable(() -> interceptor.release(call, lease, null))
@@ -186,7 +188,7 @@ final class ReactiveCalls {
   private static Publisher<Object> handleBusy(LockedCall call, LockBusyException busy) {
     Method fallback = call.method().fallback();
     if (fallback == null) {
-      return call.method().skip() ? Mono.empty() : Mono.error(busy.failure);
+      return call.method().skipIfBusy() ? Mono.empty() : Mono.error(busy.failure);
     }
     try {
       Object publisher = call.invokeFallback(fallback, busy.failure);

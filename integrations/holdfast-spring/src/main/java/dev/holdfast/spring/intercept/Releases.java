@@ -37,7 +37,7 @@ final class Releases {
       try {
         lease.close();
       } catch (RuntimeException releaseFailure) {
-        report(call, releaseFailure, failure);
+        reportReleaseFailure(call, releaseFailure, failure);
       }
     }
   }
@@ -58,7 +58,7 @@ final class Releases {
               if (!(unwrap(releaseFailure) instanceof RuntimeException cause)) {
                 throw new CompletionException(unwrap(releaseFailure));
               }
-              report(call, cause, failure);
+              reportReleaseFailure(call, cause, failure);
               return null;
             });
   }
@@ -79,8 +79,8 @@ final class Releases {
     if (call.lockWithMinimumHold().isPresent()) {
       return false;
     }
-    Duration minimum = call.method().atLeast().orElse(Duration.ZERO);
-    Duration remaining = calls.heldFor(lease).map(minimum::minus).orElse(Duration.ZERO);
+    Duration minimumHold = call.method().atLeast().orElse(Duration.ZERO);
+    Duration remaining = calls.heldFor(lease).map(minimumHold::minus).orElse(Duration.ZERO);
     return remaining.compareTo(Duration.ZERO) > 0 && lease.closeAfter(remaining);
   }
 
@@ -88,7 +88,7 @@ final class Releases {
    * Logs or throws the failure of a release, or adds it to the method's own exception as
    * suppressed.
    */
-  private static void report(
+  private static void reportReleaseFailure(
       LockedCall call, RuntimeException releaseFailure, @Nullable Throwable failure) {
     boolean lost = releaseFailure instanceof LockLostException;
     // A fenced call's commits are valid, and an exception could make the caller repeat them.

@@ -67,25 +67,26 @@ final class SelfCalls {
   private static final class CallScanner extends ClassVisitor {
 
     private final Class<?> type;
-    private final String owner;
-    private final String file;
+    private final String typeName;
+    private final String scannedClassName;
     private final Set<String> signatures;
     private final List<String> found;
-    private final List<String> nested = new ArrayList<>();
-    private boolean hasInstance;
+    private final List<String> nestedClassNames = new ArrayList<>();
+    private boolean canReachBeanInstance;
 
-    CallScanner(Class<?> type, String file, Set<String> signatures, List<String> found) {
+    CallScanner(
+        Class<?> type, String scannedClassName, Set<String> signatures, List<String> found) {
       super(SpringAsmInfo.ASM_VERSION);
       this.type = type;
-      this.owner = Type.getInternalName(type);
-      this.file = file;
+      this.typeName = Type.getInternalName(type);
+      this.scannedClassName = scannedClassName;
       this.signatures = signatures;
       this.found = found;
-      this.hasInstance = file.equals(owner);
+      this.canReachBeanInstance = scannedClassName.equals(typeName);
     }
 
     void scan() {
-      try (InputStream bytes = type.getResourceAsStream("/" + file + ".class")) {
+      try (InputStream bytes = type.getResourceAsStream("/" + scannedClassName + ".class")) {
         if (bytes != null) {
           new ClassReader(bytes).accept(this, ClassReader.SKIP_FRAMES);
         }
@@ -93,16 +94,16 @@ final class SelfCalls {
         // The class file is newer than Spring's ASM supports, so skip the check.
         return;
       }
-      if (hasInstance) {
-        nested.forEach(name -> new CallScanner(type, name, signatures, found).scan());
+      if (canReachBeanInstance) {
+        nestedClassNames.forEach(name -> new CallScanner(type, name, signatures, found).scan());
       }
     }
 
     @Override
     public void visitInnerClass(
         String name, @Nullable String outer, @Nullable String simple, int access) {
-      if (name.startsWith(file) && name.lastIndexOf('$') == file.length()) {
-        nested.add(name);
+      if (name.startsWith(scannedClassName) && name.lastIndexOf('$') == scannedClassName.length()) {
+        nestedClassNames.add(name);
       }
     }
 
@@ -113,7 +114,7 @@ final class SelfCalls {
         String descriptor,
         @Nullable String signature,
         @Nullable Object value) {
-      hasInstance |= name.startsWith("this$");
+      canReachBeanInstance |= name.startsWith("this$");
       return null;
     }
 
@@ -124,7 +125,7 @@ final class SelfCalls {
         String descriptor,
         @Nullable String signature,
         String @Nullable [] exceptions) {
-      if (!hasInstance || (access & (Opcodes.ACC_BRIDGE | Opcodes.ACC_STATIC)) != 0) {
+      if (!canReachBeanInstance || (access & (Opcodes.ACC_BRIDGE | Opcodes.ACC_STATIC)) != 0) {
         // A bridge only forwards to the overriding method, and a static method has no this.
         return null;
       }
@@ -135,10 +136,10 @@ final class SelfCalls {
           // An override that calls super has already passed the proxy.
           boolean onSelf =
               opcode == Opcodes.INVOKESPECIAL
-                  ? file.equals(owner)
+                  ? scannedClassName.equals(typeName)
                       && !caller.startsWith("lambda$" + name + "$")
                       && !(caller.equals(name) && signatures.contains(caller + descriptor))
-                  : opcode != Opcodes.INVOKESTATIC && callOwner.equals(owner);
+                  : opcode != Opcodes.INVOKESTATIC && callOwner.equals(typeName);
           if (onSelf && signatures.contains(name + callDescriptor)) {
             found.add(caller + " calls " + name);
           }
@@ -152,7 +153,7 @@ final class SelfCalls {
             if (argument instanceof Handle handle
                 && (handle.getTag() == Opcodes.H_INVOKEVIRTUAL
                     || handle.getTag() == Opcodes.H_INVOKEINTERFACE)
-                && handle.getOwner().equals(owner)
+                && handle.getOwner().equals(typeName)
                 && signatures.contains(handle.getName() + handle.getDesc())) {
               found.add(caller + " calls " + handle.getName());
             }

@@ -17,7 +17,7 @@ final class StageCalls {
 
   // The future is returned to the method's caller.
   @SuppressWarnings("FutureReturnValueIgnored")
-  static @Nullable Object stage(LockedInterceptor interceptor, LockedCall call) throws Throwable {
+  static @Nullable Object invoke(LockedInterceptor interceptor, LockedCall call) throws Throwable {
     if (HeldLocks.find(call.client(), call.name(), call.method().exclusive()) != null) {
       throw new ReentrantWaitException(
           call.method().methodName()

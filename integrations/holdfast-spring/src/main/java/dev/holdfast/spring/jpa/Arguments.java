@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 final class Arguments {
 
   private final @Nullable Object[] arguments;
-  private @Nullable Set<Object> objects;
+  private @Nullable Set<Object> argumentObjects;
 
   Arguments(@Nullable Object[] arguments) {
     this.arguments = arguments;
@@ -19,27 +19,27 @@ final class Arguments {
 
   /** Whether the object is an argument, or an element of a collection or array argument. */
   boolean contains(Object object) {
-    if (objects == null) {
-      objects = Collections.newSetFromMap(new IdentityHashMap<>());
+    if (argumentObjects == null) {
+      argumentObjects = Collections.newSetFromMap(new IdentityHashMap<>());
       for (Object argument : arguments) {
-        add(objects, argument);
+        add(argumentObjects, argument);
         if (argument instanceof Collection<?> elements && Hibernate.isInitialized(elements)) {
           for (Object element : elements) {
-            add(objects, element);
+            add(argumentObjects, element);
           }
         } else if (argument instanceof Object[] elements) {
           for (Object element : elements) {
-            add(objects, element);
+            add(argumentObjects, element);
           }
         }
       }
     }
-    return objects.contains(object);
+    return argumentObjects.contains(object);
   }
 
-  private static void add(Set<Object> objects, @Nullable Object object) {
+  private static void add(Set<Object> argumentObjects, @Nullable Object object) {
     if (object != null && Hibernate.isInitialized(object)) {
-      objects.add(Hibernate.unproxy(object));
+      argumentObjects.add(Hibernate.unproxy(object));
     }
   }
 }

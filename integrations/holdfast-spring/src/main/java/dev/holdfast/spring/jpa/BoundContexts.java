@@ -21,7 +21,8 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 final class BoundContexts {
 
   private static final Logger LOGGER = System.getLogger(PersistenceContexts.class.getName());
-  private static final boolean HIBERNATE = PersistenceContexts.isPresent("org.hibernate.Session");
+  private static final boolean HIBERNATE_PRESENT =
+      PersistenceContexts.isPresent("org.hibernate.Session");
   private static final int LARGE_CONTEXT_SIZE = 500;
   private static final Set<String> WARNED = ConcurrentHashMap.newKeySet();
 
@@ -36,7 +37,7 @@ final class BoundContexts {
     if (REFRESHING.get() != null) {
       return () -> {};
     }
-    boolean suspends =
+    boolean suspendsActiveTransaction =
         suspendsTransaction && TransactionSynchronizationManager.isActualTransactionActive();
     List<EntityManager> contexts = new ArrayList<>();
     List<Runnable> afterCall = new ArrayList<>();
@@ -47,7 +48,7 @@ final class BoundContexts {
           List.copyOf(TransactionSynchronizationManager.getResourceMap().entrySet())) {
         EntityManager manager =
             resource.getValue() instanceof EntityManagerHolder holder
-                    && !(suspends && holder.isSynchronizedWithTransaction())
+                    && !(suspendsActiveTransaction && holder.isSynchronizedWithTransaction())
                 ? openManager(holder)
                 : null;
         if (manager != null) {
@@ -71,18 +72,19 @@ final class BoundContexts {
     // Unlike unwrap, this does not fail for another provider.
     Object provider = manager.getDelegate();
     try {
-      if (!HIBERNATE || !SessionRefresh.supports(provider)) {
+      if (!HIBERNATE_PRESENT || !SessionRefresh.supports(provider)) {
         // The JPA API can neither list a context's entities nor detect which of them are dirty.
-        warn(methodName, provider, "only Hibernate is supported");
+        warnCannotRefresh(methodName, provider, "only Hibernate is supported");
       } else {
-        warnIfLarge(methodName, SessionRefresh.size(provider));
+        warnIfLarge(methodName, SessionRefresh.managedEntityCount(provider));
         SessionRefresh.dropClosedConnection(provider);
         SessionRefresh.refresh(provider, arguments);
-        RolledBackArguments.replace(provider, arguments);
+        RolledBackArguments.reloadDetached(provider, arguments);
         afterCall.add(RolledBackArguments.trackDetachment(provider, arguments));
       }
     } catch (NoSuchMethodError | NoClassDefFoundError incompatible) {
-      warn(methodName, provider, "this version of Hibernate is not supported: " + incompatible);
+      warnCannotRefresh(
+          methodName, provider, "this version of Hibernate is not supported: " + incompatible);
     } catch (MergeConflictException conflict) {
       throw new ObjectOptimisticLockingFailureException(
           conflict.entityName(),
@@ -138,7 +140,7 @@ final class BoundContexts {
     }
   }
 
-  private static void warn(String methodName, Object provider, String reason) {
+  private static void warnCannotRefresh(String methodName, Object provider, String reason) {
     String type = provider.getClass().getName();
     if (WARNED.add(type)) {
       LOGGER.log(

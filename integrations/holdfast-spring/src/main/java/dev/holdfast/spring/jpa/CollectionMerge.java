@@ -34,7 +34,7 @@ final class CollectionMerge {
   private List<Element> added = List.of();
   private List<Element> removed = List.of();
   private boolean stale;
-  private boolean refill;
+  private boolean refillInPlace;
 
   CollectionMerge(ManagedCollection collection, Values values) {
     this.collection = collection;
@@ -95,7 +95,7 @@ final class CollectionMerge {
     } else {
       stale = true;
     }
-    refill =
+    refillInPlace =
         stale
             && !persister.isArray()
             // The row ids of an identifier bag can be set only by loading it.
@@ -110,12 +110,12 @@ final class CollectionMerge {
   private List<Element> withoutQueuedChanges(List<Element> snapshot) {
     List<Element> loaded = new ArrayList<>(snapshot);
     for (Element element : Elements.minus(snapshot, stored)) {
-      if (isPending(element.value())) {
+      if (hasUnflushedMembershipChange(element.value())) {
         loaded.remove(position(loaded, element));
       }
     }
     for (Element element : Elements.minus(stored, snapshot)) {
-      if (isPending(values.managed(element.value()))) {
+      if (hasUnflushedMembershipChange(values.managed(element.value()))) {
         loaded.add(element);
       }
     }
@@ -123,7 +123,7 @@ final class CollectionMerge {
   }
 
   /** Whether the next flush inserts an element, deletes it, or moves it to another owner. */
-  private boolean isPending(@Nullable Object element) {
+  private boolean hasUnflushedMembershipChange(@Nullable Object element) {
     if (values.isUnsaved(element)) {
       return true;
     }
@@ -165,12 +165,12 @@ final class CollectionMerge {
 
   private static boolean hasKey(List<Element> entries, Element entry) {
     return entries.stream()
-        .anyMatch(it -> Objects.equals(it.identity().get(0), entry.identity().get(0)));
+        .anyMatch(it -> Objects.equals(it.comparisonKey().get(0), entry.comparisonKey().get(0)));
   }
 
   private static int position(List<Element> elements, Element element) {
     for (int i = 0; i < elements.size(); i++) {
-      if (elements.get(i).identity().equals(element.identity())) {
+      if (elements.get(i).comparisonKey().equals(element.comparisonKey())) {
         return i;
       }
     }
@@ -179,7 +179,7 @@ final class CollectionMerge {
 
   void apply() {
     if (stale) {
-      Object reloaded = refill ? refill() : collection.reload();
+      Object reloaded = refillInPlace ? refill() : collection.reload();
       if (reloaded instanceof PersistentCollection<?> target) {
         reapplyChanges(target);
       }
@@ -208,7 +208,7 @@ final class CollectionMerge {
     }
     collection.entry().postInitialize(instance, collection.owner().session);
     instance.clearDirty();
-    collection.evictFromSharedCache();
+    collection.evictFromSecondLevelCache();
     return instance;
   }
 

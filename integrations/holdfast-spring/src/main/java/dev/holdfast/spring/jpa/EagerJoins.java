@@ -18,7 +18,10 @@ final class EagerJoins {
 
   /** An entity or embeddable in the query, and the association that led to it. */
   private record Source(
-      String path, ManagedMappingType type, @Nullable EntityAssociationMapping via, int depth) {}
+      String path,
+      ManagedMappingType type,
+      @Nullable EntityAssociationMapping parentAssociation,
+      int depth) {}
 
   private EagerJoins() {}
 
@@ -36,10 +39,13 @@ final class EagerJoins {
         if (attribute instanceof EmbeddableValuedModelPart embedded && !embedded.isVirtual()) {
           sources.add(
               new Source(
-                  path, embedded.getEmbeddableTypeDescriptor(), source.via(), source.depth()));
+                  path,
+                  embedded.getEmbeddableTypeDescriptor(),
+                  source.parentAssociation(),
+                  source.depth()));
         } else if (attribute instanceof EntityAssociationMapping association
             && attribute.getMappedFetchOptions().getTiming() == FetchTiming.IMMEDIATE
-            && !isInverseOf(association, source.via())
+            && !isInverseOf(association, source.parentAssociation())
             && source.depth() < MAX_DEPTH
             && joins < MAX_JOINS) {
           String alias = "j" + joins++;
@@ -58,11 +64,13 @@ final class EagerJoins {
 
   /** Whether the two associations are the two sides of the same one-to-one. */
   private static boolean isInverseOf(
-      EntityAssociationMapping association, @Nullable EntityAssociationMapping via) {
-    if (via == null || via.getSideNature() == association.getSideNature()) {
+      EntityAssociationMapping association, @Nullable EntityAssociationMapping parentAssociation) {
+    if (parentAssociation == null
+        || parentAssociation.getSideNature() == association.getSideNature()) {
       return false;
     }
     ForeignKeyDescriptor key = association.getForeignKeyDescriptor();
-    return key.getAssociationKey().equals(via.getForeignKeyDescriptor().getAssociationKey());
+    return key.getAssociationKey()
+        .equals(parentAssociation.getForeignKeyDescriptor().getAssociationKey());
   }
 }

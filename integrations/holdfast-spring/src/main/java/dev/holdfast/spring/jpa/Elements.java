@@ -21,9 +21,9 @@ final class Elements {
    *
    * @param index the position or the map key; null for sets and bags
    * @param value the element itself
-   * @param identity equal for rows with the same stored values
+   * @param comparisonKey equal for rows with the same stored values
    */
-  record Element(@Nullable Object index, Object value, List<@Nullable Object> identity) {}
+  record Element(@Nullable Object index, Object value, List<@Nullable Object> comparisonKey) {}
 
   private final ManagedCollection collection;
   private final CollectionPersister persister;
@@ -72,21 +72,21 @@ final class Elements {
     // Hibernate stores no null elements.
     if (value != null) {
       boolean indexed = persister.hasIndex();
-      List<@Nullable Object> identity =
+      List<@Nullable Object> comparisonKey =
           Arrays.asList(
               indexed ? values.comparisonKey(collection.indexType(), index) : null,
               values.comparisonKey(collection.elementType(), value));
-      elements.add(new Element(indexed ? index : null, value, identity));
+      elements.add(new Element(indexed ? index : null, value, comparisonKey));
     }
   }
 
   /** Multiset difference: duplicates are counted. */
   static List<Element> minus(List<Element> elements, List<Element> subtracted) {
     Map<List<@Nullable Object>, Integer> counts = new HashMap<>();
-    subtracted.forEach(element -> counts.merge(element.identity(), 1, Integer::sum));
+    subtracted.forEach(element -> counts.merge(element.comparisonKey(), 1, Integer::sum));
     List<Element> rest = new ArrayList<>();
     for (Element element : elements) {
-      if (counts.merge(element.identity(), -1, Integer::sum) < 0) {
+      if (counts.merge(element.comparisonKey(), -1, Integer::sum) < 0) {
         rest.add(element);
       }
     }
@@ -99,8 +99,8 @@ final class Elements {
 
   static boolean sameOrder(List<Element> one, List<Element> other) {
     return one.stream()
-        .map(Element::identity)
+        .map(Element::comparisonKey)
         .toList()
-        .equals(other.stream().map(Element::identity).toList());
+        .equals(other.stream().map(Element::comparisonKey).toList());
   }
 }

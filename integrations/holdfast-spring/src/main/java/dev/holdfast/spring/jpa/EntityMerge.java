@@ -27,9 +27,9 @@ final class EntityMerge {
   /** The entity's entry as loaded from the database; null if its row has been deleted. */
   private final @Nullable EntityEntry storedEntry;
 
-  private final BitSet stale = new BitSet();
+  private final BitSet staleAttributes = new BitSet();
   private final List<CollectionMerge> collections = new ArrayList<>();
-  private boolean dirty;
+  private boolean staleWithUnflushedChanges;
 
   /** Plans the merge without modifying anything. */
   EntityMerge(ManagedEntity entity, StoredState state, Values values, Arguments arguments)
@@ -56,7 +56,7 @@ final class EntityMerge {
       for (CollectionMerge collection : collections) {
         collection.plan(state, arguments);
       }
-      dirty = isStale() && hasChangedAttributes();
+      staleWithUnflushedChanges = isStale() && hasChangedAttributes();
     }
   }
 
@@ -103,8 +103,8 @@ final class EntityMerge {
 
   private boolean hasChangedAttributes() {
     for (int i = 0; i < types.length; i++) {
-      if (isMerged(i)
-          && isWritten(i)
+      if (takesPartInMerge(i)
+          && isUpdatable(i)
           && (Values.isUnfetched(loaded[i]) || !values.same(types[i], loaded[i], current[i]))) {
         return true;
       }
@@ -113,7 +113,7 @@ final class EntityMerge {
   }
 
   /** False for collections, unloaded lazy attributes, and Hibernate's synthetic attributes. */
-  private boolean isMerged(int i) {
+  private boolean takesPartInMerge(int i) {
     String name = persister.getPropertyNames()[i];
     return !types[i].isCollectionType()
         && !Values.isUnfetched(current[i])
@@ -122,18 +122,18 @@ final class EntityMerge {
   }
 
   /** False for formulas, read-only columns and the inverse side of a one-to-one. */
-  private boolean isWritten(int i) {
+  private boolean isUpdatable(int i) {
     return persister.getPropertyUpdateability()[i];
   }
 
   private void findStaleAttributes() throws MergeConflictException {
     for (int i = 0; i < types.length; i++) {
-      if (!isMerged(i) || Values.isUnfetched(loaded[i])) {
+      if (!takesPartInMerge(i) || Values.isUnfetched(loaded[i])) {
         continue;
       }
       String name = persister.getPropertyNames()[i];
       boolean differs = !values.same(types[i], loaded[i], stored[i]);
-      if (isWritten(i)) {
+      if (isUpdatable(i)) {
         if (differs) {
           checkMergeable(name, types[i], loaded[i], current[i], stored[i]);
         }
@@ -147,7 +147,7 @@ final class EntityMerge {
         }
         differs |= values.isDeleted(current[i]);
       }
-      stale.set(i, differs);
+      staleAttributes.set(i, differs);
     }
   }
 
@@ -189,7 +189,7 @@ final class EntityMerge {
   }
 
   private boolean isStale() {
-    return !stale.isEmpty() || collections.stream().anyMatch(CollectionMerge::isStale);
+    return !staleAttributes.isEmpty() || collections.stream().anyMatch(CollectionMerge::isStale);
   }
 
   void detachIfDeleted() {
@@ -199,25 +199,25 @@ final class EntityMerge {
   }
 
   void applyToAttributes() {
-    if (storedEntry == null || stale.isEmpty()) {
+    if (storedEntry == null || staleAttributes.isEmpty()) {
       return;
     }
-    for (int i = stale.nextSetBit(0); i >= 0; i = stale.nextSetBit(i + 1)) {
+    for (int i = staleAttributes.nextSetBit(0); i >= 0; i = staleAttributes.nextSetBit(i + 1)) {
       Object value =
-          isWritten(i)
+          isUpdatable(i)
               ? merged(types[i], loaded[i], current[i], stored[i], entity.instance)
               : values.toCallerValue(types[i], stored[i], current[i], entity.instance);
       entity.set(i, value, values.toCallerValue(types[i], stored[i], loaded[i], entity.instance));
     }
     EntityEntry entry = entity.entry;
-    if (versionDiffers(storedEntry) && !dirty) {
+    if (versionDiffers(storedEntry) && !staleWithUnflushedChanges) {
       // postUpdate is the only way to set the version. It also records a write lock that the
       // session does not hold, so restore the lock mode.
       LockMode mode = entry.getLockMode();
       entry.postUpdate(entity.instance, entry.getLoadedState(), storedEntry.getVersion());
       entry.setLockMode(mode);
     }
-    entity.evictFromSharedCache();
+    entity.evictFromSecondLevelCache();
   }
 
   /**
@@ -263,7 +263,7 @@ final class EntityMerge {
    */
   void notifyListeners() {
     if (isStale()
-        && !dirty
+        && !staleWithUnflushedChanges
         // For these lock modes, the event would check or increment the version once more.
         && !checksVersionAtCommit()
         && entity.entry.getLockMode() != LockMode.PESSIMISTIC_FORCE_INCREMENT) {

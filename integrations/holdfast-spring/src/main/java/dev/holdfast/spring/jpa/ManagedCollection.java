@@ -98,10 +98,10 @@ record ManagedCollection(
     context.getBatchFetchQueue().removeBatchLoadableCollection(entry);
     context.removeCollectionEntry(instance);
     context.removeCollectionByKey(new CollectionKey(persister, key));
-    evictFromSharedCache();
+    evictFromSecondLevelCache();
   }
 
-  void evictFromSharedCache() {
+  void evictFromSecondLevelCache() {
     if (persister.hasCache()) {
       SessionImplementor session = owner.session;
       CollectionDataAccess cache = persister.getCacheAccessStrategy();

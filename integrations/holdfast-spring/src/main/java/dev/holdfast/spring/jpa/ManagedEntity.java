@@ -48,11 +48,11 @@ final class ManagedEntity {
   }
 
   /** Sets an attribute, and the value that the next flush compares it with. */
-  void set(int attribute, @Nullable Object value, @Nullable Object loaded) {
+  void set(int attribute, @Nullable Object value, @Nullable Object loadedValue) {
     persister.setValue(instance, attribute, value);
     Object[] loadedState = entry.getLoadedState();
     if (loadedState != null) {
-      loadedState[attribute] = loaded;
+      loadedState[attribute] = loadedValue;
     }
   }
 
@@ -118,11 +118,11 @@ final class ManagedEntity {
     PersistenceContext context = session.getPersistenceContextInternal();
     context.removeEntityHolder(entry.getEntityKey());
     context.removeEntry(instance);
-    evictFromSharedCache();
+    evictFromSecondLevelCache();
   }
 
   /** Evicts the entity from the second-level cache, which may be the source of the stale state. */
-  void evictFromSharedCache() {
+  void evictFromSecondLevelCache() {
     if (persister.canWriteToCache()) {
       EntityDataAccess cache = persister.getCacheAccessStrategy();
       cache.evict(

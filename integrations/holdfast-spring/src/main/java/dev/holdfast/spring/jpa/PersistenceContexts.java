@@ -13,11 +13,11 @@ import org.springframework.util.ClassUtils;
  */
 public final class PersistenceContexts {
 
-  private static final boolean JPA =
+  private static final boolean JPA_PRESENT =
       isPresent("jakarta.persistence.EntityManager")
           && isPresent("org.springframework.orm.jpa.EntityManagerHolder");
 
-  private static final boolean MYBATIS =
+  private static final boolean MYBATIS_PRESENT =
       isPresent("org.mybatis.spring.SqlSessionHolder")
           && isPresent("org.springframework.transaction.support.ResourceHolder");
 
@@ -39,10 +39,12 @@ public final class PersistenceContexts {
    */
   public static Runnable refresh(
       String methodName, @Nullable Object[] arguments, boolean suspendsTransaction) {
-    if (MYBATIS) {
+    if (MYBATIS_PRESENT) {
       MyBatisSessions.clearCaches();
     }
-    return JPA ? BoundContexts.refresh(methodName, arguments, suspendsTransaction) : () -> {};
+    return JPA_PRESENT
+        ? BoundContexts.refresh(methodName, arguments, suspendsTransaction)
+        : () -> {};
   }
 
   static boolean isPresent(String className) {

@@ -13,17 +13,19 @@ final class ReadTransaction implements AutoCloseable {
 
   private final SessionImplementor session;
   private final Connection connection;
-  private final boolean autoCommit;
+  private final boolean restoreAutoCommit;
   private final boolean ownsTransaction;
 
   ReadTransaction(SessionImplementor session) throws SQLException {
     this.session = session;
     connection = session.getJdbcCoordinator().getLogicalConnection().getPhysicalConnection();
-    boolean joined = session.isTransactionInProgress();
-    autoCommit = !joined && connection.getAutoCommit();
+    boolean sessionInTransaction = session.isTransactionInProgress();
+    restoreAutoCommit = !sessionInTransaction && connection.getAutoCommit();
     ownsTransaction =
-        autoCommit || !(joined || TransactionSynchronizationManager.isActualTransactionActive());
-    if (autoCommit) {
+        restoreAutoCommit
+            || !(sessionInTransaction
+                || TransactionSynchronizationManager.isActualTransactionActive());
+    if (restoreAutoCommit) {
       connection.setAutoCommit(false);
     } else if (ownsTransaction) {
       // In a pool without auto-commit, an earlier lazy load has left its snapshot open.
@@ -42,7 +44,7 @@ final class ReadTransaction implements AutoCloseable {
       // loading an entity.
       if (ownsTransaction && !connection.isClosed()) {
         connection.rollback();
-        if (autoCommit) {
+        if (restoreAutoCommit) {
           connection.setAutoCommit(true);
         }
       }

@@ -36,8 +36,9 @@ final class RolledBackArguments {
   private RolledBackArguments() {}
 
   /** Replaces, in the array, the entities that the rollback of an earlier call has detached. */
-  static void replace(Object provider, @Nullable Object[] arguments) throws MergeConflictException {
-    SessionImplementor session = (SessionImplementor) provider;
+  static void reloadDetached(Object hibernateSession, @Nullable Object[] arguments)
+      throws MergeConflictException {
+    SessionImplementor session = (SessionImplementor) hibernateSession;
     for (int i = 0; i < arguments.length; i++) {
       Object entity = unproxyIfLoaded(arguments[i]);
       Detached detached =
@@ -71,8 +72,8 @@ final class RolledBackArguments {
    * Returns an action to run after the method. The action records the arguments that the call has
    * left detached.
    */
-  static Runnable trackDetachment(Object provider, @Nullable Object[] arguments) {
-    SessionImplementor session = (SessionImplementor) provider;
+  static Runnable trackDetachment(Object hibernateSession, @Nullable Object[] arguments) {
+    SessionImplementor session = (SessionImplementor) hibernateSession;
     List<Runnable> checks = new ArrayList<>();
     for (Object argument : arguments) {
       Object entity = unproxyIfLoaded(argument);
@@ -128,16 +129,16 @@ final class RolledBackArguments {
   }
 
   private static boolean differs(
-      EntityPersister persister, Object entity, @Nullable Object[] earlier) {
+      EntityPersister persister, Object entity, @Nullable Object[] earlierValues) {
     Type[] types = persister.getPropertyTypes();
     Object[] values = persister.getValues(entity);
     for (int i = 0; i < types.length; i++) {
       boolean same =
-          values[i] == earlier[i]
+          values[i] == earlierValues[i]
               || (!types[i].isAssociationType()
                   && Values.isPresent(values[i])
-                  && Values.isPresent(earlier[i])
-                  && types[i].isEqual(values[i], earlier[i]));
+                  && Values.isPresent(earlierValues[i])
+                  && types[i].isEqual(values[i], earlierValues[i]));
       if (!same) {
         return true;
       }

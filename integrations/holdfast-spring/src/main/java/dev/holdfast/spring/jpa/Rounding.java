@@ -37,17 +37,17 @@ final class Rounding {
       // LOB locators are never equal, so comparing them cannot reveal a change.
       return stored != null;
     }
-    Instant exact = instant(written);
-    Instant rounded = instant(stored);
+    Instant exact = toInstant(written);
+    Instant rounded = toInstant(stored);
     if (exact == null || rounded == null) {
       return false;
     }
     Duration error = Duration.between(exact, rounded).abs();
-    for (int unit = 1; unit < 1_000_000_000; ) {
-      unit *= 10;
-      if (rounded.get(NANO_OF_SECOND) % unit == 0
-          && exact.get(NANO_OF_SECOND) % unit != 0
-          && error.compareTo(Duration.ofNanos(unit)) < 0) {
+    for (int precisionNanos = 1; precisionNanos < 1_000_000_000; ) {
+      precisionNanos *= 10;
+      if (rounded.get(NANO_OF_SECOND) % precisionNanos == 0
+          && exact.get(NANO_OF_SECOND) % precisionNanos != 0
+          && error.compareTo(Duration.ofNanos(precisionNanos)) < 0) {
         return true;
       }
     }
@@ -57,7 +57,7 @@ final class Rounding {
 
   // Entities may have attributes of the legacy date types.
   @SuppressWarnings("JavaUtilDate")
-  private static @Nullable Instant instant(@Nullable Object value) {
+  private static @Nullable Instant toInstant(@Nullable Object value) {
     if (value instanceof Instant instant) {
       return instant;
     }

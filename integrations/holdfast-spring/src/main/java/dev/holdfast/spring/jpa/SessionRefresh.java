@@ -27,12 +27,12 @@ final class SessionRefresh {
 
   private SessionRefresh() {}
 
-  static boolean supports(Object provider) {
-    return provider instanceof SessionImplementor;
+  static boolean supports(Object providerSession) {
+    return providerSession instanceof SessionImplementor;
   }
 
-  static int size(Object provider) {
-    return ((SessionImplementor) provider)
+  static int managedEntityCount(Object providerSession) {
+    return ((SessionImplementor) providerSession)
         .getPersistenceContextInternal()
         .getNumberOfManagedEntities();
   }
@@ -41,24 +41,27 @@ final class SessionRefresh {
    * Discards a connection that the database has closed. Open-in-view would otherwise keep it, and a
    * retry would fail.
    */
-  static void dropClosedConnection(Object provider) {
-    SessionImplementor session = (SessionImplementor) provider;
-    var logical = session.getJdbcCoordinator().getLogicalConnection();
+  static void dropClosedConnection(Object providerSession) {
+    SessionImplementor session = (SessionImplementor) providerSession;
+    var logicalConnection = session.getJdbcCoordinator().getLogicalConnection();
     try {
-      if (logical.isPhysicallyConnected()
+      if (logicalConnection.isPhysicallyConnected()
           && !TransactionSynchronizationManager.isActualTransactionActive()
-          && logical.getPhysicalConnection().isClosed()) {
-        logical.manualDisconnect();
+          && logicalConnection.getPhysicalConnection().isClosed()) {
+        logicalConnection.manualDisconnect();
       }
     } catch (SQLException | HibernateException ignored) {
       // Hibernate either releases the connection anyway, or reports the failure on its next use.
     }
   }
 
-  static void refresh(Object provider, @Nullable Object[] arguments) throws MergeConflictException {
-    SessionImplementor session = (SessionImplementor) provider;
+  static void refresh(Object providerSession, @Nullable Object[] arguments)
+      throws MergeConflictException {
+    SessionImplementor session = (SessionImplementor) providerSession;
     PersistenceContext context = session.getPersistenceContextInternal();
-    if (context.getNumberOfManagedEntities() == 0 || isBusy(context) || isRollbackOnly(session)) {
+    if (context.getNumberOfManagedEntities() == 0
+        || isInsideHibernateOperation(context)
+        || isRollbackOnly(session)) {
       return;
     }
     List<ManagedEntity> entities = entities(session);
@@ -84,7 +87,7 @@ final class SessionRefresh {
   }
 
   /** Whether the call comes from an entity listener, while Hibernate works on the context. */
-  private static boolean isBusy(PersistenceContext context) {
+  private static boolean isInsideHibernateOperation(PersistenceContext context) {
     return context.isFlushing() || !context.isLoadFinished() || context.getCascadeLevel() > 0;
   }
 

@@ -48,7 +48,7 @@ final class StoredState implements AutoCloseable {
       ReflectionUtils.findMethod(Filter.class, "getParameterValue", String.class);
 
   private final SessionImplementor callerSession;
-  private final SessionImplementor session;
+  private final SessionImplementor temporarySession;
   private final PersistenceContext context;
 
   StoredState(SessionImplementor callerSession, Connection connection) {
@@ -56,7 +56,7 @@ final class StoredState implements AutoCloseable {
     // Share only the connection. Sharing the caller's transaction would keep this session open
     // until that transaction ends.
     SessionBuilder builder = callerSession.sessionWithOptions();
-    session =
+    temporarySession =
         (SessionImplementor)
             builder
                 .connection(connection)
@@ -65,14 +65,14 @@ final class StoredState implements AutoCloseable {
                 .autoJoinTransactions(false)
                 .flushMode(FlushMode.MANUAL)
                 .openSession();
-    context = session.getPersistenceContextInternal();
+    context = temporarySession.getPersistenceContextInternal();
   }
 
   void read(List<ManagedEntity> entities) {
-    session.setCacheMode(CacheMode.IGNORE);
-    session.setFetchBatchSize(FETCH_BATCH_SIZE);
+    temporarySession.setCacheMode(CacheMode.IGNORE);
+    temporarySession.setFetchBatchSize(FETCH_BATCH_SIZE);
     // Only a writable entity keeps its loaded state from before its @PostLoad methods ran.
-    session.setDefaultReadOnly(false);
+    temporarySession.setDefaultReadOnly(false);
     boolean filtered = copyFilters();
     readEntities(entities);
     readCollections(entities);
@@ -87,7 +87,7 @@ final class StoredState implements AutoCloseable {
 
   /** Returns the entry of the entity's stored copy, or null if its row has been deleted. */
   @Nullable EntityEntry entry(ManagedEntity entity) {
-    Object copy = copy(entity.entry.getEntityKey());
+    Object copy = findEntityCopy(entity.entry.getEntityKey());
     EntityEntry entry = copy == null ? null : context.getEntry(copy);
     // The id may have been reused for another class of the hierarchy.
     return entry != null && entry.getPersister() == entity.persister ? entry : null;
@@ -105,7 +105,7 @@ final class StoredState implements AutoCloseable {
           && !persister.getPropertyTypes()[i].isCollectionType()) {
         state[i] =
             ((LazyPropertyInitializer) persister)
-                .initializeLazyProperty(persister.getPropertyNames()[i], copy, session);
+                .initializeLazyProperty(persister.getPropertyNames()[i], copy, temporarySession);
       }
     }
     return state;
@@ -113,11 +113,11 @@ final class StoredState implements AutoCloseable {
 
   /** The copy of an initialized collection whose owner's row exists. */
   PersistentCollection<?> collection(ManagedCollection collection) {
-    PersistentCollection<?> copy = find(collection);
+    PersistentCollection<?> copy = findCollectionCopy(collection);
     if (copy == null) {
       // Bytecode enhancement creates a lazy collection at the first access.
       Object owner = context.getEntity(collection.owner().entry.getEntityKey());
-      collection.type().getCollection(collection.key(), session, owner, false);
+      collection.type().getCollection(collection.key(), temporarySession, owner, false);
       copy = context.getCollection(new CollectionKey(collection.persister(), collection.key()));
     }
     copy.forceInitialization();
@@ -133,15 +133,15 @@ final class StoredState implements AutoCloseable {
 
   /** Whether the row of a queried entity exists. */
   boolean rowExists(EntityKey key) {
-    return copy(key) != null;
+    return findEntityCopy(key) != null;
   }
 
-  private @Nullable Object copy(EntityKey key) {
+  private @Nullable Object findEntityCopy(EntityKey key) {
     Object copy = context.getEntity(key);
     return copy != null && Hibernate.isInitialized(copy) ? copy : null;
   }
 
-  private @Nullable PersistentCollection<?> find(ManagedCollection collection) {
+  private @Nullable PersistentCollection<?> findCollectionCopy(ManagedCollection collection) {
     return context.getCollection(new CollectionKey(collection.persister(), collection.key()));
   }
 
@@ -176,24 +176,27 @@ final class StoredState implements AutoCloseable {
       select(
           first.persister().getOwnerEntityPersister(),
           " left join fetch e." + first.path(),
-          role.stream().filter(it -> !isRead(it)).map(ManagedCollection::owner).toList());
+          role.stream()
+              .filter(it -> !isCopyInitialized(it))
+              .map(ManagedCollection::owner)
+              .toList());
     }
   }
 
-  private boolean isRead(ManagedCollection collection) {
-    PersistentCollection<?> copy = find(collection);
+  private boolean isCopyInitialized(ManagedCollection collection) {
+    PersistentCollection<?> copy = findCollectionCopy(collection);
     return copy != null && copy.wasInitialized();
   }
 
   private void select(EntityPersister type, String joins, List<ManagedEntity> entities) {
     String query = "select e from " + type.getEntityName() + " e" + joins + " where id(e) in :ids";
     List<Object> ids = entities.stream().map(entity -> entity.entry.getId()).toList();
-    int batch = MAX_PARAMETERS / type.getIdentifierMapping().getJdbcTypeCount();
-    EntityManager manager = session;
-    for (int from = 0; from < ids.size(); from += batch) {
+    int idsPerQuery = MAX_PARAMETERS / type.getIdentifierMapping().getJdbcTypeCount();
+    EntityManager manager = temporarySession;
+    for (int from = 0; from < ids.size(); from += idsPerQuery) {
       manager
           .createQuery(query, Object.class)
-          .setParameter("ids", ids.subList(from, Math.min(ids.size(), from + batch)))
+          .setParameter("ids", ids.subList(from, Math.min(ids.size(), from + idsPerQuery)))
           .getResultList();
     }
   }
@@ -206,7 +209,7 @@ final class StoredState implements AutoCloseable {
     disableFilters();
     LoadQueryInfluencers influencers = callerSession.getLoadQueryInfluencers();
     for (String name : influencers.getEnabledFilterNames()) {
-      Filter filter = session.enableFilter(name);
+      Filter filter = temporarySession.enableFilter(name);
       for (String parameter :
           callerSession.getFactory().getFilterDefinition(name).getParameterNames()) {
         Object value =
@@ -225,12 +228,12 @@ final class StoredState implements AutoCloseable {
   }
 
   private void disableFilters() {
-    List.copyOf(session.getLoadQueryInfluencers().getEnabledFilterNames())
-        .forEach(session::disableFilter);
+    List.copyOf(temporarySession.getLoadQueryInfluencers().getEnabledFilterNames())
+        .forEach(temporarySession::disableFilter);
   }
 
   @Override
   public void close() {
-    session.close();
+    temporarySession.close();
   }
 }

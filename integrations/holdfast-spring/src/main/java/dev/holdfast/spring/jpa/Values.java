@@ -70,9 +70,9 @@ final class Values {
     }
     if (isReference(type)) {
       EntityKey key = key(value);
-      return key == null ? new Unsaved(value) : key;
+      return key == null ? new UnsavedEntityKey(value) : key;
     }
-    return new Basic(type, value, session);
+    return new BasicValueKey(type, value, session);
   }
 
   /** Returns the entity's key, or null if it has no id yet. */
@@ -176,10 +176,10 @@ final class Values {
         : type.getPropertyValues(embeddable);
   }
 
-  private record Unsaved(Object entity) {
+  private record UnsavedEntityKey(Object entity) {
     @Override
     public boolean equals(@Nullable Object other) {
-      return other instanceof Unsaved that && entity == that.entity;
+      return other instanceof UnsavedEntityKey that && entity == that.entity;
     }
 
     @Override
@@ -188,10 +188,10 @@ final class Values {
     }
   }
 
-  private record Basic(Type type, Object value, SessionImplementor session) {
+  private record BasicValueKey(Type type, Object value, SessionImplementor session) {
     @Override
     public boolean equals(@Nullable Object other) {
-      if (!(other instanceof Basic that)) {
+      if (!(other instanceof BasicValueKey that)) {
         return false;
       }
       // Classes that are converted, or stored as JSON, often lack equals.

@@ -38,7 +38,7 @@ class ActuatorConfigurationTest {
   private static final ApplicationContextRunner RUNNER = TestContexts.runner();
 
   @Test
-  void listenersAndCustomizers_reachTheClient() {
+  void listenerAndCustomizerBeans_areAppliedToTheClient() {
     CompletableFuture<String> released = new CompletableFuture<>();
     LockListener listener =
         new LockListener() {
@@ -136,7 +136,7 @@ class ActuatorConfigurationTest {
   }
 
   @Test
-  void waits_areObserved_unlessDisabled() {
+  void lockWaitObservations_areConfiguredUnlessDisabled() {
     ApplicationContextRunner observed =
         RUNNER
             .withBean(ObservationRegistry.class, ObservationRegistry::create)
@@ -159,7 +159,7 @@ class ActuatorConfigurationTest {
   }
 
   @Test
-  void waitsOfPublishers_belongToTheObservationOfTheirSubscriber() {
+  void reactiveLockWait_isAChildOfTheSubscribersObservation() {
     ObservationRegistry registry = ObservationRegistry.create();
     List<Observation.Context> stopped = new CopyOnWriteArrayList<>();
     registry

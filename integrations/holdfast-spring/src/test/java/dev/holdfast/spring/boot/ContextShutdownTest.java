@@ -69,9 +69,9 @@ class ContextShutdownTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void shutdown_waitsForProgrammaticHolder(boolean ownBean) {
+  void shutdown_waitsForProgrammaticHolder(boolean customClientBean) {
     ApplicationContextRunner runner = runner("1h");
-    (ownBean ? runner.withBean(LockClient.class, () -> LockClient.connect(store)) : runner)
+    (customClientBean ? runner.withBean(LockClient.class, () -> LockClient.connect(store)) : runner)
         .run(
             context -> {
               Lease lease = TestContexts.client(context).lock("k").acquire(TIMEOUT);

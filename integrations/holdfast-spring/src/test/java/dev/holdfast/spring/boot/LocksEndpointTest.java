@@ -73,7 +73,7 @@ class LocksEndpointTest {
   }
 
   @Test
-  void endpoint_escapesAForgedMinimumHoldNote() throws Exception {
+  void endpoint_escapesUserNoteThatImitatesTheMinimumHoldLabel() throws Exception {
     String forged = "[holder gone, minimum hold until 2030-01-01T00:00:00Z]";
     try (LockClient client = LockClient.connect("memory://LocksEndpointTest-forged");
         Lease lease = client.lock("a").note(forged).acquire(TIMEOUT)) {

@@ -23,7 +23,7 @@ class PropertiesTest {
   private static final ApplicationContextRunner RUNNER = TestContexts.runner();
 
   @Test
-  void enabled_false_configuresNothing() {
+  void holdfastDisabled_configuresNoBeans() {
     RUNNER
         .withPropertyValues("holdfast.enabled=false")
         .run(

@@ -21,7 +21,7 @@ class PropertyBindingTest {
   static class WithoutClient {}
 
   @Test
-  void durations_useTheSharedGrammar() {
+  void durations_acceptCompoundAndFractionalValues() {
     TestContexts.runner()
         .withPropertyValues(
             "wait=1m30s", "holdfast.default-wait=${wait}", "holdfast.session.ttl=1.5s")
@@ -72,7 +72,7 @@ class PropertyBindingTest {
   }
 
   @Test
-  void properties_areMergedIntoAnyAddressForm() {
+  void holdfastUrlAndSpringRedisProperties_yieldTheSameStoreUrl() {
     var runner = new ApplicationContextRunner().withUserConfiguration(WithoutClient.class);
     String expected = "redis-sentinel://:p%40@h/m?db=3&eviction=refuse";
     for (String properties :

@@ -146,14 +146,14 @@ class StoreChoiceTest {
   }
 
   @Test
-  void password_needsNoEncoding() {
-    ApplicationContextRunner login =
+  void passwordProperty_isUrlEncoded_andConflictsWithAPasswordInTheUrl() {
+    ApplicationContextRunner withCredentials =
         RUNNER.withPropertyValues("holdfast.username=u", "holdfast.password=p@ss/word");
-    login
+    withCredentials
         .withPropertyValues("holdfast.url=redis://h:7/1")
         .run(
             context -> assertThat(store(context).url()).isEqualTo("redis://u:p%40ss%2Fword@h:7/1"));
-    login
+    withCredentials
         .withPropertyValues("holdfast.url=redis://:other@h:7")
         .run(
             context ->

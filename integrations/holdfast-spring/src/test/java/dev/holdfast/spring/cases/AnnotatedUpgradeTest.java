@@ -39,7 +39,7 @@ class AnnotatedUpgradeTest {
   }
 
   @Test
-  void twoReadersThatWrite_areRefused() {
+  void twoReadersUpgradingToTheWriteLock_bothFail() {
     ExecutorService threads = Executors.newFixedThreadPool(2);
     try (var context =
         TestApplication.start("memory://AnnotatedUpgradeTest", Reader.class, Writer.class)) {

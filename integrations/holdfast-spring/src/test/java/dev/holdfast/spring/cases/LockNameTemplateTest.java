@@ -126,7 +126,7 @@ class LockNameTemplateTest {
   record Key(@Nullable Object part) {}
 
   @Test
-  void emptyOrUnstableValue_isRejected_evenIfNestedOrConcatenated() {
+  void emptyValueOrValueWithoutStableText_isRejected_evenIfNestedOrConcatenated() {
     try (var context = TestApplication.start(STORE, Named.class)) {
       Named named = context.getBean(Named.class);
       Runnable lambda = () -> {};
@@ -148,10 +148,10 @@ class LockNameTemplateTest {
               new Key(new String[1]),
               new Key(lambda),
               Objects.toString(new Object()))) {
-        for (Consumer<Object> form :
+        for (Consumer<Object> lockedMethod :
             List.<Consumer<Object>>of(
                 named::object, named::concatenated, named::nested, named::formatted)) {
-          assertThatThrownBy(() -> form.accept(part), "%s", part)
+          assertThatThrownBy(() -> lockedMethod.accept(part), "%s", part)
               .isInstanceOf(IllegalArgumentException.class)
               .hasMessageContaining("in the lock's name");
         }
@@ -207,7 +207,7 @@ class LockNameTemplateTest {
   }
 
   @Test
-  void nullOrEmptyPart_isRefused_withMethodAndExpression() {
+  void nullOrEmptyArgument_isRejected_andTheMessageNamesMethodAndExpression() {
     try (var context = TestApplication.start(STORE, Named.class)) {
       Named named = context.getBean(Named.class);
       for (String part : new @Nullable String[] {null, "", "  "}) {
@@ -223,7 +223,7 @@ class LockNameTemplateTest {
   }
 
   @Test
-  void partWithoutToString_isRefused() {
+  void argumentWithoutToString_isRejected() {
     try (var context = TestApplication.start(STORE, Named.class)) {
       Named named = context.getBean(Named.class);
       for (Object part : List.of(new Object(), new byte[] {1}, new String[] {"a"})) {

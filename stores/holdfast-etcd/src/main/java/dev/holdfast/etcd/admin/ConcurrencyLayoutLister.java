@@ -10,7 +10,7 @@ import dev.holdfast.etcd.wire.Rpcs;
 import dev.holdfast.spi.ListPage;
 import dev.holdfast.spi.NamePattern;
 import dev.holdfast.spi.ResourceId;
-import dev.holdfast.store.codec.EntryText;
+import dev.holdfast.store.codec.EntryValue;
 import dev.holdfast.store.ordered.QueueSnapshot;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -46,10 +46,10 @@ public final class ConcurrencyLayoutLister {
         .thenCompose(response -> page(response.results().get(0)));
   }
 
-  private CompletableFuture<ListPage> page(OpResult found) {
-    List<KeyValue> keys = found.keys();
-    Optional<String> next =
-        found.count() > keys.size()
+  private CompletableFuture<ListPage> page(OpResult rangeResult) {
+    List<KeyValue> keys = rangeResult.keys();
+    Optional<String> nextCursor =
+        rangeResult.count() > keys.size()
             ? Optional.of(keys.get(keys.size() - 1).key() + "\0")
             : Optional.empty();
     List<QueueLayout> locks =
@@ -61,11 +61,12 @@ public final class ConcurrencyLayoutLister {
             .map(lock -> new QueueLayout(cluster.keys(), lock))
             .toList();
     return locks.isEmpty()
-        ? CompletableFuture.completedFuture(new ListPage(List.of(), next))
-        : summarize(locks, next);
+        ? CompletableFuture.completedFuture(new ListPage(List.of(), nextCursor))
+        : summarize(locks, nextCursor);
   }
 
-  private CompletableFuture<ListPage> summarize(List<QueueLayout> locks, Optional<String> next) {
+  private CompletableFuture<ListPage> summarize(
+      List<QueueLayout> locks, Optional<String> nextCursor) {
     QueueInspector inspector = new QueueInspector(cluster, cluster.rpcClient().deadline());
     return cluster
         .rpcClient()
@@ -78,7 +79,7 @@ public final class ConcurrencyLayoutLister {
               for (QueueLayout lock : locks) {
                 queues.put(lock.resource(), lock.snapshot(response, queues.size()));
               }
-              return inspector.page(queues, next);
+              return inspector.page(queues, nextCursor);
             });
   }
 
@@ -89,7 +90,7 @@ public final class ConcurrencyLayoutLister {
   private static boolean isRequest(KeyValue stored) {
     return stored.lease() != 0
         && stored.key().endsWith("/" + Long.toHexString(stored.lease()))
-        && !(EntryText.isHoldfastFormat(stored.value())
-            && EntryText.parse(stored.value()).request().isEmpty());
+        && !(EntryValue.isHoldfastFormat(stored.value())
+            && EntryValue.parse(stored.value()).request().isEmpty());
   }
 }

@@ -1,7 +1,7 @@
 package dev.holdfast.etcd.admin;
 
 import dev.holdfast.etcd.connection.Cluster;
-import dev.holdfast.etcd.latch.LatchViews;
+import dev.holdfast.etcd.latch.LatchInspector;
 import dev.holdfast.etcd.layout.QueueLayout;
 import dev.holdfast.etcd.wire.KeyRange;
 import dev.holdfast.etcd.wire.KeyValue;
@@ -42,7 +42,7 @@ public final class LockLister {
   /** Reads the page that starts at a cursor. */
   public CompletableFuture<ListPage> page(String cursor) {
     if (cluster.keys().isOfKind(ResourceKind.LATCH, cursor)) {
-      return new LatchViews(cluster).page(pattern, cursor);
+      return new LatchInspector(cluster).page(pattern, cursor);
     }
     ResourceKind kind =
         cluster.keys().isOfKind(ResourceKind.SEMAPHORE, cursor)
@@ -57,22 +57,22 @@ public final class LockLister {
         .thenCompose(response -> page(kind, response.results().get(0)));
   }
 
-  private CompletableFuture<ListPage> page(ResourceKind kind, OpResult found) {
+  private CompletableFuture<ListPage> page(ResourceKind kind, OpResult rangeResult) {
     Map<ResourceId, List<KeyValue>> resources = new LinkedHashMap<>();
-    ResourceId last = null;
-    for (KeyValue stored : found.keys()) {
-      last = cluster.keys().resourceOf(kind, stored.key());
-      resources.computeIfAbsent(last, first -> new ArrayList<>()).add(stored);
+    ResourceId lastResource = null;
+    for (KeyValue stored : rangeResult.keys()) {
+      lastResource = cluster.keys().resourceOf(kind, stored.key());
+      resources.computeIfAbsent(lastResource, first -> new ArrayList<>()).add(stored);
     }
-    if (last == null || found.count() <= found.keys().size()) {
-      return summaries(resources, cursorOfNextKind(kind));
+    if (lastResource == null || rangeResult.count() <= rangeResult.keys().size()) {
+      return summarize(resources, cursorOfNextKind(kind));
     }
     if (resources.size() == 1) {
-      return longQueuePage(last);
+      return longQueuePage(lastResource);
     }
     // The last resource may continue on the next page.
-    resources.remove(last);
-    return summaries(resources, Optional.of(cluster.keys().requests(last).first()));
+    resources.remove(lastResource);
+    return summarize(resources, Optional.of(cluster.keys().requests(lastResource).first()));
   }
 
   private Optional<String> cursorOfNextKind(ResourceKind kind) {
@@ -90,7 +90,7 @@ public final class LockLister {
         : CompletableFuture.completedFuture(new ListPage(List.of(), next));
   }
 
-  private CompletableFuture<ListPage> summaries(
+  private CompletableFuture<ListPage> summarize(
       Map<ResourceId, List<KeyValue>> resources, Optional<String> next) {
     Map<ResourceId, QueueSnapshot> queues = new LinkedHashMap<>();
     resources.forEach(

@@ -53,24 +53,25 @@ public final class QueueInspector {
 
   /** Reads the first holders and waiters, and counts the others. */
   public CompletableFuture<QueueHead> inspectHead(ResourceId resource) {
-    return QueuePrefix.read(entries -> readOldest(resource, entries), QueuePrefix.HEAD_ENTRIES_MAX)
+    return QueuePrefix.read(
+            maxEntries -> readOldest(resource, maxEntries), QueuePrefix.HEAD_ENTRIES_MAX)
         .thenCompose(
-            front ->
-                views(Map.of(resource, front.listed()))
-                    .thenApply(views -> front.head(views.get(0))));
+            queuePrefix ->
+                views(Map.of(resource, queuePrefix.withTruncatedHolders()))
+                    .thenApply(views -> queuePrefix.head(views.get(0))));
   }
 
   /** Reads a semaphore's permits from its holders. */
   public CompletableFuture<Optional<Permits>> permits(ResourceId semaphore) {
-    return QueuePrefix.read(entries -> readOldest(semaphore, entries), Integer.MAX_VALUE)
-        .thenApply(front -> LockViews.permits(front.queue()));
+    return QueuePrefix.read(maxEntries -> readOldest(semaphore, maxEntries), Integer.MAX_VALUE)
+        .thenApply(queuePrefix -> LockViews.permits(queuePrefix.queue()));
   }
 
   /**
    * Reads the oldest entries of a queue. etcd sorts the whole range, but returns only those
    * entries.
    */
-  private CompletableFuture<QueuePrefix> readOldest(ResourceId resource, int entries) {
+  private CompletableFuture<QueuePrefix> readOldest(ResourceId resource, int maxEntries) {
     QueueLayout layout = new QueueLayout(cluster.keys(), resource);
     KeyRange range = layout.range();
     // The permits key is read separately: it may have been created after the entries, and so not be
@@ -78,9 +79,9 @@ public final class QueueInspector {
     List<Op> reads =
         layout.isSemaphore()
             ? List.of(
-                Op.getOldest(new KeyRange(range.first() + '\0', range.end()), entries),
+                Op.getOldest(new KeyRange(range.first() + '\0', range.end()), maxEntries),
                 Op.get(layout.permitsKey()))
-            : List.of(Op.getOldest(range, entries));
+            : List.of(Op.getOldest(range, maxEntries));
     return cluster
         .rpcClient()
         .callWithRetry(Rpcs.read(reads), deadlineNanos)
@@ -89,7 +90,9 @@ public final class QueueInspector {
               OpResult found = response.results().get(0);
               return new QueuePrefix(
                   layout.snapshot(
-                      response.results().stream().flatMap(step -> step.keys().stream()).toList()),
+                      response.results().stream()
+                          .flatMap(result -> result.keys().stream())
+                          .toList()),
                   Math.toIntExact(found.count() - found.keys().size()));
             });
   }

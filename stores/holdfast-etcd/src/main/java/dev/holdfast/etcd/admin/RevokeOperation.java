@@ -2,15 +2,15 @@ package dev.holdfast.etcd.admin;
 
 import dev.holdfast.etcd.connection.CallFailedException;
 import dev.holdfast.etcd.connection.Cluster;
-import dev.holdfast.etcd.hold.HoldLeases;
+import dev.holdfast.etcd.hold.MinimumHoldLeases;
 import dev.holdfast.etcd.wire.Compare;
 import dev.holdfast.etcd.wire.KeyValue;
 import dev.holdfast.etcd.wire.Op;
 import dev.holdfast.etcd.wire.Rpcs;
 import dev.holdfast.spi.ResourceId;
 import dev.holdfast.spi.RevokeAnswer;
-import dev.holdfast.store.codec.EntryText;
-import dev.holdfast.store.codec.RevocationText;
+import dev.holdfast.store.codec.EntryValue;
+import dev.holdfast.store.codec.RevocationValue;
 import dev.holdfast.store.ordered.QueueEntry;
 import dev.holdfast.store.support.Futures;
 import java.util.List;
@@ -34,15 +34,15 @@ public final class RevokeOperation {
 
   /** Revokes the grant with this sequence. */
   public CompletableFuture<RevokeAnswer> run(long sequence, OptionalLong token, boolean force) {
-    RevocationText text =
-        new RevocationText(resource, token, force, EntryText.partyOf(cluster.context(), "", ""));
+    RevocationValue notice =
+        new RevocationValue(resource, token, force, EntryValue.partyOf(cluster.context(), "", ""));
     return new QueueInspector(cluster, deadlineNanos)
         .read(resource)
         .thenCompose(
             queue -> {
-              Optional<QueueEntry> hold = queue.minimumHold(sequence);
-              if (hold.isPresent()) {
-                return endMinimumHold(hold.get())
+              Optional<QueueEntry> minimumHold = queue.minimumHold(sequence);
+              if (minimumHold.isPresent()) {
+                return endMinimumHold(minimumHold.get())
                     .thenCompose(changed -> run(sequence, token, force))
                     .thenApply(
                         result ->
@@ -56,18 +56,18 @@ public final class RevokeOperation {
               }
               return cluster.keys().isConcurrencyLayout() && holder.get().text().request().isEmpty()
                   ? revokeForeignHolder(holder.get(), force)
-                  : writeNotice(holder.get(), text.format());
+                  : writeNotice(holder.get(), notice.format());
             });
   }
 
   /** Returns the entry to its holder's session, or deletes it if the holder is gone. */
   private CompletableFuture<Boolean> endMinimumHold(QueueEntry entry) {
-    HoldLeases leases = new HoldLeases(cluster, deadlineNanos);
+    MinimumHoldLeases leases = new MinimumHoldLeases(cluster, deadlineNanos);
     if (entry.owner() == 0) {
       return leases.delete(entry);
     }
     return leases
-        .move(entry, entry.text().withMinimum(Optional.empty()), entry.owner())
+        .move(entry, entry.text().withMinimumHold(Optional.empty()), entry.owner())
         .exceptionallyCompose(
             failure ->
                 CallFailedException.isLeaseNotFound(failure)
@@ -91,14 +91,14 @@ public final class RevokeOperation {
                     resource.name()));
   }
 
-  private CompletableFuture<RevokeAnswer> writeNotice(QueueEntry holder, String text) {
+  private CompletableFuture<RevokeAnswer> writeNotice(QueueEntry holder, String notice) {
     String key = cluster.keys().revocation(holder.session(), holder.id());
     return cluster
         .rpcClient()
         .callWithRetry(
             Rpcs.txn(
                 List.of(Compare.createdAt(holder.key(), holder.sequence())),
-                List.of(Op.get(key), Op.put(key, text, holder.session())),
+                List.of(Op.get(key), Op.put(key, notice, holder.session())),
                 List.of()),
             deadlineNanos)
         .handle(
@@ -112,8 +112,10 @@ public final class RevokeOperation {
               if (!response.succeeded()) {
                 return new RevokeAnswer.NotHeld();
               }
-              Optional<String> before = response.results().get(0).key().map(KeyValue::value);
-              return new RevokeAnswer.Noted(holder.id(), before.equals(Optional.of(text)));
+              Optional<String> previousNotice =
+                  response.results().get(0).key().map(KeyValue::value);
+              return new RevokeAnswer.Noted(
+                  holder.id(), previousNotice.equals(Optional.of(notice)));
             });
   }
 }

@@ -27,7 +27,8 @@ public final class Cluster {
   private final EtcdOptions options;
   private final StoreContext context;
   private final EtcdErrors errors;
-  private final AtomicReference<@Nullable CompletableFuture<Void>> closed = new AtomicReference<>();
+  private final AtomicReference<@Nullable CompletableFuture<Void>> closeFuture =
+      new AtomicReference<>();
   private final Keys keys;
   private final Members members;
   private final RpcClient rpcClient;
@@ -94,7 +95,7 @@ public final class Cluster {
 
   /** Whether {@link #close} was called. */
   public boolean isClosed() {
-    return closed.get() != null;
+    return closeFuture.get() != null;
   }
 
   /**
@@ -154,9 +155,9 @@ public final class Cluster {
    */
   public CompletionStage<Void> close() {
     CompletableFuture<Void> closing = new CompletableFuture<>();
-    CompletableFuture<Void> before = closed.compareAndExchange(null, closing);
-    if (before != null) {
-      return before.copy();
+    CompletableFuture<Void> earlierClose = closeFuture.compareAndExchange(null, closing);
+    if (earlierClose != null) {
+      return earlierClose.copy();
     }
     watches.close();
     Futures.forward(members::close, closing);

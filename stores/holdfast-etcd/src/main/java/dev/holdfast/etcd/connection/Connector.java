@@ -39,7 +39,7 @@ final class Connector {
   private static final Logger LOGGER = System.getLogger(Connector.class.getName());
 
   /** The delay before the next address is tried in parallel. */
-  private static final Duration STAGGER = Duration.ofMillis(250);
+  private static final Duration NEXT_ADDRESS_DELAY = Duration.ofMillis(250);
 
   /**
    * After a failed attempt, calls fail with the same error for this long instead of reconnecting.
@@ -57,13 +57,13 @@ final class Connector {
   // Read by any thread. A replaced channel stays open until its calls have finished.
   private final Set<ManagedChannel> openChannels = ConcurrentHashMap.newKeySet();
   private volatile @Nullable ManagedChannel currentChannel;
-  private volatile boolean failed;
+  private volatile boolean lastAttemptFailed;
   private volatile boolean closed;
 
   // Confined to the serial executor.
   private @Nullable Attempt latestAttempt;
   private long lastAttemptEndNanos;
-  private int firstRoute;
+  private int firstRouteIndex;
   private final Set<String> loggedTlsProblems = new HashSet<>();
 
   Connector(Routes routes, Duration timeout, StoreContext context) {
@@ -87,7 +87,8 @@ final class Connector {
           if (channel != null) {
             result.complete(channel);
           } else {
-            Futures.forward(() -> currentOrNewAttempt(failed ? RETRY_NANOS : 0).result, result);
+            Futures.forward(
+                () -> currentOrNewAttempt(lastAttemptFailed ? RETRY_NANOS : 0).result, result);
           }
         });
     return result;
@@ -95,7 +96,7 @@ final class Connector {
 
   /** Whether the endpoint was unreachable at the last attempt; if so, retries in the background. */
   boolean isDown() {
-    boolean down = failed && readyChannel() == null;
+    boolean down = lastAttemptFailed && readyChannel() == null;
     if (down) {
       serial.run(() -> currentOrNewAttempt(BACKGROUND_RETRY_NANOS));
     }
@@ -153,7 +154,7 @@ final class Connector {
   private final class Attempt {
 
     private final CompletableFuture<ManagedChannel> result = new CompletableFuture<>();
-    private final List<ManagedChannel> started = new ArrayList<>();
+    private final List<ManagedChannel> startedChannels = new ArrayList<>();
     private Scheduler.Timer deadline = () -> {};
     private @Nullable Throwable lastFailure;
     private @Nullable Throwable tlsFailure;
@@ -168,9 +169,9 @@ final class Connector {
       whenDone(routes.resolve(), this::race, this::fail);
     }
 
-    private void race(List<NettyChannelBuilder> found) {
-      List<NettyChannelBuilder> candidates = new ArrayList<>(found);
-      Collections.rotate(candidates, -firstRoute);
+    private void race(List<NettyChannelBuilder> resolvedRoutes) {
+      List<NettyChannelBuilder> candidates = new ArrayList<>(resolvedRoutes);
+      Collections.rotate(candidates, -firstRouteIndex);
       Runnable timeOut = () -> fail(new CallFailedException(Status.DEADLINE_EXCEEDED));
       deadline = context.scheduler().schedule(() -> runIfPending(timeOut), timeout.toNanos());
       // The losers need no discarding here, because end() shuts them down.
@@ -181,7 +182,7 @@ final class Connector {
               loser -> {},
               failure -> result.isDone(),
               context.scheduler(),
-              STAGGER);
+              NEXT_ADDRESS_DELAY);
       whenDone(
           race.start(),
           this::succeed,
@@ -220,7 +221,7 @@ final class Connector {
           () -> {
             ManagedChannel channel = route.build();
             openChannels.add(channel);
-            started.add(channel);
+            startedChannels.add(channel);
             observe(channel, connected);
           });
       return connected;
@@ -233,7 +234,7 @@ final class Connector {
       } else if (state == ConnectivityState.TRANSIENT_FAILURE) {
         // gRPC exposes the cause of a connection failure only through a failed call.
         whenDone(
-            Member.send(channel, Rpcs.status(), new Metadata(), timeout.toNanos()),
+            Member.callWithFixedDeadline(channel, Rpcs.status(), new Metadata(), timeout.toNanos()),
             status -> connected.complete(channel),
             failure -> {
               routeFailed(channel, failure);
@@ -265,14 +266,14 @@ final class Connector {
     private void succeed(ManagedChannel channel) {
       ManagedChannel replaced = currentChannel;
       currentChannel = channel;
-      failed = false;
+      lastAttemptFailed = false;
       loggedTlsProblems.clear();
       if (replaced != null) {
         replaced.shutdown();
       }
       // Another attempt is needed only if this route fails, so that attempt tries it last.
-      firstRoute += started.indexOf(channel) + 1;
-      started.remove(channel);
+      firstRouteIndex += startedChannels.indexOf(channel) + 1;
+      startedChannels.remove(channel);
       end();
       result.complete(channel);
     }
@@ -282,8 +283,8 @@ final class Connector {
     }
 
     private void fail(Throwable failure) {
-      failed = true;
-      firstRoute += started.size();
+      lastAttemptFailed = true;
+      firstRouteIndex += startedChannels.size();
       end();
       result.completeExceptionally(tlsFailure == null ? failure : tlsFailure);
     }
@@ -291,7 +292,7 @@ final class Connector {
     private void end() {
       lastAttemptEndNanos = context.time().nanos();
       deadline.cancel();
-      started.forEach(ManagedChannel::shutdownNow);
+      startedChannels.forEach(ManagedChannel::shutdownNow);
     }
   }
 }

@@ -33,7 +33,7 @@ final class EtcdDoctor {
   private final Members members;
   private final Set<Membership> memberships = ConcurrentHashMap.newKeySet();
   private final Map<Member, RpcClient> healthyMembers = new ConcurrentHashMap<>();
-  private volatile boolean diverged;
+  private volatile boolean memberLacksProbeKey;
 
   EtcdDoctor(EtcdOptions options, StoreContext context, EtcdErrors errors, Members members) {
     this.options = options;
@@ -42,18 +42,20 @@ final class EtcdDoctor {
     this.members = members;
   }
 
-  CompletionStage<List<StoreFinding>> run(String readableKey, Duration ttl, WatchProbe watch) {
+  CompletionStage<List<StoreFinding>> run(String readableKey, Duration ttl, WatchProbe watchProbe) {
     return Probes.all(
             members.all().stream().map(member -> check(member, readableKey, ttl)).toList())
         .thenCompose(
             findings ->
                 findings.stream().allMatch(finding -> finding.status() == Status.FAILED)
                     ? CompletableFuture.completedFuture(findings)
-                    : watch
+                    : watchProbe
                         .run(this::readFromAllMembers)
                         .thenApply(
-                            events ->
-                                Stream.concat(findings.stream(), Stream.of(replication(), events))
+                            watchFinding ->
+                                Stream.concat(
+                                        findings.stream(),
+                                        Stream.of(checkReplication(), watchFinding))
                                     .toList()));
   }
 
@@ -64,12 +66,13 @@ final class EtcdDoctor {
         new RpcClient(options, context, members, new Login(options, context, errors));
     // Needs no synchronization, because the stages run sequentially.
     List<StoreFinding> findings = new ArrayList<>();
-    return ifAllowed(memberClient.callMember(member, Rpcs.status()))
+    return emptyIfPermissionDenied(memberClient.callMember(member, Rpcs.status()))
         .thenCompose(
             status ->
-                metrics(member).thenApply(page -> MemberCheck.of(member.name(), status, page)))
+                fetchMetrics(member).thenApply(page -> MemberCheck.of(member.name(), status, page)))
         .thenAccept(findings::addAll)
-        .thenCompose(done -> ifAllowed(memberClient.callMember(member, Rpcs.members())))
+        .thenCompose(
+            done -> emptyIfPermissionDenied(memberClient.callMember(member, Rpcs.members())))
         .thenAccept(membership -> membership.ifPresent(memberships::add))
         .thenCompose(
             done ->
@@ -93,7 +96,7 @@ final class EtcdDoctor {
             });
   }
 
-  private static <T> CompletionStage<Optional<T>> ifAllowed(CompletionStage<T> call) {
+  private static <T> CompletionStage<Optional<T>> emptyIfPermissionDenied(CompletionStage<T> call) {
     return call.thenApply(Optional::of)
         .exceptionallyCompose(
             failure ->
@@ -102,7 +105,7 @@ final class EtcdDoctor {
                     : CompletableFuture.failedFuture(failure));
   }
 
-  private CompletionStage<MetricsPage> metrics(Member member) {
+  private CompletionStage<MetricsPage> fetchMetrics(Member member) {
     return Futures.within(
             CompletableFuture.supplyAsync(
                 () -> MetricsPage.fetch(member.name(), options, context.tls()),
@@ -127,16 +130,16 @@ final class EtcdDoctor {
                     .thenAccept(
                         response -> {
                           if (response.results().get(0).keys().isEmpty()) {
-                            diverged = true;
+                            memberLacksProbeKey = true;
                           }
                         })));
     return CompletableFuture.allOf(reads.toArray(CompletableFuture<?>[]::new));
   }
 
-  private StoreFinding replication() {
+  private StoreFinding checkReplication() {
     StoreCheck check = new StoreCheck("replication", "");
     long clusters = memberships.stream().map(Membership::cluster).distinct().count();
-    if (clusters > 1 || diverged) {
+    if (clusters > 1 || memberLacksProbeKey) {
       return check.problem(
           Status.UNSAFE,
           "the address names members of different clusters",

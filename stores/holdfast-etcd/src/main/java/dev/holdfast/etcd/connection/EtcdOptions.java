@@ -12,7 +12,7 @@ public final class EtcdOptions extends StoreOptions {
   private static final List<String> KNOWN_OPTIONS =
       List.of("ttl", "timeout", "connectTimeout", "layout", "prefix", "ca", "cert", "key");
   private static final int DEFAULT_PORT = 2379;
-  private static final int PREFIX_MAX = 64;
+  private static final int MAX_PREFIX_LENGTH = 64;
   private static final String CONCURRENCY_LAYOUT = "concurrency";
 
   private final List<Endpoint> endpoints;
@@ -63,13 +63,13 @@ public final class EtcdOptions extends StoreOptions {
    * restrictions.
    */
   private static String prefix(String text, boolean concurrencyLayout) {
-    boolean printable = text.matches("[!-~]{0," + PREFIX_MAX + "}");
+    boolean printable = text.matches("[!-~]{0," + MAX_PREFIX_LENGTH + "}");
     if (!printable || (!concurrencyLayout && (text.isEmpty() || text.endsWith("/")))) {
       throw new IllegalArgumentException(
           "prefix="
               + text
               + " is not allowed: 1 to "
-              + PREFIX_MAX
+              + MAX_PREFIX_LENGTH
               + " printable ASCII characters without spaces"
               + (concurrencyLayout ? "" : ", and no '/' at the end"));
     }

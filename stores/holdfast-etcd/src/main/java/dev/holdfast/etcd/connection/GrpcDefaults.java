@@ -14,7 +14,7 @@ final class GrpcDefaults {
   private GrpcDefaults() {}
 
   /** Registers the missing providers. The registries are thread-safe and tolerate duplicates. */
-  static void restore() {
+  static void registerMissingProviders() {
     NameResolverRegistry resolvers = NameResolverRegistry.getDefaultRegistry();
     if (resolvers.getProviderForScheme("dns") == null) {
       resolvers.register(

@@ -58,9 +58,9 @@ final class Login {
     if (isAnonymous()) {
       return CompletableFuture.completedFuture("");
     }
-    Attempt attempt = attempt(member, timeoutNanos);
+    Attempt attempt = currentOrNewAttempt(member, timeoutNanos);
     return Futures.within(
-        attempt.token(), context.scheduler(), timeoutNanos, () -> timedOut(attempt));
+        attempt.token(), context.scheduler(), timeoutNanos, () -> handleTimeout(attempt));
   }
 
   /** Discards a token that etcd has rejected, unless a newer one has replaced it. */
@@ -72,7 +72,7 @@ final class Login {
     }
   }
 
-  private Attempt attempt(Member member, long timeoutNanos) {
+  private Attempt currentOrNewAttempt(Member member, long timeoutNanos) {
     Attempt newAttempt = new Attempt(new CompletableFuture<>(), new CompletableFuture<>());
     Attempt existing = current.compareAndExchange(null, newAttempt);
     if (existing != null) {
@@ -83,7 +83,8 @@ final class Login {
         newAttempt
             .credentials()
             .thenCompose(
-                credentials -> member.call(request(credentials), new Metadata(), timeoutNanos))
+                credentials ->
+                    member.call(authenticateRpc(credentials), new Metadata(), timeoutNanos))
             .whenComplete(
                 (token, failure) -> {
                   if (failure == null) {
@@ -96,7 +97,7 @@ final class Login {
     return newAttempt;
   }
 
-  private CallFailedException timedOut(Attempt attempt) {
+  private CallFailedException handleTimeout(Attempt attempt) {
     if (!attempt.credentials().isDone()) {
       return new CallFailedException(
           Status.UNAVAILABLE.withDescription("the credentials supplier has not returned yet"));
@@ -118,7 +119,7 @@ final class Login {
                     Credentials.ofPassword(options.password().orElse(""))));
   }
 
-  private Rpc<String> request(Credentials credentials) {
+  private Rpc<String> authenticateRpc(Credentials credentials) {
     String user = credentials.username().isEmpty() ? options.user() : credentials.username();
     if (user.isEmpty()) {
       throw errors.invalidRequest(

@@ -107,7 +107,7 @@ final class Member {
       return CompletableFuture.failedFuture(new CallFailedException(Status.DEADLINE_EXCEEDED));
     }
     CompletableFuture<T> reply = new CompletableFuture<>();
-    Timeout timeout = new Timeout(reply, timeoutNanos);
+    ExtensibleTimeout timeout = new ExtensibleTimeout(reply, timeoutNanos);
     timeout.start(start(channel, rpc, headers, CallOptions.DEFAULT, reply));
     return reply.whenComplete(
         (response, failure) -> {
@@ -120,7 +120,7 @@ final class Member {
         });
   }
 
-  static <T> CompletableFuture<T> send(
+  static <T> CompletableFuture<T> callWithFixedDeadline(
       ManagedChannel channel, Rpc<T> rpc, Metadata headers, long timeoutNanos) {
     CompletableFuture<T> response = new CompletableFuture<>();
     CallOptions options = CallOptions.DEFAULT.withDeadlineAfter(timeoutNanos, TimeUnit.NANOSECONDS);
@@ -143,13 +143,13 @@ final class Member {
   }
 
   /** Replaces gRPC's deadline, which cannot be extended. Fires on the network thread. */
-  private final class Timeout {
+  private final class ExtensibleTimeout {
     private final CompletableFuture<?> reply;
     private final long timeoutNanos;
     private final long sentNanos = time.nanos();
     private volatile @Nullable Future<?> timer;
 
-    Timeout(CompletableFuture<?> reply, long timeoutNanos) {
+    ExtensibleTimeout(CompletableFuture<?> reply, long timeoutNanos) {
       this.reply = reply;
       this.timeoutNanos = timeoutNanos;
     }

@@ -24,16 +24,16 @@ final class MemberCheck {
     long quota = metrics.gauge("etcd_server_quota_backend_bytes");
     return List.of(
         VersionCheck.of(server, status.map(MemberStatus::version).orElseGet(metrics::version)),
-        quota(
+        checkQuota(
             new StoreCheck("quota", server),
             status
                 .map(MemberStatus::size)
                 .orElseGet(() -> metrics.gauge("etcd_mvcc_db_total_size_in_bytes")),
             quota != 0 ? quota : status.map(MemberStatus::quota).orElse(0L)),
-        alarms(new StoreCheck("alarms", server), status));
+        checkAlarms(new StoreCheck("alarms", server), status));
   }
 
-  private static StoreFinding quota(StoreCheck check, long size, long quota) {
+  private static StoreFinding checkQuota(StoreCheck check, long size, long quota) {
     if (size == 0 || quota == 0) {
       return check.problem(
           Status.UNKNOWN,
@@ -54,7 +54,7 @@ final class MemberCheck {
     return String.format(Locale.ROOT, "%.1f MiB", bytes / (double) (1 << 20));
   }
 
-  private static StoreFinding alarms(StoreCheck check, Optional<MemberStatus> status) {
+  private static StoreFinding checkAlarms(StoreCheck check, Optional<MemberStatus> status) {
     if (status.isEmpty()) {
       return check.problem(
           Status.UNKNOWN,

@@ -113,7 +113,7 @@ final class Members {
   CompletableFuture<Void> close() {
     members.forEach(member -> member.connector().close());
     CompletableFuture<Void> closed = new CompletableFuture<>();
-    eventLoop.execute(() -> stop(closed, STOP_WAIT_MILLIS));
+    eventLoop.execute(() -> stopThreadsWhenDisconnected(closed, STOP_WAIT_MILLIS));
     return closed;
   }
 
@@ -121,12 +121,15 @@ final class Members {
    * Stops the threads as soon as all connections have terminated. Netty's own quiet period would
    * take 100 ms.
    */
-  private void stop(CompletableFuture<Void> closed, long remainingMillis) {
+  private void stopThreadsWhenDisconnected(CompletableFuture<Void> closed, long remainingMillis) {
     boolean connectionsOpen =
         members.stream().anyMatch(member -> !member.connector().isTerminated());
     if (connectionsOpen && remainingMillis > 0) {
       var unused =
-          eventLoop.schedule(() -> stop(closed, remainingMillis - 1), 1, TimeUnit.MILLISECONDS);
+          eventLoop.schedule(
+              () -> stopThreadsWhenDisconnected(closed, remainingMillis - 1),
+              1,
+              TimeUnit.MILLISECONDS);
       return;
     }
     var unusedShutdown =

@@ -27,7 +27,7 @@ record MetricsPage(String text) {
       URI uri = URI.create((options.tls() ? "https://" : "http://") + server + "/metrics");
       HttpURLConnection http = (HttpURLConnection) uri.toURL().openConnection();
       if (http instanceof HttpsURLConnection https) {
-        https.setSSLSocketFactory(tls(options, managers).getSocketFactory());
+        https.setSSLSocketFactory(createSslContext(options, managers).getSocketFactory());
       }
       http.setInstanceFollowRedirects(false);
       http.setRequestProperty("Connection", "close");
@@ -43,34 +43,36 @@ record MetricsPage(String text) {
     }
   }
 
-  private static SSLContext tls(EtcdOptions options, Optional<TlsManagers> managers)
+  private static SSLContext createSslContext(EtcdOptions options, Optional<TlsManagers> managers)
       throws IOException {
-    SslContextBuilder tls = SslContextBuilder.forClient().sslProvider(SslProvider.JDK);
-    options.file("ca").ifPresent(ca -> tls.trustManager(ca.toFile()));
+    SslContextBuilder createSslContext = SslContextBuilder.forClient().sslProvider(SslProvider.JDK);
+    options.file("ca").ifPresent(ca -> createSslContext.trustManager(ca.toFile()));
     options
         .file("cert")
         .ifPresent(
-            cert -> tls.keyManager(cert.toFile(), options.file("key").orElseThrow().toFile()));
-    managers.flatMap(TlsManagers::issuers).ifPresent(tls::trustManager);
-    managers.flatMap(TlsManagers::keys).ifPresent(tls::keyManager);
-    return ((JdkSslContext) tls.build()).context();
+            cert ->
+                createSslContext.keyManager(
+                    cert.toFile(), options.file("key").orElseThrow().toFile()));
+    managers.flatMap(TlsManagers::issuers).ifPresent(createSslContext::trustManager);
+    managers.flatMap(TlsManagers::keys).ifPresent(createSslContext::keyManager);
+    return ((JdkSslContext) createSslContext.build()).context();
   }
 
   /** Empty if missing. */
   String version() {
-    return find("etcd_server_version\\{server_version=\"([^\"]+)\"").orElse("");
+    return firstCapturedGroup("etcd_server_version\\{server_version=\"([^\"]+)\"").orElse("");
   }
 
   /** Zero if missing. */
   long gauge(String name) {
-    return find(name + " (-?\\d+(\\.\\d+)?(e\\+\\d+)?)$")
+    return firstCapturedGroup(name + " (-?\\d+(\\.\\d+)?(e\\+\\d+)?)$")
         .map(Double::valueOf)
         .orElse(0.0)
         .longValue();
   }
 
-  private Optional<String> find(String line) {
-    return Pattern.compile("(?m)^" + line)
+  private Optional<String> firstCapturedGroup(String lineRegex) {
+    return Pattern.compile("(?m)^" + lineRegex)
         .matcher(text)
         .results()
         .findFirst()

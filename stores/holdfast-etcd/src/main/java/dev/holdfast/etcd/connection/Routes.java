@@ -84,7 +84,7 @@ final class Routes {
   }
 
   private List<NettyChannelBuilder> resolveBlocking() {
-    GrpcDefaults.restore();
+    GrpcDefaults.registerMissingProviders();
     reloadCredentials();
     if (isIpLiteral() || isProxied()) {
       return List.of(configure(builderForHostName(credentials)));
@@ -165,10 +165,10 @@ final class Routes {
           .flatMap(TlsManagers::issuers)
           .ifPresent(it -> tls.trustManager(it.getTrustManagers()));
       tlsManagers.flatMap(TlsManagers::keys).ifPresent(it -> tls.keyManager(it.getKeyManagers()));
-      ChannelCredentials read = tls.build();
+      ChannelCredentials newCredentials = tls.build();
       // gRPC parses the files when it creates a builder.
-      var unused = builderForHostName(read);
-      return read;
+      var unused = builderForHostName(newCredentials);
+      return newCredentials;
     } catch (IOException | IllegalArgumentException e) {
       throw new IllegalArgumentException(
           "The files in ca=, cert= or key= are not PEM files: " + e.getMessage(), e);

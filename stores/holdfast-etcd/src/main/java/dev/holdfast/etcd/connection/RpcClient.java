@@ -46,10 +46,10 @@ public final class RpcClient {
 
   /** Whether enough time remains for another attempt. */
   public boolean hasTimeForRetry(long deadlineNanos) {
-    return remaining(deadlineNanos) > attemptTimeoutNanos() / 4;
+    return remainingNanos(deadlineNanos) > attemptTimeoutNanos() / 4;
   }
 
-  private long remaining(long deadlineNanos) {
+  private long remainingNanos(long deadlineNanos) {
     return deadlineNanos - context.time().nanos();
   }
 
@@ -92,7 +92,10 @@ public final class RpcClient {
   private <T> CompletableFuture<T> callWithRetry(
       Rpc<T> rpc, long deadlineNanos, long attemptTimeoutNanos, int attempts) {
     return callMember(
-            members.choose(), rpc, Math.min(remaining(deadlineNanos), attemptTimeoutNanos), true)
+            members.choose(),
+            rpc,
+            Math.min(remainingNanos(deadlineNanos), attemptTimeoutNanos),
+            true)
         .exceptionallyCompose(
             failure ->
                 attempts > 1
@@ -105,7 +108,10 @@ public final class RpcClient {
   /** Sends a call without retries. */
   public <T> CompletableFuture<T> callOnce(Rpc<T> rpc, long deadlineNanos) {
     return callMember(
-        members.choose(), rpc, Math.min(remaining(deadlineNanos), attemptTimeoutNanos()), true);
+        members.choose(),
+        rpc,
+        Math.min(remainingNanos(deadlineNanos), attemptTimeoutNanos()),
+        true);
   }
 
   /** Sends a call without retries, with a timeout that may exceed the configured timeout. */
@@ -137,7 +143,7 @@ public final class RpcClient {
             .thenCompose(
                 authToken ->
                     member.call(
-                        rpc, Login.headers(authToken), Math.max(1, remaining(deadlineNanos))))
+                        rpc, Login.headers(authToken), Math.max(1, remainingNanos(deadlineNanos))))
             .whenComplete(
                 (response, failure) -> {
                   if (failure == null) {
@@ -148,7 +154,9 @@ public final class RpcClient {
                       && CallFailedException.requiresLogin(failure)) {
                     var unusedInvalidation = token.thenAccept(login::invalidate);
                     Futures.forward(
-                        () -> callMember(member, rpc, Math.max(1, remaining(deadlineNanos)), false),
+                        () ->
+                            callMember(
+                                member, rpc, Math.max(1, remainingNanos(deadlineNanos)), false),
                         result);
                   } else {
                     if (CallFailedException.isTransient(failure)) {

@@ -22,11 +22,11 @@ public final class TxnLimit {
 
   private static final Logger LOGGER = System.getLogger(TxnLimit.class.getName());
 
-  private static final int DEFAULT = 128;
-  private static final int MIN = 2;
+  private static final int ETCD_DEFAULT_LIMIT = 128;
+  private static final int MIN_LIMIT = 2;
 
   private final String hosts;
-  private final AtomicInteger limit = new AtomicInteger(DEFAULT);
+  private final AtomicInteger limit = new AtomicInteger(ETCD_DEFAULT_LIMIT);
 
   TxnLimit(String hosts) {
     this.hosts = hosts;
@@ -37,20 +37,21 @@ public final class TxnLimit {
    * rejects the transaction as too large.
    */
   public <T> CompletableFuture<T> runWithinLimit(IntFunction<CompletableFuture<T>> operation) {
-    int tried = limit.get();
+    int attemptedLimit = limit.get();
     return operation
-        .apply(tried)
+        .apply(attemptedLimit)
         .exceptionallyCompose(
             failure -> {
-              if (tried == MIN || !CallFailedException.isTooManyOps(failure)) {
+              if (attemptedLimit == MIN_LIMIT || !CallFailedException.isTooManyOps(failure)) {
                 return CompletableFuture.failedFuture(failure);
               }
-              if (limit.compareAndSet(tried, tried / 2) && tried == DEFAULT) {
+              if (limit.compareAndSet(attemptedLimit, attemptedLimit / 2)
+                  && attemptedLimit == ETCD_DEFAULT_LIMIT) {
                 LOGGER.log(
                     Level.WARNING,
                     "etcd at {0} has --max-txn-ops below {1}; large transactions are split",
                     hosts,
-                    DEFAULT);
+                    ETCD_DEFAULT_LIMIT);
               }
               return runWithinLimit(operation);
             });

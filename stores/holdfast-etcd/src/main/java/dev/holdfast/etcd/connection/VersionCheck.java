@@ -12,13 +12,14 @@ import java.util.stream.Collectors;
 final class VersionCheck {
 
   private static final Pattern VERSION = Pattern.compile("(\\d{1,4})\\.(\\d{1,4})\\.(\\d{1,4}).*");
-  private static final int MINOR_MIN = 4;
+  private static final int OLDEST_SUPPORTED_MINOR = 4;
   private static final String REMEDY = "Run 3.4.42, 3.5.28, 3.6.9 or a later release.";
 
   /** {@code fixedIn} has the first good patch release of 3.4, 3.5 and 3.6. */
   private record Bug(Status status, String effect, List<Integer> fixedIn) {
     boolean affects(int minor, int patch) {
-      return minor - MINOR_MIN < fixedIn.size() && patch < fixedIn.get(minor - MINOR_MIN);
+      return minor - OLDEST_SUPPORTED_MINOR < fixedIn.size()
+          && patch < fixedIn.get(minor - OLDEST_SUPPORTED_MINOR);
     }
   }
 
@@ -52,7 +53,7 @@ final class VersionCheck {
     int major = Integer.parseInt(parts.group(1));
     int minor = Integer.parseInt(parts.group(2));
     int patch = Integer.parseInt(parts.group(3));
-    if (major < 3 || (major == 3 && minor < MINOR_MIN)) {
+    if (major < 3 || (major == 3 && minor < OLDEST_SUPPORTED_MINOR)) {
       return check.problem(
           Status.FAILED,
           "its version is %s; 3.4 or newer is needed".formatted(version),

@@ -63,8 +63,8 @@ public final class Watches {
   private final Map<Long, Watch> watches = new LinkedHashMap<>();
   private long lastId;
   private @Nullable Stream stream;
-  private int failures;
-  private int refusals;
+  private int consecutiveFailures;
+  private int consecutiveRefusals;
   private boolean closed;
 
   Watches(StoreContext context, Members members, Login login, long loginTimeoutNanos) {
@@ -120,11 +120,11 @@ public final class Watches {
     assignId(watch);
     if (stream == null) {
       if (watches.size() == 1) {
-        failures = 0;
+        consecutiveFailures = 0;
         connect();
       }
     } else {
-      stream.create(watch);
+      stream.sendCreateRequest(watch);
     }
   }
 
@@ -183,7 +183,7 @@ public final class Watches {
     watches.clear();
     for (Watch watch : all) {
       assignId(watch);
-      newStream.create(watch);
+      newStream.sendCreateRequest(watch);
     }
   }
 
@@ -210,10 +210,10 @@ public final class Watches {
       return;
     }
     source.refused = true;
-    long backoffNanos = BACKOFF_NANOS_MIN << Math.min(refusals, REFUSAL_DOUBLINGS_MAX);
-    refusals++;
+    long backoffNanos = BACKOFF_NANOS_MIN << Math.min(consecutiveRefusals, REFUSAL_DOUBLINGS_MAX);
+    consecutiveRefusals++;
     LOGGER.log(
-        refusals == REFUSALS_UNTIL_WARNING ? Level.WARNING : Level.DEBUG,
+        consecutiveRefusals == REFUSALS_UNTIL_WARNING ? Level.WARNING : Level.DEBUG,
         "etcd at {0} refuses a watch, so waiters are notified late: {1}",
         source.member,
         reason);
@@ -241,8 +241,8 @@ public final class Watches {
 
   /** Reconnects with exponential backoff. */
   private void scheduleReconnect() {
-    long backoffNanos = BACKOFF_NANOS_MIN << Math.min(failures, BACKOFF_DOUBLINGS_MAX);
-    failures++;
+    long backoffNanos = BACKOFF_NANOS_MIN << Math.min(consecutiveFailures, BACKOFF_DOUBLINGS_MAX);
+    consecutiveFailures++;
     var unused =
         schedule(
             backoffNanos,
@@ -261,16 +261,16 @@ public final class Watches {
     if (stream != source) {
       return;
     }
-    failures = 0;
+    consecutiveFailures = 0;
     source.member.markHealthy();
     if (message.created()) {
       if (message.canceled()) {
         onWatchRefused(source, message.reason());
         return;
       }
-      source.unconfirmedWatches--;
-      if (source.unconfirmedWatches == 0) {
-        refusals = 0;
+      source.pendingCreateRequests--;
+      if (source.pendingCreateRequests == 0) {
+        consecutiveRefusals = 0;
       }
     }
     Watch watch = watches.get(message.watchId());
@@ -282,7 +282,7 @@ public final class Watches {
       watches.remove(watch.id);
       watch.watcher.onInterrupted();
       assignId(watch);
-      source.create(watch);
+      source.sendCreateRequest(watch);
     } else if (message.created()) {
       watch.watcher.onStarted(message.revision());
     } else if (!message.events().isEmpty()) {
@@ -316,7 +316,7 @@ public final class Watches {
     private long progressRequestedNanos;
     private long checkedNanos;
     private boolean refused;
-    private int unconfirmedWatches;
+    private int pendingCreateRequests;
 
     Stream(Member member, ManagedChannel channel, String token) {
       this.member = member;
@@ -357,8 +357,8 @@ public final class Watches {
       scheduleIdleCheck();
     }
 
-    void create(Watch watch) {
-      unconfirmedWatches++;
+    void sendCreateRequest(Watch watch) {
+      pendingCreateRequests++;
       send(WatchMessage.create(watch.id, watch.range));
     }
 

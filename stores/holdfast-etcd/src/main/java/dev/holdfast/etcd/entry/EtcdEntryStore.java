@@ -16,7 +16,7 @@ import dev.holdfast.spi.ReleaseAnswer;
 import dev.holdfast.spi.ReleaseAnswer.Outcome;
 import dev.holdfast.spi.RequestId;
 import dev.holdfast.spi.ResourceId;
-import dev.holdfast.store.codec.EntryText;
+import dev.holdfast.store.codec.EntryValue;
 import dev.holdfast.store.ordered.EntryStore;
 import dev.holdfast.store.ordered.QueueEntry;
 import dev.holdfast.store.ordered.QueueSnapshot;
@@ -81,7 +81,7 @@ public final class EtcdEntryStore implements EntryStore {
 
   @Override
   public CompletableFuture<Position> enqueue(
-      ResourceId resource, EntryText text, long condition, long deadlineNanos) {
+      ResourceId resource, EntryValue text, long condition, long deadlineNanos) {
     if (condition != IF_EMPTY || !cluster.keys().isConcurrencyLayout()) {
       return put(layout(resource), text, condition, deadlineNanos);
     }
@@ -96,7 +96,7 @@ public final class EtcdEntryStore implements EntryStore {
   }
 
   private CompletableFuture<Position> put(
-      QueueLayout layout, EntryText text, long condition, long deadlineNanos) {
+      QueueLayout layout, EntryValue text, long condition, long deadlineNanos) {
     RequestId id = new RequestId(text.request());
     String key = slots.assign(layout.resource(), id);
     // A waiter in a long queue gets its position from the watch's {@code QueueMirror}.
@@ -104,10 +104,10 @@ public final class EtcdEntryStore implements EntryStore {
     Op queueRead = isLongQueue ? Op.get(layout.permitsKey()) : layout.limitedRead().get(0);
     long[] sentEpoch = new long[1];
     LongFunction<Rpc<TxnResult>> txn =
-        current -> {
-          sentEpoch[0] = current;
+        currentEpoch -> {
+          sentEpoch[0] = currentEpoch;
           return Rpcs.txn(
-              conditions(layout, key, condition, current),
+              conditions(layout, key, condition, currentEpoch),
               List.of(Op.put(key, text.format(), lease), queueRead),
               List.of(Op.getMetadata(sessionKey), Op.get(key), queueRead));
         };
@@ -117,10 +117,11 @@ public final class EtcdEntryStore implements EntryStore {
             response -> {
               long revision = response.revision();
               if (response.succeeded()) {
-                QueueEntry own = new QueueEntry(id, key, lease, revision, revision, text);
+                QueueEntry ownEntry = new QueueEntry(id, key, lease, revision, revision, text);
                 QueueSnapshot queue = queue(layout, response, 1, isLongQueue);
                 return completedFuture(
-                    new Position(Optional.of(own), queue, condition != ALWAYS || queue.holds(id)));
+                    new Position(
+                        Optional.of(ownEntry), queue, condition != ALWAYS || queue.holds(id)));
               }
               Position found = position(layout, response, isLongQueue);
               boolean epochRaised = response.results().get(0).modRevision() != sentEpoch[0];
@@ -136,9 +137,10 @@ public final class EtcdEntryStore implements EntryStore {
             });
   }
 
-  private List<Compare> conditions(QueueLayout layout, String key, long condition, long current) {
+  private List<Compare> conditions(
+      QueueLayout layout, String key, long condition, long currentEpoch) {
     List<Compare> all = new ArrayList<>();
-    all.add(Compare.modifiedAt(sessionKey, current));
+    all.add(Compare.modifiedAt(sessionKey, currentEpoch));
     all.add(Compare.absent(key));
     if (condition == IF_EMPTY) {
       all.add(Compare.noneIn(layout.range()));
@@ -175,11 +177,11 @@ public final class EtcdEntryStore implements EntryStore {
     // After a reconnect every waiter is refreshed, so a long queue is read only by its watch.
     boolean isLongQueue = watches.isLongQueue(resource);
     Op session = Op.getMetadata(sessionKey);
-    Op own = Op.get(entry.key());
+    Op ownEntry = Op.get(entry.key());
     List<Op> results =
         isLongQueue
-            ? List.of(session, own, Op.get(layout.permitsKey()))
-            : layout.limitedRead(session, own);
+            ? List.of(session, ownEntry, Op.get(layout.permitsKey()))
+            : layout.limitedRead(session, ownEntry);
     return rpcClient
         .callWithRetry(Rpcs.read(results), deadlineNanos)
         .thenApply(response -> position(layout, response, isLongQueue));
@@ -221,10 +223,10 @@ public final class EtcdEntryStore implements EntryStore {
             response -> {
               List<OpResult> results = response.results();
               SessionEpoch.requireAlive(results.get(0));
-              Optional<QueueEntry> own =
+              Optional<QueueEntry> ownEntry =
                   results.get(1).key().map(layout::entry).filter(entry -> entry.id().equals(id));
-              return own.isPresent()
-                  ? delete(resource, own.get(), deadlineNanos)
+              return ownEntry.isPresent()
+                  ? delete(resource, ownEntry.get(), deadlineNanos)
                   : completedFuture(
                       new ReleaseAnswer(Outcome.NOT_HOLDING, !results.get(2).keys().isEmpty()));
             });
@@ -249,7 +251,7 @@ public final class EtcdEntryStore implements EntryStore {
   }
 
   @Override
-  public CompletableFuture<Boolean> update(QueueEntry entry, EntryText text, long deadlineNanos) {
+  public CompletableFuture<Boolean> update(QueueEntry entry, EntryValue text, long deadlineNanos) {
     return ifUnchanged(entry, Op.put(entry.key(), text.format(), entry.session()), deadlineNanos);
   }
 
@@ -288,8 +290,9 @@ public final class EtcdEntryStore implements EntryStore {
   }
 
   @Override
-  public void watch(ResourceId resource, QueueEntry waiter, QueueSnapshot seen, Observer observer) {
-    watches.add(layout(resource), waiter, seen, observer);
+  public void watch(
+      ResourceId resource, QueueEntry waiter, QueueSnapshot snapshot, Observer observer) {
+    watches.add(layout(resource), waiter, snapshot, observer);
   }
 
   @Override

@@ -13,7 +13,7 @@ import dev.holdfast.etcd.wire.Rpc;
 import dev.holdfast.etcd.wire.Rpcs;
 import dev.holdfast.etcd.wire.TxnResult;
 import dev.holdfast.spi.StoreContext;
-import dev.holdfast.store.codec.EntryText;
+import dev.holdfast.store.codec.EntryValue;
 import dev.holdfast.store.ordered.SessionGoneException;
 import dev.holdfast.store.support.Futures;
 import java.util.List;
@@ -50,7 +50,8 @@ public final class SessionEpoch {
 
   /** The value of a session's key. */
   public static String sessionRecord(StoreContext context) {
-    return new EntryText(context.time().wallMillis(), EntryText.partyOf(context, "", "")).format();
+    return new EntryValue(context.time().wallMillis(), EntryValue.partyOf(context, "", ""))
+        .format();
   }
 
   /** Fails unless a read has found the session's key. */
@@ -86,7 +87,7 @@ public final class SessionEpoch {
 
   /** The epoch, raised first if it is in doubt. Fails if the session has ended. */
   public CompletableFuture<Long> current(long deadlineNanos) {
-    return resolve(deadlineNanos)
+    return raiseIfInDoubt(deadlineNanos)
         .thenCompose(
             epoch ->
                 epoch == SESSION_ENDED
@@ -94,7 +95,7 @@ public final class SessionEpoch {
                     : completedFuture(epoch));
   }
 
-  private CompletableFuture<Long> resolve(long deadlineNanos) {
+  private CompletableFuture<Long> raiseIfInDoubt(long deadlineNanos) {
     while (true) {
       State snapshot = Objects.requireNonNull(state.get());
       CompletableFuture<Long> pendingRaise = snapshot.pendingRaise();

@@ -13,8 +13,8 @@ import dev.holdfast.etcd.wire.Rpcs;
 import dev.holdfast.spi.HoldAnswer;
 import dev.holdfast.spi.RequestId;
 import dev.holdfast.spi.ResourceId;
-import dev.holdfast.store.codec.EntryText;
-import dev.holdfast.store.codec.EntryText.StoredMinimumHold;
+import dev.holdfast.store.codec.EntryValue;
+import dev.holdfast.store.codec.EntryValue.StoredMinimumHold;
 import dev.holdfast.store.ordered.OrderedSession;
 import dev.holdfast.store.ordered.QueueEntry;
 import dev.holdfast.store.ordered.SessionGoneException;
@@ -89,12 +89,12 @@ public final class MinimumHold {
             leases -> {
               endNanos = cluster.context().time().nanos() + minimum.toNanos();
               long endsMillis = cluster.context().time().wallMillis() + minimum.toMillis();
-              Optional<StoredMinimumHold> hold =
+              Optional<StoredMinimumHold> storedMinimumHold =
                   minimum.isZero()
                       ? Optional.empty()
                       : Optional.of(
                           new StoredMinimumHold(createRevision, store.session(), endsMillis));
-              UnaryOperator<EntryText> text = before -> before.withMinimum(hold);
+              UnaryOperator<EntryValue> text = before -> before.withMinimumHold(storedMinimumHold);
               if (minimum.compareTo(session.ttl()) > 0) {
                 return moveToHoldLease(leases, minimum, text);
               }
@@ -110,10 +110,10 @@ public final class MinimumHold {
   }
 
   private CompletableFuture<Boolean> moveToHoldLease(
-      HoldLeases leases, Duration minimum, UnaryOperator<EntryText> text) {
+      MinimumHoldLeases leases, Duration minimum, UnaryOperator<EntryValue> text) {
     // Set first, so that a concurrent renewal does not assume validity beyond the new lease.
     OptionalLong before = holdLeaseExpiryNanos;
-    if (!expiresBefore(endNanos)) {
+    if (!holdLeaseExpiresBefore(endNanos)) {
       holdLeaseExpiryNanos = OptionalLong.of(endNanos);
     }
     AtomicBoolean mayHaveMoved = new AtomicBoolean();
@@ -133,12 +133,12 @@ public final class MinimumHold {
   }
 
   private CompletableFuture<Boolean> moveToSessionLease(
-      HoldLeases leases, UnaryOperator<EntryText> text) {
+      MinimumHoldLeases leases, UnaryOperator<EntryValue> text) {
     return attach(leases, store.session(), text, OptionalLong.empty());
   }
 
   private CompletableFuture<Boolean> attach(
-      HoldLeases leases, long lease, UnaryOperator<EntryText> text, OptionalLong expiry) {
+      MinimumHoldLeases leases, long lease, UnaryOperator<EntryValue> text, OptionalLong expiry) {
     return read(leases)
         .thenCompose(
             found -> {
@@ -161,7 +161,7 @@ public final class MinimumHold {
             });
   }
 
-  private boolean expiresBefore(long nanos) {
+  private boolean holdLeaseExpiresBefore(long nanos) {
     OptionalLong expiry = holdLeaseExpiryNanos;
     return expiry.isPresent() && expiry.getAsLong() - nanos < 0;
   }
@@ -176,13 +176,13 @@ public final class MinimumHold {
       }
       return completedFuture(true);
     }
-    if (!expiresBefore(validUntilNanos)) {
+    if (!holdLeaseExpiresBefore(validUntilNanos)) {
       return completedFuture(true);
     }
     return runSequentially(
             timeout,
             leases ->
-                expiresBefore(validUntilNanos)
+                holdLeaseExpiresBefore(validUntilNanos)
                     ? moveToSessionLease(leases, UnaryOperator.identity())
                     : completedFuture(true))
         .exceptionallyCompose(failure -> ifQuotaExceeded(failure, this::reportLossAtQuota))
@@ -223,7 +223,7 @@ public final class MinimumHold {
     return runSequentially(cluster.rpcClient().timeout(), this::detach);
   }
 
-  private CompletableFuture<Boolean> detach(HoldLeases leases) {
+  private CompletableFuture<Boolean> detach(MinimumHoldLeases leases) {
     needsSessionLease = false;
     Duration remaining = Duration.ofNanos(endNanos - cluster.context().time().nanos());
     if (remaining.isNegative() || remaining.isZero()) {
@@ -232,16 +232,19 @@ public final class MinimumHold {
     return read(leases)
         .thenCompose(
             found -> {
-              Optional<StoredMinimumHold> hold = found.flatMap(entry -> entry.text().minimum());
-              if (found.isEmpty() || hold.isEmpty()) {
+              Optional<StoredMinimumHold> storedMinimumHold =
+                  found.flatMap(entry -> entry.text().minimumHold());
+              if (found.isEmpty() || storedMinimumHold.isEmpty()) {
                 return completedFuture(false);
               }
               QueueEntry entry = found.get();
               if (entry.owner() == 0) {
                 return onDetached(leases, remaining);
               }
-              EntryText text =
-                  entry.text().minimumHoldOnly(createRevision, hold.get().endsMillis());
+              EntryValue text =
+                  entry
+                      .text()
+                      .minimumHoldOnly(createRevision, storedMinimumHold.get().endsMillis());
               CompletableFuture<Boolean> move =
                   entry.session() == store.session()
                       ? leases.withLease(remaining, lease -> leases.move(entry, text, lease))
@@ -255,7 +258,7 @@ public final class MinimumHold {
   }
 
   /** The request stays tracked, so that a repeated release cannot delete its entry early. */
-  private boolean delayRelease(HoldLeases leases, QueueEntry entry, Duration remaining) {
+  private boolean delayRelease(MinimumHoldLeases leases, QueueEntry entry, Duration remaining) {
     needsSessionLease = entry.session() == store.session();
     if (!releaseDelayed) {
       releaseDelayed = true;
@@ -271,23 +274,23 @@ public final class MinimumHold {
   }
 
   /** The key stays reserved until the entry is certainly gone. */
-  private CompletableFuture<Boolean> onDetached(HoldLeases leases, Duration remaining) {
+  private CompletableFuture<Boolean> onDetached(MinimumHoldLeases leases, Duration remaining) {
     session.forget(id);
-    store.slots().transfer(id, holdId());
+    store.slots().transfer(id, detachedEntryId());
     leases.scheduleCleanup(
         remaining,
         cleanupLeases ->
             cleanupLeases
                 .call(Rpcs.onlyIf(Compare.createdAt(key, createRevision), Op.delete(key)))
-                .thenRun(() -> store.slots().release(holdId())));
+                .thenRun(() -> store.slots().release(detachedEntryId())));
     return completedFuture(true);
   }
 
-  private RequestId holdId() {
+  private RequestId detachedEntryId() {
     return new RequestId("hold:" + id);
   }
 
-  private CompletableFuture<Optional<QueueEntry>> read(HoldLeases leases) {
+  private CompletableFuture<Optional<QueueEntry>> read(MinimumHoldLeases leases) {
     return leases
         .call(Rpcs.read(Op.get(key)))
         .thenApply(
@@ -301,9 +304,9 @@ public final class MinimumHold {
   }
 
   private CompletableFuture<Boolean> runSequentially(
-      Duration timeout, Function<HoldLeases, CompletableFuture<Boolean>> operation) {
-    HoldLeases leases =
-        new HoldLeases(cluster, cluster.context().time().nanos() + timeout.toNanos());
+      Duration timeout, Function<MinimumHoldLeases, CompletableFuture<Boolean>> operation) {
+    MinimumHoldLeases leases =
+        new MinimumHoldLeases(cluster, cluster.context().time().nanos() + timeout.toNanos());
     CompletableFuture<Boolean> done = new CompletableFuture<>();
     return lastOperation
         .getAndSet(done)

@@ -20,7 +20,7 @@ import dev.holdfast.spi.ReleaseAnswer;
 import dev.holdfast.spi.ReleaseAnswer.Outcome;
 import dev.holdfast.spi.RequestId;
 import dev.holdfast.spi.ResourceId;
-import dev.holdfast.store.codec.LatchText;
+import dev.holdfast.store.codec.LatchValue;
 import dev.holdfast.store.support.SessionEventDispatcher;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -71,11 +71,12 @@ public final class LatchOperation {
   }
 
   private CompletableFuture<LatchAnswer> run(LatchRequest request, int attemptsLeft) {
-    String await = keys.await(request.id());
+    String waiterKey = keys.waiterKey(request.id());
     return cluster
         .rpcClient()
         .callWithRetry(
-            Rpcs.read(LatchSnapshot.reads(keys, Op.getMetadata(sessionKey), Op.getMetadata(await))),
+            Rpcs.read(
+                LatchSnapshot.reads(keys, Op.getMetadata(sessionKey), Op.getMetadata(waiterKey))),
             deadlineNanos)
         .thenCompose(
             response -> {
@@ -115,19 +116,19 @@ public final class LatchOperation {
     if (state.round() != set.round() || state.count() > 0) {
       return otherRound(state);
     }
-    LatchText text = new LatchText(0, state.unbrokenFrom(), set.count(), set.id());
+    LatchValue text = new LatchValue(0, state.unbrokenFrom(), set.count(), set.id());
     return writeFenced(
             epoch ->
                 Rpcs.txn(
                     List.of(
                         Compare.modifiedAt(sessionKey, epoch),
-                        Compare.absent(keys.record()),
-                        Compare.modifiedAt(keys.ended(), snapshot.endedRevision())),
+                        Compare.absent(keys.stateKey()),
+                        Compare.modifiedAt(keys.endedKey(), snapshot.endedRevision())),
                     List.of(
-                        Op.put(keys.record(), text.format()),
-                        Op.delete(keys.ended()),
-                        Op.delete(keys.awaits()),
-                        Op.delete(keys.countDowns())),
+                        Op.put(keys.stateKey(), text.format()),
+                        Op.delete(keys.endedKey()),
+                        Op.delete(keys.waiterKeys()),
+                        Op.delete(keys.countDownKeys())),
                     List.of()))
         .thenCompose(
             response -> {
@@ -139,14 +140,14 @@ public final class LatchOperation {
   }
 
   private CompletableFuture<LatchAnswer> countDown(CountDown countDown) {
-    String countDownKey = keys.countDown(countDown.id());
+    String countDownKey = keys.countDownKey(countDown.id());
     return cluster
         .rpcClient()
         .callWithRetry(
             Rpcs.txn(
                 List.of(
                     Compare.present(sessionKey),
-                    Compare.createdAt(keys.record(), countDown.round()),
+                    Compare.createdAt(keys.stateKey(), countDown.round()),
                     Compare.absent(countDownKey)),
                 LatchSnapshot.reads(keys, Op.put(countDownKey, ""), Op.getMetadata(sessionKey)),
                 LatchSnapshot.reads(keys, Op.getMetadata(sessionKey))),
@@ -174,8 +175,8 @@ public final class LatchOperation {
             Rpcs.txn(
                 List.of(
                     Compare.present(sessionKey),
-                    Compare.createdAt(keys.record(), snapshot.openRound()),
-                    Compare.modifiedAt(keys.ended(), snapshot.endedRevision())),
+                    Compare.createdAt(keys.stateKey(), snapshot.openRound()),
+                    Compare.modifiedAt(keys.endedKey(), snapshot.endedRevision())),
                 List.of(Op.delete(keys.all())),
                 List.of()),
             deadlineNanos)
@@ -203,9 +204,9 @@ public final class LatchOperation {
                 Rpcs.txn(
                     List.of(
                         Compare.modifiedAt(sessionKey, epoch),
-                        Compare.createdAt(keys.record(), snapshot.openRound())),
+                        Compare.createdAt(keys.stateKey(), snapshot.openRound())),
                     LatchSnapshot.reads(
-                        keys, Op.put(keys.await(request.id()), "", store.session())),
+                        keys, Op.put(keys.waiterKey(request.id()), "", store.session())),
                     List.of()))
         .thenCompose(
             response -> {
@@ -220,7 +221,7 @@ public final class LatchOperation {
   /** Cancels a wait. */
   public CompletableFuture<ReleaseAnswer> cancelAwait(RequestId id) {
     latches.removeWaiter(latch, id);
-    String await = keys.await(id);
+    String waiterKey = keys.waiterKey(id);
     // Fence first: a delayed write would recreate the key.
     return store
         .epoch()
@@ -231,8 +232,8 @@ public final class LatchOperation {
                     .rpcClient()
                     .callWithRetry(
                         Rpcs.txn(
-                            List.of(Compare.present(sessionKey), Compare.present(await)),
-                            List.of(Op.delete(await)),
+                            List.of(Compare.present(sessionKey), Compare.present(waiterKey)),
+                            List.of(Op.delete(waiterKey)),
                             List.of(Op.getMetadata(sessionKey))),
                         deadlineNanos))
         .thenApply(

@@ -5,7 +5,7 @@ import dev.holdfast.etcd.wire.Op;
 import dev.holdfast.etcd.wire.OpResult;
 import dev.holdfast.spi.LatchState;
 import dev.holdfast.spi.RequestId;
-import dev.holdfast.store.codec.LatchText;
+import dev.holdfast.store.codec.LatchValue;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -17,28 +17,32 @@ import java.util.List;
  * @param text the record of the open round, or else of the completed one
  * @param countDowns how often the open round was counted down
  */
-record LatchSnapshot(long openRound, long endedRevision, LatchText text, long countDowns) {
+record LatchSnapshot(long openRound, long endedRevision, LatchValue text, long countDowns) {
 
-  private static final LatchText EMPTY = new LatchText(0, 0, 0, new RequestId(""));
+  private static final LatchValue EMPTY = new LatchValue(0, 0, 0, new RequestId(""));
 
   /** Appends the reads of a latch. */
-  static List<Op> reads(LatchKeys keys, Op... before) {
-    List<Op> ops = new ArrayList<>(List.of(before));
-    ops.add(Op.get(keys.record()));
-    ops.add(Op.get(keys.ended()));
-    ops.add(Op.count(keys.countDowns()));
+  static List<Op> reads(LatchKeys keys, Op... precedingOps) {
+    List<Op> ops = new ArrayList<>(List.of(precedingOps));
+    ops.add(Op.get(keys.stateKey()));
+    ops.add(Op.get(keys.endedKey()));
+    ops.add(Op.count(keys.countDownKeys()));
     return ops;
   }
 
   /** Decodes the results of those reads, which start at the given index. */
   static LatchSnapshot of(List<OpResult> ops, int index) {
-    OpResult record = ops.get(index);
-    OpResult ended = ops.get(index + 1);
-    LatchText text =
-        record.key().or(ended::key).map(stored -> LatchText.parse(stored.value())).orElse(EMPTY);
+    OpResult openRoundResult = ops.get(index);
+    OpResult endedRoundResult = ops.get(index + 1);
+    LatchValue text =
+        openRoundResult
+            .key()
+            .or(endedRoundResult::key)
+            .map(stored -> LatchValue.parse(stored.value()))
+            .orElse(EMPTY);
     return new LatchSnapshot(
-        record.key().map(stored -> stored.createRevision()).orElse(0L),
-        ended.modRevision(),
+        openRoundResult.key().map(stored -> stored.createRevision()).orElse(0L),
+        endedRoundResult.modRevision(),
         text,
         ops.get(index + 2).count());
   }
@@ -54,8 +58,8 @@ record LatchSnapshot(long openRound, long endedRevision, LatchText text, long co
   }
 
   /** The record to write when the open round completes. */
-  LatchText endRecord() {
-    return new LatchText(openRound, firstConsecutiveRound(), text.count(), text.startedBy());
+  LatchValue completedRoundValue() {
+    return new LatchValue(openRound, firstConsecutiveRound(), text.count(), text.startedBy());
   }
 
   private long firstConsecutiveRound() {

@@ -15,7 +15,7 @@ import dev.holdfast.spi.LatchState.Standing;
 import dev.holdfast.spi.RequestId;
 import dev.holdfast.spi.ResourceId;
 import dev.holdfast.spi.Serial;
-import dev.holdfast.store.codec.LatchText;
+import dev.holdfast.store.codec.LatchValue;
 import dev.holdfast.store.support.SessionEventDispatcher;
 import java.time.Duration;
 import java.util.LinkedHashMap;
@@ -67,7 +67,7 @@ final class LatchWatch implements Watches.Watcher {
             waiters.put(waiter.id(), waiter);
           }
           if (watch == null && !waiters.isEmpty()) {
-            watch = cluster.watches().watch(keys.watched(), this);
+            watch = cluster.watches().watch(keys.watchedRange(), this);
           }
           closeIfIdle();
         });
@@ -150,41 +150,41 @@ final class LatchWatch implements Watches.Watcher {
           // Writes are handled first: a completed round writes its end marker and deletes its
           // record in one transaction, and must not be reported as deleted.
           events.stream().filter(event -> !event.deleted()).forEach(this::onWritten);
-          events.stream().filter(Event::deleted).forEach(event -> onRecordDeleted(event.key()));
-          events.stream().filter(Event::deleted).forEach(event -> onAwaitDeleted(event.key()));
+          events.stream().filter(Event::deleted).forEach(event -> onStateKeyDeleted(event.key()));
+          events.stream().filter(Event::deleted).forEach(event -> onWaiterKeyDeleted(event.key()));
           closeIfIdle();
         });
   }
 
   private void onWritten(Event event) {
     KeyValue key = event.key();
-    if (key.key().equals(keys.ended())) {
-      long round = LatchText.parse(key.value()).round();
+    if (key.key().equals(keys.endedKey())) {
+      long round = LatchValue.parse(key.value()).round();
       notifyWaiters(waiter -> waiter.round() == round, LatchEnd.COUNTED_DOWN);
-    } else if (isAwait(key)) {
+    } else if (isWaiterKey(key)) {
       removeWaiterIfOutdated(key, waiter -> waiter.session() != key.lease());
     }
   }
 
-  private void onRecordDeleted(KeyValue key) {
-    if (key.key().equals(keys.record())) {
+  private void onStateKeyDeleted(KeyValue key) {
+    if (key.key().equals(keys.stateKey())) {
       notifyWaiters(waiter -> waiter.round() < key.modRevision(), LatchEnd.DELETED);
     }
   }
 
-  private void onAwaitDeleted(KeyValue key) {
-    if (isAwait(key)) {
+  private void onWaiterKeyDeleted(KeyValue key) {
+    if (isWaiterKey(key)) {
       removeWaiterIfOutdated(key, waiter -> true);
     }
   }
 
-  private boolean isAwait(KeyValue key) {
-    return key.key().startsWith(keys.awaits().first());
+  private boolean isWaiterKey(KeyValue key) {
+    return key.key().startsWith(keys.waiterKeys().first());
   }
 
   /** Drops a waiter that was cancelled or moved to another session. */
   private void removeWaiterIfOutdated(KeyValue key, Predicate<Waiter> filter) {
-    Waiter waiter = waiters.get(Keys.requestOf(keys.awaits(), key.key()));
+    Waiter waiter = waiters.get(Keys.requestOf(keys.waiterKeys(), key.key()));
     if (waiter != null && waiter.seenRevision() < key.modRevision() && filter.test(waiter)) {
       waiters.remove(waiter.id());
     }

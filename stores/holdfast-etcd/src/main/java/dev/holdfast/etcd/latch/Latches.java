@@ -27,20 +27,20 @@ public final class Latches {
   }
 
   /** Adds a waiter; idempotent. */
-  void addWaiter(ResourceId latch, Waiter await) {
-    watches.computeIfAbsent(latch, named -> new LatchWatch(cluster, this, named)).addWaiter(await);
+  void addWaiter(ResourceId latch, Waiter waiter) {
+    watches.computeIfAbsent(latch, key -> new LatchWatch(cluster, this, key)).addWaiter(waiter);
   }
 
   void removeWaiter(ResourceId latch, RequestId id) {
     LatchWatch watch = watches.get(latch);
     if (watch != null) {
-      watch.removeWaiters(await -> await.id().equals(id));
+      watch.removeWaiters(waiter -> waiter.id().equals(id));
     }
   }
 
   /** Removes the waiters of a session. */
   public void removeWaiters(long session) {
-    watches.values().forEach(watch -> watch.removeWaiters(await -> await.session() == session));
+    watches.values().forEach(watch -> watch.removeWaiters(waiter -> waiter.session() == session));
   }
 
   void remove(ResourceId latch, LatchWatch watch) {

@@ -42,11 +42,11 @@ final class RoundCompletion {
   private CompletableFuture<Boolean> write(LatchSnapshot snapshot, long lease, boolean mayRetry) {
     Rpc<TxnResult> txn =
         Rpcs.onlyIf(
-            Compare.createdAt(keys.record(), snapshot.openRound()),
-            Op.put(keys.ended(), snapshot.endRecord().format(), lease),
-            Op.delete(keys.record()),
-            Op.delete(keys.awaits()),
-            Op.delete(keys.countDowns()));
+            Compare.createdAt(keys.stateKey(), snapshot.openRound()),
+            Op.put(keys.endedKey(), snapshot.completedRoundValue().format(), lease),
+            Op.delete(keys.stateKey()),
+            Op.delete(keys.waiterKeys()),
+            Op.delete(keys.countDownKeys()));
     return cluster
         .rpcClient()
         .callWithRetry(txn, deadlineNanos)

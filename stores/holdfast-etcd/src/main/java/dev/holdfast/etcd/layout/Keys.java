@@ -5,7 +5,7 @@ import dev.holdfast.etcd.wire.KeyValue;
 import dev.holdfast.spi.RequestId;
 import dev.holdfast.spi.ResourceId;
 import dev.holdfast.spi.ResourceKind;
-import dev.holdfast.store.codec.KeyValueText;
+import dev.holdfast.store.codec.KeyValueCodec;
 import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
 import java.util.Locale;
@@ -97,9 +97,9 @@ public final class Keys {
 
   /** The range of all keys of a session. Session ids have a fixed length. */
   public KeyRange sessionRange(long lease) {
-    String record = session(lease);
+    String sessionKey = session(lease);
     // '0' follows '/' in ASCII, so the range covers the record and the keys below it.
-    return new KeyRange(record, record + "0");
+    return new KeyRange(sessionKey, sessionKey + "0");
   }
 
   /** All requests for a resource. */
@@ -124,15 +124,15 @@ public final class Keys {
 
   /** The lock that a request key of the concurrency layout belongs to. */
   public ResourceId lockOf(KeyValue request) {
-    String folder = request.key().substring(0, request.key().lastIndexOf('/'));
-    return new ResourceId(ResourceKind.LOCK, folder.substring(locks.length()));
+    String parent = request.key().substring(0, request.key().lastIndexOf('/'));
+    return new ResourceId(ResourceKind.LOCK, parent.substring(locks.length()));
   }
 
   /** The resource that a key belongs to. */
   public ResourceId resourceOf(ResourceKind kind, String key) {
     String rest = key.substring(requests(kind).first().length());
     int end = rest.indexOf('/');
-    return new ResourceId(kind, KeyValueText.decode(end < 0 ? rest : rest.substring(0, end)));
+    return new ResourceId(kind, KeyValueCodec.decode(end < 0 ? rest : rest.substring(0, end)));
   }
 
   /**
@@ -160,8 +160,8 @@ public final class Keys {
   }
 
   /** Extracts the request id from the end of a key. */
-  public static RequestId requestOf(KeyRange folder, String key) {
-    return new RequestId(key.substring(folder.first().length()));
+  public static RequestId requestOf(KeyRange parent, String key) {
+    return new RequestId(key.substring(parent.first().length()));
   }
 
   private String keyPrefix(ResourceId resource) {

@@ -32,37 +32,37 @@ public final class LatchKeys {
   }
 
   /** The open round. */
-  public String record() {
+  public String stateKey() {
     return all.first();
   }
 
   /** The last round that has ended. */
-  public String ended() {
+  public String endedKey() {
     return all.first() + "ended";
   }
 
   /** The key of a waiter for the open round. */
-  public String await(RequestId id) {
+  public String waiterKey(RequestId id) {
     return all.first() + AWAIT + id.value();
   }
 
   /** The keys of all waiters. */
-  public KeyRange awaits() {
+  public KeyRange waiterKeys() {
     return KeyRange.startingWith(all.first() + AWAIT);
   }
 
   /** The key of a countdown. */
-  public String countDown(RequestId id) {
+  public String countDownKey(RequestId id) {
     return all.first() + COUNT_DOWN + id.value();
   }
 
   /** The keys of all countdowns of the open round. */
-  public KeyRange countDowns() {
+  public KeyRange countDownKeys() {
     return KeyRange.startingWith(all.first() + COUNT_DOWN);
   }
 
   /** All keys except the countdowns. */
-  public KeyRange watched() {
+  public KeyRange watchedRange() {
     return new KeyRange(all.first(), all.first() + COUNT_DOWN);
   }
 }

@@ -7,8 +7,8 @@ import dev.holdfast.etcd.wire.OpResult;
 import dev.holdfast.spi.RequestId;
 import dev.holdfast.spi.ResourceId;
 import dev.holdfast.spi.ResourceKind;
-import dev.holdfast.store.codec.EntryText;
-import dev.holdfast.store.codec.PermitsText;
+import dev.holdfast.store.codec.EntryValue;
+import dev.holdfast.store.codec.PermitsValue;
 import dev.holdfast.store.ordered.QueueEntry;
 import dev.holdfast.store.ordered.QueueSnapshot;
 import java.util.ArrayList;
@@ -54,20 +54,20 @@ public record QueueLayout(Keys keys, ResourceId resource, KeyRange range) {
   }
 
   /** Appends the read of a short queue. It is unsorted, since sorting makes etcd read all keys. */
-  public List<Op> limitedRead(Op... before) {
-    return append(Op.getRange(range, READ_LIMIT), before);
+  public List<Op> limitedRead(Op... precedingOps) {
+    return append(Op.getRange(range, READ_LIMIT), precedingOps);
   }
 
   /** Appends the read of the whole queue. */
-  public List<Op> fullRead(Op... before) {
-    return append(Op.getRange(range, 0), before);
+  public List<Op> fullRead(Op... precedingOps) {
+    return append(Op.getRange(range, 0), precedingOps);
   }
 
-  private static List<Op> append(Op entries, Op... before) {
-    List<Op> steps = new ArrayList<>(List.of(before));
-    steps.add(entries);
+  private static List<Op> append(Op entries, Op... precedingOps) {
+    List<Op> ops = new ArrayList<>(List.of(precedingOps));
+    ops.add(entries);
 
-    return steps;
+    return ops;
   }
 
   /** Finds any one entry, skipping the permits key. If there is an entry, there is a holder. */
@@ -76,8 +76,8 @@ public record QueueLayout(Keys keys, ResourceId resource, KeyRange range) {
   }
 
   /** Decodes the result of {@link #limitedRead} or {@link #fullRead}, which starts at an index. */
-  public QueueSnapshot snapshot(List<OpResult> steps, int index) {
-    OpResult found = steps.get(index);
+  public QueueSnapshot snapshot(List<OpResult> ops, int index) {
+    OpResult found = ops.get(index);
     // The permits key sorts first, so a limited read includes it.
     return found.isComplete() ? snapshot(found.keys()) : permitsOnly(found.keys());
   }
@@ -99,11 +99,11 @@ public record QueueLayout(Keys keys, ResourceId resource, KeyRange range) {
     return QueueSnapshot.unread(resource, permits(stored));
   }
 
-  private Optional<PermitsText> permits(List<KeyValue> stored) {
+  private Optional<PermitsValue> permits(List<KeyValue> stored) {
     return stored.stream()
         .filter(each -> isPermits(each.key()))
         .findFirst()
-        .map(each -> PermitsText.parse(each.value()));
+        .map(each -> PermitsValue.parse(each.value()));
   }
 
   /**
@@ -111,7 +111,7 @@ public record QueueLayout(Keys keys, ResourceId resource, KeyRange range) {
    * from its key.
    */
   public QueueEntry entry(KeyValue stored) {
-    EntryText text = EntryText.parse(stored.value());
+    EntryValue text = EntryValue.parse(stored.value());
     long created = stored.createRevision();
     String id =
         text.request().isEmpty()

@@ -9,7 +9,7 @@ import dev.holdfast.etcd.layout.QueueLayout;
 import dev.holdfast.etcd.permits.PermitsWrite.Result;
 import dev.holdfast.spi.PermitsAnswer;
 import dev.holdfast.spi.PermitsChange;
-import dev.holdfast.store.codec.PermitsText;
+import dev.holdfast.store.codec.PermitsValue;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
@@ -41,7 +41,9 @@ public final class PermitsOperation {
   private CompletableFuture<PermitsWrite> read() {
     return store
         .readWithSession(layout, deadlineNanos)
-        .thenApply(seen -> new PermitsWrite(cluster, store.session(), change, seen, deadlineNanos));
+        .thenApply(
+            response ->
+                new PermitsWrite(cluster, store.session(), change, response, deadlineNanos));
   }
 
   private CompletableFuture<PermitsAnswer> attempt(int attemptsLeft) {
@@ -73,7 +75,7 @@ public final class PermitsOperation {
     return read()
         .thenCompose(
             write ->
-                write.update.queue().permits().filter(PermitsText::deleted).isPresent()
+                write.update.queue().permits().filter(PermitsValue::deleted).isPresent()
                     ? write.run()
                     : completedFuture(Result.WRITTEN))
         .thenCompose(

@@ -9,7 +9,7 @@ import dev.holdfast.etcd.wire.Rpcs;
 import dev.holdfast.etcd.wire.TxnResult;
 import dev.holdfast.spi.PermitsChange;
 import dev.holdfast.spi.PermitsChange.Action;
-import dev.holdfast.store.codec.PermitsText;
+import dev.holdfast.store.codec.PermitsValue;
 import dev.holdfast.store.ordered.PermitsUpdate;
 import dev.holdfast.store.ordered.QueueEntry;
 import dev.holdfast.store.ordered.QueueSnapshot;
@@ -27,7 +27,7 @@ import java.util.function.Function;
  * key. If those comparisons do not fit into one transaction, the write takes two steps: the first
  * atomically writes the number and reads the queue, and the second records the holders at that
  * revision. In between, a promoted waiter may appear to be waiting. This is safe because no request
- * overtakes it and {@link PermitsText#uncertainUpTo} protects its entry.
+ * overtakes it and {@link PermitsValue#uncertainUpTo} protects its entry.
  */
 final class PermitsWrite {
 
@@ -53,23 +53,27 @@ final class PermitsWrite {
   private final QueueSnapshot queue;
   final PermitsUpdate update;
   private final List<Compare> unchangedConditions;
-  private final boolean deletes;
+  private final boolean deletesSemaphore;
 
   /** Starts from the response of {@link EtcdEntryStore#readWithSession}. */
   PermitsWrite(
-      Cluster cluster, long session, PermitsChange change, TxnResult seen, long deadlineNanos) {
+      Cluster cluster,
+      long session,
+      PermitsChange change,
+      TxnResult readResponse,
+      long deadlineNanos) {
     this.cluster = cluster;
     this.change = change;
     this.deadlineNanos = deadlineNanos;
     this.layout = new QueueLayout(cluster.keys(), change.semaphore());
-    this.revision = seen.revision();
-    this.queue = layout.snapshot(seen.results(), 1);
+    this.revision = readResponse.revision();
+    this.queue = layout.snapshot(readResponse.results(), 1);
     this.update = new PermitsUpdate(change, queue);
-    this.deletes = change.action() == Action.DELETE;
+    this.deletesSemaphore = change.action() == Action.DELETE;
     this.unchangedConditions =
         List.of(
             Compare.modifiedAt(
-                cluster.keys().session(session), seen.results().get(0).modRevision()),
+                cluster.keys().session(session), readResponse.results().get(0).modRevision()),
             Compare.unchangedSince(layout.range(), revision),
             queue.permits().isPresent()
                 ? Compare.present(layout.permitsKey())
@@ -90,23 +94,23 @@ final class PermitsWrite {
   }
 
   private CompletableFuture<Result> writeInOneStep(List<Compare> conditions, int limit) {
-    List<QueueEntry> refused = update.refused();
+    List<QueueEntry> refused = update.refusedWaiters();
     int batchSize = batchSize(refused, limit);
-    boolean removesKey = deletes && batchSize == queue.waiters().size();
+    boolean removesKey = deletesSemaphore && batchSize == queue.waiters().size();
     List<Op> ops = new ArrayList<>();
     ops.add(removesKey ? Op.delete(layout.permitsKey()) : put(update.newValue()));
     refused.subList(0, batchSize).forEach(waiter -> ops.add(Op.delete(waiter.key())));
     return commit(
         conditions,
         ops,
-        deletes && !removesKey,
+        deletesSemaphore && !removesKey,
         response -> removeWaiters(refused.subList(batchSize, refused.size()), response.revision()));
   }
 
   private CompletableFuture<Result> writeInTwoSteps() {
     List<Op> ops = new ArrayList<>(layout.fullRead());
     ops.add(put(update.newValue().withUncertainUpTo(revision)));
-    return commit(unchangedConditions, ops, deletes, this::recordHolders);
+    return commit(unchangedConditions, ops, deletesSemaphore, this::recordHolders);
   }
 
   private CompletableFuture<Result> commit(
@@ -130,13 +134,15 @@ final class PermitsWrite {
    * The second step of a two-step write. If another change comes first, refused waiters remove
    * themselves at their next check.
    */
-  private CompletableFuture<Void> recordHolders(TxnResult first) {
-    PermitsUpdate exact = new PermitsUpdate(change, layout.snapshot(first.results(), 0));
-    return applyIfUnchanged(first.revision(), List.of(put(exact.newValue())))
+  private CompletableFuture<Void> recordHolders(TxnResult firstStepResponse) {
+    PermitsUpdate exactUpdate =
+        new PermitsUpdate(change, layout.snapshot(firstStepResponse.results(), 0));
+    return applyIfUnchanged(firstStepResponse.revision(), List.of(put(exactUpdate.newValue())))
         .thenCompose(
             response ->
                 removeWaiters(
-                    response.succeeded() ? exact.refused() : List.of(), response.revision()));
+                    response.succeeded() ? exactUpdate.refusedWaiters() : List.of(),
+                    response.revision()));
   }
 
   /**
@@ -172,7 +178,7 @@ final class PermitsWrite {
     return cluster.rpcClient().callWithRetry(Rpcs.txn(conditions, ops, List.of()), deadlineNanos);
   }
 
-  private Op put(PermitsText text) {
+  private Op put(PermitsValue text) {
     return Op.put(layout.permitsKey(), text.format());
   }
 

@@ -5,7 +5,8 @@ import dev.holdfast.spi.ResourceId;
 import dev.holdfast.spi.StoreSession;
 
 /** A session whose requests are stored as etcd keys. */
-public sealed interface EntrySession extends StoreSession permits EtcdSession, ConcurrencySession {
+public sealed interface EntrySession extends StoreSession
+    permits EtcdSession, ConcurrencyLayoutSession {
 
   /** The key of one of this session's requests. */
   String keyOf(ResourceId resource, RequestId id);

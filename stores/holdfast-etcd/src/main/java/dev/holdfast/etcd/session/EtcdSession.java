@@ -9,8 +9,8 @@ import dev.holdfast.etcd.connection.Cluster;
 import dev.holdfast.etcd.connection.KeepAlive;
 import dev.holdfast.etcd.connection.RpcClient;
 import dev.holdfast.etcd.connection.Watches;
-import dev.holdfast.etcd.entry.BatchAcquire;
 import dev.holdfast.etcd.entry.EtcdEntryStore;
+import dev.holdfast.etcd.entry.MultiLockAcquire;
 import dev.holdfast.etcd.entry.SessionEpoch;
 import dev.holdfast.etcd.hold.MinimumHold;
 import dev.holdfast.etcd.latch.LatchOperation;
@@ -65,24 +65,24 @@ final class EtcdSession extends OrderedSession implements EntrySession {
   private final RpcClient rpcClient;
   private final EtcdEntryStore entries;
   private final Latches latches;
-  private final PendingReleases releases;
+  private final PendingReleases pendingReleases;
   private final Duration ttl;
-  private final Map<RequestId, MinimumHold> holds = new ConcurrentHashMap<>();
+  private final Map<RequestId, MinimumHold> minimumHolds = new ConcurrentHashMap<>();
   private final CompletableFuture<Watches.Watch> watch = new CompletableFuture<>();
 
   EtcdSession(
       Cluster cluster,
       EtcdEntryStore entries,
       Latches latches,
-      PendingReleases releases,
+      PendingReleases pendingReleases,
       Duration ttl,
       SessionListener listener) {
-    super(entries, cluster.context(), releases, new SessionEventDispatcher(listener));
+    super(entries, cluster.context(), pendingReleases, new SessionEventDispatcher(listener));
     this.cluster = cluster;
     this.rpcClient = cluster.rpcClient();
     this.entries = entries;
     this.latches = latches;
-    this.releases = releases;
+    this.pendingReleases = pendingReleases;
     this.ttl = ttl;
   }
 
@@ -135,7 +135,8 @@ final class EtcdSession extends OrderedSession implements EntrySession {
               }
               revocations().redeliver();
               return Futures.forEach(
-                  holds.values(), hold -> hold.onSessionRenewed(validUntilNanos, timeout));
+                  minimumHolds.values(),
+                  minimumHold -> minimumHold.onSessionRenewed(validUntilNanos, timeout));
             })
         .thenApply(extended -> RenewAnswer.RENEWED);
   }
@@ -170,10 +171,11 @@ final class EtcdSession extends OrderedSession implements EntrySession {
         locks.get(0).name(),
         List.of(new RequestAnswer.Gone()),
         () ->
-            releases
+            pendingReleases
                 .whenCompleted(locks::contains)
                 .thenCompose(
-                    done -> new BatchAcquire(cluster, this, entries, requests, allOrNone).run()));
+                    done ->
+                        new MultiLockAcquire(cluster, this, entries, requests, allOrNone).run()));
   }
 
   @Override
@@ -188,8 +190,8 @@ final class EtcdSession extends OrderedSession implements EntrySession {
 
   @Override
   protected CompletableFuture<ReleaseAnswer> remove(ResourceId resource, RequestId id) {
-    MinimumHold hold = holds.get(id);
-    if (hold == null) {
+    MinimumHold minimumHold = minimumHolds.get(id);
+    if (minimumHold == null) {
       return delete(resource, id);
     }
     ReleaseAnswer released = new ReleaseAnswer(Outcome.RELEASED, false);
@@ -201,7 +203,7 @@ final class EtcdSession extends OrderedSession implements EntrySession {
                 CallFailedException.isQuotaExceeded(failure)
                     ? completedFuture(0L)
                     : failedFuture(failure))
-        .thenCompose(fenced -> hold.detach())
+        .thenCompose(fenced -> minimumHold.detach())
         .thenCompose(detached -> detached ? completedFuture(released) : delete(resource, id));
   }
 
@@ -244,7 +246,7 @@ final class EtcdSession extends OrderedSession implements EntrySession {
 
   @Override
   public void forget(RequestId id) {
-    holds.remove(id);
+    minimumHolds.remove(id);
     super.forget(id);
   }
 
@@ -262,7 +264,7 @@ final class EtcdSession extends OrderedSession implements EntrySession {
         resource,
         id,
         entry ->
-            holds
+            minimumHolds
                 .computeIfAbsent(
                     id, key -> new MinimumHold(cluster, this, entries, resource, entry))
                 .set(minimum));
@@ -271,8 +273,9 @@ final class EtcdSession extends OrderedSession implements EntrySession {
   /** Stores a minimum hold, if the request was granted. */
   CompletionStage<HoldAnswer> withGrant(
       ResourceId resource, RequestId id, Function<QueueEntry, CompletionStage<HoldAnswer>> write) {
-    HoldAnswer none = HoldAnswer.NOT_HOLDING;
-    return call(resource.name(), none, () -> held(id).map(write).orElse(completedFuture(none)));
+    HoldAnswer notHolding = HoldAnswer.NOT_HOLDING;
+    return call(
+        resource.name(), notHolding, () -> held(id).map(write).orElse(completedFuture(notHolding)));
   }
 
   @Override
@@ -306,13 +309,13 @@ final class EtcdSession extends OrderedSession implements EntrySession {
   public CompletionStage<Void> close() {
     return closeWith(
         () ->
-            Futures.forEach(holds.values(), MinimumHold::detach)
-                .thenCompose(done -> revokeUnlessNeeded()));
+            Futures.forEach(minimumHolds.values(), MinimumHold::detach)
+                .thenCompose(done -> revokeLeaseUnlessNeeded()));
   }
 
   /** A lease that still carries a minimum hold is left to expire. */
-  private CompletableFuture<Void> revokeUnlessNeeded() {
-    return holds.values().stream().anyMatch(MinimumHold::needsSessionLease)
+  private CompletableFuture<Void> revokeLeaseUnlessNeeded() {
+    return minimumHolds.values().stream().anyMatch(MinimumHold::needsSessionLease)
         ? completedFuture(null)
         : cluster.call(Rpcs.revoke(lease())).thenAccept(revoked -> {});
   }

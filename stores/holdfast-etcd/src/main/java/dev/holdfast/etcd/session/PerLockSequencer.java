@@ -28,11 +28,11 @@ final class PerLockSequencer {
     final Map<RequestId, Request> queue = new LinkedHashMap<>();
 
     /** The request whose release was attempted. Confined to the running call. */
-    @Nullable RequestId releasing;
+    @Nullable RequestId pendingRelease;
 
     // Confined to the serial executor.
     private final Deque<Runnable> calls = new ArrayDeque<>();
-    private boolean busy;
+    private boolean callRunning;
 
     /** Whether a request is at the head of the local queue. */
     boolean isFirst(RequestId id) {
@@ -50,36 +50,36 @@ final class PerLockSequencer {
     CompletableFuture<T> result = new CompletableFuture<>();
     serial.run(
         () -> {
-          LockQueue state = queues.computeIfAbsent(lock, first -> new LockQueue());
-          state.calls.add(
+          LockQueue lockQueue = queues.computeIfAbsent(lock, first -> new LockQueue());
+          lockQueue.calls.add(
               () -> {
                 CompletableFuture<T> running =
-                    CompletableFuture.completedFuture(state).thenCompose(call);
+                    CompletableFuture.completedFuture(lockQueue).thenCompose(call);
                 var unused =
                     running.whenComplete(
-                        (value, failure) -> serial.run(() -> onCallCompleted(lock, state)));
+                        (value, failure) -> serial.run(() -> onCallCompleted(lock, lockQueue)));
                 Futures.forward(() -> running, result);
               });
-          runNext(lock, state);
+          runNext(lock, lockQueue);
         });
     return result;
   }
 
-  private void onCallCompleted(ResourceId lock, LockQueue state) {
-    state.busy = false;
-    runNext(lock, state);
+  private void onCallCompleted(ResourceId lock, LockQueue lockQueue) {
+    lockQueue.callRunning = false;
+    runNext(lock, lockQueue);
   }
 
-  private void runNext(ResourceId lock, LockQueue state) {
-    if (state.busy) {
+  private void runNext(ResourceId lock, LockQueue lockQueue) {
+    if (lockQueue.callRunning) {
       return;
     }
-    Runnable next = state.calls.poll();
+    Runnable next = lockQueue.calls.poll();
     if (next != null) {
-      state.busy = true;
+      lockQueue.callRunning = true;
       next.run();
-    } else if (state.queue.isEmpty()) {
-      queues.remove(lock, state);
+    } else if (lockQueue.queue.isEmpty()) {
+      queues.remove(lock, lockQueue);
     }
   }
 }

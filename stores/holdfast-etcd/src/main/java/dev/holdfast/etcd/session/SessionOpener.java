@@ -29,14 +29,14 @@ public final class SessionOpener {
 
   private final Cluster cluster;
   private final RpcClient rpcClient;
-  private final PendingReleases releases;
+  private final PendingReleases pendingReleases;
   private final Latches latches;
 
-  /** The sessions record their releases in {@code releases}. */
-  public SessionOpener(Cluster cluster, PendingReleases releases) {
+  /** The sessions record their releases in {@code pendingReleases}. */
+  public SessionOpener(Cluster cluster, PendingReleases pendingReleases) {
     this.cluster = cluster;
     this.rpcClient = cluster.rpcClient();
-    this.releases = releases;
+    this.pendingReleases = pendingReleases;
     this.latches = new Latches(cluster);
   }
 
@@ -51,7 +51,8 @@ public final class SessionOpener {
     return rpcClient
         .callOnce(Rpcs.grant(lease, ttl), deadlineNanos)
         .thenCompose(
-            granted -> register(lease, Duration.ofSeconds(granted), listener, deadlineNanos))
+            grantedSeconds ->
+                createSession(lease, Duration.ofSeconds(grantedSeconds), listener, deadlineNanos))
         .exceptionallyCompose(
             failure ->
                 attempts > 1
@@ -61,7 +62,7 @@ public final class SessionOpener {
                     : failedFuture(failure));
   }
 
-  private CompletableFuture<StoreSession> register(
+  private CompletableFuture<StoreSession> createSession(
       long lease, Duration ttl, SessionListener listener, long deadlineNanos) {
     String key = cluster.keys().session(lease);
     Op put = Op.put(key, SessionEpoch.sessionRecord(cluster.context()), lease);
@@ -76,10 +77,11 @@ public final class SessionOpener {
                       ? response.revision()
                       : response.results().get(0).modRevision();
               var entries = new EtcdEntryStore(cluster, lease, epoch);
-              var session = new EtcdSession(cluster, entries, latches, releases, ttl, listener);
+              var session =
+                  new EtcdSession(cluster, entries, latches, pendingReleases, ttl, listener);
               session.startWatching();
               return cluster.keys().isConcurrencyLayout()
-                  ? new ConcurrencySession(cluster, session)
+                  ? new ConcurrencyLayoutSession(cluster, session)
                   : session;
             });
   }

@@ -53,14 +53,15 @@ final class PredecessorWatch {
     this.fallback = fallback;
   }
 
-  void add(QueueEntry entry, QueueSnapshot seen, Observer observer) {
+  void add(QueueEntry entry, QueueSnapshot snapshot, Observer observer) {
     if (waiter != null && !waiter.entry().isSame(entry)) {
       fallback.accept(entry);
       return;
     }
-    observer.onQueue(seen, false);
+    observer.onQueue(snapshot, false);
     watchPredecessor(
-        new Waiter(entry, observer, seen.revision(), cluster.context().time().nanos()), seen);
+        new Waiter(entry, observer, snapshot.revision(), cluster.context().time().nanos()),
+        snapshot);
   }
 
   private void watchPredecessor(Waiter next, QueueSnapshot queue) {
@@ -109,24 +110,30 @@ final class PredecessorWatch {
   }
 
   private void onRead(
-      Waiter readFor, @Nullable TxnResult response, long changedRevision, boolean serializable) {
+      Waiter waiterAtRead,
+      @Nullable TxnResult response,
+      long changedRevision,
+      boolean serializable) {
     readInFlight = false;
-    if (!readFor.equals(waiter)
+    if (!waiterAtRead.equals(waiter)
         || (serializable && response != null && response.revision() < changedRevision)) {
       readIfChanged(false);
       return;
     }
     waiter = null;
     if (response == null || response.revision() < changedRevision) {
-      fallback.accept(readFor.entry());
+      fallback.accept(waiterAtRead.entry());
       return;
     }
     QueueSnapshot queue = layout.snapshot(response.results(), 0);
-    readFor.observer().onQueue(queue, !serializable);
-    if (!queue.holds(readFor.entry().id())) {
+    waiterAtRead.observer().onQueue(queue, !serializable);
+    if (!queue.holds(waiterAtRead.entry().id())) {
       watchPredecessor(
           new Waiter(
-              readFor.entry(), readFor.observer(), response.revision(), readFor.sinceNanos()),
+              waiterAtRead.entry(),
+              waiterAtRead.observer(),
+              response.revision(),
+              waiterAtRead.sinceNanos()),
           queue);
     }
   }

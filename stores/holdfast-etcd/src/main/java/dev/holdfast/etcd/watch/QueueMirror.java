@@ -3,7 +3,7 @@ package dev.holdfast.etcd.watch;
 import dev.holdfast.etcd.layout.QueueLayout;
 import dev.holdfast.etcd.wire.KeyValue;
 import dev.holdfast.etcd.wire.WatchMessage.Event;
-import dev.holdfast.store.codec.PermitsText;
+import dev.holdfast.store.codec.PermitsValue;
 import dev.holdfast.store.ordered.QueueEntry;
 import dev.holdfast.store.ordered.QueueSnapshot;
 import java.util.HashMap;
@@ -24,7 +24,7 @@ final class QueueMirror {
   /** The entries in queue order. */
   private final TreeMap<Long, QueueEntry> entriesByCreateRevision = new TreeMap<>();
 
-  private Optional<PermitsText> permits = Optional.empty();
+  private Optional<PermitsValue> permits = Optional.empty();
   private long revision;
 
   /** Events up to this revision are already included in the loaded state. */
@@ -59,7 +59,7 @@ final class QueueMirror {
 
   private void write(KeyValue stored) {
     if (layout.isPermits(stored.key())) {
-      permits = Optional.of(PermitsText.parse(stored.value()));
+      permits = Optional.of(PermitsValue.parse(stored.value()));
       return;
     }
     if (!layout.isEntry(stored)) {

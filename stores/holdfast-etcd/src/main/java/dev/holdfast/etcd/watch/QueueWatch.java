@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class QueueWatch implements Watches.Watcher {
   private static final long RETRY_NANOS = Duration.ofMillis(50).toNanos();
-  private static final int DOUBLINGS_MAX = 4;
+  private static final int MAX_TIMEOUT_DOUBLINGS = 4;
 
   private final Cluster cluster;
   private final QueueLayout layout;
@@ -36,7 +36,7 @@ final class QueueWatch implements Watches.Watcher {
   private final QueueMirror mirror;
   private final List<Event> bufferedEvents = new ArrayList<>();
   private final WatchStallDetector stallDetector;
-  private final PredecessorWatch predecessor;
+  private final PredecessorWatch predecessorWatch;
   private Observer observer;
   private Watches.@Nullable Watch watch;
   private boolean loaded;
@@ -64,16 +64,16 @@ final class QueueWatch implements Watches.Watcher {
     this.mirror = new QueueMirror(layout);
     this.stallDetector =
         new WatchStallDetector(cluster, serial, mirror, () -> !isIdle(), this::reload);
-    this.predecessor = new PredecessorWatch(cluster, layout, serial, this::addToMirror);
+    this.predecessorWatch = new PredecessorWatch(cluster, layout, serial, this::addToMirror);
   }
 
-  void add(QueueEntry waiter, QueueSnapshot seen, Observer current) {
-    observer = current;
+  void add(QueueEntry waiter, QueueSnapshot snapshot, Observer newObserver) {
+    observer = newObserver;
     usedSinceSweep = true;
     // Not in the concurrency layout, where the first waiter may be another program, which does not
     // enforce the holder's lease time.
     if (isIdle() && !layout.isSemaphore() && !layout.keys().isConcurrencyLayout()) {
-      predecessor.add(waiter, seen, current);
+      predecessorWatch.add(waiter, snapshot, newObserver);
     } else {
       addToMirror(waiter);
     }
@@ -87,13 +87,13 @@ final class QueueWatch implements Watches.Watcher {
     }
     stallDetector.start();
     if (loaded) {
-      report(List.of(waiter));
+      notifyObserver(List.of(waiter));
     }
   }
 
   void remove(RequestId id) {
     waiters.remove(id);
-    predecessor.remove(id);
+    predecessorWatch.remove(id);
   }
 
   private boolean isIdle() {
@@ -112,9 +112,9 @@ final class QueueWatch implements Watches.Watcher {
       watch = null;
       isLongQueue = false;
     }
-    boolean finished = watch == null && !usedSinceSweep && predecessor.isIdle();
+    boolean finished = watch == null && !usedSinceSweep && predecessorWatch.isIdle();
     if (finished) {
-      predecessor.close();
+      predecessorWatch.close();
     }
     usedSinceSweep = false;
     mirrorUsedSinceSweep = false;
@@ -138,7 +138,7 @@ final class QueueWatch implements Watches.Watcher {
         () -> {
           bufferedEvents.addAll(events);
           if (loaded) {
-            report(applyBuffered());
+            notifyObserver(applyBuffered());
           }
         });
   }
@@ -179,7 +179,10 @@ final class QueueWatch implements Watches.Watcher {
   private CompletableFuture<TxnResult> readAll(int failedReads) {
     Rpc<TxnResult> read = Rpcs.read(layout.fullRead());
     Duration timeout =
-        cluster.rpcClient().timeout().multipliedBy(1L << Math.min(failedReads, DOUBLINGS_MAX));
+        cluster
+            .rpcClient()
+            .timeout()
+            .multipliedBy(1L << Math.min(failedReads, MAX_TIMEOUT_DOUBLINGS));
     return failedReads == 0
         ? cluster.call(read)
         : cluster.rpcClient().callWithTimeout(read, timeout);
@@ -203,11 +206,11 @@ final class QueueWatch implements Watches.Watcher {
       mirror.load(response.revision(), response.results().get(0).keys());
       applyBuffered();
       loaded = true;
-      report(List.copyOf(waiters.values()));
+      notifyObserver(List.copyOf(waiters.values()));
     }
   }
 
-  private void report(List<QueueEntry> possiblyDeleted) {
+  private void notifyObserver(List<QueueEntry> possiblyDeleted) {
     isLongQueue = mirror.size() > QueueLayout.READ_LIMIT;
     if (isIdle()) {
       return;

@@ -30,7 +30,7 @@ public final class QueueWatches {
 
   /** Adds a waiter; idempotent. */
   public void add(
-      QueueLayout layout, QueueEntry waiter, QueueSnapshot seen, EntryStore.Observer observer) {
+      QueueLayout layout, QueueEntry waiter, QueueSnapshot snapshot, EntryStore.Observer observer) {
     serial.run(
         () -> {
           QueueWatch watch = watches.get(layout.resource());
@@ -39,7 +39,7 @@ public final class QueueWatches {
             watches.put(layout.resource(), watch);
             closeWhenIdle(layout.resource(), watch);
           }
-          watch.add(waiter, seen, observer);
+          watch.add(waiter, snapshot, observer);
         });
   }
 

@@ -15,13 +15,14 @@ public final class Compare {
     this.message = message;
   }
 
-  private static Compare of(int result, int target, int unionField, String key, long revision) {
+  private static Compare of(
+      int operator, int target, int revisionFieldNumber, String key, long revision) {
     return new Compare(
         new ProtoWriter()
-            .number(1, result)
+            .number(1, operator)
             .number(2, target)
             .text(3, key)
-            .numberEvenIfZero(unionField, revision));
+            .numberEvenIfZero(revisionFieldNumber, revision));
   }
 
   /** The key does not exist. */

@@ -6,11 +6,11 @@ public final class Op {
   private static final int ASCENDING = 1;
   private static final int BY_CREATION = 2;
 
-  private final int kind;
+  private final int requestFieldNumber;
   private final ProtoWriter message;
 
-  private Op(int kind, ProtoWriter message) {
-    this.kind = kind;
+  private Op(int requestFieldNumber, ProtoWriter message) {
+    this.requestFieldNumber = requestFieldNumber;
     this.message = message;
   }
 
@@ -26,7 +26,7 @@ public final class Op {
 
   /** Reads the oldest keys of a range, in the order in which they were created. */
   public static Op getOldest(KeyRange range, int limit) {
-    return new Op(1, oldestMessage(range).number(3, limit));
+    return new Op(1, rangeSortedByCreation(range).number(3, limit));
   }
 
   /** Reads the first keys of a range, in key order. */
@@ -80,11 +80,11 @@ public final class Op {
     return new ProtoWriter().text(1, range.first()).text(2, range.end());
   }
 
-  private static ProtoWriter oldestMessage(KeyRange range) {
+  private static ProtoWriter rangeSortedByCreation(KeyRange range) {
     return range(range).number(5, ASCENDING).number(6, BY_CREATION);
   }
 
   ProtoWriter message() {
-    return new ProtoWriter().message(kind, message);
+    return new ProtoWriter().message(requestFieldNumber, message);
   }
 }

@@ -24,8 +24,8 @@ final class ProtoReader {
   private final int end;
   private int position;
   private int field;
-  private int type;
-  private boolean consumed = true;
+  private int wireType;
+  private boolean valueConsumed = true;
 
   ProtoReader(byte[] bytes) {
     this(bytes, 0, bytes.length);
@@ -39,7 +39,7 @@ final class ProtoReader {
 
   /** Advances to the next field; false at the end. */
   boolean next() {
-    if (!consumed) {
+    if (!valueConsumed) {
       skip();
     }
     if (position == end) {
@@ -47,8 +47,8 @@ final class ProtoReader {
     }
     long tag = varint();
     field = (int) (tag >>> 3);
-    type = (int) (tag & 7);
-    consumed = false;
+    wireType = (int) (tag & 7);
+    valueConsumed = false;
     return true;
   }
 
@@ -89,14 +89,14 @@ final class ProtoReader {
   }
 
   private void expect(int expected) {
-    if (type != expected || consumed) {
+    if (wireType != expected || valueConsumed) {
       throw malformed();
     }
-    consumed = true;
+    valueConsumed = true;
   }
 
   private void skip() {
-    switch (type) {
+    switch (wireType) {
       case VARINT -> {
         long unused = number();
       }
@@ -108,7 +108,7 @@ final class ProtoReader {
   }
 
   private void skipBytes(int length) {
-    consumed = true;
+    valueConsumed = true;
     if (length > end - position) {
       throw malformed();
     }

@@ -43,15 +43,15 @@ class EtcdCasesTest {
 
   private static final Duration WAIT = Duration.ofSeconds(20);
   private static final Duration TTL = Duration.ofSeconds(9);
-  private static final int NAMES = 300;
+  private static final int LOCK_NAME_COUNT = 300;
 
   private static EtcdServer server;
-  private static RawEtcd raw;
+  private static RawEtcd rawEtcd;
 
   @BeforeAll
   static void start() {
     server = EtcdServer.start();
-    raw = server.raw();
+    rawEtcd = server.raw();
   }
 
   @AfterAll
@@ -63,8 +63,8 @@ class EtcdCasesTest {
     return LockClient.builder(server.uri()).sessionTtl(TTL).connect();
   }
 
-  private static List<StoredKey> entries(String name) {
-    return raw.keys("hf/lock/" + name + "/");
+  private static List<StoredKey> queueEntries(String name) {
+    return rawEtcd.keys("hf/lock/" + name + "/");
   }
 
   @Test
@@ -94,7 +94,7 @@ class EtcdCasesTest {
       Lease leaseA = a.lock("deleted").acquire(WAIT);
       leaseA.onLost(lossCallbacks::incrementAndGet);
       Lease other = a.lock("other").acquire(WAIT);
-      raw.delete(entries("deleted").get(0).key());
+      rawEtcd.delete(queueEntries("deleted").get(0).key());
       try (Lease leaseB = b.lock("deleted").acquire(Duration.ZERO)) {
         NextRenewal.assertDetectsLoss(a, leaseA);
         assertThat(leaseA.lossReason()).contains(LossReason.STORE_SAID);
@@ -102,7 +102,7 @@ class EtcdCasesTest {
         assertThatThrownBy(leaseA::close).isInstanceOf(LockLostException.class);
         assertThat(leaseB.fencingToken()).isGreaterThan(leaseA.fencingToken());
         assertThat(leaseB.isHeld() && other.isHeld()).isTrue();
-        assertThat(entries("deleted")).hasSize(1);
+        assertThat(queueEntries("deleted")).hasSize(1);
       }
       assertThat(lossCallbacks).hasValue(1);
     }
@@ -121,7 +121,7 @@ class EtcdCasesTest {
   @Test
   void concurrentFirstRequests_shareOneEtcdLease() throws Exception {
     for (int round = 0; round < 5; round++) {
-      Set<Long> before = leases();
+      Set<Long> before = etcdLeaseIds();
       try (LockClient client = client()) {
         List<CompletableFuture<Lease>> all = new ArrayList<>();
         for (int i = 0; i < 6; i++) {
@@ -130,18 +130,18 @@ class EtcdCasesTest {
         for (CompletableFuture<Lease> future : all) {
           future.get(WAIT.toSeconds(), TimeUnit.SECONDS);
         }
-        assertThat(leases()).hasSize(before.size() + 1);
+        assertThat(etcdLeaseIds()).hasSize(before.size() + 1);
         for (CompletableFuture<Lease> future : all) {
           future.join().close();
         }
       }
-      assertThat(leases()).isEqualTo(before);
+      assertThat(etcdLeaseIds()).isEqualTo(before);
     }
   }
 
-  private static Set<Long> leases() {
+  private static Set<Long> etcdLeaseIds() {
     Set<Long> leases = new TreeSet<>();
-    Matcher id = Pattern.compile("\"ID\":\"(\\d+)\"").matcher(raw.call("lease/leases", "{}"));
+    Matcher id = Pattern.compile("\"ID\":\"(\\d+)\"").matcher(rawEtcd.call("lease/leases", "{}"));
     while (id.find()) {
       leases.add(Long.parseLong(id.group(1)));
     }
@@ -164,7 +164,7 @@ class EtcdCasesTest {
         thread.join(WAIT.toMillis());
         assertThat(thread.isAlive()).isFalse();
       }
-      await().atMost(WAIT).until(() -> entries("i").isEmpty());
+      await().atMost(WAIT).until(() -> queueEntries("i").isEmpty());
       assertThat(b.fairLock("i").tryLock(WAIT)).isTrue();
     }
   }
@@ -194,33 +194,35 @@ class EtcdCasesTest {
   private static long countHandoffRequests(int waiters, LockClient a, LockClient b)
       throws Exception {
     Lease first = a.lock("many").acquire(WAIT);
-    List<CompletableFuture<Void>> served = new ArrayList<>();
+    List<CompletableFuture<Void>> handoffs = new ArrayList<>();
     for (int i = 0; i < waiters; i++) {
       DistributedLock lock = (i % 2 == 0 ? a : b).fairLock("many");
-      served.add(lock.acquireAsync(WAIT).toCompletableFuture().thenAccept(Lease::close));
+      handoffs.add(lock.acquireAsync(WAIT).toCompletableFuture().thenAccept(Lease::close));
     }
-    await().atMost(WAIT).until(() -> entries("many").size() == waiters + 1);
-    String txn =
+    await().atMost(WAIT).until(() -> queueEntries("many").size() == waiters + 1);
+    String transactionMetric =
         "grpc_server_started_total{grpc_method=\"Txn\",grpc_service=\"etcdserverpb.KV\","
             + "grpc_type=\"unary\"}";
-    long before = raw.metric(txn);
+    long before = rawEtcd.metric(transactionMetric);
     first.close();
-    for (CompletableFuture<Void> future : served) {
+    for (CompletableFuture<Void> future : handoffs) {
       future.get(WAIT.toSeconds(), TimeUnit.SECONDS);
     }
-    return raw.metric(txn) - before;
+    return rawEtcd.metric(transactionMetric) - before;
   }
 
   @Test
   void lockNamedLikeAnExistingKey_leavesThatKeyIntact() throws Exception {
-    raw.put("order:1", "text", 0);
-    raw.put("order:1/part", "text", 0);
+    rawEtcd.put("order:1", "text", 0);
+    rawEtcd.put("order:1/part", "text", 0);
     try (LockClient defaultClient = client();
         LockClient concurrencyClient = LockClient.connect(server.uri() + "?layout=concurrency")) {
       defaultClient.lock("order:1").run(WAIT, lease -> assertThat(lease.isHeld()).isTrue());
       concurrencyClient.lock("order:1").run(WAIT, lease -> assertThat(lease.isHeld()).isTrue());
     }
-    assertThat(raw.keys("order:1")).extracting(StoredKey::value).containsExactly("text", "text");
+    assertThat(rawEtcd.keys("order:1"))
+        .extracting(StoredKey::value)
+        .containsExactly("text", "text");
   }
 
   @ParameterizedTest
@@ -230,10 +232,10 @@ class EtcdCasesTest {
         LockClient b = LockClient.connect(server.uri() + layout)) {
       contendOnce(a, b, "warm-up");
       long before = countHoldfastObjects();
-      for (int i = 0; i < NAMES; i++) {
+      for (int i = 0; i < LOCK_NAME_COUNT; i++) {
         contendOnce(a, b, "name-" + i);
       }
-      await().atMost(WAIT).until(() -> countHoldfastObjects() < before + NAMES / 2);
+      await().atMost(WAIT).until(() -> countHoldfastObjects() < before + LOCK_NAME_COUNT / 2);
     }
   }
 
@@ -262,7 +264,7 @@ class EtcdCasesTest {
 
   @Test
   void failingCalls_leaveNeitherEntriesNorLeases() throws Exception {
-    Set<Long> before = leases();
+    Set<Long> before = etcdLeaseIds();
     try (LockClient holder = client();
         Lease held = holder.lock("f").acquire(WAIT)) {
       Set<String> outcomes = new TreeSet<>();
@@ -279,10 +281,10 @@ class EtcdCasesTest {
           .containsExactly(
               ClientClosedException.class.getSimpleName(), "InterruptedException", "false");
       assertThat(held.isHeld()).isTrue();
-      assertThat(entries("f")).hasSize(1);
+      assertThat(queueEntries("f")).hasSize(1);
     }
-    assertThat(leases()).isEqualTo(before);
-    assertThat(entries("f")).isEmpty();
+    assertThat(etcdLeaseIds()).isEqualTo(before);
+    assertThat(queueEntries("f")).isEmpty();
   }
 
   private static String tryLockOutcome(DistributedLock lock) {

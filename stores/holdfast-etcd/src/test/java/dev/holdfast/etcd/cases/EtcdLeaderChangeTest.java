@@ -33,13 +33,13 @@ class EtcdLeaderChangeTest {
       // Simulates a dead holder: its lease is never renewed.
       raw.call("lease/grant", "{\"ID\":\"4711\",\"TTL\":\"" + TTL.toSeconds() + "\"}");
       raw.put("hf/lock/k/dead", "v=1 units=all", 4711);
-      String before = raw.leader();
+      String oldLeaderId = raw.leader();
       cluster.leader().kill();
       // The follower reports the old leader until it detects the failure.
       await()
           .atMost(WAIT)
           .ignoreExceptions()
-          .until(() -> !List.of("0", before).contains(raw.leader()));
+          .until(() -> !List.of("0", oldLeaderId).contains(raw.leader()));
       await().atMost(WAIT).ignoreExceptions().until(client.lock("k")::isLocked);
 
       assertThat(client.lock("k").tryLock(Duration.ofSeconds(1))).isFalse();

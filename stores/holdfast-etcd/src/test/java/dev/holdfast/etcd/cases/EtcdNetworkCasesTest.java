@@ -34,11 +34,11 @@ class EtcdNetworkCasesTest {
   private final EtcdServer server = EtcdServer.start();
   private final RawEtcd raw = server.raw();
   private final TcpProxy network = TcpProxy.ofBytes("127.0.0.1", server.port());
-  private final LockClient b = LockClient.connect(server.uri());
+  private final LockClient directClient = LockClient.connect(server.uri());
 
   @AfterEach
   void stop() {
-    b.close();
+    directClient.close();
     network.close();
     server.close();
   }
@@ -49,12 +49,12 @@ class EtcdNetworkCasesTest {
 
   @Test
   void slowResponses_leaseStaysHeld_andOtherLocksWork() throws Exception {
-    try (LockClient a = connectThroughProxy("ttl=6s")) {
-      Lease held = a.lock("long").acquire(WAIT);
+    try (LockClient faultyClient = connectThroughProxy("ttl=6s")) {
+      Lease held = faultyClient.lock("long").acquire(WAIT);
       network.delay(Direction.TO_CLIENT, Duration.ofMillis(300));
       long start = System.nanoTime();
       while (System.nanoTime() - start < Duration.ofSeconds(7).toNanos()) {
-        a.lock("short").acquire(WAIT).close();
+        faultyClient.lock("short").acquire(WAIT).close();
         assertThat(held.isHeld()).isTrue();
       }
       held.close();
@@ -63,17 +63,17 @@ class EtcdNetworkCasesTest {
 
   @Test
   void partitionedPastItsTtl_holderIsNotifiedOnce_andDoesNotReacquire() throws Exception {
-    try (LockClient a = connectThroughProxy("ttl=2s")) {
+    try (LockClient faultyClient = connectThroughProxy("ttl=2s")) {
       AtomicInteger lossCallbacks = new AtomicInteger();
-      Lease leaseA = a.lock("k").acquire(WAIT);
+      Lease leaseA = faultyClient.lock("k").acquire(WAIT);
       leaseA.onLost(lossCallbacks::incrementAndGet);
       network.refuse();
       network.cut();
-      try (Lease leaseB = b.lock("k").acquire(WAIT)) {
+      try (Lease leaseB = directClient.lock("k").acquire(WAIT)) {
         assertThat(leaseA.isHeld()).isFalse();
         network.restore();
         // The client recovers with a new session.
-        a.lock("other").acquire(WAIT).close();
+        faultyClient.lock("other").acquire(WAIT).close();
         assertThatThrownBy(leaseA::close).isInstanceOf(LockLostException.class);
         assertThat(leaseB.isHeld()).isTrue();
         assertThat(raw.keys("hf/lock/k/")).hasSize(1);
@@ -84,31 +84,31 @@ class EtcdNetworkCasesTest {
 
   @Test
   void releaseWhileDisconnected_isRetriedAfterReconnect() throws Exception {
-    try (LockClient a = connectThroughProxy("ttl=60s")) {
-      DistributedLock lock = a.lock("k");
+    try (LockClient faultyClient = connectThroughProxy("ttl=60s")) {
+      DistributedLock lock = faultyClient.lock("k");
       lock.lock();
       network.refuse();
       network.cut();
       assertThatThrownBy(lock::unlock).isInstanceOf(ReleaseUnknownException.class);
-      assertThat(b.lock("k").tryLock()).isFalse();
+      assertThat(directClient.lock("k").tryLock()).isFalse();
       network.restore();
       await().atMost(WAIT).ignoreExceptions().until(() -> !lock.isLocked());
       lock.unlock();
-      assertThat(b.lock("k").tryLock()).isTrue();
+      assertThat(directClient.lock("k").tryLock()).isTrue();
     }
   }
 
   @Test
   void interruptBeforeTheResponseArrives_lockIsReleased() throws Exception {
-    try (LockClient a = connectThroughProxy("ttl=60s")) {
-      a.lock("other").acquire(WAIT).close();
+    try (LockClient faultyClient = connectThroughProxy("ttl=60s")) {
+      faultyClient.lock("other").acquire(WAIT).close();
       network.delay(Direction.TO_CLIENT, Duration.ofMillis(300));
       CompletableFuture<String> outcome = new CompletableFuture<>();
       Thread thread =
           new Thread(
               () -> {
                 try {
-                  a.lock("k").lockInterruptibly();
+                  faultyClient.lock("k").lockInterruptibly();
                   outcome.complete("locked");
                 } catch (InterruptedException e) {
                   outcome.complete("interrupted");
@@ -118,28 +118,30 @@ class EtcdNetworkCasesTest {
       await().atMost(WAIT).until(() -> raw.keys("hf/lock/k/").size() == 1);
       thread.interrupt();
       assertThat(outcome.get(WAIT.toSeconds(), TimeUnit.SECONDS)).isEqualTo("interrupted");
-      assertThat(b.lock("k").tryLock(WAIT)).isTrue();
+      assertThat(directClient.lock("k").tryLock(WAIT)).isTrue();
     }
   }
 
   @Test
   void unlockWhileInterrupted_nextOwnerHasExclusiveAccess() throws Exception {
-    try (LockClient a = connectThroughProxy("ttl=60s")) {
+    try (LockClient faultyClient = connectThroughProxy("ttl=60s")) {
       network.delay(Direction.TO_SERVER, Duration.ofMillis(2));
-      DistributedLock lock = a.lock("k");
+      DistributedLock lock = faultyClient.lock("k");
       for (int round = 0; round < 30; round++) {
         lock.lock();
-        CompletableFuture<Boolean> next =
-            CompletableFuture.supplyAsync(() -> excludes(lock, b.lock("k")));
+        CompletableFuture<Boolean> nextOwnerIsExclusive =
+            CompletableFuture.supplyAsync(() -> lockExcludesOther(lock, directClient.lock("k")));
         Thread.currentThread().interrupt();
         lock.unlock();
         assertThat(Thread.interrupted()).isTrue();
-        assertThat(next.get(WAIT.toSeconds(), TimeUnit.SECONDS)).as("round %d", round).isTrue();
+        assertThat(nextOwnerIsExclusive.get(WAIT.toSeconds(), TimeUnit.SECONDS))
+            .as("round %d", round)
+            .isTrue();
       }
     }
   }
 
-  private static boolean excludes(DistributedLock lock, DistributedLock other) {
+  private static boolean lockExcludesOther(DistributedLock lock, DistributedLock other) {
     lock.lock();
     try {
       return !other.tryLock();
@@ -151,28 +153,30 @@ class EtcdNetworkCasesTest {
   @ParameterizedTest
   @ValueSource(strings = {"", "&layout=concurrency"})
   void unresponsiveServer_callsFailInsteadOfReportingBusy(String layout) throws Exception {
-    try (LockClient a = LockClient.connect(server.uri() + "?ttl=10m&timeout=500ms" + layout)) {
-      DistributedLock held = a.lock("held");
+    try (LockClient faultyClient =
+        LockClient.connect(server.uri() + "?ttl=10m&timeout=500ms" + layout)) {
+      DistributedLock held = faultyClient.lock("held");
       held.lock();
       server.pause();
-      DistributedLock lock = a.lock("k");
+      DistributedLock lock = faultyClient.lock("k");
       assertThatThrownBy(lock::tryLock).isInstanceOf(StoreUnavailableException.class);
-      Duration second = Duration.ofSeconds(1);
-      assertThatThrownBy(() -> lock.tryLock(second)).isInstanceOf(StoreUnavailableException.class);
+      Duration oneSecond = Duration.ofSeconds(1);
+      assertThatThrownBy(() -> lock.tryLock(oneSecond))
+          .isInstanceOf(StoreUnavailableException.class);
       assertThatThrownBy(lock::isLocked).isInstanceOf(StoreUnavailableException.class);
       assertThat(held.isHeldByCurrentThread()).isTrue();
       assertThatThrownBy(held::unlock).isInstanceOf(ReleaseUnknownException.class);
       server.resume();
-      await().atMost(WAIT).ignoreExceptions().until(() -> a.lock("held").tryLock());
+      await().atMost(WAIT).ignoreExceptions().until(() -> faultyClient.lock("held").tryLock());
     }
   }
 
   @Test
   void failedWaiter_delaysTheNextOnlyUntilItsSessionExpires() throws Exception {
-    Lease held = b.lock("k").acquire(WAIT);
-    try (LockClient a = connectThroughProxy("ttl=3s")) {
+    Lease held = directClient.lock("k").acquire(WAIT);
+    try (LockClient faultyClient = connectThroughProxy("ttl=3s")) {
       CompletableFuture<Lease> waiting =
-          a.fairLock("k").acquireAsync(Duration.ofSeconds(5)).toCompletableFuture();
+          faultyClient.fairLock("k").acquireAsync(Duration.ofSeconds(5)).toCompletableFuture();
       await().atMost(WAIT).until(() -> raw.keys("hf/lock/k/").size() == 2);
       network.refuse();
       network.cut();
@@ -181,7 +185,7 @@ class EtcdNetworkCasesTest {
           .withThrowableThat()
           .withCauseInstanceOf(StoreUnavailableException.class);
       held.close();
-      b.fairLock("k").acquire(WAIT).close();
+      directClient.fairLock("k").acquire(WAIT).close();
     }
   }
 }

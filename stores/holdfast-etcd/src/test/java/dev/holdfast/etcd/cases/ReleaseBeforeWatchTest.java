@@ -21,16 +21,16 @@ class ReleaseBeforeWatchTest {
     try (EtcdServer server = EtcdServer.start();
         TcpProxy network = TcpProxy.ofBytes("127.0.0.1", server.port());
         PausableTime time = new PausableTime();
-        LockClient a = LockClient.connect(server.uri());
-        LockClient b =
+        LockClient holderClient = LockClient.connect(server.uri());
+        LockClient waiterClient =
             LockClient.builder("etcd://127.0.0.1:" + network.port())
                 .time(time, time)
                 .sessionTtl(Duration.ofMinutes(1))
                 .connect();
-        Lease held = a.lock("k").acquire(WAIT)) {
-      b.lock("other").acquire(WAIT).close();
+        Lease held = holderClient.lock("k").acquire(WAIT)) {
+      waiterClient.lock("other").acquire(WAIT).close();
       network.delay(Direction.TO_SERVER, Duration.ofMillis(300));
-      var waiting = b.lock("k").acquireAsync(WAIT).toCompletableFuture();
+      var waiting = waiterClient.lock("k").acquireAsync(WAIT).toCompletableFuture();
       // The waiter's entry exists; its next message, the watch request, arrives 300 ms later.
       await().until(() -> server.raw().keys("hf/lock/k/").size() == 2);
       try (var noPolling = time.pauseTimers()) {

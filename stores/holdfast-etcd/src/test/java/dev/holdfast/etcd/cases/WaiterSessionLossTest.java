@@ -25,17 +25,19 @@ class WaiterSessionLossTest {
   @Test
   void waitersEtcdLeaseRevoked_waiterRequeuesImmediately() throws Exception {
     try (EtcdServer server = EtcdServer.start();
-        LockClient a = LockClient.connect(server.uri());
+        LockClient holderClient = LockClient.connect(server.uri());
         FaultyNetwork network = FaultyNetwork.to(server.uri(), Faults.scriptedOnly());
-        LockClient b = LockClient.builder(network.uri()).sessionTtl(Duration.ofHours(1)).connect();
-        Lease held = a.lock("k").acquire(WAIT)) {
+        LockClient waiterClient =
+            LockClient.builder(network.uri()).sessionTtl(Duration.ofHours(1)).connect();
+        Lease held = holderClient.lock("k").acquire(WAIT)) {
       RawEtcd raw = server.raw();
-      long holder = raw.keys("hf/lock/k/").get(0).lease();
-      var waiting = b.lock("k").acquireAsync(Duration.ofMinutes(1)).toCompletableFuture();
+      long holderEtcdLease = raw.keys("hf/lock/k/").get(0).lease();
+      var waiting =
+          waiterClient.lock("k").acquireAsync(Duration.ofMinutes(1)).toCompletableFuture();
       await().until(() -> raw.keys("hf/lock/k/").size() == 2);
-      long waiterLease = waiter(raw, holder).lease();
+      long waiterEtcdLease = findWaiterKey(raw, holderEtcdLease).lease();
       CompletableFuture<LossReason> lost = new CompletableFuture<>();
-      b.addListener(
+      waiterClient.addListener(
           new LockListener() {
             @Override
             public void onSessionLost(LossReason reason) {
@@ -45,7 +47,7 @@ class WaiterSessionLossTest {
 
       // Without polls and renewals, only the watch can report the end of the session.
       network.faults().dropCalls(call -> call == CallType.REQUEST);
-      raw.revoke(waiterLease);
+      raw.revoke(waiterEtcdLease);
       assertThat(lost).succeedsWithin(WAIT);
       network.faults().clear();
 
@@ -55,7 +57,8 @@ class WaiterSessionLossTest {
               () -> {
                 List<RawEtcd.StoredKey> entries = raw.keys("hf/lock/k/");
                 assertThat(entries).hasSize(2);
-                assertThat(waiter(raw, holder).lease()).isNotEqualTo(waiterLease);
+                assertThat(findWaiterKey(raw, holderEtcdLease).lease())
+                    .isNotEqualTo(waiterEtcdLease);
               });
       assertThat(held.isHeld()).isTrue();
       held.close();
@@ -63,9 +66,9 @@ class WaiterSessionLossTest {
     }
   }
 
-  private static RawEtcd.StoredKey waiter(RawEtcd raw, long holder) {
+  private static RawEtcd.StoredKey findWaiterKey(RawEtcd raw, long holderEtcdLease) {
     return raw.keys("hf/lock/k/").stream()
-        .filter(entry -> entry.lease() != holder)
+        .filter(entry -> entry.lease() != holderEtcdLease)
         .findFirst()
         .orElseThrow();
   }

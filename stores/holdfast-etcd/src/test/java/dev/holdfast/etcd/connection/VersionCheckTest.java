@@ -29,12 +29,12 @@ class VersionCheckTest {
     "4.0.0,OK",
     "'',UNKNOWN"
   })
-  void releasesAreRatedByTheirBugs(String version, Status expected) {
+  void etcdVersion_isRatedByItsKnownBugs(String version, Status expected) {
     assertThat(VersionCheck.of("", version).status()).isEqualTo(expected);
   }
 
   @Test
-  void memberWithoutStatusOrMetrics_isRatedUnknown() {
+  void clusterMemberWithoutStatusOrMetrics_isRatedUnknown() {
     assertThat(MemberCheck.of("", Optional.empty(), MetricsPage.UNAVAILABLE))
         .extracting(StoreFinding::status)
         .containsOnly(Status.UNKNOWN);

@@ -17,7 +17,7 @@ class KeysTest {
   }
 
   @Test
-  void plainNamesStayReadable_andSpecialCharactersAreEscaped() {
+  void ordinaryNamesStayReadable_andSpecialCharactersAreEscaped() {
     assertThat(keys.request(lock("order:42"), 0x1f, 2))
         .isEqualTo("hf/lock/order:42/000000000000001f.2");
     assertThat(Keys.escape("a/b %ä\n")).isEqualTo("a%2Fb%20%25%C3%A4%0A");

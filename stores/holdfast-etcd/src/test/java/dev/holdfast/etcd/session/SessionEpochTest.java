@@ -97,13 +97,13 @@ class SessionEpochTest {
 
     assertThat(TestSession.await(session.release(LOCK, id)).outcome())
         .isEqualTo(Outcome.NOT_HOLDING);
-    TxnResult arrived =
+    TxnResult delayedResult =
         TestSession.await(
             cluster
                 .rpcClient()
                 .callOnce(delayedEnqueue(id, epochAtSend), cluster.rpcClient().deadline()));
 
-    assertThat(arrived.succeeded()).isFalse();
+    assertThat(delayedResult.succeeded()).isFalse();
     assertThat(server.raw().keys("hf/lock/")).isEmpty();
     assertThat(epoch()).isGreaterThan(epochAtSend);
   }
@@ -137,7 +137,7 @@ class SessionEpochTest {
 
   /** The response to a request may arrive before the watch reports the session's expiry. */
   @Test
-  void expiredSession_isDetectedBySingleAndBatchRequests() {
+  void expiredSession_isDetectedBySingleAndMultiLockRequests() {
     EtcdSession single = sessionWithoutWatch();
     EtcdSession batch = sessionWithoutWatch();
     server.raw().revoke(session.lease());
@@ -148,13 +148,13 @@ class SessionEpochTest {
   }
 
   @Test
-  void retriedBatch_afterLosingOneLock_releasesTheFollowingLocks() {
+  void retriedMultiLockRequest_afterLosingOneLock_releasesTheFollowingLocks() {
     for (boolean allOrNone : List.of(true, false)) {
-      List<Request> batch = Stream.of("a", "b", "c").map(n -> attempt(n, n)).toList();
+      List<Request> batch = Stream.of("a", "b", "c").map(n -> nonWaitingRequest(n, n)).toList();
       assertThat(TestSession.await(session.requestTogether(batch, allOrNone)))
           .hasOnlyElementsOfType(Granted.class);
       // Simulates a lost response followed by a forced revocation.
-      Request other = attempt("other", "b");
+      Request other = nonWaitingRequest("other", "b");
       TestSession.await(session.release(other.resource(), batch.get(1).id()));
       assertThat(TestSession.await(session.request(other))).isInstanceOf(Granted.class);
 
@@ -167,7 +167,7 @@ class SessionEpochTest {
     }
   }
 
-  private static Request attempt(String id, String name) {
+  private static Request nonWaitingRequest(String id, String name) {
     ResourceId lock = new ResourceId(ResourceKind.LOCK, name);
     return new Request(new RequestId(id), lock, false, false, Optional.empty(), "", "");
   }

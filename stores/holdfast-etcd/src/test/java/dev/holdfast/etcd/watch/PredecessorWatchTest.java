@@ -17,11 +17,12 @@ import org.junit.jupiter.api.Test;
 /** Handoffs between clients that each watch one key, with polling turned off. */
 class PredecessorWatchTest {
   private static final Duration WAIT = Duration.ofMinutes(1);
-  private static final String EVENTS = "etcd_debugging_mvcc_events_total";
-  private static final String WATCHERS = "etcd_debugging_mvcc_watcher_total";
+  private static final String EVENTS_METRIC = "etcd_debugging_mvcc_events_total";
+  private static final String WATCHERS_METRIC = "etcd_debugging_mvcc_watcher_total";
 
   @Test
-  void releaseWakesOneClient_andACancelledPredecessorGrantsNothing() throws Exception {
+  void releaseWakesOnlyTheNextWaiter_andCancellingAWaiterDoesNotGrantItsSuccessor()
+      throws Exception {
     List<LockClient> clients = new ArrayList<>();
     List<CompletableFuture<Lease>> leases = new ArrayList<>();
     try (EtcdServer server = EtcdServer.start();
@@ -35,14 +36,14 @@ class PredecessorWatchTest {
                   .connect());
           leases.add(clients.get(i).lock("k").acquireAsync(WAIT).toCompletableFuture());
           // One watch per session, and one per waiter.
-          await().until(() -> server.raw().metric(WATCHERS) == 2L * clients.size() - 1);
+          await().until(() -> server.raw().metric(WATCHERS_METRIC) == 2L * clients.size() - 1);
         }
         try (var noPolling = time.pauseTimers()) {
-          long before = server.raw().metric(EVENTS);
+          long before = server.raw().metric(EVENTS_METRIC);
           leases.get(0).get().close();
           Lease second = leases.get(1).get(30, TimeUnit.SECONDS);
           // The first waiter's notification of the holder may still have been in transit.
-          assertThat(server.raw().metric(EVENTS) - before).isBetween(1L, 2L);
+          assertThat(server.raw().metric(EVENTS_METRIC) - before).isBetween(1L, 2L);
 
           leases.get(2).cancel(false);
           await().until(() -> server.raw().keys("hf/lock/k/").size() == 3);

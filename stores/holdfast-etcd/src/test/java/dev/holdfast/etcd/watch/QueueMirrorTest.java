@@ -12,8 +12,8 @@ import dev.holdfast.spi.Request;
 import dev.holdfast.spi.RequestId;
 import dev.holdfast.spi.ResourceId;
 import dev.holdfast.spi.ResourceKind;
-import dev.holdfast.store.codec.EntryText;
-import dev.holdfast.store.codec.PermitsText;
+import dev.holdfast.store.codec.EntryValue;
+import dev.holdfast.store.codec.PermitsValue;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -25,9 +25,9 @@ class QueueMirrorTest {
 
   private final QueueMirror mirror = new QueueMirror(new QueueLayout(KEYS, SEMAPHORE));
 
-  private static KeyValue entry(String id, long created, long written, int units) {
-    String text = new EntryText(new RequestId(id), units, 0, Party.UNKNOWN).format();
-    return new KeyValue(key(id), text, created, written, 1);
+  private static KeyValue queueEntry(String id, long createRevision, long written, int units) {
+    String text = new EntryValue(new RequestId(id), units, 0, Party.UNKNOWN).format();
+    return new KeyValue(key(id), text, createRevision, written, 1);
   }
 
   private static String key(String id) {
@@ -35,15 +35,15 @@ class QueueMirrorTest {
   }
 
   private static KeyValue permits(int permits, long written) {
-    PermitsText text = new PermitsText(permits, 0, List.of());
+    PermitsValue text = new PermitsValue(permits, 0, List.of());
     return new KeyValue(RANGE.first(), text.format(), 1, written, 0);
   }
 
-  private void write(KeyValue written) {
+  private void applyPut(KeyValue written) {
     mirror.apply(new Event(false, written));
   }
 
-  private void delete(String key, long revision) {
+  private void applyDelete(String key, long revision) {
     mirror.apply(new Event(true, new KeyValue(key, "", 0, revision, 0)));
   }
 
@@ -57,30 +57,30 @@ class QueueMirrorTest {
 
   @Test
   void events_updateHoldersAndWaiters() {
-    mirror.load(5, List.of(entry("b", 4, 4, 2), permits(3, 1), entry("a", 3, 3, 2)));
-    write(entry("c", 6, 6, 1));
+    mirror.load(5, List.of(queueEntry("b", 4, 4, 2), permits(3, 1), queueEntry("a", 3, 3, 2)));
+    applyPut(queueEntry("c", 6, 6, 1));
     assertThat(holders()).containsExactly("a");
     assertThat(waiters()).containsExactly("b", "c");
 
-    delete(key("a"), 7);
+    applyDelete(key("a"), 7);
     assertThat(holders()).containsExactly("b", "c");
     assertThat(waiters()).isEmpty();
   }
 
   @Test
   void rewrittenEntry_keepsItsPosition() {
-    mirror.load(5, List.of(permits(2, 1), entry("a", 3, 3, 2), entry("b", 4, 4, 1)));
-    write(entry("a", 3, 6, 1));
+    mirror.load(5, List.of(permits(2, 1), queueEntry("a", 3, 3, 2), queueEntry("b", 4, 4, 1)));
+    applyPut(queueEntry("a", 3, 6, 1));
     assertThat(holders()).containsExactly("a", "b");
   }
 
   @Test
   void permits_areSetAndDeleted() {
-    mirror.load(5, List.of(permits(1, 1), entry("a", 3, 3, 2)));
+    mirror.load(5, List.of(permits(1, 1), queueEntry("a", 3, 3, 2)));
     assertThat(holders()).isEmpty();
-    write(permits(2, 6));
+    applyPut(permits(2, 6));
     assertThat(holders()).containsExactly("a");
-    delete(RANGE.first(), 7);
+    applyDelete(RANGE.first(), 7);
     assertThat(mirror.front().isInitialized()).isFalse();
     assertThat(mirror.front().isUnsatisfiable(Request.ALL)).isTrue();
   }
@@ -90,9 +90,9 @@ class QueueMirrorTest {
     mirror.load(5, List.of(permits(1, 1)));
     assertThat(mirror.wasDeleted(key("a"), 4)).isTrue();
     assertThat(mirror.wasDeleted(key("a"), 6)).as("the watch is behind").isFalse();
-    write(entry("a", 6, 6, 1));
+    applyPut(queueEntry("a", 6, 6, 1));
     assertThat(mirror.wasDeleted(key("a"), 6)).isFalse();
-    delete(key("a"), 7);
+    applyDelete(key("a"), 7);
     assertThat(mirror.wasDeleted(key("a"), 6)).isTrue();
   }
 }

@@ -18,7 +18,7 @@ import dev.holdfast.spi.ResourceKind;
 import dev.holdfast.spi.Serial;
 import dev.holdfast.spi.StoreAddress;
 import dev.holdfast.spi.StoreContext;
-import dev.holdfast.store.codec.EntryText;
+import dev.holdfast.store.codec.EntryValue;
 import dev.holdfast.tck.fixture.TestSession;
 import dev.holdfast.testing.server.EtcdServer;
 import dev.holdfast.testing.server.RawEtcd;
@@ -37,7 +37,7 @@ class WatchStallDetectorTest {
   private static final String KEY = new Keys("hf").request(LOCK, 0x4711, 0);
 
   /** The metric that counts completed transactions. */
-  private static final String TRANSACTIONS =
+  private static final String TRANSACTIONS_METRIC =
       "grpc_server_handled_total{grpc_code=\"OK\",grpc_method=\"Txn\","
           + "grpc_service=\"etcdserverpb.KV\",grpc_type=\"unary\"}";
 
@@ -70,7 +70,7 @@ class WatchStallDetectorTest {
     raw.put(KEY, "", 0);
     long created = raw.keys(KEY).get(0).createRevision();
     mirror = new QueueMirror(new QueueLayout(cluster.keys(), LOCK));
-    String text = new EntryText(new RequestId("r"), Request.ALL, 0, Party.UNKNOWN).format();
+    String text = new EntryValue(new RequestId("r"), Request.ALL, 0, Party.UNKNOWN).format();
     mirror.load(created, List.of(new KeyValue(KEY, text, created, created, 0)));
     WatchStallDetector detector =
         new WatchStallDetector(cluster, new Serial(), mirror, () -> true, reloads::incrementAndGet);
@@ -93,9 +93,9 @@ class WatchStallDetectorTest {
 
   @Test
   void holderExists_mirrorIsNotReloaded() throws Exception {
-    long before = raw.metric(TRANSACTIONS);
+    long before = raw.metric(TRANSACTIONS_METRIC);
     timers.take().run();
-    await().until(() -> raw.metric(TRANSACTIONS) > before);
+    await().until(() -> raw.metric(TRANSACTIONS_METRIC) > before);
     raw.delete(KEY);
     timers.take().run();
     await().until(() -> reloads.get() == 1);

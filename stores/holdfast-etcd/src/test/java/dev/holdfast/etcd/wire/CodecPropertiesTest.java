@@ -74,7 +74,7 @@ class CodecPropertiesTest {
     response
         .addEventsBuilder()
         .setType(deleted ? EventType.DELETE : EventType.PUT)
-        .setKv(generated(key));
+        .setKv(toJetcdKeyValue(key));
 
     WatchMessage actual = WatchMessage.parse(response.build().toByteArray());
 
@@ -83,10 +83,12 @@ class CodecPropertiesTest {
   }
 
   @Property(seed = "4")
-  void truncatedResponse_isRejected(@ForAll("keys") KeyValue key, @ForAll @Positive int cut) {
+  void truncatedResponse_isRejected(
+      @ForAll("keys") KeyValue key, @ForAll @Positive int truncationSeed) {
     TxnResponse response = response(key, true, 7);
-    int missing = 1 + cut % response.getResponses(0).getSerializedSize();
-    byte[] bytes = Arrays.copyOf(response.toByteArray(), response.getSerializedSize() - missing);
+    int missingBytes = 1 + truncationSeed % response.getResponses(0).getSerializedSize();
+    byte[] bytes =
+        Arrays.copyOf(response.toByteArray(), response.getSerializedSize() - missingBytes);
 
     assertThatIllegalStateException()
         .isThrownBy(() -> TXN.parse(bytes))
@@ -103,11 +105,15 @@ class CodecPropertiesTest {
   private static TxnResponse response(KeyValue key, boolean succeeded, long revision) {
     TxnResponse.Builder response = TxnResponse.newBuilder().setSucceeded(succeeded);
     response.getHeaderBuilder().setClusterId(-1).setRevision(revision);
-    response.addResponsesBuilder().getResponseRangeBuilder().addKvs(generated(key)).setCount(1);
+    response
+        .addResponsesBuilder()
+        .getResponseRangeBuilder()
+        .addKvs(toJetcdKeyValue(key))
+        .setCount(1);
     return response.build();
   }
 
-  private static io.etcd.jetcd.api.KeyValue generated(KeyValue key) {
+  private static io.etcd.jetcd.api.KeyValue toJetcdKeyValue(KeyValue key) {
     return io.etcd.jetcd.api.KeyValue.newBuilder()
         .setKey(copyFromUtf8(key.key()))
         .setValue(copyFromUtf8(key.value()))

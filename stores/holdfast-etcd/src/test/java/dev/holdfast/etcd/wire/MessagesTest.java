@@ -51,9 +51,9 @@ class MessagesTest {
 
   @Test
   void truncatedMessage_isRejected() {
-    byte[] whole = new ProtoWriter().text(2, "testing").toBytes();
-    for (int length = 1; length < whole.length; length++) {
-      ProtoReader in = new ProtoReader(Arrays.copyOf(whole, length));
+    byte[] completeMessage = new ProtoWriter().text(2, "testing").toBytes();
+    for (int length = 1; length < completeMessage.length; length++) {
+      ProtoReader in = new ProtoReader(Arrays.copyOf(completeMessage, length));
       assertThatThrownBy(
               () -> {
                 while (in.next()) {
@@ -74,10 +74,10 @@ class MessagesTest {
             .message(11, new ProtoWriter().message(2, stored))
             .message(11, new ProtoWriter().number(1, 1).message(2, new ProtoWriter().text(1, "d")))
             .toBytes();
-    WatchMessage read = WatchMessage.parse(message);
-    assertThat(read.watchId()).isEqualTo(4);
-    assertThat(read.revision()).isEqualTo(9);
-    assertThat(read.events())
+    WatchMessage parsed = WatchMessage.parse(message);
+    assertThat(parsed.watchId()).isEqualTo(4);
+    assertThat(parsed.revision()).isEqualTo(9);
+    assertThat(parsed.events())
         .containsExactly(
             new WatchMessage.Event(false, new KeyValue("k", "v", 5, 6, 0)),
             new WatchMessage.Event(true, new KeyValue("d", "", 0, 0, 0)));

@@ -4,7 +4,7 @@ import dev.holdfast.LockView;
 import dev.holdfast.QueueHead;
 import dev.holdfast.redis.connection.ShardConnection;
 import dev.holdfast.redis.layout.LockKeys;
-import dev.holdfast.redis.layout.ViewText;
+import dev.holdfast.redis.layout.LockRecordParser;
 import dev.holdfast.redis.script.AdminScripts;
 import dev.holdfast.redis.script.AdminScripts.Row;
 import dev.holdfast.redis.script.LatchScripts;
@@ -61,19 +61,19 @@ final class InspectOperation {
 
   /** Reads the first holders and waiters of a lock or semaphore, and counts the others. */
   CompletionStage<QueueHead> readHead() {
-    CompletionStage<AdminScripts.Head> call =
+    CompletionStage<AdminScripts.TruncatedListing> call =
         AdminScripts.inspectHead(connection, keys, QueueHead.LISTED_MAX);
     return toView(call.thenAccept(this::addHeadReply))
         .thenCompose(view -> call.thenApply(reply -> toQueueHead(view, reply)));
   }
 
-  private void addHeadReply(AdminScripts.Head reply) {
+  private void addHeadReply(AdminScripts.TruncatedListing reply) {
     capacity = reply.capacity();
     holdersOmitted = reply.omittedHolders() > 0;
     reply.rows().forEach(this::add);
   }
 
-  private static QueueHead toQueueHead(LockView view, AdminScripts.Head reply) {
+  private static QueueHead toQueueHead(LockView view, AdminScripts.TruncatedListing reply) {
     QueueHead listed = QueueHead.of(view);
     return new QueueHead(
         listed.view(),
@@ -123,32 +123,32 @@ final class InspectOperation {
 
   private void add(Row row) {
     boolean exclusive = row.request().isEmpty();
-    String request = exclusive ? ViewText.request(row.text()) : row.request();
-    if (exclusive || ViewText.isSharedHolder(row.text())) {
+    String request = exclusive ? LockRecordParser.request(row.text()) : row.request();
+    if (exclusive || LockRecordParser.isSharedHolder(row.text())) {
       LockView.Holder holder =
           exclusive
-              ? ViewText.holder(row.text(), row.remaining(), row.description())
-              : ViewText.sharedHolder(row.text(), row.remaining(), row.description());
-      if (ViewText.isMinimumHold(request)) {
+              ? LockRecordParser.holder(row.text(), row.remaining(), row.description())
+              : LockRecordParser.sharedHolder(row.text(), row.remaining(), row.description());
+      if (LockRecordParser.isMinimumHold(request)) {
         minimumHolds.add(
-            ViewText.minimumHold(request, holder.units(), holder.party(), row.remaining()));
+            LockRecordParser.minimumHold(request, holder.units(), holder.party(), row.remaining()));
       } else {
         holders.add(holder);
       }
       return;
     }
-    LockView.Waiter waiter = ViewText.waiter(row.text(), request, row.description());
-    if (!ViewText.isMinimumHold(request)) {
+    LockView.Waiter waiter = LockRecordParser.waiter(row.text(), request, row.description());
+    if (!LockRecordParser.isMinimumHold(request)) {
       queue.add(waiter);
       return;
     }
-    LockView.Holder hold =
-        ViewText.minimumHold(request, waiter.units(), waiter.party(), row.remaining());
+    LockView.Holder minimumHold =
+        LockRecordParser.minimumHold(request, waiter.units(), waiter.party(), row.remaining());
     // If a shared holder was omitted, its minimum hold is omitted too. Otherwise the hold would be
     // shown as having no holder.
     if (!holdersOmitted
-        || holders.stream().anyMatch(it -> it.fencingToken() == hold.fencingToken())) {
-      minimumHolds.add(hold);
+        || holders.stream().anyMatch(it -> it.fencingToken() == minimumHold.fencingToken())) {
+      minimumHolds.add(minimumHold);
     }
   }
 
@@ -156,12 +156,12 @@ final class InspectOperation {
   private void mergeMinimumHolds() {
     Instant now = Instant.ofEpochMilli(shard.context.time().wallMillis());
     List<Long> tokens = holders.stream().map(LockView.Holder::fencingToken).toList();
-    for (LockView.Holder hold : minimumHolds) {
-      int index = tokens.indexOf(hold.fencingToken());
+    for (LockView.Holder minimumHold : minimumHolds) {
+      int index = tokens.indexOf(minimumHold.fencingToken());
       if (index < 0) {
-        holders.add(hold.withMinimumHold(now, hold.remaining(), true));
+        holders.add(minimumHold.withMinimumHold(now, minimumHold.remaining(), true));
       } else {
-        holders.set(index, holders.get(index).withMinimumHold(now, hold.remaining(), false));
+        holders.set(index, holders.get(index).withMinimumHold(now, minimumHold.remaining(), false));
       }
     }
   }

@@ -2,9 +2,9 @@ package dev.holdfast.redis.admin;
 
 import dev.holdfast.redis.connection.ShardConnection;
 import dev.holdfast.redis.layout.LockKeys;
-import dev.holdfast.redis.layout.PartyText;
-import dev.holdfast.redis.layout.RevocationText;
-import dev.holdfast.redis.layout.ViewText;
+import dev.holdfast.redis.layout.LockRecordParser;
+import dev.holdfast.redis.layout.PartyCodec;
+import dev.holdfast.redis.layout.RevocationCodec;
 import dev.holdfast.redis.script.AdminScripts;
 import dev.holdfast.redis.script.AdminScripts.Row;
 import dev.holdfast.spi.RequestId;
@@ -39,13 +39,13 @@ final class RevokeOperation {
   }
 
   CompletionStage<RevokeAnswer> run(long sequence, OptionalLong token, boolean force) {
-    return AdminScripts.endHold(connection, keys, sequence)
+    return AdminScripts.endMinimumHold(connection, keys, sequence)
         .thenCompose(
-            holdEnded ->
+            minimumHoldEnded ->
                 notifyHolder(sequence, token, force)
                     .thenApply(
                         answer ->
-                            holdEnded && answer instanceof RevokeAnswer.NotHeld
+                            minimumHoldEnded && answer instanceof RevokeAnswer.NotHeld
                                 ? RevokeAnswer.HOLD_ENDED
                                 : answer))
         .handle(
@@ -78,8 +78,10 @@ final class RevokeOperation {
             page -> {
               Optional<Row> holder =
                   page.rows().stream()
-                      .filter(row -> isExclusiveHolder(row) || ViewText.isSharedHolder(row.text()))
-                      .filter(row -> ViewText.sequence(row.text()) == sequence)
+                      .filter(
+                          row ->
+                              isExclusiveHolder(row) || LockRecordParser.isSharedHolder(row.text()))
+                      .filter(row -> LockRecordParser.sequence(row.text()) == sequence)
                       .findFirst();
               int next = offset + InspectOperation.ROWS_PER_PAGE;
               return holder.isEmpty() && page.hasMore() && next < InspectOperation.ROWS_MAX
@@ -94,13 +96,15 @@ final class RevokeOperation {
 
   private CompletionStage<RevokeAnswer> recordRevocation(
       Row row, OptionalLong token, boolean force) {
-    String text = row.text();
-    String request = isExclusiveHolder(row) ? ViewText.request(text) : row.request();
+    String holderText = row.text();
+    String request = isExclusiveHolder(row) ? LockRecordParser.request(holderText) : row.request();
     String session =
-        isExclusiveHolder(row) ? ViewText.session(text) : ViewText.sharedHolderSession(text);
+        isExclusiveHolder(row)
+            ? LockRecordParser.session(holderText)
+            : LockRecordParser.sharedHolderSession(holderText);
     StoreContext context = shard.context;
-    String revoker = PartyText.ofClient(context.pid(), context.host(), context.clientName());
-    String revocation = RevocationText.of(request, token, force, keys.record(), revoker);
+    String revoker = PartyCodec.ofClient(context.pid(), context.host(), context.clientName());
+    String revocation = RevocationCodec.of(request, token, force, keys.record(), revoker);
     return AdminScripts.revoke(connection, shard.keys, session, revocation)
         .thenApply(
             answer ->

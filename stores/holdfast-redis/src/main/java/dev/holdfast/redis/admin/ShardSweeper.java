@@ -84,7 +84,7 @@ public final class ShardSweeper {
   }
 
   private void runStep(ShardConnection connection) {
-    SweepScripts.sample(connection, keys, /* includeRecent= */ false)
+    SweepScripts.sampleDueResources(connection, keys, /* includeRecent= */ false)
         .thenCompose(resources -> sweepAll(connection, resources))
         .whenComplete(
             (replies, failure) -> {
@@ -121,7 +121,7 @@ public final class ShardSweeper {
   }
 
   private void runReclaimStep(ShardConnection connection, CompletableFuture<Void> done) {
-    SweepScripts.sample(connection, keys, /* includeRecent= */ true)
+    SweepScripts.sampleDueResources(connection, keys, /* includeRecent= */ true)
         .thenCompose(sample -> sweepAll(connection, sample))
         .whenComplete(
             (replies, failure) -> {

@@ -51,10 +51,10 @@ final class ConnectAttempt {
    * Starts the attempt. Completes with a usable connection, or with the cause of the failure.
    *
    * @param timeout how long the attempt may take
-   * @param warmedUp the timeout starts when this stage completes; see {@link Dialer#warmedUp}
+   * @param driverLoaded the timeout starts when this stage completes; see {@link Dialer#warmedUp}
    */
   CompletionStage<ShardConnection> start(
-      Duration timeout, CompletionStage<Void> warmedUp, ConnectionFactory factory) {
+      Duration timeout, CompletionStage<Void> driverLoaded, ConnectionFactory factory) {
     locator
         .locate(shard)
         .whenComplete(
@@ -65,7 +65,7 @@ final class ConnectAttempt {
                 connectTo(server, factory);
               }
             });
-    warmedUp.thenRun(() -> failAfter(timeout));
+    driverLoaded.thenRun(() -> failAfter(timeout));
     return result;
   }
 

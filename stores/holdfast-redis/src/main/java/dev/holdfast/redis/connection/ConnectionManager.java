@@ -119,7 +119,7 @@ public final class ConnectionManager {
 
   private CompletionStage<ShardConnection> verifyShard(
       ShardConnection connection, String layoutKey, String layoutVersion) {
-    CompletionStage<Void> probe =
+    CompletionStage<Void> timePermissionCheck =
         options.topology() == RedisOptions.Topology.INDEPENDENT
             ? CompletableFuture.completedFuture(null)
             : ScriptPermissionProbe.requireTimePermission(connection.node(), layoutKey, errors);
@@ -132,7 +132,7 @@ public final class ConnectionManager {
               }
               return connection;
             })
-        .thenCombine(probe, (verified, allowed) -> verified)
+        .thenCombine(timePermissionCheck, (verified, allowed) -> verified)
         .whenComplete(
             (verified, failure) -> {
               if (failure != null) {

@@ -233,7 +233,7 @@ public final class NodeConnection {
    * Attaches a shard connection, which then fails with this one. Returns false if already closed.
    */
   boolean attach(ShardConnection shardConnection) {
-    Set<ShardConnection> after =
+    Set<ShardConnection> updatedConnections =
         shardConnections.updateAndGet(
             current -> {
               if (current == null) {
@@ -243,7 +243,7 @@ public final class NodeConnection {
               updated.add(shardConnection);
               return Set.copyOf(updated);
             });
-    return after != null;
+    return updatedConnections != null;
   }
 
   /**
@@ -253,7 +253,7 @@ public final class NodeConnection {
    * @return whether this connection stays open
    */
   boolean detach(ShardConnection shardConnection, Throwable cause) {
-    Set<ShardConnection> after =
+    Set<ShardConnection> updatedConnections =
         shardConnections.updateAndGet(
             current -> {
               if (current == null || !current.contains(shardConnection)) {
@@ -263,10 +263,10 @@ public final class NodeConnection {
               updated.remove(shardConnection);
               return updated.isEmpty() ? null : Set.copyOf(updated);
             });
-    if (after == null) {
+    if (updatedConnections == null) {
       fail(cause);
     }
-    return after != null;
+    return updatedConnections != null;
   }
 
   /** Returns the attached shard connections. */

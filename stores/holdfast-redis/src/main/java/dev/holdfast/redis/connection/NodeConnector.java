@@ -107,19 +107,22 @@ final class NodeConnector {
     return resp2Client
         .connectPubSubAsync(TextCodec.INSTANCE, uri)
         .toCompletableFuture()
-        .thenCompose(messages -> addCommandConnection(server, uri, messages));
+        .thenCompose(pubSubConnection -> addCommandConnection(server, uri, pubSubConnection));
   }
 
   private CompletionStage<NodeConnection> addCommandConnection(
-      Endpoint server, ResolvedUri uri, StatefulRedisPubSubConnection<String, String> messages) {
+      Endpoint server,
+      ResolvedUri uri,
+      StatefulRedisPubSubConnection<String, String> pubSubConnection) {
     return resp2Client
         .connectAsync(TextCodec.INSTANCE, uri)
         .toCompletableFuture()
-        .thenApply(commands -> createNode(server, uri, messages, commands))
+        .thenApply(
+            commandConnection -> createNode(server, uri, pubSubConnection, commandConnection))
         .whenComplete(
             (node, failure) -> {
               if (failure != null) {
-                CompletableFuture<?> unused = LettuceDriver.close(messages);
+                CompletableFuture<?> unused = LettuceDriver.close(pubSubConnection);
               }
             });
   }
@@ -127,10 +130,10 @@ final class NodeConnector {
   private NodeConnection createNode(
       Endpoint server,
       ResolvedUri uri,
-      StatefulRedisPubSubConnection<String, String> messages,
-      StatefulRedisConnection<String, String> commands) {
+      StatefulRedisPubSubConnection<String, String> pubSubConnection,
+      StatefulRedisConnection<String, String> commandConnection) {
     NodeConnection node =
-        new NodeConnection(server, messages, commands, context, options.timeout());
+        new NodeConnection(server, pubSubConnection, commandConnection, context, options.timeout());
     if (options.minReplicas() > 0) {
       node.setReplicationWaiter(
           new ReplicationWaiter(
@@ -147,7 +150,7 @@ final class NodeConnector {
   /** Opens a separate connection to the same server process, for {@code WAIT} only. */
   private CompletionStage<ReplicaWaitConnection> openReplicaWaitConnection(
       NodeConnection node, ResolvedUri uri) {
-    Duration silenceLimit = options.timeout().plus(options.minReplicasTimeout());
+    Duration replyTimeout = options.timeout().plus(options.minReplicasTimeout());
     return dialer
         .refresh(uri)
         .thenCompose(
@@ -157,7 +160,7 @@ final class NodeConnector {
             connection -> {
               ReplicaWaitConnection waitConnection =
                   new ReplicaWaitConnection(
-                      connection, context, silenceLimit, node.usesShardedPubSub(), node::fail);
+                      connection, context, replyTimeout, node.usesShardedPubSub(), node::fail);
               return waitConnection
                   .verifyIdentity(node.serverInfo().identity())
                   .whenComplete(
@@ -202,8 +205,8 @@ final class NodeConnector {
 
   private CompletionStage<NodeConnection> loadScripts(NodeConnection node) {
     List<CompletableFuture<String>> loads = new ArrayList<>();
-    boolean plainLayout = options.topology() == RedisOptions.Topology.INDEPENDENT;
-    for (Script script : plainLayout ? Script.PLAIN : Script.NATIVE) {
+    boolean singleKeyLayout = options.topology() == RedisOptions.Topology.INDEPENDENT;
+    for (Script script : singleKeyLayout ? Script.PLAIN : Script.NATIVE) {
       loads.add(node.loadScript(script.variant(node.usesShardedPubSub())));
     }
     return CompletableFuture.allOf(loads.toArray(CompletableFuture<?>[]::new))

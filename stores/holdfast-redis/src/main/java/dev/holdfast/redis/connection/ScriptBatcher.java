@@ -2,7 +2,7 @@ package dev.holdfast.redis.connection;
 
 import dev.holdfast.redis.driver.DriverChannel;
 import dev.holdfast.redis.error.ScriptFailedException;
-import dev.holdfast.redis.script.BatchLocks;
+import dev.holdfast.redis.script.LockCallBatch;
 import dev.holdfast.redis.script.Script;
 import dev.holdfast.redis.script.ScriptRunner;
 import java.util.ArrayList;
@@ -28,7 +28,7 @@ final class ScriptBatcher implements ScriptRunner {
   private static final int BATCH_MIN = 4;
 
   /** Lets the event loop flush and read while a long backlog is sent. */
-  private static final int CALLS_PER_DRAIN_MAX = 4 * BatchLocks.MAX_OPERATIONS;
+  private static final int CALLS_PER_DRAIN_MAX = 4 * LockCallBatch.MAX_OPERATIONS;
 
   private final ScriptRunner unbatchedRunner;
   private final Executor eventLoop;
@@ -63,7 +63,7 @@ final class ScriptBatcher implements ScriptRunner {
   @Override
   public CompletionStage<String> run(Script script, String[] keys, String... arguments) {
     if (!queueInUse) {
-      if (!BatchLocks.supports(script)) {
+      if (!LockCallBatch.supports(script)) {
         return unbatchedRunner.run(script, keys, arguments);
       }
       queueInUse = true;
@@ -75,15 +75,16 @@ final class ScriptBatcher implements ScriptRunner {
   }
 
   @Override
-  public CompletionStage<List<String>> list(Script script, String[] keys, String... arguments) {
+  public CompletionStage<List<String>> runForList(
+      Script script, String[] keys, String... arguments) {
     if (!queueInUse) {
-      return unbatchedRunner.list(script, keys, arguments);
+      return unbatchedRunner.runForList(script, keys, arguments);
     }
     CompletableFuture<List<String>> reply = new CompletableFuture<>();
     queue.add(
         runner ->
             runner
-                .list(script, keys, arguments)
+                .runForList(script, keys, arguments)
                 .whenComplete(DriverChannel.ReplyHandler.completing(reply)::accept));
     scheduleDrain();
     return reply;
@@ -124,23 +125,23 @@ final class ScriptBatcher implements ScriptRunner {
     QueuedCall head = queue.remove();
     if (queue.isEmpty()
         || !(head instanceof StringCall first)
-        || !BatchLocks.supports(first.script())) {
+        || !LockCallBatch.supports(first.script())) {
       head.sendUnbatched(unbatchedRunner);
       return 1;
     }
     List<StringCall> calls = new ArrayList<>();
     calls.add(first);
-    while (calls.size() < BatchLocks.MAX_OPERATIONS
+    while (calls.size() < LockCallBatch.MAX_OPERATIONS
         && queue.peek() instanceof StringCall next
-        && BatchLocks.supports(next.script())
-        && BatchLocks.sameCaller(first.arguments(), next.arguments())) {
+        && LockCallBatch.supports(next.script())
+        && LockCallBatch.haveSameSession(first.arguments(), next.arguments())) {
       queue.remove();
       calls.add(next);
     }
     if (calls.size() < BATCH_MIN) {
       calls.forEach(call -> call.sendUnbatched(unbatchedRunner));
     } else {
-      BatchLocks batch = new BatchLocks();
+      LockCallBatch batch = new LockCallBatch();
       calls.forEach(call -> batch.add(call.keys(), call.arguments()));
       batch
           .call(unbatchedRunner)

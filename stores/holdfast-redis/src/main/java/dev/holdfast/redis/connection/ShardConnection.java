@@ -4,9 +4,9 @@ import dev.holdfast.redis.driver.ScriptCall;
 import dev.holdfast.redis.error.ConnectionDownException;
 import dev.holdfast.redis.error.TooFewReplicasException;
 import dev.holdfast.redis.replication.ReplicaWaitConnection;
-import dev.holdfast.redis.script.Caller;
 import dev.holdfast.redis.script.Script;
 import dev.holdfast.redis.script.ScriptRunner;
+import dev.holdfast.redis.script.SessionIdentity;
 import dev.holdfast.redis.topology.ClusterRedirect;
 import dev.holdfast.spi.Endpoint;
 import io.lettuce.core.KeyScanArgs;
@@ -98,8 +98,8 @@ public final class ShardConnection implements ScriptRunner {
   }
 
   /** Identifies a session's calls over this connection. */
-  public Caller caller(String session) {
-    return new Caller(session, epochText);
+  public SessionIdentity caller(String session) {
+    return new SessionIdentity(session, epochText);
   }
 
   /** Identifies the server process and its data set; changes after a restart or failover. */
@@ -167,8 +167,9 @@ public final class ShardConnection implements ScriptRunner {
   }
 
   @Override
-  public CompletionStage<List<String>> list(Script script, String[] keys, String... arguments) {
-    return batcher.list(script, keys, arguments);
+  public CompletionStage<List<String>> runForList(
+      Script script, String[] keys, String... arguments) {
+    return batcher.runForList(script, keys, arguments);
   }
 
   /** Sends each call as a separate command. */
@@ -179,7 +180,8 @@ public final class ShardConnection implements ScriptRunner {
     }
 
     @Override
-    public CompletionStage<List<String>> list(Script script, String[] keys, String... arguments) {
+    public CompletionStage<List<String>> runForList(
+        Script script, String[] keys, String... arguments) {
       return evaluate(ScriptCall.returningList(script, keys, arguments));
     }
   }

@@ -27,7 +27,7 @@ final class MessageProbe implements ShardConnection.Listener, ShardConnection.Re
   private final StoreCheck check;
 
   /** Completes with the error message, or with an empty string if the published message arrived. */
-  private final CompletableFuture<String> error = new CompletableFuture<>();
+  private final CompletableFuture<String> deliveryError = new CompletableFuture<>();
 
   MessageProbe(NodeConnection node, String channel, RedisOptions options) {
     this.node = node;
@@ -44,7 +44,7 @@ final class MessageProbe implements ShardConnection.Listener, ShardConnection.Re
     }
     Scheduler.Timer timeoutTimer =
         scheduler.schedule(
-            () -> error.complete("a published message did not arrive"),
+            () -> deliveryError.complete("a published message did not arrive"),
             2 * options.timeout().toNanos());
     connection
         .subscriptions()
@@ -55,22 +55,22 @@ final class MessageProbe implements ShardConnection.Listener, ShardConnection.Re
         .exceptionally(
             failure -> RedisErrors.serverError(failure).orElse("the connection was closed"))
         .thenAccept(
-            refusal -> {
-              if (!refusal.isEmpty()) {
-                error.complete(refusal);
+            errorReply -> {
+              if (!errorReply.isEmpty()) {
+                deliveryError.complete(errorReply);
               }
             });
-    return error.thenCompose(
+    return deliveryError.thenCompose(
         text -> {
           timeoutTimer.cancel();
           connection.fail(new ConnectionDownException("the probe has ended"));
           return text.isEmpty()
               ? countSubscribers()
-              : CompletableFuture.completedFuture(undelivered(text));
+              : CompletableFuture.completedFuture(undeliveredFinding(text));
         });
   }
 
-  private StoreFinding undelivered(String reason) {
+  private StoreFinding undeliveredFinding(String reason) {
     return check.problem(
         Status.FAILED,
         reason,
@@ -88,12 +88,12 @@ final class MessageProbe implements ShardConnection.Listener, ShardConnection.Re
     String subcommand = node.usesShardedPubSub() ? "SHARDNUMSUB" : "NUMSUB";
     return runInScript("PUBSUB", subcommand, channel)
         .thenApply(
-            refusal ->
-                refusal.isEmpty()
+            errorReply ->
+                errorReply.isEmpty()
                     ? delivered
                     : check.problem(
                         Status.WARNING,
-                        refusal,
+                        errorReply,
                         "A disconnected waiter can delay a lock until its session expires.",
                         "Allow the user to run PUBSUB " + subcommand + "."));
   }
@@ -105,22 +105,23 @@ final class MessageProbe implements ShardConnection.Listener, ShardConnection.Re
     return node.<String>call(
             commands ->
                 commands.eval(ScriptPermissionProbe.SCRIPT, ScriptOutputType.VALUE, keys, command))
-        .thenApply(refusal -> refusal.isEmpty() ? "" : command[0] + " in a script: " + refusal);
+        .thenApply(
+            errorReply -> errorReply.isEmpty() ? "" : command[0] + " in a script: " + errorReply);
   }
 
   @Override
   public void onMessage(String sourceChannel, String message) {
-    error.complete("");
+    deliveryError.complete("");
   }
 
   @Override
   public void onDisconnected(ShardConnection connection) {
-    error.complete("the connection was closed");
+    deliveryError.complete("the connection was closed");
   }
 
   @Override
   public void onMoved(Endpoint server) {
-    error.complete("the shard moved to " + server + " during the check");
+    deliveryError.complete("the shard moved to " + server + " during the check");
   }
 
   @Override

@@ -80,10 +80,10 @@ public final class RedisDoctor {
   public CompletionStage<List<StoreFinding>> diagnose(
       Limits limits, BiFunction<Integer, String, String> channel) {
     String scratchName = "holdfast-doctor-" + UUID.randomUUID();
-    Set<Endpoint> seen = ConcurrentHashMap.newKeySet();
+    Set<Endpoint> checkedServers = ConcurrentHashMap.newKeySet();
     List<CompletionStage<List<StoreFinding>>> checks = new ArrayList<>();
     for (int i = 0; i < shards.size(); i++) {
-      String probe = channel.apply(i, scratchName);
+      String probeChannel = channel.apply(i, scratchName);
       String server = hasFailover(options) ? "" : options.serverNames().get(i);
       checks.add(
           shards
@@ -91,8 +91,8 @@ public final class RedisDoctor {
               .awaitConnection()
               .thenCompose(
                   connection ->
-                      seen.add(connection.server())
-                          ? checkPrimary(connection.node(), limits, probe)
+                      checkedServers.add(connection.server())
+                          ? checkPrimary(connection.node(), limits, probeChannel)
                           : CompletableFuture.completedFuture(List.of()))
               .exceptionally(
                   failure ->

@@ -34,7 +34,7 @@ public final class Dialer {
     SENTINEL
   }
 
-  private static final Duration STAGGER_MAX = Duration.ofSeconds(1);
+  private static final Duration NEXT_ADDRESS_DELAY_MAX = Duration.ofSeconds(1);
 
   private final RedisOptions options;
   private final StoreContext context;
@@ -104,12 +104,13 @@ public final class Dialer {
                         unusedConnection -> discard.accept(unusedConnection.value()),
                         failure -> errors.translate(failure, "") instanceof StoreRefusedException,
                         context.scheduler(),
-                        Collections.min(List.of(STAGGER_MAX, timeout.dividedBy(addresses.size()))))
+                        Collections.min(
+                            List.of(NEXT_ADDRESS_DELAY_MAX, timeout.dividedBy(addresses.size()))))
                     .start())
         .whenComplete(
             (connected, failure) ->
                 lastWorkingAddresses.compute(
-                    server, (key, before) -> failure == null ? connected.address() : null))
+                    server, (key, previous) -> failure == null ? connected.address() : null))
         .thenApply(Connected::value);
   }
 
@@ -122,8 +123,8 @@ public final class Dialer {
   }
 
   /** Returns the URI of the same data server with the current credentials. */
-  public CompletionStage<ResolvedUri> refresh(ResolvedUri before) {
-    return credentials(Role.DATA).thenApply(login -> uri(before.address(), Role.DATA, login));
+  public CompletionStage<ResolvedUri> refresh(ResolvedUri previous) {
+    return credentials(Role.DATA).thenApply(login -> uri(previous.address(), Role.DATA, login));
   }
 
   private ResolvedUri uri(InetSocketAddress address, Role role, Optional<Credentials> login) {

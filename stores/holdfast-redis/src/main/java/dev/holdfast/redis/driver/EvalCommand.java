@@ -57,8 +57,8 @@ final class EvalCommand<T> extends Command<String, String, T> {
     endLine();
   }
 
-  private void writeHeader(char marker, int number) {
-    bytes[length++] = (byte) marker;
+  private void writeHeader(char typePrefix, int number) {
+    bytes[length++] = (byte) typePrefix;
     writeDigits(number);
     endLine();
   }

@@ -38,7 +38,7 @@ public final class OneShotQueries {
       Endpoint server,
       Dialer.Role role,
       Function<RedisAsyncCommands<String, String>, CompletionStage<T>> command) {
-    return dialer.dial(server, role, timeout, uri -> query(uri, command), unusedConnection -> {});
+    return dialer.dial(server, role, timeout, uri -> query(uri, command), unusedReply -> {});
   }
 
   private <T> CompletionStage<T> query(

@@ -45,13 +45,13 @@ public final class ScriptCall<T> {
   }
 
   public RedisFuture<T> sendByDigest(
-      StatefulRedisConnection<String, String> connection, boolean sharded) {
-    return send(connection, CommandType.EVALSHA, script.variant(sharded).digest());
+      StatefulRedisConnection<String, String> connection, boolean shardedPubSub) {
+    return send(connection, CommandType.EVALSHA, script.variant(shardedPubSub).digest());
   }
 
   public RedisFuture<T> sendByText(
-      StatefulRedisConnection<String, String> connection, boolean sharded) {
-    return send(connection, CommandType.EVAL, script.variant(sharded).text());
+      StatefulRedisConnection<String, String> connection, boolean shardedPubSub) {
+    return send(connection, CommandType.EVAL, script.variant(shardedPubSub).text());
   }
 
   private RedisFuture<T> send(
@@ -66,13 +66,13 @@ public final class ScriptCall<T> {
   }
 
   public RedisFuture<T> sendAskingByDigest(
-      StatefulRedisConnection<String, String> connection, boolean sharded) {
-    return sendAsking(connection, CommandType.EVALSHA, script.variant(sharded).digest());
+      StatefulRedisConnection<String, String> connection, boolean shardedPubSub) {
+    return sendAsking(connection, CommandType.EVALSHA, script.variant(shardedPubSub).digest());
   }
 
   public RedisFuture<T> sendAskingByText(
-      StatefulRedisConnection<String, String> connection, boolean sharded) {
-    return sendAsking(connection, CommandType.EVAL, script.variant(sharded).text());
+      StatefulRedisConnection<String, String> connection, boolean shardedPubSub) {
+    return sendAsking(connection, CommandType.EVAL, script.variant(shardedPubSub).text());
   }
 
   /** {@code ASKING} applies only to the next command, so both are dispatched together. */

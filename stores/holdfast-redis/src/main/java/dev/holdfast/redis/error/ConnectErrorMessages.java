@@ -51,18 +51,20 @@ final class ConnectErrorMessages {
   /** Returns the reason for a failure, with advice. */
   String describe(Throwable failure) {
     boolean connecting = failure instanceof RedisConnectionException;
-    String innermost = "";
+    String innermostMessage = "";
     for (Throwable t = failure; t != null; t = t.getCause()) {
-      Optional<String> known = describeKnown(t);
-      if (known.isPresent()) {
-        return connecting && known.get().equals(CLOSED) ? CLOSED + SCHEME_ADVICE : known.get();
+      Optional<String> explanation = describeKnown(t);
+      if (explanation.isPresent()) {
+        return connecting && explanation.get().equals(CLOSED)
+            ? CLOSED + SCHEME_ADVICE
+            : explanation.get();
       }
-      innermost = t.getMessage() == null ? innermost : t.getMessage();
+      innermostMessage = t.getMessage() == null ? innermostMessage : t.getMessage();
     }
-    if (connecting && innermost.contains("losed")) {
+    if (connecting && innermostMessage.contains("losed")) {
       return CLOSED + SCHEME_ADVICE;
     }
-    return innermost.isEmpty() ? "cause unknown" : withoutClassNames(innermost);
+    return innermostMessage.isEmpty() ? "cause unknown" : withoutClassNames(innermostMessage);
   }
 
   private Optional<String> describeKnown(Throwable failure) {

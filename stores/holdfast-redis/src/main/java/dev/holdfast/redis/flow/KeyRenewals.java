@@ -50,7 +50,7 @@ public final class KeyRenewals<T> {
   // Read and written by any thread.
   private final Set<T> heldLocks = ConcurrentHashMap.newKeySet();
   private final AtomicInteger extraPassThreshold = new AtomicInteger(2 * IN_FLIGHT_MAX);
-  private volatile long capacity = Long.MAX_VALUE;
+  private volatile long renewableLocksMax = Long.MAX_VALUE;
 
   /**
    * Creates the instance without starting a renewal.
@@ -101,7 +101,7 @@ public final class KeyRenewals<T> {
 
   /** Whether acquiring another lock would make a pass so slow that held locks could expire. */
   public boolean isOverloaded() {
-    return heldLocks.size() >= Math.max(IN_FLIGHT_MAX, capacity);
+    return heldLocks.size() >= Math.max(IN_FLIGHT_MAX, renewableLocksMax);
   }
 
   /** The failure of an acquisition while {@link #isOverloaded}. */
@@ -173,10 +173,10 @@ public final class KeyRenewals<T> {
     private void updateCapacity() {
       long elapsedNanos = Math.max(1, time.nanos() - startNanos);
       if (heldAtStart < IN_FLIGHT_MAX) {
-        capacity = Long.MAX_VALUE;
+        renewableLocksMax = Long.MAX_VALUE;
       } else if (inFlight == 0 || (completed >= IN_FLIGHT_MAX && elapsedNanos > maxPassNanos / 4)) {
         double extended = (double) heldAtStart * completed / size;
-        capacity = (long) (extended * maxPassNanos / elapsedNanos);
+        renewableLocksMax = (long) (extended * maxPassNanos / elapsedNanos);
       }
     }
 

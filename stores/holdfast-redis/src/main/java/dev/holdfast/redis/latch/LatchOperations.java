@@ -51,6 +51,6 @@ public final class LatchOperations {
     return session.runScript(
         latch.name(),
         new ReleaseAnswer(Outcome.GONE, false),
-        (runner, caller) -> LatchScripts.leave(runner, keys, caller, id));
+        (runner, caller) -> LatchScripts.removeWaiter(runner, keys, caller, id));
   }
 }

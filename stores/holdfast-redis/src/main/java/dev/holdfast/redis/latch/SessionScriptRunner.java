@@ -1,8 +1,8 @@
 package dev.holdfast.redis.latch;
 
-import dev.holdfast.redis.script.Caller;
 import dev.holdfast.redis.script.ScriptResult;
 import dev.holdfast.redis.script.ScriptRunner;
+import dev.holdfast.redis.script.SessionIdentity;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BiFunction;
 
@@ -18,5 +18,5 @@ public interface SessionScriptRunner {
   <T> CompletionStage<T> runScript(
       String lockName,
       T ifEnded,
-      BiFunction<ScriptRunner, Caller, CompletionStage<ScriptResult<T>>> script);
+      BiFunction<ScriptRunner, SessionIdentity, CompletionStage<ScriptResult<T>>> script);
 }

@@ -22,7 +22,7 @@ public record LockKeys(ShardKeys shard, ResourceKind kind, String name) {
   }
 
   /** The keys of the script that moves a request to a new session. */
-  public String[] forRebase() {
+  public String[] forSessionMove() {
     return new String[] {shard.sessions(), record(), queue(), waiters()};
   }
 

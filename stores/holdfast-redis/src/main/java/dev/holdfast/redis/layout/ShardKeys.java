@@ -183,7 +183,7 @@ public final class ShardKeys {
    * Returns the glob for the records of all locks, semaphores and latches whose names may match.
    */
   public String recordPattern(NamePattern names) {
-    return GlobText.literal(tag) + "[dlm]:" + GlobText.of(names);
+    return RedisGlob.literal(tag) + "[dlm]:" + RedisGlob.of(names);
   }
 
   /** The keys of the scripts that use only the session table. */

@@ -109,10 +109,10 @@ public final class RedisOptions extends StoreOptions {
     this.database = database(address, topology);
     checkServers(address);
     this.prefix = prefix(options.text("prefix").orElse("hf"));
-    this.protocol = choice("protocol", Protocol.AUTO);
-    this.verify = choice("verify", Verify.FULL);
-    this.eviction = choice("eviction", Eviction.WARN);
-    this.redissonLayout = choice("layout", Layout.NATIVE) == Layout.REDISSON;
+    this.protocol = enumOption("protocol", Protocol.AUTO);
+    this.verify = enumOption("verify", Verify.FULL);
+    this.eviction = enumOption("eviction", Eviction.WARN);
+    this.redissonLayout = enumOption("layout", Layout.NATIVE) == Layout.REDISSON;
     require(
         topology != Topology.INDEPENDENT || options.text("layout").isEmpty(),
         "Option 'layout' applies only to redis://, redis-sentinel:// and redis-cluster://");

@@ -2,10 +2,10 @@ package dev.holdfast.redis.recovery;
 
 import dev.holdfast.redis.connection.ShardConnection;
 import dev.holdfast.redis.layout.LockKeys;
-import dev.holdfast.redis.script.Caller;
 import dev.holdfast.redis.script.LockScripts;
 import dev.holdfast.redis.script.LockScripts.MovedRequest;
 import dev.holdfast.redis.script.ScriptResult;
+import dev.holdfast.redis.script.SessionIdentity;
 import dev.holdfast.redis.script.SessionScripts;
 import dev.holdfast.redis.session.SessionOpener;
 import dev.holdfast.redis.session.ShardContext;
@@ -61,7 +61,7 @@ final class FailoverRecovery {
    * @return the requests that the client holds but the server has lost
    */
   CompletionStage<Set<RequestId>> moveToNewSession(List<String> oldIds, String newId) {
-    Caller caller = connection.caller(newId);
+    SessionIdentity caller = connection.caller(newId);
     return SessionOpener.open(shard, connection, newId, ttl)
         .thenCompose(opened -> events.trackedRequestsInOrder())
         .thenCompose(requests -> moveRequests(caller, oldIds, requests, 0))
@@ -78,26 +78,28 @@ final class FailoverRecovery {
   }
 
   private CompletionStage<Void> moveRequests(
-      Caller caller, List<String> oldIds, List<Known> requests, int from) {
-    if (from >= requests.size()) {
+      SessionIdentity caller, List<String> oldIds, List<Known> requests, int fromIndex) {
+    if (fromIndex >= requests.size()) {
       return CompletableFuture.completedFuture(null);
     }
-    int to = Math.min(requests.size(), from + CHUNK_SIZE);
+    int toIndex = Math.min(requests.size(), fromIndex + CHUNK_SIZE);
     List<CompletableFuture<Void>> moves = new ArrayList<>();
-    for (Known request : requests.subList(from, to)) {
+    for (Known request : requests.subList(fromIndex, toIndex)) {
       moves.add(moveRequest(caller, oldIds, request).toCompletableFuture());
     }
     return CompletableFuture.allOf(moves.toArray(CompletableFuture<?>[]::new))
-        .thenCompose(moved -> moveRequests(caller, oldIds, requests, to));
+        .thenCompose(moved -> moveRequests(caller, oldIds, requests, toIndex));
   }
 
-  private CompletionStage<Void> moveRequest(Caller caller, List<String> oldIds, Known request) {
+  private CompletionStage<Void> moveRequest(
+      SessionIdentity caller, List<String> oldIds, Known request) {
     return LockScripts.move(
             connection, shard.keys.lock(request.resource()), caller, request.id(), oldIds)
         .thenCompose(result -> reconcile(caller, request, valueOf(result)));
   }
 
-  private CompletionStage<Void> reconcile(Caller caller, Known request, MovedRequest stored) {
+  private CompletionStage<Void> reconcile(
+      SessionIdentity caller, Known request, MovedRequest stored) {
     if (stored.heldUnits() > request.units()) {
       return releaseExcessUnits(caller, request);
     }
@@ -113,12 +115,12 @@ final class FailoverRecovery {
   }
 
   /** The server lost a partial release, and still counts the released units as held. */
-  private CompletionStage<Void> releaseExcessUnits(Caller caller, Known request) {
+  private CompletionStage<Void> releaseExcessUnits(SessionIdentity caller, Known request) {
     LockKeys keys = shard.keys.lock(request.resource());
     return LockScripts.shrink(connection, keys, caller, request.id(), request.units())
         .thenCompose(
             result -> {
-              if (result.hasMore()) {
+              if (result.mustRepeat()) {
                 return releaseExcessUnits(caller, request);
               }
               if (valueOf(result) == ShrinkAnswer.NOT_HOLDING) {
@@ -135,7 +137,7 @@ final class FailoverRecovery {
     return result.get();
   }
 
-  private void cancelQueuedRequest(Caller caller, Known request) {
+  private void cancelQueuedRequest(SessionIdentity caller, Known request) {
     LockScripts.release(connection, shard.keys.lock(request.resource()), caller, request.id())
         .whenComplete(
             (reply, failure) -> {

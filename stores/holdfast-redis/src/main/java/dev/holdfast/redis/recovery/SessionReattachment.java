@@ -99,7 +99,7 @@ public final class SessionReattachment {
         .subscribe(attaching.connection(), newId)
         .thenCompose(subscribed -> recovery.moveToNewSession(attaching.allIds(), newId))
         .whenComplete(
-            (missing, failure) -> {
+            (lostGrants, failure) -> {
               if (failure != null) {
                 shard.sessionsByChannel.remove(newChannel);
                 attaching.connection().subscriptions().unsubscribe(newChannel);
@@ -114,7 +114,7 @@ public final class SessionReattachment {
                   },
                   sentNanos,
                   true,
-                  missing);
+                  lostGrants);
             });
   }
 
@@ -127,14 +127,14 @@ public final class SessionReattachment {
       Runnable ifSuperseded,
       long sentNanos,
       boolean serverChanged,
-      Set<RequestId> missing) {
+      Set<RequestId> lostGrants) {
     long renewedNanos = session.replicaConfirmation().validityStartNanos(sentNanos);
     var events = session.events();
     events.execute(
         () -> {
           if (transition.getAsBoolean()) {
             events.deliverNow(
-                listener -> listener.onAttached(renewedNanos, serverChanged, missing));
+                listener -> listener.onAttached(renewedNanos, serverChanged, lostGrants));
           } else {
             ifSuperseded.run();
           }

@@ -51,7 +51,7 @@ public final class HashCommands {
     return call(
         name,
         connection ->
-            HashScripts.acquire(connection, name, field(id.value()), sequence, millis)
+            HashScripts.acquire(connection, name, ownerField(id.value()), sequence, millis)
                 .thenCompose(
                     reply -> {
                       if (reply instanceof HashScripts.Busy busy) {
@@ -78,7 +78,7 @@ public final class HashCommands {
     return call(
         name,
         connection ->
-            expire(connection, name, field(id.value()), sequence, expiry)
+            expire(connection, name, ownerField(id.value()), sequence, expiry)
                 .thenCompose(
                     reply ->
                         reply.wasHeld()
@@ -92,7 +92,8 @@ public final class HashCommands {
    */
   CompletionStage<ExpireReply> release(String name, RequestId id, long sequence) {
     return call(
-        name, connection -> expire(connection, name, field(id.value()), sequence, Expiry.RELEASE));
+        name,
+        connection -> expire(connection, name, ownerField(id.value()), sequence, Expiry.RELEASE));
   }
 
   /**
@@ -104,9 +105,10 @@ public final class HashCommands {
       // No grant has this sequence, and the script would treat it as a wildcard.
       return completedFuture(reply);
     }
-    boolean held = reply instanceof RevokeAnswer.Noted && !reply.equals(RevokeAnswer.HOLD_ENDED);
-    Expiry expiry = held ? Expiry.NO_MINIMUM : Expiry.DELETE;
-    return call(name, connection -> expire(connection, name, field(""), sequence, expiry))
+    boolean stillHeld =
+        reply instanceof RevokeAnswer.Noted && !reply.equals(RevokeAnswer.HOLD_ENDED);
+    Expiry expiry = stillHeld ? Expiry.END_MINIMUM_HOLD : Expiry.DELETE;
+    return call(name, connection -> expire(connection, name, ownerField(""), sequence, expiry))
         .thenApply(done -> reply);
   }
 
@@ -138,7 +140,7 @@ public final class HashCommands {
     return errors;
   }
 
-  private String field(String request) {
+  private String ownerField(String request) {
     return "holdfast " + options.prefix() + " " + request;
   }
 

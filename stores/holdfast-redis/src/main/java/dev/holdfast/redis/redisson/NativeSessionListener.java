@@ -15,12 +15,12 @@ import java.util.concurrent.TimeUnit;
 final class NativeSessionListener extends ForwardingSessionListener {
 
   private final RedissonSessionState state;
-  private final long beforeOpeningNanos;
+  private final long staleTimestampNanos;
 
   NativeSessionListener(RedissonSessionState state) {
     super(state.events);
     this.state = state;
-    this.beforeOpeningNanos = state.context.time().nanos() - TimeUnit.DAYS.toNanos(1);
+    this.staleTimestampNanos = state.context.time().nanos() - TimeUnit.DAYS.toNanos(1);
   }
 
   /**
@@ -33,7 +33,7 @@ final class NativeSessionListener extends ForwardingSessionListener {
         () -> {
           RedissonRequest request = state.requests.get(id);
           if (request != null) {
-            request.wake();
+            request.retryOrVerify();
           }
         });
   }
@@ -55,7 +55,7 @@ final class NativeSessionListener extends ForwardingSessionListener {
   public void onAttached(long sentNanos, boolean processChanged, Set<RequestId> missing) {
     state.events.forward(
         listener -> {
-          listener.onAttached(beforeOpeningNanos, processChanged, missing);
+          listener.onAttached(staleTimestampNanos, processChanged, missing);
           // The engine drops missing requests without releasing them, so release their hashes here.
           missing.stream()
               .map(state.requests::remove)

@@ -45,7 +45,7 @@ final class RedissonRequest {
   private final Request request;
   private final KeyRenewals<RedissonRequest> renewals;
   private final ReleaseWatch watch;
-  private CompletionStage<?> lastStep = completedFuture(true);
+  private CompletionStage<?> lastOperation = completedFuture(true);
   // Null while there is no native grant.
   private @Nullable HashLease hash;
   private boolean granted;
@@ -62,13 +62,13 @@ final class RedissonRequest {
     this.renewals = renewals;
     // The lease time must not run while Redisson still has the hash.
     this.request = request.withoutLeaseTime();
-    this.watch = new ReleaseWatch(state, request.resource().name(), this::wake);
+    this.watch = new ReleaseWatch(state, request.resource().name(), this::retryOrVerify);
   }
 
-  private <T> CompletionStage<T> enqueue(Supplier<CompletionStage<T>> step) {
+  private <T> CompletionStage<T> enqueue(Supplier<CompletionStage<T>> operation) {
     CompletionStage<T> result =
-        lastStep.handle((value, failure) -> true).thenCompose(previous -> step.get());
-    lastStep = result;
+        lastOperation.handle((value, failure) -> true).thenCompose(previous -> operation.get());
+    lastOperation = result;
     return result;
   }
 
@@ -93,7 +93,7 @@ final class RedissonRequest {
    * Retries or verifies the request. Called when the native lock or the hash may have become
    * available, or a held hash may have been deleted.
    */
-  void wake() {
+  void retryOrVerify() {
     if (!cancelled) {
       state.runInBackground(this, () -> granted ? verify() : retry());
     }

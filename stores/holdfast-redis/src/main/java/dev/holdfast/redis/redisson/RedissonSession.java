@@ -75,7 +75,7 @@ public final class RedissonSession implements ExclusiveOnlySession {
 
   @Override
   public CompletionStage<RenewAnswer> renew(List<Known> held) {
-    return state.call(
+    return state.callOnDispatcher(
         () -> {
           state.renewalCount++;
           // Renew the native session first, so that an ended session extends no hash and a
@@ -100,7 +100,7 @@ public final class RedissonSession implements ExclusiveOnlySession {
     if (!ExclusiveOnlySession.isExclusiveLock(request)) {
       return refuse("shared locks", request.resource());
     }
-    return state.call(
+    return state.callOnDispatcher(
         () ->
             state
                 .requests
@@ -112,12 +112,12 @@ public final class RedissonSession implements ExclusiveOnlySession {
 
   @Override
   public CompletionStage<ReleaseAnswer> release(ResourceId resource, RequestId id) {
-    return state.call(
+    return state.callOnDispatcher(
         () -> {
-          RedissonRequest pending = state.requests.get(id);
+          RedissonRequest trackedRequest = state.requests.get(id);
           // The request is unknown if a forced revocation is releasing another client's request.
-          return pending != null
-              ? pending.release()
+          return trackedRequest != null
+              ? trackedRequest.release()
               : state
                   .hashes
                   .release(resource.name(), id, 0)
@@ -128,12 +128,12 @@ public final class RedissonSession implements ExclusiveOnlySession {
   @Override
   public CompletionStage<SettleAnswer> settle(
       ResourceId resource, RequestId id, Duration leaseTime) {
-    return state.call(
+    return state.callOnDispatcher(
         () -> {
-          RedissonRequest pending = state.requests.get(id);
-          return pending == null
+          RedissonRequest trackedRequest = state.requests.get(id);
+          return trackedRequest == null
               ? completedFuture(SettleAnswer.NOT_HOLDING)
-              : pending.settle(leaseTime);
+              : trackedRequest.settle(leaseTime);
         });
   }
 
@@ -151,10 +151,12 @@ public final class RedissonSession implements ExclusiveOnlySession {
   }
 
   private CompletionStage<Boolean> holdHashAtLeast(RequestId id, Duration minimum) {
-    return state.call(
+    return state.callOnDispatcher(
         () -> {
-          RedissonRequest pending = state.requests.get(id);
-          return pending == null ? completedFuture(false) : pending.holdHashAtLeast(minimum);
+          RedissonRequest trackedRequest = state.requests.get(id);
+          return trackedRequest == null
+              ? completedFuture(false)
+              : trackedRequest.holdHashAtLeast(minimum);
         });
   }
 
@@ -165,7 +167,7 @@ public final class RedissonSession implements ExclusiveOnlySession {
 
   @Override
   public CompletionStage<Void> close() {
-    return state.call(
+    return state.callOnDispatcher(
         () -> {
           state.events.close();
           CompletionStage<Void> hashes =

@@ -36,7 +36,7 @@ final class RedissonSessionState {
   }
 
   /** Starts a call on the dispatcher. */
-  <T> CompletionStage<T> call(Supplier<CompletionStage<T>> call) {
+  <T> CompletionStage<T> callOnDispatcher(Supplier<CompletionStage<T>> call) {
     CompletableFuture<Boolean> start = new CompletableFuture<>();
     CompletionStage<T> result = start.thenCompose(started -> call.get());
     events.execute(() -> start.complete(true));
@@ -44,10 +44,11 @@ final class RedissonSessionState {
   }
 
   /**
-   * Like {@link #call}, for work that the engine did not request. The number in flight is limited.
+   * Like {@link #callOnDispatcher}, for work that the engine did not request. The number in flight
+   * is limited.
    */
   <T> void runInBackground(Object key, Supplier<CompletionStage<T>> call) {
-    backgroundTasks.submit(key, () -> call(call));
+    backgroundTasks.submit(key, () -> callOnDispatcher(call));
   }
 
   /** Drops the key's background work unless it has started. */

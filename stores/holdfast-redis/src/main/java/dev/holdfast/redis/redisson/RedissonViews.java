@@ -8,7 +8,7 @@ import dev.holdfast.LockView;
 import dev.holdfast.QueueHead;
 import dev.holdfast.redis.connection.ShardConnection;
 import dev.holdfast.redis.error.RedisErrors;
-import dev.holdfast.redis.layout.GlobText;
+import dev.holdfast.redis.layout.RedisGlob;
 import dev.holdfast.redis.script.HashScripts;
 import dev.holdfast.spi.ListPage;
 import dev.holdfast.spi.NamePattern;
@@ -64,7 +64,7 @@ public final class RedissonViews {
   /** While Redisson has the hash, the native holder is only the first waiter. */
   private static LockView withRedissonHolder(HashScripts.Owner owner, LockView view) {
     var party = new LockView.Party("Redisson " + owner.client(), "", 0, owner.thread(), "");
-    Stream<LockView.Waiter> first =
+    Stream<LockView.Waiter> nativeHoldersAsWaiters =
         view.holders().stream()
             .map(
                 next ->
@@ -72,7 +72,7 @@ public final class RedissonViews {
     return new LockView(
         view.name(),
         List.of(new LockView.Holder(party, Instant.EPOCH, owner.remaining(), 0)),
-        Stream.concat(first, view.queue().stream()).toList());
+        Stream.concat(nativeHoldersAsWaiters, view.queue().stream()).toList());
   }
 
   /** Lists Redisson's locks before the native ones, since the engine keeps a name's first entry. */
@@ -101,14 +101,15 @@ public final class RedissonViews {
     int server = Integer.parseInt(position[0]);
     return primaries
         .get(server)
-        .scanHashes(position[1], GlobText.of(pattern))
+        .scanHashes(position[1], RedisGlob.of(pattern))
         .thenCompose(
             found -> {
-              String afterServer =
+              String nextServerCursor =
                   server + 1 < primaries.size()
                       ? topology + (server + 1) + " 0"
                       : NATIVE_CURSOR_PREFIX;
-              String next = found.last() ? afterServer : topology + server + " " + found.cursor();
+              String next =
+                  found.last() ? nextServerCursor : topology + server + " " + found.cursor();
               List<CompletableFuture<Optional<LockSummary>>> summaries =
                   found.keys().stream().filter(pattern::matches).map(this::summary).toList();
               return CompletableFuture.allOf(summaries.toArray(CompletableFuture<?>[]::new))

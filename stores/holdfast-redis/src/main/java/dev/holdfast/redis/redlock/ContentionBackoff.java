@@ -14,8 +14,8 @@ import java.util.concurrent.TimeUnit;
 final class ContentionBackoff {
 
   private static final long PARTIAL_RELEASE_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
-  private static final long SPLIT_NANOS_MIN = TimeUnit.MILLISECONDS.toNanos(2);
-  private static final int SPLIT_DOUBLINGS_MAX = 6;
+  private static final long SPLIT_VOTE_DELAY_NANOS_MIN = TimeUnit.MILLISECONDS.toNanos(2);
+  private static final int SPLIT_VOTE_DOUBLINGS_MAX = 6;
   private static final long POLL_NANOS_MIN = TimeUnit.MILLISECONDS.toNanos(20);
   private static final long POLL_NANOS_MAX = TimeUnit.SECONDS.toNanos(1);
   private static final int POLLS_PER_TTL = 8;
@@ -62,9 +62,10 @@ final class ContentionBackoff {
       return 0;
     }
     if (result.split() || !releasedNodes.isEmpty()) {
-      long roundNanos = Math.max(SPLIT_NANOS_MIN, redlock.now() - roundStartNanos);
+      long roundNanos = Math.max(SPLIT_VOTE_DELAY_NANOS_MIN, redlock.now() - roundStartNanos);
       long maxDelay = pollInterval(remainingNanos);
-      long delay = Math.min(roundNanos << Math.min(splitVotes++, SPLIT_DOUBLINGS_MAX), maxDelay);
+      long delay =
+          Math.min(roundNanos << Math.min(splitVotes++, SPLIT_VOTE_DOUBLINGS_MAX), maxDelay);
       return redlock.jittered(delay);
     }
     splitVotes = 0;

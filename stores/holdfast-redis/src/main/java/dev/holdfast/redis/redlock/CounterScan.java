@@ -5,7 +5,7 @@ import dev.holdfast.LockSummary;
 import dev.holdfast.LockView;
 import dev.holdfast.redis.connection.ScanPage;
 import dev.holdfast.redis.connection.ShardConnection;
-import dev.holdfast.redis.layout.GlobText;
+import dev.holdfast.redis.layout.RedisGlob;
 import dev.holdfast.spi.ListPage;
 import dev.holdfast.spi.NamePattern;
 import java.util.List;
@@ -28,7 +28,7 @@ final class CounterScan {
   private final RedlockNode node;
   private final int scannedNodes;
   private final String epoch;
-  private final String position;
+  private final String scanCursor;
 
   /**
    * The cursor holds the node, the number of nodes scanned, the connection's epoch and the SCAN
@@ -42,11 +42,11 @@ final class CounterScan {
     this.node = redlock.nodes().get(Integer.parseInt(fields[0]));
     this.scannedNodes = Integer.parseInt(fields[1]);
     this.epoch = fields[2];
-    this.position = fields[3];
+    this.scanCursor = fields[3];
   }
 
-  private static String cursor(int node, int scannedNodes, String epoch, String position) {
-    return node + " " + scannedNodes + " " + epoch + " " + position;
+  private static String cursor(int node, int scannedNodes, String epoch, String scanCursor) {
+    return node + " " + scannedNodes + " " + epoch + " " + scanCursor;
   }
 
   CompletionStage<ListPage> page() {
@@ -59,8 +59,8 @@ final class CounterScan {
     String current = String.valueOf(connection.epoch());
     return connection
         .scan(
-            current.equals(epoch) ? position : START,
-            GlobText.literal(prefix) + GlobText.of(pattern))
+            current.equals(epoch) ? scanCursor : START,
+            RedisGlob.literal(prefix) + RedisGlob.of(pattern))
         .handle(
             (found, failure) ->
                 failure == null

@@ -25,30 +25,32 @@ final class HoldRevocation {
   CompletionStage<RevokeAnswer> run(long sequence, boolean force) {
     return new QuorumInspect(redlock, lockName)
         .start()
-        .thenCompose(found -> end(found, sequence, force));
+        .thenCompose(found -> endMinimumHold(found, sequence, force));
   }
 
-  private CompletionStage<RevokeAnswer> end(
+  private CompletionStage<RevokeAnswer> endMinimumHold(
       Optional<QuorumInspect.HeldLock> holder, long sequence, boolean force) {
     QuorumInspect.HeldLock found = holder.orElse(null);
-    if (found == null || (found.hasHold() && found.sequence() != sequence)) {
+    if (found == null || (found.hasMinimumHold() && found.sequence() != sequence)) {
       return CompletableFuture.completedFuture(new RevokeAnswer.NotHeld());
     }
-    if (!found.hasHold() || !(found.leaseEnded() || force)) {
+    if (!found.hasMinimumHold() || !(found.leaseEnded() || force)) {
       throw RedlockContext.unsupported(
           "notifying a holder"
-              + (found.hasHold() ? " (revoke by force, or after its lease has ended)" : ""),
+              + (found.hasMinimumHold() ? " (revoke by force, or after its lease has ended)" : ""),
           lockName,
           redlock.options().toString());
     }
-    PlainLockScripts.Target target = redlock.target(redlock.key(lockName), found.value(), sequence);
+    PlainLockScripts.LeaseTarget target =
+        redlock.target(redlock.key(lockName), found.value(), sequence);
     RedlockNode.Release release =
         connection ->
-            PlainLockScripts.releaseWithHold(connection, target, PlainLockScripts.Hold.REVOKED);
-    BitSet all = new BitSet();
-    all.set(0, redlock.nodes().size());
+            PlainLockScripts.releaseWithMinimumHold(
+                connection, target, PlainLockScripts.MinimumHold.REVOKED);
+    BitSet allNodes = new BitSet();
+    allNodes.set(0, redlock.nodes().size());
     Serial serial = new Serial();
-    return CompletableFuture.completedFuture(all)
+    return CompletableFuture.completedFuture(allNodes)
         .thenComposeAsync(
             nodes ->
                 new QuorumRelease(redlock, serial, lockName, node -> false)

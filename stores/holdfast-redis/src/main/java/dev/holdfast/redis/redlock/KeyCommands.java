@@ -14,8 +14,8 @@ import java.util.concurrent.TimeUnit;
  *
  * <p>Immutable, because the release for a disconnected node runs later, on a network thread.
  *
- * @param holdVersion incremented whenever the minimum hold is set; 0 if it never was
- * @param holdEndNanos when the minimum hold ends
+ * @param minimumHoldVersion incremented whenever the minimum hold is set; 0 if it never was
+ * @param minimumHoldEndNanos when the minimum hold ends
  * @param maxTtlMillis the maximum TTL of the key
  */
 record KeyCommands(
@@ -23,8 +23,8 @@ record KeyCommands(
     String key,
     String value,
     long sequence,
-    int holdVersion,
-    long holdEndNanos,
+    int minimumHoldVersion,
+    long minimumHoldEndNanos,
     long maxTtlMillis) {
 
   KeyCommands(RedlockContext redlock, String key, QuorumAcquire round, long ttlMillis) {
@@ -39,7 +39,7 @@ record KeyCommands(
         key,
         value,
         sequence,
-        holdVersion + 1,
+        minimumHoldVersion + 1,
         redlock.now() + nanos,
         Math.max(ttlMillis, toMillisRoundedUp(nanos)));
   }
@@ -49,36 +49,38 @@ record KeyCommands(
    * nodes have already stored.
    */
   KeyCommands revertedTo(KeyCommands earlier) {
-    return holdVersion == earlier.holdVersion
+    return minimumHoldVersion == earlier.minimumHoldVersion
         ? this
         : new KeyCommands(
             redlock,
             key,
             value,
             sequence,
-            holdVersion + 1,
-            earlier.holdEndNanos,
+            minimumHoldVersion + 1,
+            earlier.minimumHoldEndNanos,
             earlier.maxTtlMillis);
   }
 
   CompletionStage<ExtendReply> extend(ShardConnection connection, long millis, boolean restore) {
-    return holdVersion == 0
+    return minimumHoldVersion == 0
         ? PlainLockScripts.extend(
             connection, key, redlock.counterKey(key), value, millis, sequence, restore)
-        : PlainLockScripts.extendWithHold(
-            connection, redlock.target(key, value, sequence), hold(), millis, restore);
+        : PlainLockScripts.extendWithMinimumHold(
+            connection, redlock.target(key, value, sequence), minimumHold(), millis, restore);
   }
 
   CompletionStage<ReleaseReply> release(ShardConnection connection) {
-    return holdVersion == 0
+    return minimumHoldVersion == 0
         ? PlainLockScripts.release(connection, key, value)
-        : PlainLockScripts.releaseWithHold(
-            connection, redlock.target(key, value, sequence), hold());
+        : PlainLockScripts.releaseWithMinimumHold(
+            connection, redlock.target(key, value, sequence), minimumHold());
   }
 
-  private PlainLockScripts.Hold hold() {
-    return new PlainLockScripts.Hold(
-        holdVersion, toMillisRoundedUp(Math.max(0, holdEndNanos - redlock.now())), maxTtlMillis);
+  private PlainLockScripts.MinimumHold minimumHold() {
+    return new PlainLockScripts.MinimumHold(
+        minimumHoldVersion,
+        toMillisRoundedUp(Math.max(0, minimumHoldEndNanos - redlock.now())),
+        maxTtlMillis);
   }
 
   private static long toMillisRoundedUp(long nanos) {

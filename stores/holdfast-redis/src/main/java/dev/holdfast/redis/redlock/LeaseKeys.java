@@ -118,7 +118,7 @@ final class LeaseKeys {
         result -> {
           if (!released
               && result instanceof QuorumExtend.Result.Extended
-              && proposed.holdVersion() > confirmedCommands.holdVersion()) {
+              && proposed.minimumHoldVersion() > confirmedCommands.minimumHoldVersion()) {
             confirmedCommands = proposed;
           }
           onResult.accept(released ? new QuorumExtend.Result.Lost() : result);

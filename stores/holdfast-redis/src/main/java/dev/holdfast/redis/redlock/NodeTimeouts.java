@@ -46,7 +46,7 @@ final class NodeTimeouts {
   private final Queue<Timeout> timeouts = new ConcurrentLinkedQueue<>();
 
   /** Whether the timer is set, or about to be. */
-  private final AtomicBoolean running = new AtomicBoolean();
+  private final AtomicBoolean checkScheduled = new AtomicBoolean();
 
   NodeTimeouts(RedlockContext redlock, Duration duration) {
     this.redlock = redlock;
@@ -61,7 +61,7 @@ final class NodeTimeouts {
   Timeout start(Serial serial, Runnable onTimeout) {
     Timeout timeout = new Timeout(redlock.now() + duration.toNanos(), serial, onTimeout);
     timeouts.add(timeout);
-    if (!running.get() && running.compareAndSet(false, true)) {
+    if (!checkScheduled.get() && checkScheduled.compareAndSet(false, true)) {
       scheduleCheck(duration.toNanos());
     }
     return timeout;
@@ -83,9 +83,9 @@ final class NodeTimeouts {
       next.fire();
       next = firstActive();
     }
-    running.set(false);
+    checkScheduled.set(false);
     // A concurrent start() may have seen the flag still set, and so not scheduled a check.
-    if (!timeouts.isEmpty() && running.compareAndSet(false, true)) {
+    if (!timeouts.isEmpty() && checkScheduled.compareAndSet(false, true)) {
       scheduleCheck(duration.toNanos());
     }
   }

@@ -30,7 +30,7 @@ final class PendingDeletions {
   CompletionStage<ReleaseReply> delete(
       RedlockNode node, QuorumAcquire round, RedlockNode.Release release) {
     inFlight++;
-    CompletionStage<ReleaseReply> deleted = deleteAfterRequest(node, round, release);
+    CompletionStage<ReleaseReply> deleted = deleteAfterAcquire(node, round, release);
     deleted.whenComplete((reply, failure) -> serial.run(this::onReply));
     return deleted;
   }
@@ -40,18 +40,18 @@ final class PendingDeletions {
    * because an uncached script is resent, and because Netty writes a command from its own thread
    * ahead of those that other threads have queued.
    */
-  private CompletionStage<ReleaseReply> deleteAfterRequest(
+  private CompletionStage<ReleaseReply> deleteAfterAcquire(
       RedlockNode node, QuorumAcquire round, RedlockNode.Release release) {
     String value = round.value();
-    CompletionStage<AcquireReply> request = round.inFlight(node);
-    CompletionStage<ReleaseReply> first = node.release(release, value);
-    if (request == null) {
-      return first;
+    CompletionStage<AcquireReply> acquireInFlight = round.inFlight(node);
+    CompletionStage<ReleaseReply> firstDeletion = node.release(release, value);
+    if (acquireInFlight == null) {
+      return firstDeletion;
     }
-    return request
+    return acquireInFlight
         .handle((reply, failure) -> reply instanceof PlainLockScripts.Held)
-        .thenCombine(first, (refused, reply) -> refused || reply == ReleaseReply.FREED)
-        .thenCompose(keyAbsent -> keyAbsent ? first : node.release(release, value));
+        .thenCombine(firstDeletion, (refused, reply) -> refused || reply == ReleaseReply.FREED)
+        .thenCompose(keyAbsent -> keyAbsent ? firstDeletion : node.release(release, value));
   }
 
   private void onReply() {

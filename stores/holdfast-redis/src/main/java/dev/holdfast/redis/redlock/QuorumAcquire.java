@@ -137,7 +137,7 @@ final class QuorumAcquire extends QuorumCall {
       return;
     }
     if (reply instanceof PlainLockScripts.Granted granted) {
-      votes.onGranted(node.index(), granted.number());
+      votes.onGranted(node.index(), granted.sequence());
     } else if (reply instanceof PlainLockScripts.Held held) {
       refusals.add(held);
       votes.onHeldByOther(node.index());
@@ -155,7 +155,7 @@ final class QuorumAcquire extends QuorumCall {
     switch (votes.verdict()) {
       case WON -> {
         // Also updates nodes that have lost their counter, without waiting for them.
-        sendRaises();
+        sendCounterRaises();
         finish(new Result.Won());
       }
       case LOST -> {
@@ -164,18 +164,18 @@ final class QuorumAcquire extends QuorumCall {
           finish(failureResult());
         }
       }
-      case RAISE -> raise();
+      case RAISE -> raiseCounters();
       case UNDECIDED -> {}
     }
   }
 
-  private void raise() {
-    sendRaises();
+  private void raiseCounters() {
+    sendCounterRaises();
     restartTimeout();
     decide();
   }
 
-  private void sendRaises() {
+  private void sendCounterRaises() {
     for (int index : votes.startRaise()) {
       RedlockNode node = redlock.nodes().get(index);
       ShardConnection connection = connections[index];
@@ -243,9 +243,10 @@ final class QuorumAcquire extends QuorumCall {
             .sorted()
             .toList();
     int needed = Math.max(1, redlock.quorum() - votes.grants());
-    long wait = expiries.isEmpty() ? 0 : expiries.get(Math.min(needed, expiries.size()) - 1);
+    long waitMillis = expiries.isEmpty() ? 0 : expiries.get(Math.min(needed, expiries.size()) - 1);
     long published = refusals.stream().filter(PlainLockScripts.Held::publishesRelease).count();
-    return new Result.Contended(wait, 2 * published > refusals.size(), !otherHolderHasQuorum());
+    return new Result.Contended(
+        waitMillis, 2 * published > refusals.size(), !otherHolderHasQuorum());
   }
 
   private boolean otherHolderHasQuorum() {

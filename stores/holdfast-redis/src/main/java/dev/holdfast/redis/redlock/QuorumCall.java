@@ -83,9 +83,9 @@ abstract sealed class QuorumCall permits QuorumAcquire, QuorumExtend, QuorumInsp
     }
   }
 
-  private void unlessFinished(Runnable step) {
+  private void unlessFinished(Runnable action) {
     if (!finished) {
-      step.run();
+      action.run();
     }
   }
 

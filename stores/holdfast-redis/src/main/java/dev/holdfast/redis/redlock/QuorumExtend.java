@@ -46,8 +46,8 @@ final class QuorumExtend extends QuorumCall {
   private final BiConsumer<RedlockNode, ShardConnection> restore;
   private final Consumer<Result> onResult;
   private final CompletableFuture<Void> succeeded = new CompletableFuture<>();
-  private int confirmed;
-  private int denied;
+  private int confirmations;
+  private int denials;
   private long stallDeadlineNanos;
 
   /**
@@ -108,9 +108,9 @@ final class QuorumExtend extends QuorumCall {
     } else if (reply == null) {
       addFailure(node.name() + " did not answer");
     } else if (missing || reply == ExtendReply.OTHER) {
-      denied++;
+      denials++;
     } else if (node.hasVote(connection)) {
-      confirmed++;
+      confirmations++;
     } else {
       addFailure(node.noVoteReason(connection));
     }
@@ -125,9 +125,9 @@ final class QuorumExtend extends QuorumCall {
   void onTimeout() {
     // A failure would fail the renewal of every lease, so wait out a backlog or a short stall.
     boolean quorumStillResponsive =
-        confirmed + redlock.countResponsive(pending.stream()) >= redlock.quorum();
+        confirmations + redlock.countResponsive(pending.stream()) >= redlock.quorum();
     boolean withinStallGrace =
-        confirmed + denied < redlock.quorum() && redlock.now() - stallDeadlineNanos < 0;
+        confirmations + denials < redlock.quorum() && redlock.now() - stallDeadlineNanos < 0;
     if (quorumStillResponsive || withinStallGrace) {
       restartTimeout();
       return;
@@ -140,13 +140,13 @@ final class QuorumExtend extends QuorumCall {
   @Override
   void decide() {
     int quorum = redlock.quorum();
-    int replies = confirmed + denied;
-    if (confirmed >= quorum) {
+    int replies = confirmations + denials;
+    if (confirmations >= quorum) {
       finish(new Result.Extended());
       succeeded.complete(null);
-    } else if (redlock.nodes().size() - denied < quorum) {
+    } else if (redlock.nodes().size() - denials < quorum) {
       finish(new Result.Lost());
-    } else if (confirmed + pending.cardinality() < quorum
+    } else if (confirmations + pending.cardinality() < quorum
         && (replies >= quorum || replies + pending.cardinality() < quorum)) {
       // If a quorum replied, only this lease is lost; otherwise the session is.
       finish(new Result.Failed(noQuorum(replies), replies >= redlock.quorum()));

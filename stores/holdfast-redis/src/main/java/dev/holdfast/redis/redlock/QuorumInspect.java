@@ -24,7 +24,11 @@ final class QuorumInspect extends QuorumCall {
 
   /** The holder, with the value and sequence of its lease. */
   record HeldLock(
-      LockView.Holder holder, String value, long sequence, boolean hasHold, boolean leaseEnded) {}
+      LockView.Holder holder,
+      String value,
+      long sequence,
+      boolean hasMinimumHold,
+      boolean leaseEnded) {}
 
   private final String key;
   private final CompletableFuture<Optional<HeldLock>> done = new CompletableFuture<>();
@@ -116,12 +120,13 @@ final class QuorumInspect extends QuorumCall {
 
   private HeldLock describe(List<PlainLockScripts.Holder> matching) {
     String value = matching.get(0).leaseValue();
-    Duration hold = remainingOnQuorum(matching, PlainLockScripts.Holder::holdMillis);
+    Duration minimumHoldRemaining =
+        remainingOnQuorum(matching, PlainLockScripts.Holder::minimumHoldMillis);
     // A hold stores the lease's own sequence; a node's counter may be higher.
     long sequence =
         matching.stream()
-            .filter(entry -> hold.isZero() || entry.holdMillis() > 0)
-            .mapToLong(PlainLockScripts.Holder::number)
+            .filter(entry -> minimumHoldRemaining.isZero() || entry.minimumHoldMillis() > 0)
+            .mapToLong(PlainLockScripts.Holder::sequence)
             .max()
             .orElse(0);
     // A node without the key proves nothing: it may have lost the key of a live lease.
@@ -132,12 +137,14 @@ final class QuorumInspect extends QuorumCall {
             matching,
             entry -> entry.millisLeft() < 0 ? Long.MAX_VALUE / 1_000_000 : entry.millisLeft());
     LockView.Holder holder = holder(value, sequence, remaining);
-    if (!hold.isZero()) {
+    if (!minimumHoldRemaining.isZero()) {
       holder =
           holder.withMinimumHold(
-              Instant.ofEpochMilli(redlock.context().time().wallMillis()), hold, ended);
+              Instant.ofEpochMilli(redlock.context().time().wallMillis()),
+              minimumHoldRemaining,
+              ended);
     }
-    return new HeldLock(holder, value, sequence, !hold.isZero(), ended);
+    return new HeldLock(holder, value, sequence, !minimumHoldRemaining.isZero(), ended);
   }
 
   private Duration remainingOnQuorum(

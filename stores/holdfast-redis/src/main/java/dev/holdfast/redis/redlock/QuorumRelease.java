@@ -22,7 +22,7 @@ final class QuorumRelease extends QuorumCall {
 
   private final IntPredicate isUnverified;
   private final CompletableFuture<ReleaseAnswer> done = new CompletableFuture<>();
-  private int sent;
+  private int releasesSent;
   private int deleted;
   private int heldByOther;
   private int missing;
@@ -39,7 +39,7 @@ final class QuorumRelease extends QuorumCall {
     fanOut(
         node -> {
           if (nodes.get(node.index())) {
-            sent++;
+            releasesSent++;
             expectReply(
                 node, release.apply(node), (reply, failure) -> onReply(node, reply, failure));
           }
@@ -68,11 +68,11 @@ final class QuorumRelease extends QuorumCall {
   @Override
   void decide() {
     int nodes = redlock.nodes().size();
-    boolean noMoreReplies = timedOut || confirmedAbsent() + failures.size() == sent;
+    boolean noMoreReplies = timedOut || confirmedAbsent() + failures.size() == releasesSent;
     if (confirmedAbsent() >= redlock.quorum()
-        || (noMoreReplies && nodes - sent + confirmedAbsent() >= redlock.quorum())) {
+        || (noMoreReplies && nodes - releasesSent + confirmedAbsent() >= redlock.quorum())) {
       // If the value was no longer on a quorum, another client could have acquired the lock.
-      boolean lost = sent - heldByOther - missing < redlock.quorum();
+      boolean lost = releasesSent - heldByOther - missing < redlock.quorum();
       if (!lost && deleted < redlock.quorum() && !noMoreReplies) {
         // The remaining replies decide whether the lease was lost.
         return;
@@ -90,7 +90,8 @@ final class QuorumRelease extends QuorumCall {
 
   @Override
   void onTimeout() {
-    int missingReplies = redlock.quorum() - (redlock.nodes().size() - sent + confirmedAbsent());
+    int missingReplies =
+        redlock.quorum() - (redlock.nodes().size() - releasesSent + confirmedAbsent());
     if (missingReplies > 0 && redlock.countResponsive(pending.stream()) >= missingReplies) {
       // The engine would repeat a failed release, which only lengthens the nodes' backlog.
       restartTimeout();

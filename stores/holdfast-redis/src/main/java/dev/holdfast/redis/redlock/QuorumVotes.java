@@ -125,7 +125,7 @@ final class QuorumVotes {
   }
 
   Verdict verdict() {
-    if (confirmed() >= quorum) {
+    if (countVotesAtHighestSequence() >= quorum) {
       return Verdict.WON;
     }
     if (count(State.GRANTED, State.RAISING, State.RAISED, State.PENDING) < quorum) {
@@ -135,7 +135,7 @@ final class QuorumVotes {
     return quorumGranted && !nodesToRaise().isEmpty() ? Verdict.RAISE : Verdict.UNDECIDED;
   }
 
-  private int confirmed() {
+  private int countVotesAtHighestSequence() {
     long sequence = sequence();
     int confirmed = 0;
     for (int node = 0; node < states.length; node++) {

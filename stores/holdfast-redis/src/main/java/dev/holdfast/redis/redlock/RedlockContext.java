@@ -50,7 +50,7 @@ final class RedlockContext {
   private final CallLimiter retries = new CallLimiter(RETRIES_IN_FLIGHT_MAX);
   private final SecureRandom secureRandom = new SecureRandom();
   private final Random random = new Random();
-  private final AtomicBoolean warnedAboutLongHold = new AtomicBoolean();
+  private final AtomicBoolean warnedAboutLongMinimumHold = new AtomicBoolean();
 
   /** The waiters to notify of each channel's messages. Modified only within {@code compute}. */
   private final Map<String, Set<RetryScheduler>> waitersByChannel = new ConcurrentHashMap<>();
@@ -162,8 +162,9 @@ final class RedlockContext {
     return counterKey(counterKey(key));
   }
 
-  PlainLockScripts.Target target(String key, String value, long sequence) {
-    return new PlainLockScripts.Target(key, counterKey(key), holdStateKey(key), value, sequence);
+  PlainLockScripts.LeaseTarget target(String key, String value, long sequence) {
+    return new PlainLockScripts.LeaseTarget(
+        key, counterKey(key), holdStateKey(key), value, sequence);
   }
 
   // ---- errors ----------------------------------------------------------------------------------
@@ -248,7 +249,7 @@ final class RedlockContext {
     Duration quarantine = options.longestTtl();
     if (!quarantine.isZero()
         && minimum.compareTo(quarantine) > 0
-        && warnedAboutLongHold.compareAndSet(false, true)) {
+        && warnedAboutLongMinimumHold.compareAndSet(false, true)) {
       LOGGER.log(
           Level.WARNING,
           "The minimum hold time {0} of ''{1}'' exceeds longestTtl={2}, so it can end early if nodes"

@@ -79,8 +79,8 @@ final class RedlockDoctor {
   }
 
   /** Deletes the lock's token counters. On an unreachable node, the counter expires instead. */
-  CompletionStage<Void> cleanUp(ResourceId scratch) {
-    String counter = redlock.counterKey(redlock.key(scratch.name()));
+  CompletionStage<Void> cleanUp(ResourceId testLock) {
+    String counter = redlock.counterKey(redlock.key(testLock.name()));
     return Futures.forEach(
             redlock.nodes(),
             node ->

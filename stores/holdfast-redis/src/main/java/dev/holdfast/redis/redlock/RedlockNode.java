@@ -187,22 +187,22 @@ final class RedlockNode implements ShardReconnector.Listener {
     if (redlock.options().longestTtl().isZero()) {
       return 0;
     }
-    Duration needed = redlock.options().longestTtl().plus(UPTIME_ROUNDING);
-    return needed.toNanos() - (redlock.now() - current.startedNanos());
+    Duration requiredUptime = redlock.options().longestTtl().plus(UPTIME_ROUNDING);
+    return requiredUptime.toNanos() - (redlock.now() - current.startedNanos());
   }
 
   @Override
   public void onConnected(ShardConnection connection) {
-    ServerProcess before = server;
+    ServerProcess previousProcess = server;
     long started = connection.serverStartNanos();
-    if (before != null && !connection.reportsIdentity()) {
+    if (previousProcess != null && !connection.reportsIdentity()) {
       // The uptime may be a proxy's, and the server behind it may just have restarted.
       started = redlock.now();
-    } else if (before != null) {
+    } else if (previousProcess != null) {
       // The server's clock may have been stepped. The same process keeps the earlier of the two
       // start times; a new process cannot have started before the last reply of the old one.
-      boolean sameProcess = before.identity().equals(connection.serverIdentity());
-      long observedBound = sameProcess ? before.startedNanos() : lastReplyNanos;
+      boolean sameProcess = previousProcess.identity().equals(connection.serverIdentity());
+      long observedBound = sameProcess ? previousProcess.startedNanos() : lastReplyNanos;
       started = sameProcess == observedBound - started < 0 ? observedBound : started;
     }
     server = new ServerProcess(connection.serverIdentity(), connection.runId(), started);
@@ -265,14 +265,15 @@ final class RedlockNode implements ShardReconnector.Listener {
         .exceptionally(failure -> null);
   }
 
-  private void deferRelease(Release release, String value, @Nullable ShardConnection failed) {
+  private void deferRelease(
+      Release release, String value, @Nullable ShardConnection failedConnection) {
     if (deferredReleases.size() >= DEFERRED_RELEASES_MAX) {
       return;
     }
     deferredReleases.put(value, release);
     try {
       ShardConnection current = connection();
-      if (current != failed && deferredReleases.remove(value) != null) {
+      if (current != failedConnection && deferredReleases.remove(value) != null) {
         CompletionStage<ReleaseReply> unused = release(current, release, value);
       }
     } catch (HoldfastException unavailable) {

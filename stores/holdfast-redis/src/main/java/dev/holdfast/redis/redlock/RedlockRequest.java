@@ -81,7 +81,7 @@ final class RedlockRequest {
   private LeaseValidity validity;
   // The keys of the last finished round.
   private @Nullable LeaseKeys keys;
-  private boolean waited;
+  private boolean hasWaited;
   private boolean retryQueued;
   // Written before the lease is registered as held; read by inspections on any thread.
   private volatile long acquiredWallMillis;
@@ -178,7 +178,7 @@ final class RedlockRequest {
     phase = Phase.ACQUIRING;
     retryScheduler.onAttemptStart();
     validity = new LeaseValidity(redlock, session.ttl());
-    long millis = validity.initialMillis(waited ? Optional.empty() : request.leaseTime());
+    long millis = validity.initialMillis(hasWaited ? Optional.empty() : request.leaseTime());
     QuorumAcquire newRound =
         new QuorumAcquire(
             redlock,
@@ -231,7 +231,7 @@ final class RedlockRequest {
 
   private void onWon(QuorumAcquire finishedRound) {
     validity.recordWrite(finishedRound.startNanos(), finishedRound.ttlMillis());
-    if (!waited) {
+    if (!hasWaited) {
       request
           .leaseTime()
           .ifPresent(time -> validity.setLeaseTime(finishedRound.startNanos(), time));
@@ -316,7 +316,7 @@ final class RedlockRequest {
       return;
     }
     phase = Phase.WAITING;
-    waited = true;
+    hasWaited = true;
     retryScheduler.scheduleAfter(cause);
     retryScheduler.subscribe();
     completeCalls(queuedAnswer());
@@ -414,26 +414,28 @@ final class RedlockRequest {
     CompletableFuture<ReleaseAnswer> released = new CompletableFuture<>();
     serial.run(
         () -> {
-          Phase before = phase;
+          Phase previousPhase = phase;
           cancelRetry();
           retryScheduler.stop();
-          if (before == Phase.HELD) {
+          if (previousPhase == Phase.HELD) {
             redlock.unregisterHolder(keys().value());
           }
-          if (before == Phase.ACQUIRING) {
+          if (previousPhase == Phase.ACQUIRING) {
             round().abandon();
             trackKeys(round());
           }
           completeCalls(session.cancelledAnswer());
           boolean hasNoKeys =
-              before == Phase.IDLE || before == Phase.WAITING || before == Phase.ENDED;
+              previousPhase == Phase.IDLE
+                  || previousPhase == Phase.WAITING
+                  || previousPhase == Phase.ENDED;
           phase = hasNoKeys ? Phase.ENDED : Phase.RELEASING;
           if (hasNoKeys) {
             session.unregister(this);
-            Outcome outcome = before == Phase.ENDED ? Outcome.NOT_HOLDING : Outcome.RELEASED;
+            Outcome outcome = previousPhase == Phase.ENDED ? Outcome.NOT_HOLDING : Outcome.RELEASED;
             deletions.whenDrained(() -> released.complete(new ReleaseAnswer(outcome, false)));
           } else {
-            releaseKeys(before == Phase.HELD || before == Phase.RELEASING, released);
+            releaseKeys(previousPhase == Phase.HELD || previousPhase == Phase.RELEASING, released);
           }
         });
     return released;

@@ -85,7 +85,7 @@ final class RedlockSession implements ExclusiveOnlySession {
     return events.hasEnded();
   }
 
-  private static void advance(AtomicLong nanos, long target) {
+  private static void advanceIfLater(AtomicLong nanos, long target) {
     nanos.accumulateAndGet(target, (before, now) -> now - before > 0 ? now : before);
   }
 
@@ -95,7 +95,7 @@ final class RedlockSession implements ExclusiveOnlySession {
       return CompletableFuture.completedFuture(RenewAnswer.GONE);
     }
     long sentNanos = redlock.now();
-    advance(renewalSentNanos, sentNanos);
+    advanceIfLater(renewalSentNanos, sentNanos);
     CompletableFuture<RenewAnswer> answer = new CompletableFuture<>();
     renewals
         .renew()
@@ -104,19 +104,19 @@ final class RedlockSession implements ExclusiveOnlySession {
     return answer;
   }
 
-  private CompletionStage<Void> extend(RedlockRequest tracked) {
-    return tracked
+  private CompletionStage<Void> extend(RedlockRequest trackedRequest) {
+    return trackedRequest
         .renew()
         .thenAccept(
             renewed -> {
               if (renewed == RedlockRequest.RenewResult.LOST) {
-                events.onMissing(Set.of(tracked.request().id()));
+                events.onMissing(Set.of(trackedRequest.request().id()));
               }
             });
   }
 
-  void onHeld(RedlockRequest tracked) {
-    renewals.onHeld(tracked);
+  void onHeld(RedlockRequest trackedRequest) {
+    renewals.onHeld(trackedRequest);
   }
 
   /** Whether acquisitions are refused, because renewals barely keep up. */
@@ -127,7 +127,7 @@ final class RedlockSession implements ExclusiveOnlySession {
   private void onRenewalFinished(
       long sentNanos, CompletableFuture<RenewAnswer> answer, @Nullable Throwable failure) {
     if (failure == null) {
-      advance(renewedNanos, sentNanos);
+      advanceIfLater(renewedNanos, sentNanos);
       answer.complete(RenewAnswer.RENEWED);
     } else {
       answer.completeExceptionally(failure);
@@ -147,13 +147,13 @@ final class RedlockSession implements ExclusiveOnlySession {
     }
     // Rejects a reserved name.
     redlock.key(request.resource().name());
-    RedlockRequest tracked =
+    RedlockRequest trackedRequest =
         requests.computeIfAbsent(
             request.id(), requestId -> new RedlockRequest(redlock, this, request));
-    CompletableFuture<RequestAnswer> answer = tracked.acquire();
+    CompletableFuture<RequestAnswer> answer = trackedRequest.acquire();
     if (events.hasEnded()) {
       // A concurrent close may have missed this request.
-      var unused = tracked.release();
+      var unused = trackedRequest.release();
     }
     return answer;
   }
@@ -165,9 +165,9 @@ final class RedlockSession implements ExclusiveOnlySession {
 
   @Override
   public CompletionStage<ReleaseAnswer> release(ResourceId resource, RequestId request) {
-    RedlockRequest tracked = requests.get(request);
-    if (tracked != null) {
-      return tracked.release();
+    RedlockRequest trackedRequest = requests.get(request);
+    if (trackedRequest != null) {
+      return trackedRequest.release();
     }
     Outcome outcome = events.hasEnded() ? Outcome.GONE : Outcome.NOT_HOLDING;
     return new QuorumInspect(redlock, resource.name())
@@ -179,22 +179,22 @@ final class RedlockSession implements ExclusiveOnlySession {
   @Override
   public CompletionStage<SettleAnswer> settle(
       ResourceId resource, RequestId request, Duration leaseTime) {
-    RedlockRequest tracked = requests.get(request);
-    if (tracked == null || hasEnded()) {
+    RedlockRequest trackedRequest = requests.get(request);
+    if (trackedRequest == null || hasEnded()) {
       return CompletableFuture.completedFuture(SettleAnswer.NOT_HOLDING);
     }
-    return tracked.settle(leaseTime);
+    return trackedRequest.settle(leaseTime);
   }
 
   @Override
   public CompletionStage<HoldAnswer> holdAtLeast(
       ResourceId resource, RequestId request, Duration minimum) {
-    RedlockRequest tracked = requests.get(request);
-    if (tracked == null) {
+    RedlockRequest trackedRequest = requests.get(request);
+    if (trackedRequest == null) {
       return CompletableFuture.completedFuture(HoldAnswer.NOT_HOLDING);
     }
     redlock.warnIfBeyondQuarantine(resource.name(), minimum);
-    return tracked.holdAtLeast(minimum);
+    return trackedRequest.holdAtLeast(minimum);
   }
 
   @Override
@@ -225,8 +225,8 @@ final class RedlockSession implements ExclusiveOnlySession {
     return events.hasEnded() ? new RequestAnswer.Gone() : new RequestAnswer.Refused();
   }
 
-  void unregister(RedlockRequest tracked) {
-    requests.remove(tracked.request().id(), tracked);
-    renewals.onRemoved(tracked);
+  void unregister(RedlockRequest trackedRequest) {
+    requests.remove(trackedRequest.request().id(), trackedRequest);
+    renewals.onRemoved(trackedRequest);
   }
 }

@@ -113,9 +113,9 @@ final class RedlockStore implements LockStore {
   }
 
   @Override
-  public CompletionStage<Supplier<CompletionStage<Void>>> prepareCleanup(ResourceId scratch) {
+  public CompletionStage<Supplier<CompletionStage<Void>>> prepareCleanup(ResourceId testLock) {
     return CompletableFuture.completedFuture(
-        () -> new RedlockDoctor(redlock, new RedisDoctor(connectionManager)).cleanUp(scratch));
+        () -> new RedlockDoctor(redlock, new RedisDoctor(connectionManager)).cleanUp(testLock));
   }
 
   @Override
@@ -191,18 +191,18 @@ final class RedlockStore implements LockStore {
   /** Names the disconnected nodes, if the connected ones do not form a quorum. */
   @Override
   public Optional<HoldfastException> missing(Duration waited) {
-    List<HoldfastException> missing = new ArrayList<>();
+    List<HoldfastException> connectionFailures = new ArrayList<>();
     for (RedlockNode node : redlock.nodes()) {
       try {
         var unused = node.connection();
       } catch (HoldfastException cause) {
-        missing.add(cause);
+        connectionFailures.add(cause);
       }
     }
-    int connectedNodes = redlock.nodes().size() - missing.size();
+    int connectedNodes = redlock.nodes().size() - connectionFailures.size();
     return connectedNodes >= redlock.quorum()
         ? Optional.empty()
-        : Optional.of(redlock.noQuorum(connectedNodes, missing, ""));
+        : Optional.of(redlock.noQuorum(connectedNodes, connectionFailures, ""));
   }
 
   @Override
@@ -214,10 +214,10 @@ final class RedlockStore implements LockStore {
       return CompletableFuture.failedFuture(
           new StoreRefusedException(String.valueOf(tooLong.getMessage()), "", address(), tooLong));
     }
-    Duration millis = Duration.ofMillis(ttl.plusNanos(999_999).toMillis());
+    Duration roundedTtl = Duration.ofMillis(ttl.plusNanos(999_999).toMillis());
     // Sessions are local, but requests would fail before the first connection.
     return connected.handle(
-        (done, failure) -> new RedlockSession(redlock, redlock.nextId(), millis, listener));
+        (done, failure) -> new RedlockSession(redlock, redlock.nextId(), roundedTtl, listener));
   }
 
   @Override

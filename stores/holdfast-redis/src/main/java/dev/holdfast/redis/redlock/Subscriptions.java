@@ -43,7 +43,7 @@ final class Subscriptions {
     limiter.submit(
         channel,
         () -> {
-          Futures.forward(() -> update(channel), done);
+          Futures.forward(() -> syncSubscription(channel), done);
           return done.thenAccept(
               active -> {
                 if (active && redlock.now() - deadlineNanos >= 0) {
@@ -61,21 +61,21 @@ final class Subscriptions {
     limiter.cancel(channel);
     // A new waiter's task may just have been cancelled.
     if (subscribed.contains(channel) || redlock.hasWaiters(channel)) {
-      resubmit(channel);
+      scheduleSync(channel);
     }
   }
 
   /** Subscribes to all channels with waiters on a new connection. */
   void resubscribeAll() {
-    redlock.channels().forEach(this::resubmit);
+    redlock.channels().forEach(this::scheduleSync);
   }
 
-  private void resubmit(String channel) {
+  private void scheduleSync(String channel) {
     // Releases were not reported while there was no subscription.
     limiter.submit(
         channel,
         () ->
-            update(channel)
+            syncSubscription(channel)
                 .thenAccept(
                     active -> {
                       if (active) {
@@ -85,7 +85,7 @@ final class Subscriptions {
   }
 
   /** Completes with whether the channel is subscribed to; throws if the node is disconnected. */
-  private CompletionStage<Boolean> update(String channel) {
+  private CompletionStage<Boolean> syncSubscription(String channel) {
     // Added before the check, so that a concurrent remove() sees it.
     subscribed.add(channel);
     if (redlock.hasWaiters(channel)) {

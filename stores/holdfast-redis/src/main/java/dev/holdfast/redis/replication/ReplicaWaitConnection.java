@@ -163,7 +163,8 @@ public final class ReplicaWaitConnection {
     }
 
     @Override
-    public CompletionStage<List<String>> list(Script script, String[] keys, String... arguments) {
+    public CompletionStage<List<String>> runForList(
+        Script script, String[] keys, String... arguments) {
       throw new UnsupportedOperationException("The WAIT connection only runs mark-write");
     }
   }

@@ -48,7 +48,7 @@ public final class ReplicationWaiter {
   private static final Logger LOGGER = System.getLogger(ReplicationWaiter.class.getName());
 
   /** A confirmation with less time left than this counts as timed out. */
-  private static final long SLACK_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
+  private static final long MIN_REMAINING_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
 
   private record PendingConfirmation(
       ReplicaWaitConnection.Marker marker, long sinceNanos, CompletableFuture<Void> result) {
@@ -187,9 +187,9 @@ public final class ReplicationWaiter {
 
   private void sendRound(
       ReplicaWaitConnection connection, List<PendingConfirmation> confirmations) {
-    Map<ReplicaWaitConnection.Marker, CompletableFuture<Boolean>> writes = new HashMap<>();
+    Map<ReplicaWaitConnection.Marker, CompletableFuture<Boolean>> markerWrites = new HashMap<>();
     confirmations.forEach(
-        pending -> writes.computeIfAbsent(pending.marker(), connection::writeMarker));
+        pending -> markerWrites.computeIfAbsent(pending.marker(), connection::writeMarker));
     CompletableFuture<ServerInfo> replication = connection.replicationInfo();
     CompletableFuture<ReplicaCount> count = new CompletableFuture<>();
     boolean pipelined = !checkReplicasFirst;
@@ -216,7 +216,7 @@ public final class ReplicationWaiter {
             });
     var unusedFinish =
         count.whenComplete(
-            (counted, failure) -> finishRound(confirmations, writes, counted, failure));
+            (counted, failure) -> finishRound(confirmations, markerWrites, counted, failure));
   }
 
   private void sendWait(
@@ -250,12 +250,12 @@ public final class ReplicationWaiter {
   /** Completes the confirmations of a round, or carries them over to the next round. */
   private void finishRound(
       List<PendingConfirmation> confirmations,
-      Map<ReplicaWaitConnection.Marker, CompletableFuture<Boolean>> writes,
+      Map<ReplicaWaitConnection.Marker, CompletableFuture<Boolean>> markerWrites,
       @Nullable ReplicaCount count,
       @Nullable Throwable failure) {
     List<PendingConfirmation> retries = new ArrayList<>();
     for (PendingConfirmation pending : confirmations) {
-      CompletableFuture<Boolean> write = writes.get(pending.marker());
+      CompletableFuture<Boolean> write = markerWrites.get(pending.marker());
       if (failure != null || count == null || write == null) {
         pending.result().completeExceptionally(failure == null ? unknownOutcome() : failure);
       } else if (write.isCompletedExceptionally()) {
@@ -268,7 +268,7 @@ public final class ReplicationWaiter {
         // The marker write must have finished: if it was resent after NOSCRIPT, it ran after WAIT
         // and is not confirmed.
         pending.result().complete(null);
-      } else if (remainingNanos(pending) < SLACK_NANOS) {
+      } else if (remainingNanos(pending) < MIN_REMAINING_NANOS) {
         pending.result().completeExceptionally(tooFewReplicasError(count));
       } else {
         retries.add(pending);

@@ -4,8 +4,8 @@ import static dev.holdfast.redis.script.ScriptReply.enumParser;
 import static dev.holdfast.redis.script.ScriptReply.run;
 
 import dev.holdfast.redis.layout.LockKeys;
+import dev.holdfast.redis.layout.LockRecordParser;
 import dev.holdfast.redis.layout.ShardKeys;
-import dev.holdfast.redis.layout.ViewText;
 import dev.holdfast.spi.Permits;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -42,7 +42,7 @@ public final class AdminScripts {
   public record Page(boolean hasMore, int capacity, List<Row> rows) {}
 
   /** The first holders and waiters of a lock, with counts of the entries beyond the limit. */
-  public record Head(
+  public record TruncatedListing(
       int omittedHolders, long omittedUnits, int omittedWaiters, int capacity, List<Row> rows) {}
 
   /** The reply to a revocation. */
@@ -60,7 +60,7 @@ public final class AdminScripts {
   /** Reads one page, after skipping the given number of shared holders and waiters. */
   public static CompletionStage<Page> inspect(ScriptRunner runner, LockKeys keys, int skipped) {
     return runner
-        .list(Script.INSPECT_LOCK, keys.forInspection(), Integer.toString(skipped))
+        .runForList(Script.INSPECT_LOCK, keys.forInspection(), Integer.toString(skipped))
         .thenApply(AdminScripts::parsePage);
   }
 
@@ -72,16 +72,17 @@ public final class AdminScripts {
   }
 
   /** Reads at most {@code limit} shared holders and at most {@code limit} waiters. */
-  public static CompletionStage<Head> inspectHead(ScriptRunner runner, LockKeys keys, int limit) {
+  public static CompletionStage<TruncatedListing> inspectHead(
+      ScriptRunner runner, LockKeys keys, int limit) {
     return runner
-        .list(Script.INSPECT_HEAD, keys.forInspection(), Integer.toString(limit))
-        .thenApply(AdminScripts::parseHead);
+        .runForList(Script.INSPECT_HEAD, keys.forInspection(), Integer.toString(limit))
+        .thenApply(AdminScripts::parseTruncatedListing);
   }
 
-  static Head parseHead(List<String> fields) {
+  static TruncatedListing parseTruncatedListing(List<String> fields) {
     ScriptReply reply = new ScriptReply(Script.INSPECT_HEAD, fields.toString());
     List<Row> rows = parseRows(reply, fields, 4);
-    return new Head(
+    return new TruncatedListing(
         reply.toInt(fields.get(0)),
         reply.toLong(fields.get(1)),
         reply.toInt(fields.get(2)),
@@ -109,16 +110,20 @@ public final class AdminScripts {
 
   private static Optional<Permits> parsePermits(ScriptReply reply) {
     return reply.toBoolean(reply.prefix(), "permits ", "not-set")
-        ? Optional.of(new Permits(reply.toInt(reply.word(1)), reply.toInt(reply.rest(2))))
+        ? Optional.of(new Permits(reply.toInt(reply.word(1)), reply.toInt(reply.textFrom(2))))
         : Optional.empty();
   }
 
   /** Ends the minimum hold of a grant; false if it has none. */
-  public static CompletionStage<Boolean> endHold(
+  public static CompletionStage<Boolean> endMinimumHold(
       ScriptRunner runner, LockKeys keys, long sequence) {
     Function<ScriptReply, Boolean> parser = reply -> reply.toBoolean(reply.text(), "ended", "none");
     return run(
-        runner, Script.END_HOLD, parser, keys.forInspection(), ViewText.minimumHoldId(sequence));
+        runner,
+        Script.END_HOLD,
+        parser,
+        keys.forInspection(),
+        LockRecordParser.minimumHoldId(sequence));
   }
 
   /** Records an encoded revocation in the holder's session. */

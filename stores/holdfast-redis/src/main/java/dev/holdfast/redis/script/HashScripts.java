@@ -45,14 +45,14 @@ public final class HashScripts {
    * The expiry to set, in milliseconds.
    *
    * @param lease the remaining lease time; -1 if unknown
-   * @param minimum the minimum hold time; -1 leaves it unchanged
+   * @param minimumHold the minimum hold time; -1 leaves it unchanged
    */
-  public record Expiry(long lease, long minimum) {
+  public record Expiry(long lease, long minimumHold) {
     /** Ends the lease and keeps its minimum hold. */
     public static final Expiry RELEASE = of(0);
 
     /** Ends the minimum hold and keeps the lease. */
-    public static final Expiry NO_MINIMUM = new Expiry(-1, 0);
+    public static final Expiry END_MINIMUM_HOLD = new Expiry(-1, 0);
 
     /** Changes nothing, and only checks the holder. */
     public static final Expiry UNCHANGED = of(-1);
@@ -80,7 +80,7 @@ public final class HashScripts {
   private static AcquireReply parseAcquire(ScriptReply reply) {
     return switch (reply.prefix()) {
       case "acquired" -> new Acquired();
-      case "busy " -> new Busy(reply.toDuration(reply.rest(1)));
+      case "busy " -> new Busy(reply.toDuration(reply.textFrom(1)));
       case "no-lock" -> new NotALock();
       default -> throw reply.unexpected();
     };
@@ -101,7 +101,7 @@ public final class HashScripts {
       String channel,
       boolean sharded) {
     Object[] arguments = {
-      field, sequence, expiry.lease(), expiry.minimum(), channel, sharded ? "PUBLISH" : ""
+      field, sequence, expiry.lease(), expiry.minimumHold(), channel, sharded ? "PUBLISH" : ""
     };
     String[] keys = {key};
     return run(runner, Script.EXPIRE_HASH, enumParser(ExpireReply.class), keys, arguments);
@@ -114,7 +114,7 @@ public final class HashScripts {
 
   private static Optional<Owner> parseOwner(ScriptReply reply) {
     return reply.toBoolean(reply.prefix(), "held ", "none")
-        ? Optional.of(new Owner(reply.word(2), reply.rest(3), reply.toDuration(reply.word(1))))
+        ? Optional.of(new Owner(reply.word(2), reply.textFrom(3), reply.toDuration(reply.word(1))))
         : Optional.empty();
   }
 }

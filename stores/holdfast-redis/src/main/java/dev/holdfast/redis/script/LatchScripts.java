@@ -19,7 +19,7 @@ public final class LatchScripts {
 
   /** Runs the script that executes a request. */
   public static CompletionStage<ScriptResult<LatchAnswer>> execute(
-      ScriptRunner runner, LatchKeys latch, Caller caller, LatchRequest request) {
+      ScriptRunner runner, LatchKeys latch, SessionIdentity caller, LatchRequest request) {
     Function<ScriptReply, LatchAnswer> parser = LatchScripts::parseAnswer;
     String[] keys = latch.forUpdate();
     String id = request.id().value();
@@ -49,12 +49,12 @@ public final class LatchScripts {
       throw reply.unexpected();
     }
     return new LatchState(
-        reply.toLong(reply.word(1)), reply.toLong(reply.word(2)), reply.toLong(reply.rest(3)));
+        reply.toLong(reply.word(1)), reply.toLong(reply.word(2)), reply.toLong(reply.textFrom(3)));
   }
 
   /** Removes a waiter. */
-  public static CompletionStage<ScriptResult<ReleaseAnswer>> leave(
-      ScriptRunner runner, LatchKeys keys, Caller caller, RequestId id) {
+  public static CompletionStage<ScriptResult<ReleaseAnswer>> removeWaiter(
+      ScriptRunner runner, LatchKeys keys, SessionIdentity caller, RequestId id) {
     return run(
         runner,
         caller,

@@ -5,7 +5,7 @@ import static dev.holdfast.redis.script.ScriptResult.run;
 
 import dev.holdfast.redis.layout.LeaseMillis;
 import dev.holdfast.redis.layout.LockKeys;
-import dev.holdfast.redis.layout.PartyText;
+import dev.holdfast.redis.layout.PartyCodec;
 import dev.holdfast.redis.layout.ShardKeys;
 import dev.holdfast.spi.Grant;
 import dev.holdfast.spi.HoldAnswer;
@@ -61,11 +61,17 @@ public final class LockScripts {
    * @param leaseMillis the lease time to apply if the request is granted immediately; 0 for none
    */
   public static CompletionStage<ScriptResult<RequestAnswer>> request(
-      ScriptRunner runner, LockKeys keys, Caller caller, Request request, long leaseMillis) {
+      ScriptRunner runner,
+      LockKeys keys,
+      SessionIdentity caller,
+      Request request,
+      long leaseMillis) {
     boolean mayWait = request.mayWait() && request.units() != Request.WHAT_IS_FREE;
     String waitMode = !mayWait ? "once" : request.fair() ? "fair" : WAIT;
-    String units = units(request);
-    Object[] arguments = {request.id().value(), description(request), units, waitMode, leaseMillis};
+    String units = formatUnits(request);
+    Object[] arguments = {
+      request.id().value(), encodeThreadAndNote(request), units, waitMode, leaseMillis
+    };
     // Trailing defaults are omitted.
     int count =
         leaseMillis != 0 ? 5 : !waitMode.equals(WAIT) ? 4 : !units.equals(ALL_UNITS) ? 3 : 2;
@@ -78,7 +84,7 @@ public final class LockScripts {
         Arrays.copyOf(arguments, count));
   }
 
-  private static String units(Request request) {
+  private static String formatUnits(Request request) {
     if (request.units() == Request.WHAT_IS_FREE) {
       return "free";
     }
@@ -87,20 +93,21 @@ public final class LockScripts {
     return exclusive ? ALL_UNITS : Integer.toString(request.units());
   }
 
-  private static String description(Request request) {
-    return PartyText.ofRequest(request.thread(), request.note());
+  private static String encodeThreadAndNote(Request request) {
+    return PartyCodec.ofRequest(request.thread(), request.note());
   }
 
   private static RequestAnswer parseRequest(ScriptReply reply) {
     return switch (reply.prefix()) {
-      case "granted " -> new RequestAnswer.Granted(parseGrant(reply, reply.rest(2)));
+      case "granted " -> new RequestAnswer.Granted(parseGrant(reply, reply.textFrom(2)));
       case "shared " ->
-          new RequestAnswer.Granted(parseGrant(reply, reply.word(2)), reply.toInt(reply.rest(3)));
+          new RequestAnswer.Granted(
+              parseGrant(reply, reply.word(2)), reply.toInt(reply.textFrom(3)));
       case "queued " ->
           new RequestAnswer.Queued(
               (int) Math.min(reply.toLong(reply.word(1)), Integer.MAX_VALUE),
-              reply.toDuration(reply.rest(2)));
-      case "too-large " -> new RequestAnswer.TooLarge(reply.toInt(reply.rest(1)));
+              reply.toDuration(reply.textFrom(2)));
+      case "too-large " -> new RequestAnswer.TooLarge(reply.toInt(reply.textFrom(1)));
       case "refused" -> new RequestAnswer.Refused();
       case "not-set" -> new RequestAnswer.NotSet();
       default -> throw reply.unexpected();
@@ -119,7 +126,7 @@ public final class LockScripts {
   public static CompletionStage<ScriptResult<MultiGrant>> requestMany(
       ScriptRunner runner,
       ShardKeys shard,
-      Caller caller,
+      SessionIdentity caller,
       List<Request> requests,
       boolean allOrNone) {
     List<String> keys = new ArrayList<>(List.of(shard.sessions()));
@@ -127,7 +134,8 @@ public final class LockScripts {
     for (Request request : requests) {
       keys.add(shard.lock(request.resource()).record());
       long leaseMillis = request.leaseTime().map(LeaseMillis::of).orElse(0L);
-      Collections.addAll(arguments, request.id().value(), leaseMillis, description(request));
+      Collections.addAll(
+          arguments, request.id().value(), leaseMillis, encodeThreadAndNote(request));
     }
     return run(
         runner,
@@ -140,11 +148,11 @@ public final class LockScripts {
 
   private static MultiGrant parseMultiGrant(ScriptReply reply) {
     if (reply.prefix().equals("all ")) {
-      return new MultiGrant(parseSequences(reply, reply.rest(1)), -1, false);
+      return new MultiGrant(parseSequences(reply, reply.textFrom(1)), -1, false);
     }
     boolean held = reply.toBoolean(reply.word(0), "held", "used");
     return new MultiGrant(
-        parseSequences(reply, reply.rest(2)), reply.toInt(reply.word(1)) - 1, held);
+        parseSequences(reply, reply.textFrom(2)), reply.toInt(reply.word(1)) - 1, held);
   }
 
   private static List<Long> parseSequences(ScriptReply reply, String list) {
@@ -155,7 +163,7 @@ public final class LockScripts {
 
   /** Releases or cancels a request. The result has a value even if its status is {@code MORE}. */
   public static CompletionStage<ScriptResult<ReleaseAnswer>> release(
-      ScriptRunner runner, LockKeys keys, Caller caller, RequestId id) {
+      ScriptRunner runner, LockKeys keys, SessionIdentity caller, RequestId id) {
     return run(
         runner,
         caller,
@@ -167,7 +175,7 @@ public final class LockScripts {
 
   private static ReleaseAnswer parseRelease(ScriptReply reply) {
     boolean found = reply.toBoolean(reply.word(0), "released", "not-holding");
-    String lockState = reply.rest(1);
+    String lockState = reply.textFrom(1);
     return new ReleaseAnswer(
         found ? ReleaseAnswer.Outcome.RELEASED : ReleaseAnswer.Outcome.NOT_HOLDING,
         !lockState.equals("more") && reply.toBoolean(lockState, "held", "free"));
@@ -175,21 +183,21 @@ public final class LockScripts {
 
   /** Releases all but {@code kept} of a request's units. */
   public static CompletionStage<ScriptResult<ShrinkAnswer>> shrink(
-      ScriptRunner runner, LockKeys keys, Caller caller, RequestId id, int kept) {
+      ScriptRunner runner, LockKeys keys, SessionIdentity caller, RequestId id, int kept) {
     var parser = enumParser(ShrinkAnswer.class);
     return run(runner, caller, Script.SHRINK_LOCK, parser, keys.forRequests(), id.value(), kept);
   }
 
   /** Starts the lease time of a granted request. */
   public static CompletionStage<ScriptResult<SettleAnswer>> settle(
-      ScriptRunner runner, LockKeys keys, Caller caller, RequestId id, long millis) {
+      ScriptRunner runner, LockKeys keys, SessionIdentity caller, RequestId id, long millis) {
     var parser = enumParser(SettleAnswer.class);
     return run(runner, caller, Script.SETTLE_LOCK, parser, keys.forHolders(), id.value(), millis);
   }
 
   /** Sets the minimum hold of a request; 0 removes it. */
   public static CompletionStage<ScriptResult<HoldAnswer>> holdAtLeast(
-      ScriptRunner runner, LockKeys keys, Caller caller, RequestId id, long millis) {
+      ScriptRunner runner, LockKeys keys, SessionIdentity caller, RequestId id, long millis) {
     var parser = enumParser(HoldAnswer.class);
     return run(runner, caller, Script.HOLD_LOCK, parser, keys.forInspection(), id.value(), millis);
   }
@@ -198,7 +206,7 @@ public final class LockScripts {
   public static CompletionStage<ScriptResult<MovedRequest>> move(
       ScriptRunner runner,
       LockKeys keys,
-      Caller caller,
+      SessionIdentity caller,
       RequestId id,
       List<String> formerSessions) {
     String former = " " + String.join(" ", formerSessions) + " ";
@@ -207,7 +215,7 @@ public final class LockScripts {
         caller,
         Script.REBASE_LOCK,
         LockScripts::parseMove,
-        keys.forRebase(),
+        keys.forSessionMove(),
         id.value(),
         former);
   }
@@ -215,7 +223,7 @@ public final class LockScripts {
   private static MovedRequest parseMove(ScriptReply reply) {
     return switch (reply.prefix()) {
       case "held" -> new MovedRequest(true, Request.ALL);
-      case "shared " -> new MovedRequest(true, reply.toInt(reply.rest(1)));
+      case "shared " -> new MovedRequest(true, reply.toInt(reply.textFrom(1)));
       case "queued" -> new MovedRequest(true, 0);
       case "missing" -> new MovedRequest(false, 0);
       default -> throw reply.unexpected();
@@ -229,7 +237,11 @@ public final class LockScripts {
    * @param ageMillis the time since the change was first sent, or {@link #ALREADY_APPLIED}
    */
   public static CompletionStage<ScriptResult<PermitsAnswer>> changePermits(
-      ScriptRunner runner, LockKeys keys, Caller caller, PermitsChange change, long ageMillis) {
+      ScriptRunner runner,
+      LockKeys keys,
+      SessionIdentity caller,
+      PermitsChange change,
+      long ageMillis) {
     String action = change.action().name().toLowerCase(Locale.ROOT);
     Object[] arguments = {change.id().value(), action, change.permits(), ageMillis};
     return run(
@@ -245,7 +257,7 @@ public final class LockScripts {
     var outcome = reply.toEnum(reply.word(0), PermitsAnswer.Outcome.class);
     return switch (reply.text()) {
       case "not-set", "unknown" -> new PermitsAnswer(outcome, 0);
-      default -> new PermitsAnswer(outcome, reply.toInt(reply.rest(1)));
+      default -> new PermitsAnswer(outcome, reply.toInt(reply.textFrom(1)));
     };
   }
 }

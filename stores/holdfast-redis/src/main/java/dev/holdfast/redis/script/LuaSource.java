@@ -20,7 +20,7 @@ final class LuaSource {
 
   private LuaSource() {}
 
-  record Line(String file, int number, String text) {}
+  record Line(String file, int lineNumber, String text) {}
 
   /**
    * An unindented line and its continuation lines.
@@ -42,9 +42,9 @@ final class LuaSource {
   static List<Statement> parse(String file) {
     List<Statement> statements = new ArrayList<>();
     boolean inHeader = false;
-    int number = 0;
+    int lineNumber = 0;
     for (String line : read(file)) {
-      number++;
+      lineNumber++;
       if (inHeader || line.equals("--[[")) {
         inHeader = !line.equals("]]");
       } else if (!line.isEmpty() && !line.stripLeading().startsWith("--")) {
@@ -52,7 +52,7 @@ final class LuaSource {
           statements.add(new Statement(new ArrayList<>(), new LinkedHashSet<>()));
         }
         Statement current = statements.get(statements.size() - 1);
-        current.lines().add(new Line(file, number, line));
+        current.lines().add(new Line(file, lineNumber, line));
         for (Matcher reference = REFERENCE.matcher(line); reference.find(); ) {
           current.references().add(reference.group());
         }

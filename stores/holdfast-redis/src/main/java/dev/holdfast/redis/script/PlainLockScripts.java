@@ -17,7 +17,7 @@ import java.util.stream.Stream;
 public final class PlainLockScripts {
 
   /** Matches a lease value that has the additional prefix of a minimum hold. */
-  private static final Pattern WITH_HOLD = Pattern.compile("hf:[0-9]+:(hf:.*)");
+  private static final Pattern MINIMUM_HOLD_VALUE = Pattern.compile("hf:[0-9]+:(hf:.*)");
 
   private PlainLockScripts() {}
 
@@ -25,7 +25,7 @@ public final class PlainLockScripts {
   public sealed interface AcquireReply {}
 
   /** The lock is acquired, with this node's sequence number for the grant. */
-  public record Granted(long number) implements AcquireReply {}
+  public record Granted(long sequence) implements AcquireReply {}
 
   /**
    * Another owner holds the lock.
@@ -73,7 +73,8 @@ public final class PlainLockScripts {
   }
 
   /** The keys of a lock, and the value and sequence number that identify a lease. */
-  public record Target(String key, String counter, String state, String value, long number) {}
+  public record LeaseTarget(
+      String key, String counter, String state, String value, long sequence) {}
 
   /**
    * A minimum hold.
@@ -81,28 +82,28 @@ public final class PlainLockScripts {
    * @param version the version of this hold within its lease; a node keeps the hold with the
    *     highest version
    * @param millisLeft the remaining time of the hold; 0 for none
-   * @param ceilingMillis the upper limit of the key's TTL
+   * @param maxTtlMillis the upper limit of the key's TTL
    */
-  public record Hold(int version, long millisLeft, long ceilingMillis) {
+  public record MinimumHold(int version, long millisLeft, long maxTtlMillis) {
     /** An empty hold with the highest version, which overrides any other hold. */
-    public static final Hold REVOKED = new Hold(Integer.MAX_VALUE, 0, 0);
+    public static final MinimumHold REVOKED = new MinimumHold(Integer.MAX_VALUE, 0, 0);
   }
 
   /**
    * The holder of a lock on one node.
    *
    * @param millisLeft the key's remaining TTL; negative for none
-   * @param number the node's last sequence number for the lock; 0 for none
+   * @param sequence the node's last sequence number for the lock; 0 for none
    * @param value the holder's value
    * @param leaseEnded whether only the minimum hold is left
-   * @param holdMillis the remaining time of the minimum hold; 0 for none
+   * @param minimumHoldMillis the remaining time of the minimum hold; 0 for none
    */
   public record Holder(
-      long millisLeft, long number, String value, boolean leaseEnded, long holdMillis) {
+      long millisLeft, long sequence, String value, boolean leaseEnded, long minimumHoldMillis) {
 
     /** Returns the value that the lease was granted with, without a minimum hold's prefix. */
     public String leaseValue() {
-      Matcher wrapped = WITH_HOLD.matcher(value);
+      Matcher wrapped = MINIMUM_HOLD_VALUE.matcher(value);
       return wrapped.matches() ? wrapped.group(1) : value;
     }
   }
@@ -116,22 +117,22 @@ public final class PlainLockScripts {
 
   private static AcquireReply parseAcquire(ScriptReply reply) {
     return switch (reply.prefix()) {
-      case "granted " -> new Granted(reply.toSequence(reply.rest(1)));
+      case "granted " -> new Granted(reply.toSequence(reply.textFrom(1)));
       case "held " ->
           new Held(
               reply.toBoolean(reply.word(1), "ours", "others"),
               reply.toLong(reply.word(2)),
-              reply.rest(3));
+              reply.textFrom(3));
       case "exhausted" -> new Exhausted();
       default -> throw reply.unexpected();
     };
   }
 
-  /** Raises the counter to {@code number} if the key has the given value. */
+  /** Raises the counter to {@code sequence} if the key has the given value. */
   public static CompletionStage<RaiseReply> raiseCounter(
-      ScriptRunner runner, String key, String counter, String value, long number) {
+      ScriptRunner runner, String key, String counter, String value, long sequence) {
     String[] keys = {key, counter};
-    return run(runner, Script.RAISE_PLAIN, enumParser(RaiseReply.class), keys, value, number);
+    return run(runner, Script.RAISE_PLAIN, enumParser(RaiseReply.class), keys, value, sequence);
   }
 
   /** Extends a lease; recreates a missing key only if {@code restore} is set. */
@@ -141,11 +142,11 @@ public final class PlainLockScripts {
       String counter,
       String value,
       long millis,
-      long number,
+      long sequence,
       boolean restore) {
     String[] keys = {key, counter};
     var parser = enumParser(ExtendReply.class);
-    return run(runner, Script.EXTEND_PLAIN, parser, keys, value, millis, number, restore ? 1 : 0);
+    return run(runner, Script.EXTEND_PLAIN, parser, keys, value, millis, sequence, restore ? 1 : 0);
   }
 
   /** Releases a lock if its key has the given value. */
@@ -159,31 +160,35 @@ public final class PlainLockScripts {
    * Extends a lease that has a minimum hold. An ended lease is recreated only if {@code restore} is
    * set.
    */
-  public static CompletionStage<ExtendReply> extendWithHold(
-      ScriptRunner runner, Target target, Hold hold, long millis, boolean restore) {
+  public static CompletionStage<ExtendReply> extendWithMinimumHold(
+      ScriptRunner runner,
+      LeaseTarget target,
+      MinimumHold minimumHold,
+      long millis,
+      boolean restore) {
     String[] keys = {target.key, target.counter, target.state};
     Object[] arguments = {
       target.value,
       millis,
-      target.number,
+      target.sequence,
       restore ? 1 : 0,
-      hold.version,
-      hold.millisLeft,
-      hold.ceilingMillis
+      minimumHold.version,
+      minimumHold.millisLeft,
+      minimumHold.maxTtlMillis
     };
-    return run(runner, Script.HOLD_PLAIN, PlainLockScripts::parseHold, keys, arguments);
+    return run(runner, Script.HOLD_PLAIN, PlainLockScripts::parseMinimumHoldReply, keys, arguments);
   }
 
-  private static ExtendReply parseHold(ScriptReply reply) {
+  private static ExtendReply parseMinimumHoldReply(ScriptReply reply) {
     return reply.text().equals("updated")
         ? ExtendReply.EXTENDED
         : reply.toEnum(reply.text(), ExtendReply.class);
   }
 
   /** Releases a lease. Its key remains until the minimum hold ends. */
-  public static CompletionStage<ReleaseReply> releaseWithHold(
-      ScriptRunner runner, Target target, Hold hold) {
-    return extendWithHold(runner, target, hold, 0, /* restore= */ false)
+  public static CompletionStage<ReleaseReply> releaseWithMinimumHold(
+      ScriptRunner runner, LeaseTarget target, MinimumHold minimumHold) {
+    return extendWithMinimumHold(runner, target, minimumHold, 0, /* restore= */ false)
         .thenApply(
             reply ->
                 switch (reply) {
@@ -199,13 +204,14 @@ public final class PlainLockScripts {
     return read(runner, key, counter)
         .thenCompose(
             first ->
-                hasHold(first)
-                    ? read(runner, key, state).thenApply(second -> hasHold(second) ? second : first)
+                hasMinimumHold(first)
+                    ? read(runner, key, state)
+                        .thenApply(second -> hasMinimumHold(second) ? second : first)
                     : CompletableFuture.completedFuture(first));
   }
 
-  private static boolean hasHold(Optional<Holder> holder) {
-    return holder.isPresent() && WITH_HOLD.matcher(holder.get().value()).matches();
+  private static boolean hasMinimumHold(Optional<Holder> holder) {
+    return holder.isPresent() && MINIMUM_HOLD_VALUE.matcher(holder.get().value()).matches();
   }
 
   private static CompletionStage<Optional<Holder>> read(ScriptRunner runner, String... keys) {
@@ -220,8 +226,8 @@ public final class PlainLockScripts {
     long[] state = Stream.of(reply.word(2).split(":", -1)).mapToLong(reply::toLong).toArray();
     boolean hasState = state.length >= 3;
     boolean leaseEnded = hasState && remaining(ttl, state[1]) == 0;
-    long holdMillis = hasState ? remaining(ttl, state[2]) : 0;
-    return Optional.of(new Holder(ttl, state[0], reply.rest(3), leaseEnded, holdMillis));
+    long minimumHoldMillis = hasState ? remaining(ttl, state[2]) : 0;
+    return Optional.of(new Holder(ttl, state[0], reply.textFrom(3), leaseEnded, minimumHoldMillis));
   }
 
   /**

@@ -104,13 +104,13 @@ public final class Script {
       Pattern.compile("([0-9a-f]{40}).*?user_script:(\\d+)", Pattern.DOTALL);
 
   private final String file;
-  private final ScriptText text;
+  private final LinkedScript text;
   private final Variant standard;
   private final Variant sharded;
 
   private Script(String file) {
     this.file = file;
-    this.text = ScriptText.load(file);
+    this.text = LinkedScript.load(file);
     this.standard = Variant.of(text.text());
     this.sharded = Variant.of(toSharded(text.text()));
   }

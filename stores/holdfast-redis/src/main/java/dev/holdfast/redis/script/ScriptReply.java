@@ -35,7 +35,7 @@ record ScriptReply(Script script, String text) {
 
   /** Returns the word at a zero-based index. */
   String word(int index) {
-    String rest = rest(index);
+    String rest = textFrom(index);
     int space = rest.indexOf(' ');
     return space < 0 ? rest : rest.substring(0, space);
   }
@@ -44,7 +44,7 @@ record ScriptReply(Script script, String text) {
    * Returns the text from the word at {@code index} to the end. Use this for the last word, so that
    * unexpected trailing text makes parsing fail.
    */
-  String rest(int index) {
+  String textFrom(int index) {
     int start = 0;
     for (int i = 0; i < index; i++) {
       start = text.indexOf(' ', start) + 1;

@@ -30,7 +30,7 @@ public record ScriptResult<T>(Status status, @Nullable T value) {
   /** Runs a script whose first arguments are the caller's session and epoch. */
   static <T> CompletionStage<ScriptResult<T>> run(
       ScriptRunner runner,
-      Caller caller,
+      SessionIdentity caller,
       Script script,
       Function<ScriptReply, T> parser,
       String[] keys,
@@ -53,7 +53,7 @@ public record ScriptResult<T>(Status status, @Nullable T value) {
   }
 
   /** Whether the call must be repeated. */
-  public boolean hasMore() {
+  public boolean mustRepeat() {
     return status == Status.MORE;
   }
 

@@ -12,5 +12,5 @@ public interface ScriptRunner {
   CompletionStage<String> run(Script script, String[] keys, String... arguments);
 
   /** Runs a script whose reply is an array of strings. */
-  CompletionStage<List<String>> list(Script script, String[] keys, String... arguments);
+  CompletionStage<List<String>> runForList(Script script, String[] keys, String... arguments);
 }

@@ -51,7 +51,7 @@ public final class SessionScripts {
   public static CompletionStage<OpenReply> open(
       ScriptRunner runner,
       ShardKeys keys,
-      Caller caller,
+      SessionIdentity caller,
       long highestSequence,
       long ttlMillis,
       String description) {
@@ -69,9 +69,9 @@ public final class SessionScripts {
 
   private static OpenReply parseOpen(ScriptReply reply) {
     return switch (reply.prefix()) {
-      case "opened " -> new Opened(reply.toLong(reply.rest(1)), false);
-      case "sweep " -> new Opened(reply.toLong(reply.rest(1)), true);
-      case "layout " -> new OtherLayout(reply.rest(1));
+      case "opened " -> new Opened(reply.toLong(reply.textFrom(1)), false);
+      case "sweep " -> new Opened(reply.toLong(reply.textFrom(1)), true);
+      case "layout " -> new OtherLayout(reply.textFrom(1));
       case "exists" -> new IdInUse();
       default -> throw reply.unexpected();
     };
@@ -83,7 +83,7 @@ public final class SessionScripts {
    * @param held the requests whose locks are to be verified
    */
   public static CompletionStage<ScriptResult<Renewed>> renew(
-      ScriptRunner runner, ShardKeys shard, Caller caller, List<Known> held) {
+      ScriptRunner runner, ShardKeys shard, SessionIdentity caller, List<Known> held) {
     String[] keys = shard.forSession(held.stream().map(Known::resource).toList());
     Object[] ids = held.stream().map(request -> request.id().value()).toArray();
     return run(runner, caller, Script.EXTEND_SESSION, SessionScripts::parseRenewal, keys, ids);
@@ -93,7 +93,7 @@ public final class SessionScripts {
     if (!reply.prefix().equals("extended ")) {
       throw reply.unexpected();
     }
-    List<String> lines = List.of(reply.rest(1).split("\n", -1));
+    List<String> lines = List.of(reply.textFrom(1).split("\n", -1));
     String[] numbers = lines.get(0).split(" ", -1);
     List<Integer> missing = Stream.of(numbers).skip(1).map(word -> reply.toInt(word) - 1).toList();
     return new Renewed(reply.toLong(numbers[0]), missing, lines.subList(1, lines.size()));
@@ -105,14 +105,14 @@ public final class SessionScripts {
    * @param successor the session that inherits the pending revocations; empty for none
    */
   public static CompletionStage<ScriptResult<Boolean>> close(
-      ScriptRunner runner, ShardKeys keys, Caller caller, String successor) {
+      ScriptRunner runner, ShardKeys keys, SessionIdentity caller, String successor) {
     return run(
         runner, caller, Script.CLOSE_SESSION, expect("closed"), keys.forClosing(), successor);
   }
 
   /** Removes the pending revocation of a request. The value is false if the session has ended. */
   public static CompletionStage<ScriptResult<Boolean>> acknowledgeRevocation(
-      ScriptRunner runner, ShardKeys keys, Caller caller, RequestId id) {
+      ScriptRunner runner, ShardKeys keys, SessionIdentity caller, RequestId id) {
     return run(
             runner,
             caller,

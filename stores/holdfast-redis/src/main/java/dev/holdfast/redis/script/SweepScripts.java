@@ -27,11 +27,11 @@ public final class SweepScripts {
    *
    * @param includeRecent whether resources that were used a moment ago count as due
    */
-  public static CompletionStage<List<ResourceId>> sample(
+  public static CompletionStage<List<ResourceId>> sampleDueResources(
       ScriptRunner runner, ShardKeys keys, boolean includeRecent) {
     String[] minimumAge = includeRecent ? new String[] {"0"} : new String[0];
     return runner
-        .list(Script.SAMPLE_INDEX, keys.forClosing(), minimumAge)
+        .runForList(Script.SAMPLE_INDEX, keys.forClosing(), minimumAge)
         .thenApply(due -> due.stream().map(keys::resourceOf).flatMap(Optional::stream).toList());
   }
 

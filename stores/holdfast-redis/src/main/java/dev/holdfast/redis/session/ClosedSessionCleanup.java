@@ -1,8 +1,8 @@
 package dev.holdfast.redis.session;
 
 import dev.holdfast.redis.connection.ShardConnection;
-import dev.holdfast.redis.script.Caller;
 import dev.holdfast.redis.script.LockScripts;
+import dev.holdfast.redis.script.SessionIdentity;
 import dev.holdfast.redis.script.SessionScripts;
 import dev.holdfast.spi.SessionListener.Known;
 import dev.holdfast.store.support.Futures;
@@ -64,7 +64,7 @@ public final class ClosedSessionCleanup {
     if (!locks.hasNext()) {
       return CompletableFuture.completedFuture(null);
     }
-    Caller caller = connection.caller(shard.sessionIds.next());
+    SessionIdentity caller = connection.caller(shard.sessionIds.next());
     ChunkedRelease chunkedRelease = new ChunkedRelease(shard, connection, caller, deadlineNanos);
     return SessionOpener.open(shard, connection, caller.session(), Duration.ofSeconds(30))
         .thenCompose(opened -> chunkedRelease.releaseInChunks(locks))
@@ -81,7 +81,7 @@ public final class ClosedSessionCleanup {
 
   /** One chunk is in flight at a time, so only one thread uses the iterator. */
   private record ChunkedRelease(
-      ShardContext shard, ShardConnection connection, Caller caller, long deadlineNanos) {
+      ShardContext shard, ShardConnection connection, SessionIdentity caller, long deadlineNanos) {
     CompletionStage<Void> releaseInChunks(Iterator<Known> locks) {
       List<Known> chunk = new ArrayList<>();
       while (chunk.size() < WAIT_MESSAGES_KEPT && locks.hasNext()) {
@@ -95,12 +95,13 @@ public final class ClosedSessionCleanup {
                       : CompletableFuture.completedFuture(null));
     }
 
-    private CompletionStage<Void> release(Known held) {
-      return LockScripts.release(connection, shard.keys.lock(held.resource()), caller, held.id())
+    private CompletionStage<Void> release(Known heldLock) {
+      return LockScripts.release(
+              connection, shard.keys.lock(heldLock.resource()), caller, heldLock.id())
           .thenCompose(
               result ->
-                  result.hasMore() && hasTimeLeft()
-                      ? release(held)
+                  result.mustRepeat() && hasTimeLeft()
+                      ? release(heldLock)
                       : CompletableFuture.completedFuture(null));
     }
 
@@ -121,11 +122,11 @@ public final class ClosedSessionCleanup {
       return unreleased.iterator();
     }
     Deque<Known> ordered = new ArrayDeque<>();
-    for (Known held : unreleased) {
-      if (contendedIds.contains(held.id().value())) {
-        ordered.addFirst(held);
+    for (Known heldLock : unreleased) {
+      if (contendedIds.contains(heldLock.id().value())) {
+        ordered.addFirst(heldLock);
       } else {
-        ordered.addLast(held);
+        ordered.addLast(heldLock);
       }
     }
     return ordered.iterator();

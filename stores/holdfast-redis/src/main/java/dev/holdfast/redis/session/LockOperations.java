@@ -48,7 +48,7 @@ final class LockOperations {
             LockScripts.request(current.connection(), keys, current.caller(), request, leaseMillis)
                 .thenCompose(
                     result ->
-                        result.hasMore()
+                        result.mustRepeat()
                             ? sendAcquire(request, leaseMillis)
                             : onAcquireResult(current, request, keys, result)));
   }
@@ -66,7 +66,7 @@ final class LockOperations {
     return replicaConfirmation.confirmGrant(
         stateAtSend,
         request.id(),
-        session.subscription().compensateIfUnsubscribed(stateAtSend.connection(), answer),
+        session.subscription().adjustForDeferredSubscription(stateAtSend.connection(), answer),
         () -> release(request.resource(), keys, request.id(), false));
   }
 
@@ -78,24 +78,24 @@ final class LockOperations {
   private CompletionStage<ReleaseAnswer> release(
       ResourceId resource, LockKeys keys, RequestId id, boolean foundBefore) {
     if (session.state().isEnded()) {
-      return answerReleaseOfEndedSession(resource);
+      return releaseResultForEndedSession(resource);
     }
-    ReleaseAnswer gone = new ReleaseAnswer(Outcome.GONE, false);
+    ReleaseAnswer sessionGone = new ReleaseAnswer(Outcome.GONE, false);
     return session.call(
         resource.name(),
-        gone,
+        sessionGone,
         current ->
             LockScripts.release(current.connection(), keys, current.caller(), id)
                 .thenCompose(
                     result -> {
                       ReleaseAnswer answer =
-                          session.resolve(current, resource.name(), gone, result);
+                          session.resolve(current, resource.name(), sessionGone, result);
                       if (answer.outcome() == Outcome.GONE) {
-                        return answerReleaseOfEndedSession(resource);
+                        return releaseResultForEndedSession(resource);
                       }
                       boolean found = foundBefore || answer.outcome() == Outcome.RELEASED;
                       Outcome outcome = found ? Outcome.RELEASED : Outcome.NOT_HOLDING;
-                      return result.hasMore()
+                      return result.mustRepeat()
                           ? release(resource, keys, id, found)
                           : CompletableFuture.completedFuture(
                               new ReleaseAnswer(outcome, answer.heldByOther()));
@@ -103,7 +103,7 @@ final class LockOperations {
   }
 
   /** The request ended with the session. Only whether another client holds the lock is unknown. */
-  private CompletionStage<ReleaseAnswer> answerReleaseOfEndedSession(ResourceId resource) {
+  private CompletionStage<ReleaseAnswer> releaseResultForEndedSession(ResourceId resource) {
     return shard
         .admin
         .inspectHead(resource)
@@ -119,9 +119,9 @@ final class LockOperations {
         (runner, caller) -> LockScripts.settle(runner, keys, caller, id, millis));
   }
 
-  CompletionStage<HoldAnswer> holdAtLeast(ResourceId resource, RequestId id, Duration minimum) {
+  CompletionStage<HoldAnswer> holdAtLeast(ResourceId resource, RequestId id, Duration minimumHold) {
     LockKeys keys = shard.keys.lock(resource);
-    long millis = minimum.isZero() ? 0 : LeaseMillis.of(minimum);
+    long millis = minimumHold.isZero() ? 0 : LeaseMillis.of(minimumHold);
     return session.call(
         resource.name(),
         HoldAnswer.NOT_HOLDING,

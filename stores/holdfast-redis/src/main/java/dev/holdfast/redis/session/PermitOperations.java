@@ -40,26 +40,26 @@ final class PermitOperations {
   private CompletionStage<PermitsAnswer> changePermits(PermitsChange change, long ageMillis) {
     String name = change.semaphore().name();
     LockKeys keys = shard.keys.lock(change.semaphore());
-    PermitsAnswer gone = new PermitsAnswer(Outcome.GONE, 0);
+    PermitsAnswer sessionGone = new PermitsAnswer(Outcome.GONE, 0);
     return session.call(
         name,
-        gone,
+        sessionGone,
         state ->
             LockScripts.changePermits(state.connection(), keys, state.caller(), change, ageMillis)
                 .thenCompose(
                     result ->
-                        result.hasMore()
+                        result.mustRepeat()
                             ? changePermits(change, LockScripts.ALREADY_APPLIED)
-                                .thenApply(PermitOperations::afterPartialChange)
+                                .thenApply(PermitOperations::resultOfRepeatedCall)
                             : CompletableFuture.completedFuture(
-                                session.resolve(state, name, gone, result))));
+                                session.resolve(state, name, sessionGone, result))));
   }
 
   /**
    * The previous call already applied the change. If the semaphore no longer exists, that call or a
    * later one deleted it, so the change still succeeded.
    */
-  private static PermitsAnswer afterPartialChange(PermitsAnswer last) {
+  private static PermitsAnswer resultOfRepeatedCall(PermitsAnswer last) {
     return last.outcome() == Outcome.NOT_SET ? new PermitsAnswer(Outcome.CHANGED, 0) : last;
   }
 }

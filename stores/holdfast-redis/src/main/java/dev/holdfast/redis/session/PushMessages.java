@@ -1,6 +1,6 @@
 package dev.holdfast.redis.session;
 
-import dev.holdfast.redis.layout.RevocationText;
+import dev.holdfast.redis.layout.RevocationCodec;
 import dev.holdfast.redis.layout.ShardKeys;
 import dev.holdfast.spi.Grant;
 import dev.holdfast.spi.LatchEnd;
@@ -31,7 +31,7 @@ public final class PushMessages {
   /** Reports pending revocations. A malformed one is logged and left to expire. */
   public void reportRevocations(List<String> storedRevocations) {
     for (String storedRevocation : storedRevocations) {
-      Optional<Revocation> revocation = RevocationText.parse(keys, storedRevocation);
+      Optional<Revocation> revocation = RevocationCodec.parse(keys, storedRevocation);
       if (revocation.isPresent()) {
         listener.onRevoked(revocation.get());
       } else {
@@ -50,14 +50,14 @@ public final class PushMessages {
    */
   public Optional<Long> dispatch(String text) {
     String[] parts = text.split(" ", 2);
-    String rest = parts.length == 2 ? parts[1] : "";
+    String payload = parts.length == 2 ? parts[1] : "";
     return switch (parts[0]) {
-      case "grant" -> dispatchGrant(text, rest);
-      case "grants" -> dispatchGrants(text, rest);
-      case "wait" -> reportEach(rest, listener::onOthersWait);
-      case "refused" -> reportEach(rest, listener::onRefused);
-      case "latch" -> dispatchLatchEnd(text, rest);
-      case "revoke" -> reportRevocations(rest);
+      case "grant" -> dispatchGrant(text, payload);
+      case "grants" -> dispatchGrants(text, payload);
+      case "wait" -> reportEach(payload, listener::onOthersWait);
+      case "refused" -> reportEach(payload, listener::onRefused);
+      case "latch" -> dispatchLatchEnd(text, payload);
+      case "revoke" -> reportRevocations(payload);
       default -> ignoreUnknown(text);
     };
   }
@@ -74,15 +74,15 @@ public final class PushMessages {
     return Optional.empty();
   }
 
-  private Optional<Long> dispatchGrant(String text, String rest) {
-    String[] parts = rest.split(" ", 4);
+  private Optional<Long> dispatchGrant(String text, String payload) {
+    String[] parts = payload.split(" ", 4);
     return parts.length == 4
         ? reportGrants(text, List.of(parts[0], parts[1]), parts[2], parts[3])
         : ignoreUnknown(text);
   }
 
-  private Optional<Long> dispatchGrants(String text, String rest) {
-    String[] parts = rest.split(" ", 3);
+  private Optional<Long> dispatchGrants(String text, String payload) {
+    String[] parts = payload.split(" ", 3);
     if (parts.length < 3 || !parts[0].matches("\\d{1,4}")) {
       return ignoreUnknown(text);
     }
@@ -95,8 +95,8 @@ public final class PushMessages {
 
   /** Reports grants, given as pairs of request id and sequence. */
   private Optional<Long> reportGrants(
-      String text, List<String> grants, String contentionFlag, String record) {
-    Optional<ResourceId> resource = keys.resourceOf(record);
+      String text, List<String> grants, String contentionFlag, String recordKey) {
+    Optional<ResourceId> resource = keys.resourceOf(recordKey);
     if (resource.isEmpty() || grants.isEmpty()) {
       return ignoreUnknown(text);
     }
@@ -116,8 +116,8 @@ public final class PushMessages {
     return Optional.of(highest);
   }
 
-  private Optional<Long> dispatchLatchEnd(String text, String rest) {
-    String[] parts = rest.split(" ", -1);
+  private Optional<Long> dispatchLatchEnd(String text, String payload) {
+    String[] parts = payload.split(" ", -1);
     Optional<LatchEnd> end = parts.length == 3 ? toLatchEnd(parts[2]) : Optional.empty();
     if (end.isEmpty() || !isSequence(parts[1])) {
       return ignoreUnknown(text);

@@ -4,9 +4,9 @@ import dev.holdfast.HoldfastException;
 import dev.holdfast.redis.connection.ShardConnection;
 import dev.holdfast.redis.latch.LatchOperations;
 import dev.holdfast.redis.latch.SessionScriptRunner;
-import dev.holdfast.redis.script.Caller;
 import dev.holdfast.redis.script.ScriptResult;
 import dev.holdfast.redis.script.ScriptRunner;
+import dev.holdfast.redis.script.SessionIdentity;
 import dev.holdfast.redis.script.SessionScripts;
 import dev.holdfast.redis.session.SessionState.Phase;
 import dev.holdfast.spi.HoldAnswer;
@@ -58,7 +58,7 @@ public final class RedisSession implements StoreSession, SessionScriptRunner {
   private final LockOperations lockOperations;
   private final PermitOperations permitOperations;
   private final LatchOperations latchOperations;
-  private final BatchAcquire batchAcquire;
+  private final MultiLockAcquire multiLockAcquire;
 
   public RedisSession(
       ShardContext shard,
@@ -76,7 +76,7 @@ public final class RedisSession implements StoreSession, SessionScriptRunner {
     this.lockOperations = new LockOperations(shard, this, replicaConfirmation);
     this.permitOperations = new PermitOperations(shard, this);
     this.latchOperations = new LatchOperations(shard.keys, this, shard::observeSequence);
-    this.batchAcquire = new BatchAcquire(shard, this);
+    this.multiLockAcquire = new MultiLockAcquire(shard, this);
   }
 
   @Override
@@ -127,7 +127,7 @@ public final class RedisSession implements StoreSession, SessionScriptRunner {
   public CompletionStage<List<RequestAnswer>> requestTogether(
       List<Request> requests, boolean allOrNone) {
     return shard.outOfMemoryRetry.callWithRetry(
-        this, () -> batchAcquire.acquire(requests, allOrNone));
+        this, () -> multiLockAcquire.acquire(requests, allOrNone));
   }
 
   @Override
@@ -220,7 +220,7 @@ public final class RedisSession implements StoreSession, SessionScriptRunner {
   public <T> CompletionStage<T> runScript(
       String lockName,
       T ifEnded,
-      BiFunction<ScriptRunner, Caller, CompletionStage<ScriptResult<T>>> script) {
+      BiFunction<ScriptRunner, SessionIdentity, CompletionStage<ScriptResult<T>>> script) {
     return call(
         lockName,
         ifEnded,
@@ -229,7 +229,7 @@ public final class RedisSession implements StoreSession, SessionScriptRunner {
                 .apply(current.connection(), current.caller())
                 .thenCompose(
                     result ->
-                        result.hasMore()
+                        result.mustRepeat()
                             ? runScript(lockName, ifEnded, script)
                             : CompletableFuture.completedFuture(
                                 resolve(current, lockName, ifEnded, result))));

@@ -87,7 +87,7 @@ public final class ReplicaConfirmation {
   /** The state of a request that was sent and not yet released. */
   private static final class TrackedRequest {
 
-    private final Supplier<CompletionStage<?>> poll;
+    private final Supplier<CompletionStage<?>> resend;
     private final AtomicReference<GrantDecision> decision =
         new AtomicReference<>(GrantDecision.UNDECIDED);
 
@@ -95,8 +95,8 @@ public final class ReplicaConfirmation {
     private volatile boolean contended;
     private volatile @Nullable Throwable refusal;
 
-    private TrackedRequest(Supplier<CompletionStage<?>> poll) {
-      this.poll = poll;
+    private TrackedRequest(Supplier<CompletionStage<?>> resend) {
+      this.resend = resend;
     }
 
     private GrantDecision decision() {
@@ -155,7 +155,9 @@ public final class ReplicaConfirmation {
     TrackedRequest tracked =
         requests.computeIfAbsent(
             request.id(),
-            id -> new TrackedRequest(() -> pollPushedGrant(session, request, () -> send.apply(0))));
+            id ->
+                new TrackedRequest(
+                    () -> resendToConfirmGrant(session, request, () -> send.apply(0))));
     Throwable refusal = tracked.refusal;
     if (refusal != null) {
       // A pushed grant was refused and released in the meantime.
@@ -175,7 +177,7 @@ public final class ReplicaConfirmation {
   }
 
   /** Polls a request whose grant was pushed, and reports the confirmed result. */
-  private CompletionStage<?> pollPushedGrant(
+  private CompletionStage<?> resendToConfirmGrant(
       RedisSession session, Request request, Supplier<CompletionStage<RequestAnswer>> send) {
     SessionState stateAtSend = session.state();
     TrackedRequest tracked = requests.get(request.id());
@@ -347,7 +349,7 @@ public final class ReplicaConfirmation {
         super.onGrant(id, resource, grant);
         return;
       }
-      backgroundCalls.submit(tracked, tracked.poll);
+      backgroundCalls.submit(tracked, tracked.resend);
     }
 
     @Override

@@ -1,7 +1,7 @@
 package dev.holdfast.redis.session;
 
 import dev.holdfast.redis.connection.ShardConnection;
-import dev.holdfast.redis.script.Caller;
+import dev.holdfast.redis.script.SessionIdentity;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -51,7 +51,7 @@ public record SessionState(
     ENDED
   }
 
-  public Caller caller() {
+  public SessionIdentity caller() {
     return connection.caller(id);
   }
 

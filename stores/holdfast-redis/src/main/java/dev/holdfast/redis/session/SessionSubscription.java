@@ -36,7 +36,7 @@ public final class SessionSubscription {
   }
 
   /** Adjusts a result if the session may be missing messages. */
-  RequestAnswer compensateIfUnsubscribed(ShardConnection connection, RequestAnswer answer) {
+  RequestAnswer adjustForDeferredSubscription(ShardConnection connection, RequestAnswer answer) {
     if (!connection.subscriptions().hasDeferredSubscriptions()) {
       return answer;
     }

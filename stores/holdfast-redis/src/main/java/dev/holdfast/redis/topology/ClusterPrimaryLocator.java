@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ClusterPrimaryLocator implements PrimaryLocator {
 
-  private static final Duration STAGGER = Duration.ofMillis(300);
+  private static final Duration NEXT_SERVER_DELAY = Duration.ofMillis(300);
 
   private final OneShotQueries queries;
   private final RedisErrors errors;
@@ -41,7 +41,7 @@ public final class ClusterPrimaryLocator implements PrimaryLocator {
   private final Map<Integer, Endpoint> redirectTargets = new ConcurrentHashMap<>();
 
   /** The latest query, which all shards share while it is in flight. */
-  private final AtomicReference<@Nullable CompletableFuture<SlotMap>> queryInFlight =
+  private final AtomicReference<@Nullable CompletableFuture<SlotMap>> latestQuery =
       new AtomicReference<>();
 
   private volatile Set<Endpoint> knownServers = Set.of();
@@ -95,11 +95,15 @@ public final class ClusterPrimaryLocator implements PrimaryLocator {
   public CompletableFuture<SlotMap> fetchSlotMap() {
     CompletableFuture<SlotMap> candidate = new CompletableFuture<>();
     CompletableFuture<SlotMap> current =
-        queryInFlight.updateAndGet(
-            before -> before != null && !before.isDone() ? before : candidate);
+        latestQuery.updateAndGet(before -> before != null && !before.isDone() ? before : candidate);
     if (current == candidate) {
       new StaggeredRace<>(
-              candidates(), this::querySlots, unusedMap -> {}, failure -> false, scheduler, STAGGER)
+              candidates(),
+              this::querySlots,
+              unusedMap -> {},
+              failure -> false,
+              scheduler,
+              NEXT_SERVER_DELAY)
           .start()
           .whenComplete(
               (map, failure) -> {

@@ -30,7 +30,7 @@ final class SentinelFailoverListener {
   private static final Duration RECONNECT_DELAY = Duration.ofSeconds(2);
 
   private final Supplier<CompletionStage<StatefulRedisPubSubConnection<String, String>>> connector;
-  private final String master;
+  private final String masterName;
   private final Scheduler scheduler;
   private final Runnable onPossibleFailover;
   private final AtomicBoolean started = new AtomicBoolean();
@@ -46,11 +46,11 @@ final class SentinelFailoverListener {
    */
   SentinelFailoverListener(
       Supplier<CompletionStage<StatefulRedisPubSubConnection<String, String>>> connector,
-      String master,
+      String masterName,
       Scheduler scheduler,
       Runnable onPossibleFailover) {
     this.connector = connector;
-    this.master = master;
+    this.masterName = masterName;
     this.scheduler = scheduler;
     this.onPossibleFailover = onPossibleFailover;
   }
@@ -98,7 +98,7 @@ final class SentinelFailoverListener {
         new RedisPubSubAdapter<>() {
           @Override
           public void message(String channel, String message) {
-            if (message.startsWith(master + " ")) {
+            if (message.startsWith(masterName + " ")) {
               onPossibleFailover.run();
             }
           }

@@ -32,7 +32,7 @@ public final class SentinelQuorumQuery {
   private final OneShotQueries queries;
   private final RedisErrors errors;
   private final List<Endpoint> sentinels;
-  private final String master;
+  private final String masterName;
   private final RedisOptions options;
 
   /** The primary and configuration epoch that one sentinel reports. */
@@ -67,7 +67,7 @@ public final class SentinelQuorumQuery {
     this.errors = errors;
     this.sentinels = options.endpoints();
     this.options = options;
-    this.master = options.master();
+    this.masterName = options.master();
   }
 
   /** Completes with the primary, or exceptionally if no sentinel reports one. */
@@ -90,12 +90,12 @@ public final class SentinelQuorumQuery {
   }
 
   private void decide(Replies replies, CompletableFuture<Endpoint> result) {
-    boolean complete = replies.succeeded() + replies.failed() == sentinels.size();
+    boolean allFinished = replies.succeeded() + replies.failed() == sentinels.size();
     boolean majority = replies.succeeded() > sentinels.size() / 2;
     SentinelReply best = replies.best();
-    if (best != null && (majority || complete)) {
+    if (best != null && (majority || allFinished)) {
       result.complete(best.primary());
-    } else if (complete) {
+    } else if (allFinished) {
       result.completeExceptionally(noPrimaryError(replies));
     }
   }
@@ -105,7 +105,7 @@ public final class SentinelQuorumQuery {
     if (replies.succeeded() > 0 || failure == null) {
       return errors.refused(
           "no sentinel knows a master named '"
-              + master
+              + masterName
               + "'; check the master name in the address"
               + options.unknownMasterHint(),
           "",
@@ -145,7 +145,7 @@ public final class SentinelQuorumQuery {
         .dispatch(
             CommandType.SENTINEL,
             new ValueListOutput<>(TextCodec.INSTANCE),
-            new CommandArgs<>(TextCodec.INSTANCE).add(subcommand).add(master))
+            new CommandArgs<>(TextCodec.INSTANCE).add(subcommand).add(masterName))
         .toCompletableFuture()
         .thenApply(fields -> Objects.requireNonNullElse(fields, List.of()));
   }

@@ -70,12 +70,12 @@ public final class SimulatedConnections
   }
 
   private CompletionStage<ReplicaWaitConnection> openReplicaWaitConnection(NodeConnection node) {
-    var silenceLimit = options.timeout().plus(options.minReplicasTimeout());
+    var replyTimeout = options.timeout().plus(options.minReplicasTimeout());
     return route
         .connect()
         .thenCompose(
             connection ->
-                new ReplicaWaitConnection(connection, context, silenceLimit, false, node::fail)
+                new ReplicaWaitConnection(connection, context, replyTimeout, false, node::fail)
                     .verifyIdentity(node.serverIdentity()));
   }
 

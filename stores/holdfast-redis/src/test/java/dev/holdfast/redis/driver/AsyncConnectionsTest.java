@@ -35,16 +35,16 @@ class AsyncConnectionsTest {
 
   @Test
   void client_buildsNoSynchronousProxy(@TempDir Path folder) throws IOException {
-    Path log = folder.resolve("classes");
+    Path classLoadLog = folder.resolve("classes");
     // RESP2 opens a connection of each kind.
     String uri = server.uri() + "?protocol=resp2&connectTimeout=1m&timeout=30s";
     try (LineProcess child =
         ChildJvm.of(Main.class, uri)
-            .options("-XX:+BytecodeVerificationRemote", "-Xlog:class+load:file=" + log)
+            .options("-XX:+BytecodeVerificationRemote", "-Xlog:class+load:file=" + classLoadLog)
             .start()) {
       assertThat(child.awaitExit(TIMEOUT)).as("%s", child.errorLines()).isZero();
     }
-    assertThat(Files.readAllLines(log))
+    assertThat(Files.readAllLines(classLoadLog))
         .anyMatch(line -> line.contains("io.lettuce.core.RedisClient "))
         .filteredOn(line -> line.contains("SyncInvocationHandler "))
         .isEmpty();

@@ -14,9 +14,9 @@ class SilenceDetectorTest {
 
   private final VirtualTime time = new VirtualTime();
   private long pausedNanos;
-  private final AtomicInteger silences = new AtomicInteger();
+  private final AtomicInteger silenceReports = new AtomicInteger();
   private final SilenceDetector detector =
-      new SilenceDetector(time, new PausableTime(), TIMEOUT, silences::incrementAndGet);
+      new SilenceDetector(time, new PausableTime(), TIMEOUT, silenceReports::incrementAndGet);
 
   /** A clock that can jump ahead without running timers, as in a process pause. */
   private final class PausableTime implements TimeSource {
@@ -39,11 +39,11 @@ class SilenceDetectorTest {
   void missingReply_isDetectedOnceWithinTheTimeout() {
     detector.onSend();
     advance(790);
-    assertThat(silences).hasValue(0);
+    assertThat(silenceReports).hasValue(0);
     advance(110);
-    assertThat(silences).hasValue(1);
+    assertThat(silenceReports).hasValue(1);
     advance(5_000);
-    assertThat(silences).hasValue(1);
+    assertThat(silenceReports).hasValue(1);
   }
 
   @Test
@@ -53,22 +53,22 @@ class SilenceDetectorTest {
       advance(700);
       detector.onReply();
     }
-    assertThat(silences).hasValue(0);
+    assertThat(silenceReports).hasValue(0);
   }
 
   @Test
-  void steadyTraffic_doesNotHideAStuckCommand() {
+  void continuedSendsWithoutReplies_areReportedAsSilence() {
     for (int i = 0; i < 100; i++) {
       detector.onSend();
     }
     for (int i = 0; i < 99; i++) {
       detector.onReply();
     }
-    for (int i = 0; i < 90 && silences.get() == 0; i++) {
+    for (int i = 0; i < 90 && silenceReports.get() == 0; i++) {
       detector.onSend();
       advance(10);
     }
-    assertThat(silences).hasValue(1);
+    assertThat(silenceReports).hasValue(1);
   }
 
   @Test
@@ -81,7 +81,7 @@ class SilenceDetectorTest {
       detector.onReply();
       detector.onSend();
     }
-    assertThat(silences).hasValue(0);
+    assertThat(silenceReports).hasValue(0);
   }
 
   @Test
@@ -93,11 +93,11 @@ class SilenceDetectorTest {
       advance(10);
       detector.onReply();
     }
-    assertThat(silences).hasValue(0);
+    assertThat(silenceReports).hasValue(0);
 
     advance(900);
 
-    assertThat(silences).hasValue(1);
+    assertThat(silenceReports).hasValue(1);
   }
 
   @Test
@@ -124,10 +124,10 @@ class SilenceDetectorTest {
     advance(50);
     pausedNanos = Duration.ofMinutes(1).toNanos();
     advance(700);
-    assertThat(silences).hasValue(0);
+    assertThat(silenceReports).hasValue(0);
     detector.onReply();
     advance(5_000);
-    assertThat(silences).hasValue(0);
+    assertThat(silenceReports).hasValue(0);
   }
 
   @Test
@@ -135,6 +135,6 @@ class SilenceDetectorTest {
     detector.onSend();
     detector.stop();
     advance(5_000);
-    assertThat(silences).hasValue(0);
+    assertThat(silenceReports).hasValue(0);
   }
 }

@@ -9,24 +9,25 @@ import org.junit.jupiter.api.Test;
 
 class ShardCharsetTest {
 
-  private static final String NAME = "müller";
+  private static final String NON_ASCII_NAME = "müller";
 
   @Test
-  void otherDefaultCharset_rejectsOnlyNonAsciiNamesInACluster() {
+  void nonUtf8DefaultCharset_rejectsOnlyNonAsciiNamesInACluster() {
     ShardCharset ascii = new ShardCharset(US_ASCII, null);
-    assertThatThrownBy(() -> ascii.shardOf(NAME, 16))
+    assertThatThrownBy(() -> ascii.shardOf(NON_ASCII_NAME, 16))
         .hasMessageContaining("-Dholdfast.shardCharset=US-ASCII");
-    assertThat(ascii.shardOf(NAME, 1)).isZero();
+    assertThat(ascii.shardOf(NON_ASCII_NAME, 1)).isZero();
     assertThat(ascii.shardOf("orders", 16)).isEqualTo(9);
   }
 
   @Test
   void configuredCharset_overridesTheDefault() {
-    int standard = new ShardCharset(UTF_8, null).shardOf(NAME, 16);
-    assertThat(new ShardCharset(US_ASCII, "UTF-8").shardOf(NAME, 16)).isEqualTo(standard);
-    assertThat(new ShardCharset(UTF_8, "US-ASCII").shardOf(NAME, 16))
+    int utf8Shard = new ShardCharset(UTF_8, null).shardOf(NON_ASCII_NAME, 16);
+    assertThat(new ShardCharset(US_ASCII, "UTF-8").shardOf(NON_ASCII_NAME, 16))
+        .isEqualTo(utf8Shard);
+    assertThat(new ShardCharset(UTF_8, "US-ASCII").shardOf(NON_ASCII_NAME, 16))
         .isEqualTo(ShardKeys.shardOf("m?ller", 16))
-        .isNotEqualTo(standard);
+        .isNotEqualTo(utf8Shard);
     assertThatThrownBy(() -> new ShardCharset(UTF_8, "x")).hasMessageContaining("not a charset");
   }
 }

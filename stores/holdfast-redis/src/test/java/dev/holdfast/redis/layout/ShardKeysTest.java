@@ -30,7 +30,7 @@ class ShardKeysTest {
   }
 
   @Test
-  void namesWithTheSameTag_shareAShard() {
+  void namesWithTheSameHashTag_shareAShard() {
     assertThat(ShardKeys.shardOf("{customer:7}:cart", SHARDS))
         .isEqualTo(ShardKeys.shardOf("{customer:7}:invoice", SHARDS));
   }
@@ -55,7 +55,7 @@ class ShardKeysTest {
 
   @ParameterizedTest
   @CsvSource({"0, {hf:0.61}:s", "1, {hf:1.62}:s", "2, {hf:2.3}:s", "15, {hf:15.2}:s"})
-  void tagsOfShards_neverChange(int shard, String table) {
-    assertThat(ShardKeys.inCluster("hf", shard).sessions()).isEqualTo(table);
+  void hashTagsOfShards_neverChange(int shard, String sessionTableKey) {
+    assertThat(ShardKeys.inCluster("hf", shard).sessions()).isEqualTo(sessionTableKey);
   }
 }

@@ -33,7 +33,7 @@ class ClockStepTest {
   @BeforeAll
   static void start() {
     SteppableClock.assumeAvailable();
-    nodes = RedlockServers.withClocks(5);
+    nodes = RedlockServers.startWithSteppableClocks(5);
   }
 
   @AfterAll
@@ -43,7 +43,7 @@ class ClockStepTest {
     }
   }
 
-  private void stepClocks(int count, Duration offset) {
+  private void stepClocksOfFirstNodes(int count, Duration offset) {
     for (int node = 0; node < count; node++) {
       nodes.get(node).stepClock(offset);
       offsets[node] = (offsets[node] == null ? Duration.ZERO : offsets[node]).plus(offset);
@@ -69,7 +69,7 @@ class ClockStepTest {
         LockClient b = connect()) {
       Lease lease = a.lock(name).acquire(Duration.ZERO);
       long startNanos = System.nanoTime();
-      stepClocks(2, Duration.ofMillis(millis));
+      stepClocksOfFirstNodes(2, Duration.ofMillis(millis));
       await()
           .pollInterval(Duration.ofMillis(50))
           .until(
@@ -93,7 +93,7 @@ class ClockStepTest {
       Lease lease = a.lock("majority").acquire(Duration.ZERO);
       // A key that is set after the step would last for its full TTL.
       await().until(() -> nodes.countWithKey("majority") == 5);
-      stepClocks(3, Duration.ofSeconds(12));
+      stepClocksOfFirstNodes(3, Duration.ofSeconds(12));
       Optional<Lease> next = b.lock("majority").tryAcquire(Duration.ZERO);
       assertThat(next).isPresent();
       assertThat(lease.isHeld()).isTrue();
@@ -113,7 +113,7 @@ class ClockStepTest {
   void restartWithoutData_allowsASecondHolder_onlyWithoutQuarantine(String longestTtl)
       throws Exception {
     // Makes all nodes report a long uptime.
-    stepClocks(5, HOUR);
+    stepClocksOfFirstNodes(5, HOUR);
     String uri = nodes.uri("&ttl=30s").replace("longestTtl=0s", "longestTtl=" + longestTtl);
     String name = "forgotten" + longestTtl;
     try (LockClient a = LockClient.connect(uri);
@@ -139,7 +139,7 @@ class ClockStepTest {
     for (int node = 0; node < 5; node++) {
       nodes.command(node, "SET", "back", "hf:4000:dead", "PX", "4000");
     }
-    stepClocks(5, HOUR.negated());
+    stepClocksOfFirstNodes(5, HOUR.negated());
     long startNanos = System.nanoTime();
     try (LockClient client = connect()) {
       assertThat(client.lock("back").tryLock(10, TimeUnit.SECONDS)).isTrue();
@@ -154,7 +154,7 @@ class ClockStepTest {
     List<Duration> steps = List.of(HOUR, HOUR.negated(), HOUR.negated(), TTL, TTL.negated(), HOUR);
     try (LockClient client = connect()) {
       for (int round = 0; round < steps.size(); round++) {
-        stepClocks(1 + round % 5, steps.get(round));
+        stepClocksOfFirstNodes(1 + round % 5, steps.get(round));
         try (Lease lease = client.lock("tokens").acquire(Duration.ofSeconds(5))) {
           assertThat(lease.fencingToken()).isGreaterThan(last);
           last = lease.fencingToken();

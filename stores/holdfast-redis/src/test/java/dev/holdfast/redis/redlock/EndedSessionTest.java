@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 /** Requests that are pending when a session ends. */
 class EndedSessionTest {
 
-  private static final Request WAITING =
+  private static final Request WAITING_REQUEST =
       new Request(
           new RequestId("r"),
           new ResourceId(ResourceKind.LOCK, "n"),
@@ -55,11 +55,12 @@ class EndedSessionTest {
       for (int node = 0; node < nodes.size(); node++) {
         nodes.get(node).pause();
       }
-      CompletableFuture<RequestAnswer> pending = session.request(WAITING).toCompletableFuture();
+      CompletableFuture<RequestAnswer> pending =
+          session.request(WAITING_REQUEST).toCompletableFuture();
       assertThat(pending).isNotDone();
       var unused = session.close();
       assertThat(pending.get(20, TimeUnit.SECONDS)).isEqualTo(new RequestAnswer.Gone());
-      assertThat(session.request(WAITING).toCompletableFuture().get(20, TimeUnit.SECONDS))
+      assertThat(session.request(WAITING_REQUEST).toCompletableFuture().get(20, TimeUnit.SECONDS))
           .isEqualTo(new RequestAnswer.Gone());
       for (int node = 0; node < nodes.size(); node++) {
         nodes.get(node).resume();

@@ -31,25 +31,26 @@ class FailedExtensionTest {
 
   @ParameterizedTest(name = "inherited by a caller without a lease time: {0}")
   @ValueSource(booleans = {false, true})
-  void grantAfterFailedExtension_excludesOtherClients(boolean inherited) throws Exception {
+  void grantAfterFailedExtension_excludesOtherClients(boolean takenOverBySecondCaller)
+      throws Exception {
     try (RedlockServers nodes = RedlockServers.start(1);
         TcpProxy proxy = TcpProxy.to(nodes.get(0).host(), nodes.get(0).port());
         LockClient a = connect(proxy);
         LockClient b = nodes.connect("")) {
-      HeldRequest round = proxy.hold(MessageMatcher.containing(KEY));
+      HeldRequest delayedAcquire = proxy.hold(MessageMatcher.containing(KEY));
       CompletableFuture<Lease> first = a.lock(KEY).leaseTime(LEASE_TIME).acquireAsync(WAIT);
-      round.awaitIntercepted(WAIT);
+      delayedAcquire.awaitIntercepted(WAIT);
       awaitRenewals(1);
       FaultTrap extension =
           proxy.dropReply(MessageMatcher.containing(PlainScripts.EXTEND.digest()), AfterDrop.CUT);
       proxy.refuse();
-      round.release();
+      delayedAcquire.release();
       extension.awaitTriggered(WAIT);
       nodes.command(0, "SET", KEY, "foreign");
       proxy.restore();
       await().atMost(WAIT).until(() -> nodes.subscribers(0, KEY) == 1);
       CompletableFuture<Lease> granted = first;
-      if (inherited) {
+      if (takenOverBySecondCaller) {
         granted = a.lock(KEY).acquireAsync(WAIT);
         first.cancel(false);
       }
@@ -58,7 +59,7 @@ class FailedExtensionTest {
 
       CompletableFuture<Boolean> overlap =
           b.lock(KEY).acquireAsync(WAIT).thenApply(other -> lease.isHeld());
-      if (inherited) {
+      if (takenOverBySecondCaller) {
         // Renewals are over a second apart, so these outlast the first caller's lease time.
         awaitRenewals(5);
         assertThat(overlap).isNotDone();

@@ -57,7 +57,7 @@ class FirstConnectionTest {
   }
 
   @Test
-  void majorityUnresponsive_failsWithNoQuorumAfterTheWait() {
+  void majorityUnresponsive_failsWithNoQuorumAfterConnectWait() {
     applyToFirstNodes(3, RedisServer::pause);
     assertNoQuorum(() -> LockClient.builder(nodes.uri("")).connectWait(SHORT_WAIT).connect())
         .hasMessageContaining("no answer yet; check the address and the network");

@@ -103,7 +103,7 @@ class LeaseKeysTest {
         LockClient b = LockClient.connect(uri(nodeCount))) {
       Lease lease = a.lock(KEY).acquire(WAIT);
       await().until(() -> nodes.countWithKey(KEY) == nodeCount);
-      delete(0, 1, 2);
+      deleteKeyOnNodes(0, 1, 2);
       b.lock(KEY).acquire(WAIT).close();
       await().until(() -> !lease.isHeld());
       assertThatThrownBy(lease::close).isInstanceOf(LockLostException.class);
@@ -113,8 +113,8 @@ class LeaseKeysTest {
   @ParameterizedTest
   @ValueSource(ints = {1, 3})
   void renewalWithoutAReply_recreatesNoKey(int nodeCount) throws Exception {
-    hold(nodeCount);
-    delete(0, 1);
+    openAndAcquire(nodeCount);
+    deleteKeyOnNodes(0, 1);
     proxies.forEach(proxy -> proxy.dropReply(EXTEND, AfterDrop.CUT));
     assertThatThrownBy(this::renewalReportsLoss)
         .hasCauseInstanceOf(StoreUnavailableException.class);
@@ -130,16 +130,16 @@ class LeaseKeysTest {
     HeldRequest extension = proxies.get(2).hold(EXTEND);
     assertThat(get(request(false))).isInstanceOf(RequestAnswer.Granted.class);
     extension.awaitIntercepted(WAIT);
-    delete(2);
+    deleteKeyOnNodes(2);
     extension.release();
     await().untilAsserted(() -> assertThat(nodes.value(2, KEY)).isEqualTo(nodes.value(0, KEY)));
   }
 
   @Test
   void keysLostOneAtATime_areRestored_andCountTowardsQuorum() throws Exception {
-    hold(3);
+    openAndAcquire(3);
     for (int node = 0; node < 3; node++) {
-      delete(node);
+      deleteKeyOnNodes(node);
       long sent = scriptsSent();
       assertThat(renewalReportsLoss()).isFalse();
       // The renewal, the restoration, and the extension that verifies it.
@@ -153,12 +153,12 @@ class LeaseKeysTest {
 
   @Test
   void keyRestoredAfterAnotherHolder_doesNotCountTowardsQuorum() throws Exception {
-    hold(3);
-    delete(2);
+    openAndAcquire(3);
+    deleteKeyOnNodes(2);
     HeldRequest restoration = proxies.get(2).hold(EXTEND.nth(2));
     assertThat(renewalReportsLoss()).isFalse();
     restoration.awaitIntercepted(WAIT);
-    delete(1);
+    deleteKeyOnNodes(1);
     try (LockClient other = nodes.connect("")) {
       other.lock(KEY).acquire(WAIT).close();
     }
@@ -171,8 +171,8 @@ class LeaseKeysTest {
 
   @Test
   void lateReplyToARenewal_restoresNothingAfterTheRelease() throws Exception {
-    hold(3);
-    delete(2);
+    openAndAcquire(3);
+    deleteKeyOnNodes(2);
     HeldRequest late = proxies.get(2).hold(EXTEND);
     assertThat(renewalReportsLoss()).isFalse();
     assertThat(release()).isEqualTo(Outcome.RELEASED);
@@ -203,8 +203,8 @@ class LeaseKeysTest {
 
   @Test
   void release_lossRevealedByLastReply_isReported() throws Exception {
-    hold(3);
-    delete(1, 2);
+    openAndAcquire(3);
+    deleteKeyOnNodes(1, 2);
     proxies.get(2).delay(Direction.TO_SERVER, Duration.ofMillis(200));
     assertThat(release()).isEqualTo(Outcome.NOT_HOLDING);
   }
@@ -212,7 +212,7 @@ class LeaseKeysTest {
   @ParameterizedTest
   @ValueSource(ints = {1, 3})
   void leaseTimeGrantedAfterAWait_isStored(int nodeCount) throws Exception {
-    hold(nodeCount);
+    openAndAcquire(nodeCount);
     try (LockClient client = LockClient.connect(uri(nodeCount) + "&ttl=10m")) {
       var waiting = client.lock(KEY).leaseTime(Duration.ofMinutes(1)).acquireAsync(WAIT);
       await().until(() -> nodes.subscribers(0, KEY) == 1);
@@ -231,8 +231,9 @@ class LeaseKeysTest {
   /** The session simulates a killed holder: it never releases. */
   @ParameterizedTest
   @ValueSource(ints = {1, 3})
-  void waiterThatSawTheSessionTtl_acquiresAfterTheLeaseTime(int nodeCount) throws Exception {
-    hold(nodeCount);
+  void leaseTimeShortensKeyExpiry_existingWaiterAcquiresAfterTheLeaseTime(int nodeCount)
+      throws Exception {
+    openAndAcquire(nodeCount);
     try (LockClient client = LockClient.connect(uri(nodeCount) + "&ttl=10m")) {
       long sent = scriptsSent();
       var waiting = client.lock(KEY).acquireAsync(WAIT);
@@ -246,8 +247,8 @@ class LeaseKeysTest {
 
   @Test
   void leaseTimeOfALostLease_isNotStored() throws Exception {
-    hold(1);
-    delete(0);
+    openAndAcquire(1);
+    deleteKeyOnNodes(0);
     assertThat(get(session.settle(LOCK, ID, WAIT))).isEqualTo(SettleAnswer.NOT_HOLDING);
     assertThat(nodes.countWithKey(KEY)).isZero();
     // The engine forgets such a request without releasing it.
@@ -257,7 +258,7 @@ class LeaseKeysTest {
   @ParameterizedTest
   @ValueSource(ints = {1, 3})
   void grantAfterFailedExtension_usesItsOwnLeaseTime(int nodeCount) throws Exception {
-    holdAfterAFailedExtension(nodeCount);
+    acquireAfterAFailedExtension(nodeCount);
     assertThat(get(session.settle(LOCK, ID, Duration.ofMinutes(1))))
         .isEqualTo(SettleAnswer.SETTLED);
     assertThat(countNodesWithTtlAbove(Duration.ofMinutes(1))).isLessThanOrEqualTo(nodeCount / 2);
@@ -267,7 +268,7 @@ class LeaseKeysTest {
   @ValueSource(ints = {1, 3})
   void grantAfterAFailedExtension_withoutALeaseTime_isStillExtended(int nodeCount)
       throws Exception {
-    holdAfterAFailedExtension(nodeCount);
+    acquireAfterAFailedExtension(nodeCount);
     for (int renewal = 0; renewal < 4; renewal++) {
       time.skip(Duration.ofMinutes(4));
       assertThat(renewalReportsLoss()).isFalse();
@@ -277,7 +278,7 @@ class LeaseKeysTest {
 
   @Test
   void renewalAfterTheLeaseTime_reportsTheLoss() throws Exception {
-    hold(1);
+    openAndAcquire(1);
     get(session.settle(LOCK, ID, Duration.ofMinutes(1)));
     assertThat(renewalReportsLoss()).isFalse();
     time.skip(Duration.ofMinutes(1));
@@ -288,7 +289,7 @@ class LeaseKeysTest {
    * The first round wins during a renewal, with a lease time above the TTL, but its extension
    * fails. A later round then acquires the lock.
    */
-  private void holdAfterAFailedExtension(int nodeCount) throws Exception {
+  private void acquireAfterAFailedExtension(int nodeCount) throws Exception {
     open(nodeCount);
     List<TcpProxy> used = proxies.subList(0, nodeCount);
     List<HeldRequest> round = used.stream().map(proxy -> proxy.hold(ACQUIRE)).toList();
@@ -361,7 +362,7 @@ class LeaseKeysTest {
     session = get(store.openSession(0, Duration.ofMinutes(10), log));
   }
 
-  private void hold(int nodeCount) throws Exception {
+  private void openAndAcquire(int nodeCount) throws Exception {
     open(nodeCount);
     assertThat(get(request(false))).isInstanceOf(RequestAnswer.Granted.class);
     await().until(() -> nodes.countWithKey(KEY) == nodeCount);
@@ -384,8 +385,8 @@ class LeaseKeysTest {
     return proxies.stream().mapToLong(proxy -> proxy.requests("EVALSHA")).sum();
   }
 
-  private static void delete(int... from) {
-    for (int node : from) {
+  private static void deleteKeyOnNodes(int... nodeIndexes) {
+    for (int node : nodeIndexes) {
       nodes.command(node, "DEL", KEY);
     }
   }

@@ -37,7 +37,7 @@ class LostNodesTest {
     nodes.close();
   }
 
-  private LockClient throughProxies(String options) {
+  private LockClient connectThroughProxies(String options) {
     return LockClient.connect(proxiedUri(options));
   }
 
@@ -76,7 +76,7 @@ class LostNodesTest {
    */
   @Test
   void clientThatClosesAfterARelease_leavesNothingOnSlowNodes() {
-    try (LockClient client = throughProxies("&ttl=60s&nodeTimeout=5s")) {
+    try (LockClient client = connectThroughProxies("&ttl=60s&nodeTimeout=5s")) {
       client.lock("s").lock();
       await().until(() -> nodes.countWithKey("s") == nodes.size());
       for (int node : List.of(1, 4)) {
@@ -111,7 +111,7 @@ class LostNodesTest {
     for (int node = 0; node < nodes.size(); node++) {
       nodes.command(node, "SET", "m", "hf:60000:x", "PX", "60000");
     }
-    try (LockClient client = throughProxies("&ttl=60s")) {
+    try (LockClient client = connectThroughProxies("&ttl=60s")) {
       var waiting = client.lock("m").acquireAsync(Duration.ofSeconds(50)).toCompletableFuture();
       await().until(() -> nodes.subscribers(4, "m") == 1);
       proxies.forEach(TcpProxy::refuse);

@@ -36,7 +36,7 @@ class MinimumHoldTest {
     return operator.revoke("job", token, mode, Duration.ZERO);
   }
 
-  private void awaitOnAllNodes() {
+  private void awaitMinimumHoldOnAllNodes() {
     for (int node : new int[] {0, 1, 2}) {
       await()
           .atMost(WAIT)
@@ -45,12 +45,12 @@ class MinimumHoldTest {
   }
 
   @Test
-  void holdOfClosedClient_excludesOtherPrograms_isListed_andCanBeRevoked() throws Exception {
+  void minimumHoldOfClosedClient_excludesOtherPrograms_isListed_andCanBeRevoked() throws Exception {
     long token;
     try (LockClient client = nodes.connect(OPTIONS)) {
       client.lock("free").acquire(WAIT).close();
       token = client.lock("job").atLeast(HOUR).acquire(WAIT).fencingToken();
-      awaitOnAllNodes();
+      awaitMinimumHoldOnAllNodes();
     }
     assertThat(nodes.command(1, "SET", KEY, "theirs", "NX", "PX", "1000")).isEqualTo("null");
     assertThat(nodes.value(1, KEY)).isEqualTo(nodes.value(2, KEY));
@@ -69,19 +69,19 @@ class MinimumHoldTest {
   void liveLease_isRevokedOnlyByForce() throws Exception {
     long token = operator.lock("job").atLeast(HOUR).acquire(WAIT).fencingToken();
     assertThatThrownBy(() -> revoke(token, RevokeMode.LEASE)).hasMessageContaining("by force");
-    awaitOnAllNodes();
+    awaitMinimumHoldOnAllNodes();
     assertThat(revoke(token, RevokeMode.FORCE)).isEqualTo(RevokeOutcome.RELEASED);
     assertThat(operator.lock("job").inspect().holders()).isEmpty();
   }
 
   @Test
   @Tag("slow")
-  void renewal_restoresHoldOnRestartedNode() throws Exception {
+  void renewal_restoresMinimumHoldOnRestartedNode() throws Exception {
     try (LockClient client = nodes.connect(OPTIONS + "&ttl=6s");
         Lease lease = client.lock("job").atLeast(HOUR).acquire(WAIT)) {
-      awaitOnAllNodes();
+      awaitMinimumHoldOnAllNodes();
       nodes.get(0).restartWithoutData();
-      awaitOnAllNodes();
+      awaitMinimumHoldOnAllNodes();
       assertThat(lease.isHeld()).isTrue();
     }
     assertThat(Long.parseLong(nodes.command(0, "PTTL", KEY).toString()))

@@ -57,7 +57,7 @@ class QuorumVotesTest {
   }
 
   @Test
-  void raiseThatIsRefused_isNotCounted() {
+  void nodeThatFailsToRaiseItsCounter_isNotCounted() {
     QuorumVotes votes = sentToAll(3);
     votes.onGranted(0, 5);
     votes.onGranted(1, 3);
@@ -69,7 +69,7 @@ class QuorumVotesTest {
   }
 
   @Test
-  void nodeWithoutAVote_increasesTheSequence_butDoesNotCount() {
+  void nonVotingNode_increasesTheSequence_butDoesNotCountTowardsQuorum() {
     QuorumVotes votes = new QuorumVotes(3);
     votes.onSent(0, false);
     votes.onSent(1, true);

@@ -76,7 +76,7 @@ class RedlockCasesTest {
   }
 
   @Test
-  void slowNode_doesNotDelayTheValidityCheck() throws Exception {
+  void pausedNode_doesNotDelayLeaseTimeExpiry() throws Exception {
     try (PausableTime time = new PausableTime();
         LockClient a =
             LockClient.builder(nodes.uri("&ttl=10s&nodeTimeout=8s&timeout=4m"))
@@ -130,14 +130,14 @@ class RedlockCasesTest {
 
   @Test
   void negativeWait_neverAllowsTwoHolders() throws Exception {
-    AtomicInteger inside = new AtomicInteger();
+    AtomicInteger activeHolders = new AtomicInteger();
     List<CompletableFuture<Integer>> rounds = new ArrayList<>();
     try (LockClient a = nodes.connect("&ttl=10s");
         LockClient b = nodes.connect("&ttl=10s")) {
       for (LockClient client : List.of(a, b)) {
         rounds.add(
             CompletableFuture.supplyAsync(
-                () -> countOverlaps(client, inside), this::runInNewThread));
+                () -> countOverlaps(client, activeHolders), this::runInNewThread));
       }
       for (CompletableFuture<Integer> round : rounds) {
         assertThat(round.get(60, TimeUnit.SECONDS)).isZero();
@@ -150,14 +150,14 @@ class RedlockCasesTest {
   }
 
   /** Returns how often another client was in the critical section. */
-  private static int countOverlaps(LockClient client, AtomicInteger inside) {
+  private static int countOverlaps(LockClient client, AtomicInteger activeHolders) {
     int overlaps = 0;
     DistributedLock lock = client.lock("negative-wait").leaseTime(Duration.ofSeconds(10));
     try {
       for (int round = 0; round < 50; round++) {
         if (lock.tryLock(-1, TimeUnit.SECONDS)) {
-          overlaps += inside.incrementAndGet() - 1;
-          inside.decrementAndGet();
+          overlaps += activeHolders.incrementAndGet() - 1;
+          activeHolders.decrementAndGet();
           lock.unlock();
         }
       }
@@ -174,9 +174,9 @@ class RedlockCasesTest {
     try (LockClient a = nodes.connect("&ttl=5s");
         LockClient b = nodes.connect("&ttl=5s")) {
       AtomicInteger owners = new AtomicInteger();
-      List<CompletableFuture<Void>> both = new ArrayList<>();
+      List<CompletableFuture<Void>> acquisitions = new ArrayList<>();
       for (LockClient client : List.of(a, b)) {
-        both.add(
+        acquisitions.add(
             client
                 .lock("short-lease")
                 .leaseTime(Duration.ofSeconds(4))
@@ -189,8 +189,8 @@ class RedlockCasesTest {
                       lease.close();
                     }));
       }
-      for (CompletableFuture<Void> each : both) {
-        each.get(20, TimeUnit.SECONDS);
+      for (CompletableFuture<Void> acquisition : acquisitions) {
+        acquisition.get(20, TimeUnit.SECONDS);
       }
     }
   }

@@ -29,7 +29,7 @@ final class RedlockServers implements AutoCloseable {
   }
 
   /** Starts servers whose wall clocks can be stepped independently. */
-  static RedlockServers withClocks(int count) {
+  static RedlockServers startWithSteppableClocks(int count) {
     return new RedlockServers(count, () -> RedisServer.builder().steppableClock().start());
   }
 
@@ -82,9 +82,9 @@ final class RedlockServers implements AutoCloseable {
   /** The number of clients subscribed to a lock's releases on a node. */
   int subscribers(int node, String key) {
     try (RawRedis raw = servers.get(node).raw()) {
-      List<?> counted =
+      List<?> channelAndCount =
           (List<?>) Objects.requireNonNull(raw.command("PUBSUB", "NUMSUB", "holdfast:free:" + key));
-      return Integer.parseInt(String.valueOf(counted.get(1)));
+      return Integer.parseInt(String.valueOf(channelAndCount.get(1)));
     }
   }
 

@@ -102,9 +102,9 @@ class RedlockTest {
         LockClient b = nodes.connect("")) {
       a.lock("t").lock();
       assertThat(b.lock("t").tryLock()).isFalse();
-      List<LockView> seen = b.inspect("t");
-      assertThat(seen).hasSize(1);
-      LockView.Holder holder = seen.get(0).holders().get(0);
+      List<LockView> snapshots = b.inspect("t");
+      assertThat(snapshots).hasSize(1);
+      LockView.Holder holder = snapshots.get(0).holders().get(0);
       assertThat(holder.party()).isEqualTo(LockView.Party.UNKNOWN);
       assertThat(holder.remaining()).isPositive();
       a.lock("t").unlock();
@@ -138,11 +138,11 @@ class RedlockTest {
                 })
             .start();
       }
-      int won = 0;
+      int winners = 0;
       for (CompletableFuture<Boolean> result : results) {
-        won += result.get(20, TimeUnit.SECONDS) ? 1 : 0;
+        winners += result.get(20, TimeUnit.SECONDS) ? 1 : 0;
       }
-      assertThat(won).as("round %d", round).isEqualTo(1);
+      assertThat(winners).as("round %d", round).isEqualTo(1);
     }
     clients.forEach(LockClient::close);
   }

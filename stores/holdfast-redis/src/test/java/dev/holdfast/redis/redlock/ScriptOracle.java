@@ -18,7 +18,7 @@ import java.util.Map;
  */
 final class ScriptOracle implements AutoCloseable {
 
-  private static final long BASE = 8_000_000_000_000_000L;
+  private static final long SERVER_SEQUENCE_BASE = 8_000_000_000_000_000L;
   private static final String KEY = "n";
   private static final String COUNTER = "c";
 
@@ -66,19 +66,19 @@ final class ScriptOracle implements AutoCloseable {
   }
 
   /** The first word of the reply, the sequence in it, and the node's new state. */
-  record Step(String reply, int sequence, State after) {}
+  record CommandResult(String reply, int sequence, State after) {}
 
   private record Case(State before, Command command) {}
 
   private final RedisServer server = RedisServer.start();
   private final RawRedis redis = server.raw();
-  private final Map<Case, Step> cache = new HashMap<>();
+  private final Map<Case, CommandResult> cache = new HashMap<>();
 
-  Step run(State before, Command command) {
+  CommandResult run(State before, Command command) {
     return cache.computeIfAbsent(new Case(before, command), this::execute);
   }
 
-  private Step execute(Case input) {
+  private CommandResult execute(Case input) {
     redis.command("DEL", KEY, COUNTER);
     if (!input.before().holder().isEmpty()) {
       redis.command("SET", KEY, input.before().holder(), "PX", "100000");
@@ -94,7 +94,7 @@ final class ScriptOracle implements AutoCloseable {
             holder == null ? "" : holder.toString(),
             sequence == null ? 0 : toModelSequence(sequence.toString()));
     int granted = reply[0].equals("granted") ? toModelSequence(reply[1]) : 0;
-    return new Step(reply[0], granted, after);
+    return new CommandResult(reply[0], granted, after);
   }
 
   private String eval(Command command) {
@@ -128,11 +128,11 @@ final class ScriptOracle implements AutoCloseable {
   }
 
   private static String toServerSequence(int sequence) {
-    return Long.toString(BASE + sequence);
+    return Long.toString(SERVER_SEQUENCE_BASE + sequence);
   }
 
   private static int toModelSequence(String sequence) {
-    return (int) Math.max(1, Long.parseLong(sequence) - BASE);
+    return (int) Math.max(1, Long.parseLong(sequence) - SERVER_SEQUENCE_BASE);
   }
 
   @Override

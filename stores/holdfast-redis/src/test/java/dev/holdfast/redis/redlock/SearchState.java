@@ -29,14 +29,14 @@ final class SearchState {
     String value = "";
     QuorumVotes votes = new QuorumVotes(NODES);
     int sequence;
-    int confirmedNodes;
+    int nodesWithKeyMask;
     boolean extended;
 
     /** Whether the current extension started after the restart. */
     boolean extendingSinceRestart;
 
     /** A bit mask of the nodes that have confirmed an extension, or a faulty variant's raise. */
-    int raisedNodes;
+    int acknowledgedNodesMask;
 
     boolean raising;
     final List<List<Command>> inFlight =
@@ -48,10 +48,10 @@ final class SearchState {
       copy.value = value;
       copy.votes = votes.copy();
       copy.sequence = sequence;
-      copy.confirmedNodes = confirmedNodes;
+      copy.nodesWithKeyMask = nodesWithKeyMask;
       copy.extended = extended;
       copy.extendingSinceRestart = extendingSinceRestart;
-      copy.raisedNodes = raisedNodes;
+      copy.acknowledgedNodesMask = acknowledgedNodesMask;
       copy.raising = raising;
       for (int node = 0; node < NODES; node++) {
         copy.inFlight.get(node).addAll(inFlight.get(node));
@@ -69,10 +69,10 @@ final class SearchState {
           + value
           + votes
           + sequence
-          + confirmedNodes
+          + nodesWithKeyMask
           + extended
           + extendingSinceRestart
-          + raisedNodes
+          + acknowledgedNodesMask
           + raising
           + inFlight;
     }
@@ -82,7 +82,7 @@ final class SearchState {
   boolean[] hasVote = {true, true, true};
   Client[] clients = {new Client(), new Client()};
   List<PastLease> pastLeases = List.of();
-  int lossesLeft = 1;
+  int messageLossesLeft = 1;
   int restartsLeft;
 
   /**
@@ -97,7 +97,7 @@ final class SearchState {
     copy.hasVote = hasVote.clone();
     copy.clients = new Client[] {clients[0].copy(), clients[1].copy()};
     copy.pastLeases = pastLeases;
-    copy.lossesLeft = lossesLeft;
+    copy.messageLossesLeft = messageLossesLeft;
     copy.restartsLeft = restartsLeft;
     copy.unverifiedClients = unverifiedClients;
     return copy;
@@ -112,7 +112,7 @@ final class SearchState {
         + clients[0]
         + clients[1]
         + pastLeases
-        + lossesLeft
+        + messageLossesLeft
         + restartsLeft
         + unverifiedClients;
   }

@@ -59,7 +59,7 @@ class StartWarningsTest {
   }
 
   @Test
-  void tooFewEvenOrColocatedNodes_causeWarnings() {
+  void warnsAboutTooFewNodes_anEvenNodeCount_andNodesOnTheSameHost() {
     assertThat(TopologyCheck.warnings(List.of("a:1", "b:1", "c:1"))).isEmpty();
     assertThat(TopologyCheck.warnings(List.of("a:1", "b:1")))
         .singleElement()

@@ -1,9 +1,9 @@
 package dev.holdfast.redis.redlock;
 
 import dev.holdfast.redis.redlock.ScriptOracle.Command;
+import dev.holdfast.redis.redlock.ScriptOracle.CommandResult;
 import dev.holdfast.redis.redlock.ScriptOracle.Kind;
 import dev.holdfast.redis.redlock.ScriptOracle.State;
-import dev.holdfast.redis.redlock.ScriptOracle.Step;
 import dev.holdfast.redis.redlock.SearchState.Client;
 import dev.holdfast.redis.redlock.SearchState.PastLease;
 import dev.holdfast.redis.redlock.SearchState.Phase;
@@ -48,7 +48,7 @@ final class TokenSearch {
   private final ScriptOracle oracle;
   private final Variant variant;
   private final SearchState initial = new SearchState();
-  private final Set<String> seen = new HashSet<>();
+  private final Set<String> visited = new HashSet<>();
   private final Deque<SearchState> frontier = new ArrayDeque<>();
 
   TokenSearch(ScriptOracle oracle, Variant variant, int... counters) {
@@ -62,7 +62,7 @@ final class TokenSearch {
   /** A node restarts instead of a message being lost. */
   TokenSearch withRestartWithoutData() {
     initial.restartsLeft = 1;
-    initial.lossesLeft = 0;
+    initial.messageLossesLeft = 0;
     return this;
   }
 
@@ -75,7 +75,7 @@ final class TokenSearch {
   }
 
   int states() {
-    return seen.size();
+    return visited.size();
   }
 
   /** Returns the first violation that is found. */
@@ -84,7 +84,7 @@ final class TokenSearch {
       add(initial);
       int limit = variant == Variant.CORRECT ? STATES_MAX_IF_CORRECT : STATES_MAX;
       limit = Integer.getInteger("holdfast.search.states", limit);
-      while (!frontier.isEmpty() && seen.size() < limit) {
+      while (!frontier.isEmpty() && visited.size() < limit) {
         expand(frontier.remove());
       }
       return Optional.empty();
@@ -94,7 +94,7 @@ final class TokenSearch {
   }
 
   private void add(SearchState state) {
-    if (seen.add(state.toString())) {
+    if (visited.add(state.toString())) {
       frontier.add(state);
     }
   }
@@ -113,7 +113,7 @@ final class TokenSearch {
         int node = n;
         if (!client.inFlight.get(node).isEmpty()) {
           branch(state, next -> deliver(next, clientIndex, node));
-          if (state.lossesLeft > 0) {
+          if (state.messageLossesLeft > 0) {
             branch(state, next -> dropMessage(next, clientIndex, node));
           }
         }
@@ -154,31 +154,31 @@ final class TokenSearch {
   }
 
   private static void dropMessage(SearchState state, int clientIndex, int node) {
-    state.lossesLeft--;
+    state.messageLossesLeft--;
     state.clients[clientIndex].inFlight.get(node).remove(0);
   }
 
   private void deliver(SearchState state, int clientIndex, int node) {
     Client client = state.clients[clientIndex];
     Command command = client.inFlight.get(node).remove(0);
-    Step step = oracle.run(state.nodes[node], command);
-    state.nodes[node] = step.after();
+    CommandResult result = oracle.run(state.nodes[node], command);
+    state.nodes[node] = result.after();
     switch (command.kind()) {
-      case ACQUIRE -> onAcquireReply(state, clientIndex, node, step);
-      case RAISE, RAISE_ANYWHERE -> onRaiseReply(state, clientIndex, node, command, step);
+      case ACQUIRE -> onAcquireReply(state, clientIndex, node, result);
+      case RAISE, RAISE_ANYWHERE -> onRaiseReply(state, clientIndex, node, command, result);
       case EXTEND, RESTORE, EXTEND_WITHOUT_SEQUENCE ->
-          onExtendReply(state, clientIndex, node, step);
+          onExtendReply(state, clientIndex, node, result);
       case RELEASE -> {}
     }
   }
 
-  private void onAcquireReply(SearchState state, int clientIndex, int node, Step step) {
+  private void onAcquireReply(SearchState state, int clientIndex, int node, CommandResult result) {
     Client client = state.clients[clientIndex];
     if (client.phase != Phase.ACQUIRING) {
       return;
     }
-    if (step.reply().equals("granted")) {
-      client.votes.onGranted(node, step.sequence());
+    if (result.reply().equals("granted")) {
+      client.votes.onGranted(node, result.sequence());
     } else {
       client.votes.onHeldByOther(node);
     }
@@ -186,15 +186,15 @@ final class TokenSearch {
   }
 
   private void onRaiseReply(
-      SearchState state, int clientIndex, int node, Command command, Step step) {
+      SearchState state, int clientIndex, int node, Command command, CommandResult result) {
     Client client = state.clients[clientIndex];
     if (client.phase != Phase.ACQUIRING) {
       return;
     }
-    if (!step.reply().equals("raised")) {
+    if (!result.reply().equals("raised")) {
       client.votes.onFailed(node);
     } else if (variant == Variant.RAISE_WITHOUT_VALUE_CHECK) {
-      client.raisedNodes |= 1 << node;
+      client.acknowledgedNodesMask |= 1 << node;
     } else {
       client.votes.onRaised(node, command.sequence());
     }
@@ -240,7 +240,7 @@ final class TokenSearch {
             .add(new Command(Kind.RAISE_ANYWHERE, client.value, client.sequence));
       }
     }
-    if (client.raising && Integer.bitCount(client.raisedNodes) >= QUORUM) {
+    if (client.raising && Integer.bitCount(client.acknowledgedNodesMask) >= QUORUM) {
       grant(state, clientIndex, client.sequence);
     }
   }
@@ -249,14 +249,14 @@ final class TokenSearch {
     Client client = state.clients[clientIndex];
     client.phase = Phase.HELD;
     client.sequence = (int) sequence;
-    client.confirmedNodes = nodesWithValue(state, client.value);
+    client.nodesWithKeyMask = nodesWithValue(state, client.value);
     for (Client other : state.clients) {
       if (other != client && (other.phase == Phase.HELD || other.phase == Phase.EXTENDING)) {
         throw new Violation("two holders: " + state);
       }
     }
     for (PastLease before : state.pastLeases) {
-      boolean sharesNode = (before.nodes() & client.confirmedNodes) != 0;
+      boolean sharesNode = (before.nodes() & client.nodesWithKeyMask) != 0;
       if (sharesNode && client.sequence <= before.sequence()) {
         throw new Violation(
             "token " + client.sequence + " after " + before.sequence() + ": " + state);
@@ -279,26 +279,29 @@ final class TokenSearch {
     client.extendingSinceRestart = true;
     Kind kind =
         variant == Variant.EXTENDED_WITHOUT_SEQUENCE ? Kind.EXTEND_WITHOUT_SEQUENCE : Kind.EXTEND;
-    client.raisedNodes = 0;
+    client.acknowledgedNodesMask = 0;
     for (int node = 0; node < NODES; node++) {
       client.inFlight.get(node).add(new Command(kind, client.value, client.sequence));
     }
   }
 
-  private static void onExtendReply(SearchState state, int clientIndex, int node, Step step) {
+  private static void onExtendReply(
+      SearchState state, int clientIndex, int node, CommandResult result) {
     Client client = state.clients[clientIndex];
     if (client.phase != Phase.HELD && client.phase != Phase.EXTENDING) {
       return;
     }
-    if (step.reply().equals("none")) {
+    if (result.reply().equals("none")) {
       // Restores without waiting for the quorum, which covers more interleavings than the real
       // client can produce.
       client.inFlight.get(node).add(new Command(Kind.RESTORE, client.value, client.sequence));
-    } else if (!step.reply().equals("other")) {
-      client.confirmedNodes |= 1 << node;
-      client.raisedNodes |= state.hasVote[node] && step.reply().equals("extended") ? 1 << node : 0;
+    } else if (!result.reply().equals("other")) {
+      client.nodesWithKeyMask |= 1 << node;
+      client.acknowledgedNodesMask |=
+          state.hasVote[node] && result.reply().equals("extended") ? 1 << node : 0;
     }
-    if (client.phase == Phase.EXTENDING && Integer.bitCount(client.raisedNodes) >= QUORUM) {
+    if (client.phase == Phase.EXTENDING
+        && Integer.bitCount(client.acknowledgedNodesMask) >= QUORUM) {
       client.phase = Phase.HELD;
       state.unverifiedClients &= client.extendingSinceRestart ? ~(1 << clientIndex) : ~0;
     }
@@ -309,7 +312,7 @@ final class TokenSearch {
     Client client = state.clients[clientIndex];
     if (client.phase != Phase.ACQUIRING) {
       List<PastLease> past = new ArrayList<>(state.pastLeases);
-      past.add(new PastLease(client.sequence, client.confirmedNodes));
+      past.add(new PastLease(client.sequence, client.nodesWithKeyMask));
       state.pastLeases = List.copyOf(past);
     }
     client.phase = Phase.ENDED;
@@ -326,7 +329,7 @@ final class TokenSearch {
     for (int clientIndex = 0; clientIndex < 2; clientIndex++) {
       Client client = state.clients[clientIndex];
       client.inFlight.get(node).clear();
-      client.confirmedNodes &= ~(1 << node);
+      client.nodesWithKeyMask &= ~(1 << node);
       client.extendingSinceRestart = false;
       boolean alive = client.phase != Phase.NEW && client.phase != Phase.ENDED;
       state.unverifiedClients |= alive ? 1 << clientIndex : 0;

@@ -55,17 +55,17 @@ class TokenSearchTest {
   }
 
   @Test
-  void withoutRaising_isCaught() {
+  void variantThatDoesNotRaiseLaggingCounters_violatesSafety() {
     assertThat(search(Variant.NO_RAISE, 4, 2, 2).run()).isPresent();
   }
 
   @Test
-  void raisingRegardlessOfTheValue_isCaught() {
+  void variantThatRaisesCountersWithoutOwningTheKey_violatesSafety() {
     assertThat(search(Variant.RAISE_WITHOUT_VALUE_CHECK, 4, 2, 2).run()).isPresent();
   }
 
   @Test
-  void extensionWithoutTheSequence_isCaught() {
+  void variantThatRestoresKeysWithoutTheirCounter_violatesSafety() {
     assertThat(
             search(Variant.EXTENDED_WITHOUT_SEQUENCE, 4, 4, 0)
                 .withRestartWithoutData()
@@ -75,7 +75,7 @@ class TokenSearchTest {
   }
 
   @Test
-  void voteRightAfterARestart_isCaught() {
+  void variantThatLetsARestartedNodeVoteAtOnce_violatesSafety() {
     assertThat(search(Variant.VOTE_AFTER_RESTART, 4, 4, 4).withRestartWithoutData().run())
         .isPresent();
   }

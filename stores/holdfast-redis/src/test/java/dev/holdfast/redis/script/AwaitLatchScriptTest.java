@@ -17,13 +17,13 @@ class AwaitLatchScriptTest extends LatchScriptTestBase {
     assertThat(await("s", "w")).isEqualTo("applied 7 5 2");
     assertThat(latch.waiterSession("w")).isEqualTo("s");
     assertThat(latch.waitersMillisLeft()).isEqualTo(-1);
-    assertThat(withoutChange(() -> await("s", "w"))).isEqualTo("applied 7 5 2");
+    assertThat(callExpectingNoChange(() -> await("s", "w"))).isEqualTo("applied 7 5 2");
   }
 
   @Test
-  void poll_removesTheTtlOfAnOlderClient() {
+  void repeatedAwait_removesTheTtlSetByAnOlderClientVersion() {
     latch.openRound(3).waiter("w", "s");
-    fixture.redis().command("PEXPIRE", LatchFixture.WAITERS, "1000000");
+    fixture.redis().command("PEXPIRE", LatchFixture.WAITERS_KEY, "1000000");
     await("s", "w");
     assertThat(latch.waitersMillisLeft()).isEqualTo(-1);
   }
@@ -49,7 +49,7 @@ class AwaitLatchScriptTest extends LatchScriptTestBase {
   @ForEachRejectedCaller
   void expiredOrStaleCaller_changesNothing(String session, String epoch, String reply) {
     latch.openRound(3).waiter("w1", "expired");
-    assertThat(withoutChange(() -> latch.run(Script.AWAIT_LATCH, session, epoch, "w")))
+    assertThat(callExpectingNoChange(() -> latch.run(Script.AWAIT_LATCH, session, epoch, "w")))
         .isEqualTo(reply);
   }
 

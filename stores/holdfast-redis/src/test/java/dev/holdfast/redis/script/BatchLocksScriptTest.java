@@ -33,13 +33,14 @@ class BatchLocksScriptTest extends ScriptTestBase {
     return ScriptFixture.KEYS.lock(new ResourceId(kind, name)).forRequests();
   }
 
-  private static String[] arguments(String caller, String operation) {
-    return (caller + operation.substring(operation.indexOf(' '))).split(" ", -1);
+  private static String[] arguments(String sessionAndEpoch, String operation) {
+    return (sessionAndEpoch + operation.substring(operation.indexOf(' '))).split(" ", -1);
   }
 
-  private List<String> batch(String caller, List<String> operations) {
-    BatchLocks batch = new BatchLocks();
-    operations.forEach(operation -> batch.add(keys(operation), arguments(caller, operation)));
+  private List<String> batch(String sessionAndEpoch, List<String> operations) {
+    LockCallBatch batch = new LockCallBatch();
+    operations.forEach(
+        operation -> batch.add(keys(operation), arguments(sessionAndEpoch, operation)));
     return batch
         .call(
             new ScriptRunner() {
@@ -50,7 +51,7 @@ class BatchLocksScriptTest extends ScriptTestBase {
               }
 
               @Override
-              public CompletionStage<List<String>> list(
+              public CompletionStage<List<String>> runForList(
                   Script script, String[] keys, String... arguments) {
                 return CompletableFuture.completedFuture(
                     ((List<?>) fixture.run(script, keys, arguments))
@@ -73,15 +74,15 @@ class BatchLocksScriptTest extends ScriptTestBase {
    * Returns the replies, keys and index, with times masked. The counter is ahead of the clock, so
    * sequences are deterministic.
    */
-  private String outcome(Supplier<List<String>> run) {
+  private String runAndDescribeState(Supplier<List<String>> run) {
     fixture.redis().command("FLUSHALL");
-    fixture.session("s").counter(8_000_000_000_000_000L);
+    fixture.session("s").sequenceCounter(8_000_000_000_000_000L);
     fixture.redis().command("SET", keys("m")[1], "3");
     return (run.get()
             + " "
             + fixture.snapshot()
             + List.of("a", "b", "m").stream()
-                .map(name -> fixture.isIndexed(keys(name)[1]))
+                .map(name -> fixture.isInSweepIndex(keys(name)[1]))
                 .toList())
         .replaceAll("\\b[1-9]\\d{12}\\b", "TIME")
         .replaceAll("(queued \\d+) \\d+", "$1");
@@ -92,16 +93,17 @@ class BatchLocksScriptTest extends ScriptTestBase {
     Random random = new Random(1);
     for (int round = 0; round < 8; round++) {
       List<String> operations = new ArrayList<>();
-      for (int i = 0; i < BatchLocks.MAX_OPERATIONS; i++) {
+      for (int i = 0; i < LockCallBatch.MAX_OPERATIONS; i++) {
         String name = List.of("a", "b", "m").get(random.nextInt(3));
         int id = random.nextInt(4);
         String units = name.equals("m") ? Integer.toString(id + 1) : id < 2 ? "all" : "1";
         String options = List.of("", " fair", " once", " fair 60000").get(random.nextInt(4));
         operations.add(name + " r" + id + (random.nextBoolean() ? "" : " t " + units + options));
       }
-      assertThat(outcome(() -> batch("s 3", operations)))
+      assertThat(runAndDescribeState(() -> batch("s 3", operations)))
           .as("%s", operations)
-          .isEqualTo(outcome(() -> operations.stream().map(this::runUnbatched).toList()));
+          .isEqualTo(
+              runAndDescribeState(() -> operations.stream().map(this::runUnbatched).toList()));
     }
   }
 
@@ -131,7 +133,7 @@ class BatchLocksScriptTest extends ScriptTestBase {
   }
 
   @Test
-  void outOfMemory_releaseHandsOff_andDoesNotAdmitAnAcquire() {
+  void outOfMemory_releaseHandsOff_butAcquireInTheSameBatchIsNotGranted() {
     fixture.holder("r", "s").fairWaiter("w", "s").outOfMemory();
     assertThat(batch("s 3", List.of("n r", "a q t"))).containsExactly("released held", "");
     assertThat(fixture.currentHolder()).isEqualTo("w s");
@@ -140,11 +142,11 @@ class BatchLocksScriptTest extends ScriptTestBase {
 
   @Test
   void error_affectsOnlyItsOperation() {
-    fixture.redis().command("LPUSH", fixture.record(), "x");
+    fixture.redis().command("LPUSH", fixture.recordKey(), "x");
     assertThat(batch("s 3", List.of("a r t", "n q t", "b p t")))
         .map(reply -> reply.split(" ", 2)[0])
         .containsExactly("granted", "", "granted");
-    assertThat(fixture.isIndexed(keys("a")[1])).isTrue();
+    assertThat(fixture.isInSweepIndex(keys("a")[1])).isTrue();
   }
 
   @Test

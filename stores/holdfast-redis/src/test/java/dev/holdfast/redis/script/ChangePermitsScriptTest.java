@@ -28,26 +28,27 @@ class ChangePermitsScriptTest extends ScriptTestBase {
   }
 
   private String change(
-      String session, String epoch, String id, String action, int permits, long age) {
-    String[] keys = fixture.lock().forRequests();
+      String session, String epoch, String id, String action, int permits, long ageMillis) {
+    String[] keys = fixture.lockKeys().forRequests();
     String number = Integer.toString(permits);
-    return run(Script.CHANGE_PERMITS, keys, session, epoch, id, action, number, Long.toString(age));
+    return run(
+        Script.CHANGE_PERMITS, keys, session, epoch, id, action, number, Long.toString(ageMillis));
   }
 
   /** Returns the semaphore's record, with the timestamps of the changes removed. */
-  private String record() {
-    return fixture.text(fixture.record()).replaceAll("[0-9]{13}:", "");
+  private String storedValue() {
+    return fixture.stringValue(fixture.recordKey()).replaceAll("[0-9]{13}:", "");
   }
 
   private void assertUnchanged(String reply, String id, String action, int permits) {
-    assertThat(withoutChange(() -> change(id, action, permits))).isEqualTo(reply);
+    assertThat(callExpectingNoChange(() -> change(id, action, permits))).isEqualTo(reply);
   }
 
   @Test
   void set_isPermanent_andAppliedOnce() {
     assertThat(change("c1", "set", 3)).isEqualTo("changed 3");
-    assertThat(record()).isEqualTo("3 c1");
-    assertThat(fixture.millisLeft(fixture.record())).isEqualTo(-1);
+    assertThat(storedValue()).isEqualTo("3 c1");
+    assertThat(fixture.millisLeft(fixture.recordKey())).isEqualTo(-1);
     assertThat(fixture.snapshot()).containsOnlyKeys("{hf:0}:s", "{hf:0}:m:n");
     assertUnchanged("changed 3", "c1", "set", 3);
     assertUnchanged("already-set 3", "c2", "set", 7);
@@ -60,7 +61,7 @@ class ChangePermitsScriptTest extends ScriptTestBase {
     assertUnchanged("changed 5", "c2", "add", 2);
     assertThat(change("c3", "add", -4)).isEqualTo("changed 1");
     assertUnchanged("changed 1", "c2", "add", 2);
-    assertThat(record()).isEqualTo("1 c3 c2 c1");
+    assertThat(storedValue()).isEqualTo("1 c3 c2 c1");
   }
 
   @Test
@@ -82,7 +83,7 @@ class ChangePermitsScriptTest extends ScriptTestBase {
     for (int i = 0; i < 100; i++) {
       change("c" + i, "add", 1);
     }
-    assertThat(withoutChange(() -> change("s", "3", "lost", "add", 1, 60_000)))
+    assertThat(callExpectingNoChange(() -> change("s", "3", "lost", "add", 1, 60_000)))
         .isEqualTo("unknown");
     assertThat(change("s", "3", "c50", "add", 1, 60_000)).isEqualTo("changed 101");
     await().until(() -> System.currentTimeMillis() - oldestChangeMillis() > 20);
@@ -90,7 +91,7 @@ class ChangePermitsScriptTest extends ScriptTestBase {
   }
 
   private long oldestChangeMillis() {
-    String record = fixture.text(fixture.record());
+    String record = fixture.stringValue(fixture.recordKey());
     return Long.parseLong(record.substring(record.lastIndexOf(' ') + 1, record.lastIndexOf(':')));
   }
 
@@ -149,7 +150,7 @@ class ChangePermitsScriptTest extends ScriptTestBase {
   }
 
   @Test
-  void delete_refusesManyWaitersInSteps() {
+  void delete_refusesManyWaitersOverSeveralCalls() {
     fixture.permits(0).session("w");
     for (int i = 0; i < 2300; i++) {
       fixture.waiter("r" + i, "w", 1);
@@ -163,7 +164,7 @@ class ChangePermitsScriptTest extends ScriptTestBase {
   }
 
   @Test
-  void manyWaiters_areGrantedInSteps_byRepeatingTheChange() {
+  void manyWaiters_areGrantedOverSeveralCalls() {
     fixture.permits(0).session("w");
     for (int i = 0; i < 150; i++) {
       fixture.fairWaiter("r" + i, "w", 1);

@@ -20,14 +20,14 @@ class CloseSessionScriptTest extends ScriptTestBase {
     fixture.session("s").session("other").holder("r", "s");
     fixture.redis().command("HSET", "{hf:0}:i", "s", "42 host client", "other", "1 host b");
     assertThat(close("s", "3")).isEqualTo("closed");
-    assertThat(fixture.field("{hf:0}:s", "s")).isEqualTo("null");
+    assertThat(fixture.hashField("{hf:0}:s", "s")).isEqualTo("null");
     assertThat(fixture.snapshot().get("{hf:0}:i")).isEqualTo("[other=1 host b]");
     assertThat(fixture.currentHolder()).isEqualTo("r s");
-    assertThat(withoutChange(() -> close("s", "3"))).isEqualTo("gone");
+    assertThat(callExpectingNoChange(() -> close("s", "3"))).isEqualTo("gone");
   }
 
   @Test
-  void newerConnection_closesASessionThatItHasNotAttached() {
+  void closeFromANewerConnection_succeeds() {
     fixture.session("s");
     assertThat(close("s", "4")).isEqualTo("closed");
   }
@@ -35,20 +35,20 @@ class CloseSessionScriptTest extends ScriptTestBase {
   @ForEachRejectedCaller
   void expiredOrStaleCaller_changesNothing(String session, String epoch, String reply) {
     fixture.session("s").expiredSession("expired");
-    assertThat(withoutChange(() -> close(session, epoch))).isEqualTo(reply);
+    assertThat(callExpectingNoChange(() -> close(session, epoch))).isEqualTo(reply);
   }
 
   @Test
   void pendingRevocations_areRemovedWithTheSession() {
-    fixture.session("s").revoked("s", "a 1 record by");
+    fixture.session("s").pendingRevocations("s", "a 1 record by");
     assertThat(close("s", "3")).isEqualTo("closed");
     assertThat(fixture.snapshot().get("{hf:0}:s")).isNull();
   }
 
   @Test
   void pendingRevocations_moveToTheSuccessor() {
-    fixture.session("s").session("t").session("fresh").revoked("s", "a 1 record by");
-    fixture.revoked("t", "b 1 record by");
+    fixture.session("s").session("t").session("fresh").pendingRevocations("s", "a 1 record by");
+    fixture.pendingRevocations("t", "b 1 record by");
     assertThat(close("s", "3", "fresh")).isEqualTo("closed");
     assertThat(close("t", "3", "fresh")).isEqualTo("closed");
     assertThat(close("t", "3", "fresh")).isEqualTo("gone");

@@ -17,25 +17,26 @@ class CountLatchDownScriptTest extends LatchScriptTestBase {
   void openRound_countsEachRequestOnce() {
     latch.openRound(3);
     assertThat(countDown("c1")).isEqualTo("applied 7 5 2");
-    assertThat(withoutChange(() -> countDown("c1"))).isEqualTo("applied 7 5 2");
+    assertThat(callExpectingNoChange(() -> countDown("c1"))).isEqualTo("applied 7 5 2");
     assertThat(countDown("c2")).isEqualTo("applied 7 5 1");
-    assertThat(latch.recordMillisLeft()).isEqualTo(-1);
+    assertThat(latch.stateMillisLeft()).isEqualTo(-1);
   }
 
   @Test
-  void zero_endsTheRound_deletesItsCountDowns_andSetsNoTtl() {
+  void reachingZero_endsTheRound_deletesTheCountDownIds_andSetsNoTtl() {
     latch.openRound(2, "c1");
     assertThat(countDown("c2")).isEqualTo("applied 7 5 0");
-    assertThat(latch.record())
+    assertThat(latch.storedState())
         .isEqualTo("0000000000000007 0000000000000005 0000000000000000 setter");
-    assertThat(latch.recordMillisLeft()).isEqualTo(-1);
-    assertThat(fixture.snapshot()).doesNotContainKey(LatchFixture.COUNT_DOWNS);
-    assertThat(withoutChange(() -> List.of(countDown("c1"), countDown("c2"), countDown("c3"))))
+    assertThat(latch.stateMillisLeft()).isEqualTo(-1);
+    assertThat(fixture.snapshot()).doesNotContainKey(LatchFixture.COUNT_DOWNS_KEY);
+    assertThat(
+            callExpectingNoChange(() -> List.of(countDown("c1"), countDown("c2"), countDown("c3"))))
         .containsOnly("applied 7 5 0");
   }
 
   @Test
-  void zero_notifiesWaitersOnce() {
+  void reachingZero_notifiesWaitersOnce() {
     latch.openRound(2, "c1").waiter("w", "other");
     try (RawRedis subscriber = fixture.subscribe("other")) {
       assertThat(countDown("c1")).isEqualTo("applied 7 5 1");
@@ -45,11 +46,11 @@ class CountLatchDownScriptTest extends LatchScriptTestBase {
       assertThat(countDown("c2")).isEqualTo("applied 7 5 0");
       assertNoMessage(subscriber);
     }
-    assertThat(fixture.snapshot()).doesNotContainKey(LatchFixture.WAITERS);
+    assertThat(fixture.snapshot()).doesNotContainKey(LatchFixture.WAITERS_KEY);
   }
 
   @Test
-  void manyWaiters_areNotifiedInSteps_byRepeatingTheCall() {
+  void manyWaiters_areNotifiedOverSeveralCalls() {
     latch.openRound(1);
     for (int i = 0; i < 1_001; i++) {
       latch.waiter("w" + i, "other");
@@ -58,7 +59,7 @@ class CountLatchDownScriptTest extends LatchScriptTestBase {
     assertThat(latch.run(Script.INSPECT_LATCH, "s", "3")).isEqualTo("applied 7 5 0");
     assertThat(countDown("c1")).isEqualTo("more");
     assertThat(countDown("c1")).isEqualTo("applied 7 5 0");
-    assertThat(fixture.snapshot()).doesNotContainKey(LatchFixture.WAITERS);
+    assertThat(fixture.snapshot()).doesNotContainKey(LatchFixture.WAITERS_KEY);
   }
 
   @Test
@@ -74,13 +75,15 @@ class CountLatchDownScriptTest extends LatchScriptTestBase {
 
   @Test
   void missingLatch_isReported_andNotCreated() {
-    assertThat(withoutChange(() -> countDown("c1"))).isEqualTo("other 0 0 0");
+    assertThat(callExpectingNoChange(() -> countDown("c1"))).isEqualTo("other 0 0 0");
   }
 
   @ForEachRejectedCaller
   void expiredOrStaleCaller_changesNothing(String session, String epoch, String reply) {
     latch.openRound(1).waiter("w", "other");
-    assertThat(withoutChange(() -> latch.run(Script.COUNT_LATCH_DOWN, session, epoch, "c1", "7")))
+    assertThat(
+            callExpectingNoChange(
+                () -> latch.run(Script.COUNT_LATCH_DOWN, session, epoch, "c1", "7")))
         .isEqualTo(reply);
   }
 
@@ -92,6 +95,6 @@ class CountLatchDownScriptTest extends LatchScriptTestBase {
     assertThat(countDown("c1")).isEqualTo("applied 7 5 1");
     assertThat(countDown("c2")).isEqualTo("applied 7 5 0");
     assertThat(fixture.snapshot())
-        .doesNotContainKeys(LatchFixture.COUNT_DOWNS, LatchFixture.WAITERS);
+        .doesNotContainKeys(LatchFixture.COUNT_DOWNS_KEY, LatchFixture.WAITERS_KEY);
   }
 }

@@ -35,7 +35,7 @@ class DeleteLatchScriptTest extends LatchScriptTestBase {
   @Test
   void otherRound_isKept() {
     latch.openRound(3, "c1").waiter("w", "other");
-    assertThat(withoutChange(() -> delete("6"))).isEqualTo("other 7 5 2");
+    assertThat(callExpectingNoChange(() -> delete("6"))).isEqualTo("other 7 5 2");
   }
 
   @Test
@@ -45,13 +45,13 @@ class DeleteLatchScriptTest extends LatchScriptTestBase {
       latch.waiter("w" + i, "other");
     }
     assertThat(delete("7")).isEqualTo("applied 0 0 0");
-    assertThat(fixture.snapshot()).doesNotContainKey(LatchFixture.WAITERS);
+    assertThat(fixture.snapshot()).doesNotContainKey(LatchFixture.WAITERS_KEY);
   }
 
   @ForEachRejectedCaller
   void expiredOrStaleCaller_changesNothing(String session, String epoch, String reply) {
     latch.openRound(3).waiter("w", "other");
-    assertThat(withoutChange(() -> latch.run(Script.DELETE_LATCH, session, epoch, "7")))
+    assertThat(callExpectingNoChange(() -> latch.run(Script.DELETE_LATCH, session, epoch, "7")))
         .isEqualTo(reply);
   }
 

@@ -1,7 +1,7 @@
 package dev.holdfast.redis.script;
 
-import static dev.holdfast.redis.script.HoldLockScriptTest.HOLD;
-import static dev.holdfast.redis.script.HoldLockScriptTest.hold;
+import static dev.holdfast.redis.script.HoldLockScriptTest.MINIMUM_HOLD_ID;
+import static dev.holdfast.redis.script.HoldLockScriptTest.setMinimumHold;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.Map;
@@ -9,29 +9,30 @@ import org.junit.jupiter.api.Test;
 
 class EndHoldScriptTest extends ScriptTestBase {
 
-  private static Object endHold(ScriptFixture fixture) {
-    return fixture.run(Script.END_HOLD, fixture.lock().forInspection(), HOLD);
+  private static Object endMinimumHold(ScriptFixture fixture) {
+    return fixture.run(Script.END_HOLD, fixture.lockKeys().forInspection(), MINIMUM_HOLD_ID);
   }
 
   @Test
   void liveHolder_keepsTheLock() {
-    hold(fixture.session("s").holder("r", "s").fairWaiter("r1", "s"), "s", "3", "r");
-    assertThat(endHold(fixture)).isEqualTo("ended");
-    assertThat(endHold(fixture)).isEqualTo("none");
-    assertThat(fixture.text(fixture.record())).contains(" r s ");
+    setMinimumHold(fixture.session("s").holder("r", "s").fairWaiter("r1", "s"), "s", "3", "r");
+    assertThat(endMinimumHold(fixture)).isEqualTo("ended");
+    assertThat(endMinimumHold(fixture)).isEqualTo("none");
+    assertThat(fixture.stringValue(fixture.recordKey())).contains(" r s ");
   }
 
   @Test
   void deadHolder_waiterIsGranted_evenWhenOutOfMemory() {
-    hold(fixture.session("s").session("t").holder("r", "s").fairWaiter("r1", "t"), "s", "3", "r");
-    assertThat(endHold(fixture.expiredSession("s").outOfMemory())).isEqualTo("ended");
-    assertThat(fixture.text(fixture.record())).contains(" r1 t ");
+    setMinimumHold(
+        fixture.session("s").session("t").holder("r", "s").fairWaiter("r1", "t"), "s", "3", "r");
+    assertThat(endMinimumHold(fixture.expiredSession("s").outOfMemory())).isEqualTo("ended");
+    assertThat(fixture.stringValue(fixture.recordKey())).contains(" r1 t ");
   }
 
   @Test
-  void holdOfAnotherLock_isKept() {
-    Map<String, String> before = fixture.session(HOLD).snapshot();
-    assertThat(endHold(fixture)).isEqualTo("none");
+  void minimumHoldOfAnotherLock_isKept() {
+    Map<String, String> before = fixture.session(MINIMUM_HOLD_ID).snapshot();
+    assertThat(endMinimumHold(fixture)).isEqualTo("none");
     assertThat(fixture.snapshot()).isEqualTo(before);
   }
 }

@@ -6,19 +6,24 @@ import org.junit.jupiter.api.Test;
 
 class ExtendPlainScriptTest extends ScriptTestBase {
 
-  private static final String COUNTER = "holdfast:fence:n";
+  private static final String FENCING_COUNTER_KEY = "holdfast:fence:n";
 
-  private Object extend(String value, String number, String restore) {
+  private Object extend(String value, String sequence, String restore) {
     return fixture.run(
-        Script.EXTEND_PLAIN, new String[] {"n", COUNTER}, value, "50000", number, restore);
+        Script.EXTEND_PLAIN,
+        new String[] {"n", FENCING_COUNTER_KEY},
+        value,
+        "50000",
+        sequence,
+        restore);
   }
 
   @Test
-  void ownValue_getsTheNewTtl_andSetsTheCounter() {
+  void ownLock_getsTheNewTtl_andSetsTheFencingCounter() {
     fixture.redis().command("SET", "n", "v1", "PX", "100000");
     assertThat(extend("v1", "7", "0")).isEqualTo("extended");
     assertThat(fixture.millisLeft("n")).isBetween(40_000L, 50_000L);
-    assertThat(fixture.text(COUNTER)).isEqualTo("7");
+    assertThat(fixture.stringValue(FENCING_COUNTER_KEY)).isEqualTo("7");
   }
 
   @Test
@@ -30,20 +35,20 @@ class ExtendPlainScriptTest extends ScriptTestBase {
   @Test
   void missingKey_isRestoredOnRequest_withTheCounter() {
     assertThat(extend("v1", "7", "1")).isEqualTo("restored");
-    assertThat(fixture.text("n")).isEqualTo("v1");
+    assertThat(fixture.stringValue("n")).isEqualTo("v1");
     assertThat(fixture.millisLeft("n")).isBetween(40_000L, 50_000L);
-    assertThat(fixture.text(COUNTER)).isEqualTo("7");
+    assertThat(fixture.stringValue(FENCING_COUNTER_KEY)).isEqualTo("7");
   }
 
   @Test
   void higherCounter_isNotLowered() {
-    fixture.redis().command("SET", COUNTER, "9");
+    fixture.redis().command("SET", FENCING_COUNTER_KEY, "9");
     assertThat(extend("v1", "7", "1")).isEqualTo("restored");
-    assertThat(fixture.text(COUNTER)).isEqualTo("9");
+    assertThat(fixture.stringValue(FENCING_COUNTER_KEY)).isEqualTo("9");
   }
 
   @Test
-  void otherValue_changesNothing() {
+  void lockOfAnotherOwner_isUnchanged() {
     fixture.redis().command("SET", "n", "v2", "PX", "100000");
     assertThat(extend("v1", "7", "1")).isEqualTo("other");
     assertThat(fixture.snapshot()).containsOnlyKeys("n");

@@ -33,13 +33,13 @@ class ExtendSessionScriptTest extends ScriptTestBase {
   @ParameterizedTest
   @ValueSource(strings = {"3", "4", "100"})
   void liveSession_isRenewedForItsFullTtl_andStoresTheEpoch(String epoch) {
-    fixture.session("s", 5_000).counter(7);
+    fixture.session("s", 5_000).sequenceCounter(7);
     for (int i = 0; i < 2; i++) {
       long before = fixture.nowMillis();
       assertThat(extend("s", epoch)).matches("extended [0-9]{13}");
-      String entry = fixture.field("{hf:0}:s", "s");
-      assertThat(entry).matches("[0-9]{13} 0000030000 " + epoch);
-      assertThat(Long.parseLong(entry.substring(0, 13)))
+      String storedSession = fixture.hashField("{hf:0}:s", "s");
+      assertThat(storedSession).matches("[0-9]{13} 0000030000 " + epoch);
+      assertThat(Long.parseLong(storedSession.substring(0, 13)))
           .isBetween(before + 30_000, fixture.nowMillis() + 30_001);
     }
     assertThat(fixture.snapshot().get("{hf:0}:s")).startsWith("[#=0000000000000007, s=");
@@ -49,21 +49,21 @@ class ExtendSessionScriptTest extends ScriptTestBase {
   @CsvSource({"missing, 3, gone", "expired, 9, gone", "s, 2, stale"})
   void expiredOrStaleCaller_changesNothing(String session, String epoch, String reply) {
     fixture.session("s").expiredSession("expired");
-    assertThat(withoutChange(() -> extend(session, epoch))).isEqualTo(reply);
+    assertThat(callExpectingNoChange(() -> extend(session, epoch))).isEqualTo(reply);
   }
 
   @Test
   void heldLock_isVerified_andUnchanged() {
     fixture.session("s").holder("r", "s");
-    String record = fixture.text(fixture.record());
+    String record = fixture.stringValue(fixture.recordKey());
     for (int i = 0; i < 2; i++) {
       assertThat(extendAndVerify("r", "n")).matches("extended [0-9]{13}");
     }
-    assertThat(fixture.text(fixture.record())).isEqualTo(record);
+    assertThat(fixture.stringValue(fixture.recordKey())).isEqualTo(record);
   }
 
   @Test
-  void deletedOrOverwrittenLock_isReportedByIndex() {
+  void deletedOrOverwrittenLock_isReportedByItsPositionInTheCall() {
     fixture.session("s").session("x").holder("r", "s");
     assertThat(extendAndVerify("r0", "deleted", "r", "n", "r1", "deleted"))
         .matches("extended [0-9]{13} 1 3");
@@ -71,7 +71,7 @@ class ExtendSessionScriptTest extends ScriptTestBase {
     assertThat(extendAndVerify("r", "n")).matches("extended [0-9]{13} 1");
     fixture.holder("rr", "s");
     assertThat(extendAndVerify("r", "n")).matches("extended [0-9]{13} 1");
-    fixture.placeholder();
+    fixture.noExclusiveHolder();
     assertThat(extendAndVerify("r", "n"))
         .as("not yet granted to another request")
         .matches("extended [0-9]{13}");
@@ -91,7 +91,7 @@ class ExtendSessionScriptTest extends ScriptTestBase {
 
   @Test
   void pendingRevocations_areInEveryReply() {
-    fixture.session("s").revoked("s", "a 1 record by", "b * record by");
+    fixture.session("s").pendingRevocations("s", "a 1 record by", "b * record by");
     for (int i = 0; i < 2; i++) {
       assertThat(extend("s", "3")).matches("extended [0-9]{13}\na 1 record by\nb \\* record by");
     }
@@ -110,6 +110,6 @@ class ExtendSessionScriptTest extends ScriptTestBase {
   void outOfMemory_stillRenews() {
     fixture.session("s", 5_000).outOfMemory();
     assertThat(extend("s", "4")).startsWith("extended ");
-    assertThat(fixture.field("{hf:0}:s", "s")).endsWith(" 4");
+    assertThat(fixture.hashField("{hf:0}:s", "s")).endsWith(" 4");
   }
 }

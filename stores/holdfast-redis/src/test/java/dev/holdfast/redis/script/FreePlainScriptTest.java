@@ -8,16 +8,16 @@ import org.junit.jupiter.api.Test;
 
 class FreePlainScriptTest extends ScriptTestBase {
 
-  private static final String COUNTER = "holdfast:fence:n";
+  private static final String FENCING_COUNTER_KEY = "holdfast:fence:n";
 
   private Object release(String value) {
     return fixture.run(Script.FREE_PLAIN, new String[] {"n"}, value);
   }
 
   @Test
-  void ownValue_isReleased_andPublished() {
+  void ownLock_isReleased_andTheReleaseIsPublished() {
     fixture.redis().command("SET", "n", "v1");
-    fixture.redis().command("SET", COUNTER, "7");
+    fixture.redis().command("SET", FENCING_COUNTER_KEY, "7");
     try (RawRedis subscriber = fixture.server().raw()) {
       subscriber.command("HELLO", "3");
       subscriber.send("SUBSCRIBE", "holdfast:free:n");
@@ -26,15 +26,15 @@ class FreePlainScriptTest extends ScriptTestBase {
       List<?> push = subscriber.awaitPush(TIMEOUT).orElseThrow();
       assertThat(String.valueOf(push.get(1))).isEqualTo("holdfast:free:n");
     }
-    assertThat(fixture.snapshot()).containsOnlyKeys(COUNTER);
+    assertThat(fixture.snapshot()).containsOnlyKeys(FENCING_COUNTER_KEY);
     assertThat(release("v1")).isEqualTo("none");
   }
 
   @Test
-  void otherValue_isNotTouched() {
+  void lockOfAnotherOwner_isUnchanged() {
     fixture.redis().command("SET", "n", "v2");
     assertThat(release("v1")).isEqualTo("other");
-    assertThat(fixture.text("n")).isEqualTo("v2");
+    assertThat(fixture.stringValue("n")).isEqualTo("v2");
   }
 
   @Test

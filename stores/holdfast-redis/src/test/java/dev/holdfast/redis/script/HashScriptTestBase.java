@@ -10,8 +10,8 @@ import java.util.function.Supplier;
  */
 abstract class HashScriptTestBase extends ScriptTestBase {
 
-  static final String CLIENT = "0f8fad5b-d9cb-469f-a165-70867728950e";
-  static final String OWN_FIELD = "holdfast hf r1";
+  static final String REDISSON_CLIENT_ID = "0f8fad5b-d9cb-469f-a165-70867728950e";
+  static final String HOLDFAST_OWNER_FIELD = "holdfast hf r1";
   static final String[] KEY = {"n"};
 
   void writeHash(String field, String value) {
@@ -25,7 +25,7 @@ abstract class HashScriptTestBase extends ScriptTestBase {
   }
 
   /** Asserts a script's reply for each kind of application data, and that the data is intact. */
-  void assertOnApplicationData(Supplier<Object> script, String reply) {
+  void assertLeavesNonLockDataIntact(Supplier<Object> script, String reply) {
     for (String write :
         List.of(
             "SET n 1",
@@ -34,13 +34,13 @@ abstract class HashScriptTestBase extends ScriptTestBase {
             "HSET n C:7 1st",
             "HSET n C:7 1 C:8 1",
             "HSET n mode read C:7 1")) {
-      writeWithTtl(write.replace("C", CLIENT).split(" "));
+      writeWithTtl(write.replace("C", REDISSON_CLIENT_ID).split(" "));
       Object before = fixture.redis().command("DUMP", "n");
       assertThat(script.get()).as(write).isEqualTo(reply);
       assertThat(fixture.redis().command("DUMP", "n")).isEqualTo(before);
       assertThat(fixture.millisLeft("n")).isGreaterThan(600_000);
     }
-    writeHash(CLIENT + ":7", "1");
+    writeHash(REDISSON_CLIENT_ID + ":7", "1");
     fixture.redis().command("PERSIST", "n");
     assertThat(script.get()).isEqualTo(reply);
     assertThat(fixture.millisLeft("n")).isEqualTo(-1);

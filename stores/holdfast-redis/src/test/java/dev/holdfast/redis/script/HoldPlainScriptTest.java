@@ -16,18 +16,18 @@ class HoldPlainScriptTest extends ScriptTestBase {
     fixture.redis().command("SET", "n", VALUE, "PX", "90000");
   }
 
-  private String hold(long lease, int version, long minimum) {
+  private String extendWithMinimumHold(long leaseMillis, int version, long minimumHoldMillis) {
     return String.valueOf(
         fixture.run(
             Script.HOLD_PLAIN,
             new String[] {"n", "counter", "state"},
             VALUE,
-            "" + lease,
+            "" + leaseMillis,
             "7",
             "0",
             "" + version,
-            "" + minimum,
-            "" + Math.max(TTL, minimum)));
+            "" + minimumHoldMillis,
+            "" + Math.max(TTL, minimumHoldMillis)));
   }
 
   private long millisLeft(String key) {
@@ -35,10 +35,10 @@ class HoldPlainScriptTest extends ScriptTestBase {
   }
 
   @Test
-  void lateRenewalsAndCompetingAcquires_doNotShortenTheHold() {
+  void lateRenewalsAndCompetingAcquires_doNotShortenTheMinimumHold() {
     String[] keys = {"n", "counter"};
-    assertThat(hold(TTL, 2, HOUR)).isEqualTo("updated");
-    assertThat(hold(TTL, 1, 1)).isEqualTo("updated");
+    assertThat(extendWithMinimumHold(TTL, 2, HOUR)).isEqualTo("updated");
+    assertThat(extendWithMinimumHold(TTL, 1, 1)).isEqualTo("updated");
     assertThat(fixture.run(Script.EXTEND_PLAIN, keys, VALUE, "90000", "7", "0"))
         .isEqualTo("extended");
     assertThat(fixture.run(Script.TAKE_PLAIN, keys, "hf:1:rival", "1"))
@@ -49,19 +49,19 @@ class HoldPlainScriptTest extends ScriptTestBase {
 
   @Test
   void release_keepsTheMinimumHold_andALateRenewalDoesNotRestoreTheLease() {
-    hold(TTL, 1, TTL / 2);
+    extendWithMinimumHold(TTL, 1, TTL / 2);
     assertThat(millisLeft("n")).isGreaterThan(TTL / 2);
-    assertThat(hold(0, 1, TTL / 2)).isEqualTo("updated");
-    assertThat(hold(TTL, 1, TTL / 2)).isEqualTo("none");
+    assertThat(extendWithMinimumHold(0, 1, TTL / 2)).isEqualTo("updated");
+    assertThat(extendWithMinimumHold(TTL, 1, TTL / 2)).isEqualTo("none");
     assertThat(millisLeft("n")).isBetween(1L, TTL / 2);
   }
 
   @Test
-  void removal_leavesOnlyTheCounter() {
-    hold(TTL, 1, 876_000 * HOUR);
+  void removingLeaseAndMinimumHold_leavesOnlyTheFencingCounter() {
+    extendWithMinimumHold(TTL, 1, 876_000 * HOUR);
     assertThat(millisLeft("counter")).isGreaterThan(millisLeft("n"));
-    assertThat(hold(0, 2, 0)).isEqualTo("updated");
-    assertThat(hold(TTL, 1, HOUR)).isEqualTo("none");
+    assertThat(extendWithMinimumHold(0, 2, 0)).isEqualTo("updated");
+    assertThat(extendWithMinimumHold(TTL, 1, HOUR)).isEqualTo("none");
     assertThat(fixture.redis().command("EXISTS", "n", "state")).isEqualTo(0L);
     assertThat(millisLeft("counter")).isBetween(1L, 24 * HOUR);
   }
@@ -69,7 +69,7 @@ class HoldPlainScriptTest extends ScriptTestBase {
   @Test
   void anotherHolder_isUntouched() {
     fixture.redis().command("SET", "n", "hf:5:hf:5:rival");
-    assertThat(hold(0, 9, 0)).isEqualTo("other");
+    assertThat(extendWithMinimumHold(0, 9, 0)).isEqualTo("other");
     assertThat(millisLeft("n")).isEqualTo(-1);
   }
 }

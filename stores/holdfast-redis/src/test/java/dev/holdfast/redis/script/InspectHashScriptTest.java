@@ -12,10 +12,10 @@ class InspectHashScriptTest extends HashScriptTestBase {
 
   @Test
   void onlyRedissonsHolder_isReported() {
-    writeHash(CLIENT + ":7", "2");
-    assertThat(inspect()).matches("held [0-9]+ " + CLIENT + " 7");
+    writeHash(REDISSON_CLIENT_ID + ":7", "2");
+    assertThat(inspect()).matches("held [0-9]+ " + REDISSON_CLIENT_ID + " 7");
     writeHash("holdfast app:locks r1", "5");
     assertThat(inspect()).isEqualTo("none");
-    assertOnApplicationData(this::inspect, "none");
+    assertLeavesNonLockDataIntact(this::inspect, "none");
   }
 }

@@ -7,16 +7,18 @@ import org.junit.jupiter.api.Test;
 
 class InspectHeadScriptTest extends ScriptTestBase {
 
-  private AdminScripts.Head inspectFirstTwo() {
+  private AdminScripts.TruncatedListing inspectFirstTwo() {
     Object reply =
-        withoutChange(() -> fixture.run(Script.INSPECT_HEAD, fixture.lock().forInspection(), "2"));
-    return AdminScripts.parseHead(((List<?>) reply).stream().map(String::valueOf).toList());
+        callExpectingNoChange(
+            () -> fixture.run(Script.INSPECT_HEAD, fixture.lockKeys().forInspection(), "2"));
+    return AdminScripts.parseTruncatedListing(
+        ((List<?>) reply).stream().map(String::valueOf).toList());
   }
 
   @Test
   void aFreeLockHasNoRows() {
     assertThat(inspectFirstTwo())
-        .isEqualTo(new AdminScripts.Head(0, 0, 0, Integer.MAX_VALUE, List.of()));
+        .isEqualTo(new AdminScripts.TruncatedListing(0, 0, 0, Integer.MAX_VALUE, List.of()));
   }
 
   @Test
@@ -26,7 +28,7 @@ class InspectHeadScriptTest extends ScriptTestBase {
 
     fixture.waiter("r3", "s");
 
-    AdminScripts.Head reply = inspectFirstTwo();
+    AdminScripts.TruncatedListing reply = inspectFirstTwo();
     assertThat(reply.omittedWaiters()).isEqualTo(1);
     assertThat(reply.rows()).extracting(AdminScripts.Row::request).containsExactly("", "r2");
   }
@@ -39,9 +41,9 @@ class InspectHeadScriptTest extends ScriptTestBase {
       fixture.sharedHolder("r" + i, "s", 3);
     }
 
-    AdminScripts.Head reply = inspectFirstTwo();
+    AdminScripts.TruncatedListing reply = inspectFirstTwo();
 
-    assertThat(reply).isEqualTo(new AdminScripts.Head(3, 9, 0, 20, reply.rows()));
+    assertThat(reply).isEqualTo(new AdminScripts.TruncatedListing(3, 9, 0, 20, reply.rows()));
     assertThat(reply.rows()).hasSize(2);
   }
 }

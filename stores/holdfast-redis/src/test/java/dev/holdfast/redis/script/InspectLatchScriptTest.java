@@ -18,7 +18,7 @@ class InspectLatchScriptTest extends LatchScriptTestBase {
   @Test
   void openRound_returnsTheRemainingCount_andChangesNothing() {
     latch.openRound(3, "c1").waiter("w", "other");
-    assertThat(withoutChange(() -> inspect("s", "3"))).isEqualTo("applied 7 5 2");
+    assertThat(callExpectingNoChange(() -> inspect("s", "3"))).isEqualTo("applied 7 5 2");
   }
 
   @Test

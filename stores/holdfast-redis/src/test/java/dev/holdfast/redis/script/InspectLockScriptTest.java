@@ -9,11 +9,11 @@ class InspectLockScriptTest extends ScriptTestBase {
 
   private List<String> inspect(int skipped) {
     Object reply =
-        withoutChange(
+        callExpectingNoChange(
             () ->
                 fixture.run(
                     Script.INSPECT_LOCK,
-                    fixture.lock().forInspection(),
+                    fixture.lockKeys().forInspection(),
                     Integer.toString(skipped)));
     return ((List<?>) reply).stream().map(String::valueOf).toList();
   }
@@ -33,12 +33,12 @@ class InspectLockScriptTest extends ScriptTestBase {
     assertThat(reply.get(0)).isEqualTo("end");
     assertThat(Long.parseLong(reply.get(2))).isBetween(780_000L, 900_000L);
     assertThat(reply.subList(3, 6))
-        .containsExactly(fixture.text(fixture.record()), "", "42 host client");
+        .containsExactly(fixture.stringValue(fixture.recordKey()), "", "42 host client");
     assertThat(Long.parseLong(reply.get(6))).isBetween(180_000L, 300_000L);
     assertThat(reply.subList(7, 10))
-        .containsExactly(fixture.field(fixture.waiters(), "r1"), "r1", "");
+        .containsExactly(fixture.hashField(fixture.waitersKey(), "r1"), "r1", "");
     assertThat(reply.subList(11, 14))
-        .containsExactly(fixture.field(fixture.waiters(), "r2"), "r2", "42 host client");
+        .containsExactly(fixture.hashField(fixture.waitersKey(), "r2"), "r2", "42 host client");
   }
 
   @Test
@@ -52,7 +52,7 @@ class InspectLockScriptTest extends ScriptTestBase {
     assertThat(inspect(0)).hasSize(6).contains("r2");
     fixture.holder("r0", "w", fixture.nowMillis() - 1);
     assertThat(inspect(0)).hasSize(6).contains("r2");
-    fixture.placeholder();
+    fixture.noExclusiveHolder();
     assertThat(inspect(0)).hasSize(6).contains("r2");
   }
 
@@ -89,6 +89,8 @@ class InspectLockScriptTest extends ScriptTestBase {
     fixture.semaphore();
     assertThat(inspect(0)).containsExactly("end", "0");
     fixture.permits(7).session("s").sharedHolder("r", "s", 3);
-    assertThat(inspect(0)).startsWith("end", "7").contains(fixture.field(fixture.waiters(), "r"));
+    assertThat(inspect(0))
+        .startsWith("end", "7")
+        .contains(fixture.hashField(fixture.waitersKey(), "r"));
   }
 }

@@ -9,9 +9,9 @@ final class LatchFixture {
 
   private static final LatchKeys KEYS =
       ScriptFixture.KEYS.latch(new ResourceId(ResourceKind.LATCH, ScriptFixture.LOCK));
-  static final String RECORD = KEYS.forUpdate()[1];
-  static final String COUNT_DOWNS = KEYS.forUpdate()[2];
-  static final String WAITERS = KEYS.forUpdate()[3];
+  static final String STATE_KEY = KEYS.forUpdate()[1];
+  static final String COUNT_DOWNS_KEY = KEYS.forUpdate()[2];
+  static final String WAITERS_KEY = KEYS.forUpdate()[3];
 
   private final ScriptFixture fixture;
 
@@ -24,9 +24,9 @@ final class LatchFixture {
    * request ids.
    */
   LatchFixture openRound(int total, String... countDowns) {
-    fixture.redis().command("SET", RECORD, "%016d %016d %016d setter".formatted(7, 5, total));
+    fixture.redis().command("SET", STATE_KEY, "%016d %016d %016d setter".formatted(7, 5, total));
     for (String id : countDowns) {
-      fixture.redis().command("SADD", COUNT_DOWNS, id);
+      fixture.redis().command("SADD", COUNT_DOWNS_KEY, id);
     }
     return this;
   }
@@ -34,13 +34,13 @@ final class LatchFixture {
   /** Stores round 7 as ended, with a count of zero. */
   LatchFixture endedRound() {
     openRound(0);
-    fixture.redis().command("PEXPIRE", RECORD, ScriptFixture.DAY_MILLIS);
+    fixture.redis().command("PEXPIRE", STATE_KEY, ScriptFixture.DAY_MILLIS);
     return this;
   }
 
   LatchFixture waiter(String request, String session) {
-    fixture.redis().command("HSET", WAITERS, request, session);
-    fixture.redis().command("PEXPIRE", WAITERS, ScriptFixture.DAY_MILLIS);
+    fixture.redis().command("HSET", WAITERS_KEY, request, session);
+    fixture.redis().command("PEXPIRE", WAITERS_KEY, ScriptFixture.DAY_MILLIS);
     return this;
   }
 
@@ -57,19 +57,19 @@ final class LatchFixture {
     return (String) fixture.run(Script.READ_LATCH, KEYS.forReading());
   }
 
-  String record() {
-    return fixture.text(RECORD);
+  String storedState() {
+    return fixture.stringValue(STATE_KEY);
   }
 
-  long recordMillisLeft() {
-    return fixture.millisLeft(RECORD);
+  long stateMillisLeft() {
+    return fixture.millisLeft(STATE_KEY);
   }
 
   String waiterSession(String request) {
-    return fixture.field(WAITERS, request);
+    return fixture.hashField(WAITERS_KEY, request);
   }
 
   long waitersMillisLeft() {
-    return fixture.millisLeft(WAITERS);
+    return fixture.millisLeft(WAITERS_KEY);
   }
 }

@@ -23,13 +23,13 @@ class LeaveLatchScriptTest extends LatchScriptTestBase {
   void lastWaiter_leavesNoKey() {
     latch.openRound(3).waiter("w", "s");
     leave("s", "3", "w");
-    assertThat(fixture.snapshot()).doesNotContainKey(LatchFixture.WAITERS);
+    assertThat(fixture.snapshot()).doesNotContainKey(LatchFixture.WAITERS_KEY);
   }
 
   @ForEachRejectedCaller
   void expiredOrStaleCaller_changesNothing(String session, String epoch, String reply) {
     latch.openRound(3).waiter("w", "s");
-    assertThat(withoutChange(() -> leave(session, epoch, "w"))).isEqualTo(reply);
+    assertThat(callExpectingNoChange(() -> leave(session, epoch, "w"))).isEqualTo(reply);
   }
 
   @Test

@@ -6,7 +6,7 @@ import org.junit.jupiter.api.Test;
 
 class MarkWriteScriptTest extends ScriptTestBase {
 
-  private void mark() {
+  private void runMarkWriteScript() {
     assertThat(
             fixture.run(Script.MARK_WRITE, new String[] {ScriptFixture.KEYS.replicationMarker()}))
         .isEqualTo("marked");
@@ -15,34 +15,34 @@ class MarkWriteScriptTest extends ScriptTestBase {
   /** Without a write, {@code WAIT} would have nothing to confirm. */
   @Test
   void eachCall_isAWrite() {
-    long before = changes();
-    mark();
-    long afterFirst = changes();
-    mark();
+    long before = serverWriteCount();
+    runMarkWriteScript();
+    long afterFirst = serverWriteCount();
+    runMarkWriteScript();
     assertThat(afterFirst).isGreaterThan(before);
-    assertThat(changes()).isGreaterThan(afterFirst);
+    assertThat(serverWriteCount()).isGreaterThan(afterFirst);
   }
 
   @Test
-  void marker_leavesStoredDataUnchanged() {
-    mark();
+  void script_leavesStoredDataUnchanged() {
+    runMarkWriteScript();
     assertThat(fixture.snapshot()).isEmpty();
 
     fixture.redis().command("HSET", ScriptFixture.KEYS.replicationMarker(), "#", "7");
     var before = fixture.snapshot();
-    mark();
+    runMarkWriteScript();
     assertThat(fixture.snapshot()).isEqualTo(before);
   }
 
   @Test
   void outOfMemory_stillWrites() {
     fixture.outOfMemory();
-    long before = changes();
-    mark();
-    assertThat(changes()).isGreaterThan(before);
+    long before = serverWriteCount();
+    runMarkWriteScript();
+    assertThat(serverWriteCount()).isGreaterThan(before);
   }
 
-  private long changes() {
+  private long serverWriteCount() {
     return Long.parseLong(
         fixture.redis().info("persistence").getOrDefault("rdb_changes_since_last_save", "0"));
   }

@@ -9,13 +9,13 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 class OpenSessionScriptTest extends ScriptTestBase {
 
-  private String open(String session, String highestSeen) {
+  private String open(String session, String highestSeenSequence) {
     return run(
         Script.OPEN_SESSION,
         ScriptFixture.KEYS.forOpening(),
         session,
         "5",
-        highestSeen,
+        highestSeenSequence,
         "30000",
         "42 host client",
         "1");
@@ -27,11 +27,11 @@ class OpenSessionScriptTest extends ScriptTestBase {
     String reply = open("s", "0");
     assertThat(reply).matches("opened [0-9]{13}");
     assertThat(Long.parseLong(reply.substring(7))).isBetween(before, fixture.nowMillis() + 1);
-    assertThat(fixture.field("{hf:0}:s", "s")).matches("[0-9]{13} 0000030000 5");
-    long deadline = Long.parseLong(fixture.field("{hf:0}:s", "s").substring(0, 13));
+    assertThat(fixture.hashField("{hf:0}:s", "s")).matches("[0-9]{13} 0000030000 5");
+    long deadline = Long.parseLong(fixture.hashField("{hf:0}:s", "s").substring(0, 13));
     assertThat(deadline).isBetween(before + 30_000, fixture.nowMillis() + 30_001);
-    assertThat(fixture.field("{hf:0}:i", "s")).isEqualTo("42 host client");
-    assertThat(fixture.text("{hf:0}:v")).isEqualTo("1");
+    assertThat(fixture.hashField("{hf:0}:i", "s")).isEqualTo("42 host client");
+    assertThat(fixture.stringValue("{hf:0}:v")).isEqualTo("1");
     assertThat(fixture.snapshot()).containsOnlyKeys("{hf:0}:s", "{hf:0}:i", "{hf:0}:v");
   }
 
@@ -47,13 +47,13 @@ class OpenSessionScriptTest extends ScriptTestBase {
   @Test
   void secondOpen_isRefused() {
     open("s", "0");
-    assertThat(withoutChange(() -> open("s", "0"))).isEqualTo("exists");
+    assertThat(callExpectingNoChange(() -> open("s", "0"))).isEqualTo("exists");
   }
 
   @Test
-  void anotherLayout_isRefused() {
+  void otherKeyLayoutVersion_isRefused() {
     fixture.redis().command("SET", "{hf:0}:v", "2");
-    assertThat(withoutChange(() -> open("s", "0"))).isEqualTo("layout 2");
+    assertThat(callExpectingNoChange(() -> open("s", "0"))).isEqualTo("layout 2");
   }
 
   @ParameterizedTest
@@ -62,24 +62,25 @@ class OpenSessionScriptTest extends ScriptTestBase {
     "1700000000000001, 1700000000000000, 1700000000000001",
     "9007199254740991, 1700000000000000, 9007199254740991",
   })
-  void counter_isRaisedToTheHighestSeenSequence(String highestSeen, long counter, String expected) {
-    fixture.counter(counter);
-    open("s", highestSeen);
-    assertThat(fixture.field("{hf:0}:s", "#")).isEqualTo(expected);
+  void counter_isRaisedToTheHighestSeenSequence(
+      String highestSeenSequence, long counter, String expected) {
+    fixture.sequenceCounter(counter);
+    open("s", highestSeenSequence);
+    assertThat(fixture.hashField("{hf:0}:s", "#")).isEqualTo(expected);
   }
 
   @Test
   void missingCounter_isSetToTheHighestSeenSequence() {
     open("s", "1700000000000000");
-    assertThat(fixture.field("{hf:0}:s", "#")).isEqualTo("1700000000000000");
+    assertThat(fixture.hashField("{hf:0}:s", "#")).isEqualTo("1700000000000000");
   }
 
   @Test
   void repeatedOpens_removeOnlyExpiredSessions() {
-    fixture.counter(1).session("live");
+    fixture.sequenceCounter(1).session("live");
     fixture.redis().command("HSET", "{hf:0}:i", "live", "1 host a");
     for (int i = 0; i < 100; i++) {
-      fixture.expiredSession("expired-" + i).revoked("expired-" + i, "r 1 record by");
+      fixture.expiredSession("expired-" + i).pendingRevocations("expired-" + i, "r 1 record by");
       fixture.redis().command("HSET", "{hf:0}:i", "expired-" + i, "1 host b");
     }
     for (int i = 0; i < 200; i++) {

@@ -7,7 +7,7 @@ import org.junit.jupiter.api.Test;
 class ReadLatchScriptTest extends LatchScriptTestBase {
 
   private String read() {
-    return withoutChange(() -> latch.read());
+    return callExpectingNoChange(() -> latch.read());
   }
 
   @Test

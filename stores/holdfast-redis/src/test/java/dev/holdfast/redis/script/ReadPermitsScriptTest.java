@@ -13,7 +13,7 @@ class ReadPermitsScriptTest extends ScriptTestBase {
   }
 
   private String read() {
-    return withoutChange(() -> run(Script.READ_PERMITS, fixture.lock().forHolders()));
+    return callExpectingNoChange(() -> run(Script.READ_PERMITS, fixture.lockKeys().forHolders()));
   }
 
   @Test

@@ -9,19 +9,21 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class RebaseLockScriptTest extends ScriptTestBase {
 
-  private String rebase(String session, String epoch, String request, String formerSessions) {
-    String[] keys = fixture.lock().forRebase();
+  private String moveToSession(
+      String session, String epoch, String request, String formerSessions) {
+    String[] keys = fixture.lockKeys().forSessionMove();
     return run(Script.REBASE_LOCK, keys, session, epoch, request, formerSessions);
   }
 
   @Test
   void holder_isMovedWithItsSequence() {
     fixture.session("fresh").session("old").holder("r", "old").waiter("r1", "old");
-    assertThat(rebase("fresh", "3", "r", " x old ")).isEqualTo("held");
-    assertThat(fixture.text(fixture.record()))
+    assertThat(moveToSession("fresh", "3", "r", " x old ")).isEqualTo("held");
+    assertThat(fixture.stringValue(fixture.recordKey()))
         .isEqualTo("w 0000000000000 0000000000000007 r fresh thread\tnote");
-    assertThat(fixture.millisLeft(fixture.record())).isEqualTo(-1);
-    assertThat(withoutChange(() -> rebase("fresh", "3", "r", " x old "))).isEqualTo("held");
+    assertThat(fixture.millisLeft(fixture.recordKey())).isEqualTo(-1);
+    assertThat(callExpectingNoChange(() -> moveToSession("fresh", "3", "r", " x old ")))
+        .isEqualTo("held");
   }
 
   @Test
@@ -32,11 +34,12 @@ class RebaseLockScriptTest extends ScriptTestBase {
         .holder("r0", "h")
         .fairWaiter("r", "old")
         .waiter("r1", "h");
-    assertThat(rebase("fresh", "3", "r", " old ")).isEqualTo("queued");
+    assertThat(moveToSession("fresh", "3", "r", " old ")).isEqualTo("queued");
     assertThat(fixture.queued()).containsExactly("r", "r1");
-    assertThat(fixture.field(fixture.waiters(), "r"))
+    assertThat(fixture.hashField(fixture.waitersKey(), "r"))
         .isEqualTo("f fresh 1700000000000 all thread\tnote");
-    assertThat(withoutChange(() -> rebase("fresh", "3", "r", " old "))).isEqualTo("queued");
+    assertThat(callExpectingNoChange(() -> moveToSession("fresh", "3", "r", " old ")))
+        .isEqualTo("queued");
   }
 
   @Test
@@ -47,28 +50,29 @@ class RebaseLockScriptTest extends ScriptTestBase {
         .session("fresh")
         .sharedHolder("r", "old", 3)
         .sharedHolder("r1", "old", 1);
-    assertThat(rebase("fresh", "3", "r", " old ")).isEqualTo("shared 3");
-    assertThat(fixture.field(fixture.waiters(), "r"))
+    assertThat(moveToSession("fresh", "3", "r", " old ")).isEqualTo("shared 3");
+    assertThat(fixture.hashField(fixture.waitersKey(), "r"))
         .isEqualTo("h fresh 0000000000000007 3 0000000000000 thread\tnote");
-    assertThat(fixture.field(fixture.waiters(), "r1")).startsWith("h old ");
-    assertThat(withoutChange(() -> rebase("fresh", "3", "r", " old "))).isEqualTo("shared 3");
+    assertThat(fixture.hashField(fixture.waitersKey(), "r1")).startsWith("h old ");
+    assertThat(callExpectingNoChange(() -> moveToSession("fresh", "3", "r", " old ")))
+        .isEqualTo("shared 3");
   }
 
   @Test
-  void sharedHolderOfAnUnlistedSession_isNotMoved() {
+  void sharedHolderOutsideTheFormerSessions_isNotMoved() {
     fixture.session("fresh").session("fresher").sharedHolder("r", "fresher", 1);
     assertUnchanged("missing", "fresh", "3", "r");
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"r", "r1", "unknown"})
-  void requestOfAnUnlistedSession_isNotMoved(String request) {
+  void requestOutsideTheFormerSessions_isNotMoved(String request) {
     fixture.session("fresh").session("fresher").holder("r", "fresher").waiter("r1", "fresher");
     assertUnchanged("missing", "fresh", "3", request);
   }
 
   @Test
-  void sessionIdThatIsAPrefixOfAListedOne_isNotMoved() {
+  void sessionIdThatIsAPrefixOfAFormerSessionId_isNotMoved() {
     fixture.session("fresh").holder("r", "ol");
     assertUnchanged("missing", "fresh", "3", "r");
   }
@@ -90,11 +94,12 @@ class RebaseLockScriptTest extends ScriptTestBase {
   @Test
   void outOfMemory_stillMoves() {
     fixture.session("fresh").holder("r", "old").waiter("r1", "old").outOfMemory();
-    assertThat(rebase("fresh", "3", "r", " old ")).isEqualTo("held");
-    assertThat(rebase("fresh", "3", "r1", " old ")).isEqualTo("queued");
+    assertThat(moveToSession("fresh", "3", "r", " old ")).isEqualTo("held");
+    assertThat(moveToSession("fresh", "3", "r1", " old ")).isEqualTo("queued");
   }
 
   private void assertUnchanged(String reply, String session, String epoch, String request) {
-    assertThat(withoutChange(() -> rebase(session, epoch, request, " old "))).isEqualTo(reply);
+    assertThat(callExpectingNoChange(() -> moveToSession(session, epoch, request, " old ")))
+        .isEqualTo(reply);
   }
 }

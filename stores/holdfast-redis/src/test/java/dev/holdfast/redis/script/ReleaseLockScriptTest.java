@@ -17,13 +17,13 @@ class ReleaseLockScriptTest extends ScriptTestBase {
   }
 
   private String release(String session, String epoch, String request) {
-    String[] keys = fixture.lock().forRequests();
+    String[] keys = fixture.lockKeys().forRequests();
     return run(Script.RELEASE_LOCK, keys, session, epoch, request);
   }
 
   /** Asserts that a release does not find the request and changes nothing. */
   private void assertReleaseIsANoOp(String session, String request, String lockState) {
-    assertThat(withoutChange(() -> release(session, request)))
+    assertThat(callExpectingNoChange(() -> release(session, request)))
         .isEqualTo("not-holding " + lockState);
   }
 
@@ -34,16 +34,16 @@ class ReleaseLockScriptTest extends ScriptTestBase {
     "s, 4, released free, none",
     "expired, 3, released free, none"
   })
-  void uncontendedRelease_checksSessionAndEpoch_butNotTheClock(
+  void uncontendedRelease_rejectsMissingSessionAndStaleConnection_butIgnoresSessionExpiry(
       String session, String epoch, String reply, String holder) {
     fixture
         .session("s")
         .expiredSession("expired")
         .holder("r", session)
-        .indexed(fixture.record(), 0);
+        .sweepIndexEntry(fixture.recordKey(), 0);
     assertThat(release(session, epoch, "r")).isEqualTo(reply);
     assertThat(fixture.currentHolder()).isEqualTo(holder);
-    assertThat(fixture.isIndexed(fixture.record())).isEqualTo(!holder.equals("none"));
+    assertThat(fixture.isInSweepIndex(fixture.recordKey())).isEqualTo(!holder.equals("none"));
   }
 
   @Test
@@ -63,21 +63,22 @@ class ReleaseLockScriptTest extends ScriptTestBase {
       assertNoMessage(waiter);
     }
     assertThat(fixture.currentHolder()).isEqualTo("r1 w");
-    assertThat(fixture.text(fixture.record())).startsWith("w 0000000000000 ");
-    assertThat(fixture.field("{hf:0}:s", "#"))
-        .isEqualTo(fixture.text(fixture.record()).substring(16, 32));
+    assertThat(fixture.stringValue(fixture.recordKey())).startsWith("w 0000000000000 ");
+    assertThat(fixture.hashField("{hf:0}:s", "#"))
+        .isEqualTo(fixture.stringValue(fixture.recordKey()).substring(16, 32));
     assertThat(fixture.queued()).containsExactly("r2");
-    assertThat(fixture.field(fixture.waiters(), "r1")).isEqualTo("null");
-    assertThat(fixture.millisLeft(fixture.record())).isEqualTo(-1);
+    assertThat(fixture.hashField(fixture.waitersKey(), "r1")).isEqualTo("null");
+    assertThat(fixture.millisLeft(fixture.recordKey())).isEqualTo(-1);
     assertReleaseIsANoOp("s", "r", "held");
   }
 
   @Test
-  void handoff_raisesTheCounterEvenIfTheClockIsBehind() {
-    fixture.session("s").session("w").counter(4_000_000_000_000_000L);
+  void handoff_incrementsTheSequenceCounter_evenIfItIsAheadOfTheClock() {
+    fixture.session("s").session("w").sequenceCounter(4_000_000_000_000_000L);
     fixture.holder("r", "s").fairWaiter("r1", "w");
     release("s", "r");
-    assertThat(fixture.text(fixture.record())).startsWith("- 0000000000000 4000000000000001 r1 w ");
+    assertThat(fixture.stringValue(fixture.recordKey()))
+        .startsWith("- 0000000000000 4000000000000001 r1 w ");
   }
 
   @Test
@@ -87,7 +88,7 @@ class ReleaseLockScriptTest extends ScriptTestBase {
       release("s", "r");
       assertThat(nextMessage(waiter)).contains(" alone ");
     }
-    assertThat(fixture.text(fixture.record())).startsWith("- ");
+    assertThat(fixture.stringValue(fixture.recordKey())).startsWith("- ");
     assertThat(fixture.snapshot()).containsOnlyKeys("{hf:0}:s", "{hf:0}:l:n");
   }
 
@@ -96,7 +97,7 @@ class ReleaseLockScriptTest extends ScriptTestBase {
     fixture.session("s").session("h").holder("r0", "h").waiter("r1", "h").waiter("r", "s");
     assertThat(release("s", "r")).isEqualTo("released held");
     assertThat(fixture.queued()).containsExactly("r1");
-    assertThat(fixture.text(fixture.record())).startsWith("w ");
+    assertThat(fixture.stringValue(fixture.recordKey())).startsWith("w ");
     assertReleaseIsANoOp("s", "r", "held");
   }
 
@@ -104,7 +105,7 @@ class ReleaseLockScriptTest extends ScriptTestBase {
   void lastWaiter_isRemoved_andTheWaitersFlagIsCleared() {
     fixture.session("s").session("h").holder("r0", "h").waiter("r", "s");
     assertThat(release("s", "r")).isEqualTo("released held");
-    assertThat(fixture.text(fixture.record())).startsWith("- ");
+    assertThat(fixture.stringValue(fixture.recordKey())).startsWith("- ");
     assertThat(fixture.snapshot()).containsOnlyKeys("{hf:0}:s", "{hf:0}:l:n");
   }
 
@@ -153,7 +154,8 @@ class ReleaseLockScriptTest extends ScriptTestBase {
     assertThat(fixture.currentHolder()).isEqualTo("r3 w");
     assertThat(fixture.queued()).containsExactly("r1", "r2");
     assertThat(release("w", "r3")).isEqualTo("released free");
-    assertThat(fixture.text(fixture.record())).isEqualTo("w 0000000000000 0000000000000000   ");
+    assertThat(fixture.stringValue(fixture.recordKey()))
+        .isEqualTo("w 0000000000000 0000000000000000   ");
     assertThat(fixture.queued()).containsExactly("r1", "r2");
     assertReleaseIsANoOp("w", "r3", "free");
     assertThat(release("unsubscribed", "r1")).isEqualTo("released free");
@@ -174,7 +176,7 @@ class ReleaseLockScriptTest extends ScriptTestBase {
   }
 
   @Test
-  void manyDeadWaiters_areDroppedInSteps_byRepeatingTheCall() {
+  void manyDeadWaiters_areDroppedOverSeveralCalls() {
     fixture.session("s").session("w").holder("r", "s");
     for (int i = 0; i < 150; i++) {
       fixture.waiter("dead-" + i, "h");
@@ -182,7 +184,8 @@ class ReleaseLockScriptTest extends ScriptTestBase {
     fixture.fairWaiter("r1", "w");
     assertThat(release("s", "r")).isEqualTo("released more");
     assertThat(fixture.queued()).hasSize(51);
-    assertThat(fixture.text(fixture.record())).isEqualTo("w 0000000000000 0000000000000000   ");
+    assertThat(fixture.stringValue(fixture.recordKey()))
+        .isEqualTo("w 0000000000000 0000000000000000   ");
     assertThat(release("s", "r")).isEqualTo("not-holding held");
     assertThat(fixture.currentHolder()).isEqualTo("r1 w");
   }
@@ -213,7 +216,7 @@ class ReleaseLockScriptTest extends ScriptTestBase {
   void outOfMemory_stillCancelsAWaiter() {
     fixture.session("s").session("h").holder("r0", "h").waiter("r", "s").outOfMemory();
     assertThat(release("s", "r")).isEqualTo("released held");
-    assertThat(fixture.text(fixture.record())).startsWith("- ");
+    assertThat(fixture.stringValue(fixture.recordKey())).startsWith("- ");
     assertThat(fixture.queued()).isEmpty();
   }
 }

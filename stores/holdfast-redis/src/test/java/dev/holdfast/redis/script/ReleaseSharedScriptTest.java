@@ -17,12 +17,12 @@ class ReleaseSharedScriptTest extends ScriptTestBase {
   }
 
   private String release(String session, String epoch, String request) {
-    String[] keys = fixture.lock().forRequests();
+    String[] keys = fixture.lockKeys().forRequests();
     return run(Script.RELEASE_LOCK, keys, session, epoch, request);
   }
 
   private void assertReleaseIsANoOp(String session, String request, String lockState) {
-    assertThat(withoutChange(() -> release(session, request)))
+    assertThat(callExpectingNoChange(() -> release(session, request)))
         .isEqualTo("not-holding " + lockState);
   }
 
@@ -39,7 +39,7 @@ class ReleaseSharedScriptTest extends ScriptTestBase {
     fixture.session("s").sharedHolder("r", "s", 1).sharedHolder("r1", "s", 1);
     assertThat(release("s", "r")).isEqualTo("released held");
     assertThat(fixture.sharedHolders()).isEqualTo(Map.of("r1", 1));
-    assertThat(fixture.field(fixture.waiters(), "#")).isEqualTo("1");
+    assertThat(fixture.hashField(fixture.waitersKey(), "#")).isEqualTo("1");
     assertReleaseIsANoOp("s", "r", "held");
   }
 
@@ -59,7 +59,7 @@ class ReleaseSharedScriptTest extends ScriptTestBase {
     assertThat(fixture.queued()).containsExactly("r2");
     assertThat(fixture.snapshot())
         .containsOnlyKeys("{hf:0}:s", "{hf:0}:l:n", "{hf:0}:q:n", "{hf:0}:w:n");
-    assertThat(fixture.field(fixture.waiters(), "#")).isEqualTo("null");
+    assertThat(fixture.hashField(fixture.waitersKey(), "#")).isEqualTo("null");
   }
 
   @Test
@@ -76,9 +76,10 @@ class ReleaseSharedScriptTest extends ScriptTestBase {
     }
     assertThat(fixture.sharedHolders()).containsOnlyKeys("r1", "r2", "r3");
     assertThat(fixture.queued()).containsExactly("r4", "r5");
-    String last = fixture.field(fixture.waiters(), "r3").split(" ", 6)[2];
-    assertThat(fixture.field("{hf:0}:s", "#")).isEqualTo(last);
-    assertThat(fixture.text(fixture.record())).isEqualTo("w 0000000000000 0000000000000000   ");
+    String last = fixture.hashField(fixture.waitersKey(), "r3").split(" ", 6)[2];
+    assertThat(fixture.hashField("{hf:0}:s", "#")).isEqualTo(last);
+    assertThat(fixture.stringValue(fixture.recordKey()))
+        .isEqualTo("w 0000000000000 0000000000000000   ");
   }
 
   @Test
@@ -91,7 +92,8 @@ class ReleaseSharedScriptTest extends ScriptTestBase {
     }
     assertThat(fixture.sharedHolders()).containsOnlyKeys("r2");
     assertThat(release("a", "r2")).isEqualTo("released free");
-    assertThat(fixture.text(fixture.record())).isEqualTo("w 0000000000000 0000000000000000   ");
+    assertThat(fixture.stringValue(fixture.recordKey()))
+        .isEqualTo("w 0000000000000 0000000000000000   ");
     assertThat(fixture.queued()).containsExactly("r1", "r3");
   }
 
@@ -136,7 +138,7 @@ class ReleaseSharedScriptTest extends ScriptTestBase {
     assertThat(fixture.queued()).containsExactly("r2", "r3");
     assertThat(release("s", "r0")).isEqualTo("released held");
     assertThat(fixture.sharedHolders()).isEqualTo(Map.of("r1", 2, "r2", 2));
-    assertThat(fixture.text(fixture.record())).isEqualTo("4 1000000000000:change-0");
+    assertThat(fixture.stringValue(fixture.recordKey())).isEqualTo("4 1000000000000:change-0");
   }
 
   @Test
@@ -182,11 +184,11 @@ class ReleaseSharedScriptTest extends ScriptTestBase {
       fixture.semaphore().permits(1);
     }
     fixture.session("s").session("t").sharedHolder("r", "s", 1).expiredSession("s");
-    assertThat(run(Script.REQUEST_LOCK, fixture.lock().forRequests(), "t", "3", "q", "", units))
+    assertThat(run(Script.REQUEST_LOCK, fixture.lockKeys().forRequests(), "t", "3", "q", "", units))
         .matches("(granted|shared) .*");
     if (newHolderReleased) {
       assertThat(release("t", "q")).isEqualTo("released free");
     }
-    assertThat(withoutChange(() -> release("s", "r"))).isEqualTo("gone");
+    assertThat(callExpectingNoChange(() -> release("s", "r"))).isEqualTo("gone");
   }
 }

@@ -24,11 +24,11 @@ class ReplyPropertiesTest {
       @ForAll @IntRange(min = 1) int units) {
     String digits = "%016d".formatted(sequence);
 
-    assertThat(value(Script.REQUEST_LOCK, "granted " + digits + " others"))
+    assertThat(parseValue(Script.REQUEST_LOCK, "granted " + digits + " others"))
         .isEqualTo(new RequestAnswer.Granted(new Grant(sequence, true)));
-    assertThat(value(Script.REQUEST_LOCK, "shared " + digits + " alone " + units))
+    assertThat(parseValue(Script.REQUEST_LOCK, "shared " + digits + " alone " + units))
         .isEqualTo(new RequestAnswer.Granted(new Grant(sequence, false), units));
-    assertThat(value(Script.REQUEST_LOCKS, "all 1," + digits))
+    assertThat(parseValue(Script.REQUEST_LOCKS, "all 1," + digits))
         .isEqualTo(new LockScripts.MultiGrant(List.of(1L, sequence), -1, false));
     assertThat(StubbedCalls.parse(Script.TAKE_PLAIN, "granted " + sequence))
         .isEqualTo(new PlainLockScripts.Granted(sequence));
@@ -59,7 +59,7 @@ class ReplyPropertiesTest {
         Arbitraries.strings().withChars("019-.e ").filter(word -> !word.matches("\\d+")));
   }
 
-  private static Object value(Script script, String reply) {
+  private static Object parseValue(Script script, String reply) {
     return ((ScriptResult<?>) StubbedCalls.parse(script, reply)).get();
   }
 

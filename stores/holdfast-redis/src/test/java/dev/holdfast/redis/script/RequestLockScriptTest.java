@@ -22,7 +22,7 @@ class RequestLockScriptTest extends ScriptTestBase {
 
   private String request(
       String session, String epoch, String request, String lease, String waitMode) {
-    String[] keys = fixture.lock().forRequests();
+    String[] keys = fixture.lockKeys().forRequests();
     return run(
         Script.REQUEST_LOCK, keys, session, epoch, request, "thread\tnote", "all", waitMode, lease);
   }
@@ -30,7 +30,7 @@ class RequestLockScriptTest extends ScriptTestBase {
   /** Sends a request twice, and asserts that the second call is idempotent. */
   private String requestTwice(String session, String request, String waitMode) {
     String reply = request(session, request, waitMode);
-    assertThat(withoutChange(() -> word(0, request(session, request, waitMode))))
+    assertThat(callExpectingNoChange(() -> word(0, request(session, request, waitMode))))
         .isEqualTo(word(0, reply));
     return reply;
   }
@@ -45,15 +45,15 @@ class RequestLockScriptTest extends ScriptTestBase {
   }
 
   @Test
-  void freeLock_isGranted_andTheRecordHasNoTtl() {
+  void freeLock_isGranted_andItsKeyHasNoTtl() {
     fixture.session("s");
     long before = fixture.nowMillis();
     String reply = requestTwice("s", "r", "wait");
     assertThat(sequence(reply)).isBetween(before * 1000, (fixture.nowMillis() + 1) * 1000);
-    assertThat(fixture.text(fixture.record()))
+    assertThat(fixture.stringValue(fixture.recordKey()))
         .isEqualTo("- 0000000000000 " + word(1, reply) + " r s thread\tnote");
-    assertThat(fixture.millisLeft(fixture.record())).isEqualTo(-1);
-    assertThat(fixture.field("{hf:0}:s", "#")).isEqualTo(word(1, reply));
+    assertThat(fixture.millisLeft(fixture.recordKey())).isEqualTo(-1);
+    assertThat(fixture.hashField("{hf:0}:s", "#")).isEqualTo(word(1, reply));
     assertThat(fixture.snapshot()).containsOnlyKeys("{hf:0}:s", "{hf:0}:l:n");
   }
 
@@ -62,26 +62,26 @@ class RequestLockScriptTest extends ScriptTestBase {
     fixture.session("s");
     long before = fixture.nowMillis();
     request("s", "3", "r", "15000", "once");
-    long deadline = Long.parseLong(fixture.text(fixture.record()).substring(2, 15));
+    long deadline = Long.parseLong(fixture.stringValue(fixture.recordKey()).substring(2, 15));
     assertThat(deadline).isBetween(before + 15_000, fixture.nowMillis() + 15_001);
-    String record = fixture.text(fixture.record());
+    String record = fixture.stringValue(fixture.recordKey());
     request("s", "3", "r", "9000", "once");
-    assertThat(fixture.text(fixture.record())).isEqualTo(record);
+    assertThat(fixture.stringValue(fixture.recordKey())).isEqualTo(record);
   }
 
   @Test
-  void counterAheadOfTheClock_isIncremented() {
-    fixture.session("s").counter(4_000_000_000_000_000L);
+  void sequenceCounterAheadOfTheClock_isIncremented() {
+    fixture.session("s").sequenceCounter(4_000_000_000_000_000L);
     assertThat(sequence(request("s", "r", "wait"))).isEqualTo(4_000_000_000_000_001L);
-    assertThat(fixture.field("{hf:0}:s", "#")).isEqualTo("4000000000000001");
+    assertThat(fixture.hashField("{hf:0}:s", "#")).isEqualTo("4000000000000001");
   }
 
   @Test
   void highestSequence_isGranted_thenExhausted() {
-    fixture.session("s").counter(SEQUENCE_MAX - 1);
+    fixture.session("s").sequenceCounter(SEQUENCE_MAX - 1);
     assertThat(sequence(request("s", "r", "wait"))).isEqualTo(SEQUENCE_MAX);
-    fixture.redis().command("DEL", fixture.record());
-    assertThat(withoutChange(() -> request("s", "r2", "wait"))).isEqualTo("exhausted");
+    fixture.redis().command("DEL", fixture.recordKey());
+    assertThat(callExpectingNoChange(() -> request("s", "r2", "wait"))).isEqualTo("exhausted");
   }
 
   @Test
@@ -92,14 +92,15 @@ class RequestLockScriptTest extends ScriptTestBase {
       assertThat(reply).matches("queued 1 (1[0-9]|20)[0-9]{3}");
       assertThat(holder.awaitPush(TIMEOUT).orElseThrow())
           .isEqualTo(List.of("message", "{hf:0}:c:h", "wait r0"));
-      assertThat(withoutChange(() -> request("s", "r", "wait"))).startsWith("queued 1 ");
+      assertThat(callExpectingNoChange(() -> request("s", "r", "wait"))).startsWith("queued 1 ");
       assertThat(holder.awaitPush(TIMEOUT)).isPresent();
     }
-    assertThat(fixture.text(fixture.record()))
+    assertThat(fixture.stringValue(fixture.recordKey()))
         .isEqualTo("w 0000000000000 0000000000000007 r0 h thread\tnote");
-    assertThat(fixture.field(fixture.waiters(), "r")).matches("- s [0-9]{13} all thread\tnote");
-    assertThat(fixture.millisLeft(fixture.queue())).isEqualTo(-1);
-    assertThat(fixture.millisLeft(fixture.waiters())).isEqualTo(-1);
+    assertThat(fixture.hashField(fixture.waitersKey(), "r"))
+        .matches("- s [0-9]{13} all thread\tnote");
+    assertThat(fixture.millisLeft(fixture.queueKey())).isEqualTo(-1);
+    assertThat(fixture.millisLeft(fixture.waitersKey())).isEqualTo(-1);
   }
 
   @Test
@@ -110,7 +111,7 @@ class RequestLockScriptTest extends ScriptTestBase {
       assertNoMessage(holder);
     }
     assertThat(fixture.queued()).containsExactly("r1", "r");
-    assertThat(fixture.field(fixture.waiters(), "r")).startsWith("f s ");
+    assertThat(fixture.hashField(fixture.waitersKey(), "r")).startsWith("f s ");
   }
 
   @ParameterizedTest
@@ -120,11 +121,11 @@ class RequestLockScriptTest extends ScriptTestBase {
     if (hasWaiters) {
       fixture.waiter("r1", "h");
     }
-    assertThat(withoutChange(() -> request("s", "r", "once"))).isEqualTo("refused");
+    assertThat(callExpectingNoChange(() -> request("s", "r", "once"))).isEqualTo("refused");
   }
 
   @Test
-  void holderWithALeaseTime_replyHasTheEarlierExpiry() {
+  void holderLeaseEndsBeforeItsSession_queuedReplyHasTheRemainingLeaseTime() {
     fixture.session("s").session("h").holder("r0", "h", fixture.nowMillis() + 9_000);
     assertThat(request("s", "r", "wait")).matches("queued 1 [4-9][0-9]{3}");
   }
@@ -163,7 +164,7 @@ class RequestLockScriptTest extends ScriptTestBase {
       assertThat(nextMessage(waiter)).isEqualTo("wait r1");
     }
     assertThat(fixture.queued()).containsExactly("r");
-    assertThat(fixture.text(fixture.record())).startsWith("w ");
+    assertThat(fixture.stringValue(fixture.recordKey())).startsWith("w ");
   }
 
   @Test
@@ -175,7 +176,7 @@ class RequestLockScriptTest extends ScriptTestBase {
     }
     assertThat(fixture.currentHolder()).isEqualTo("r s");
     assertThat(fixture.queued()).containsExactly("r1");
-    assertThat(fixture.field(fixture.waiters(), "r")).isEqualTo("null");
+    assertThat(fixture.hashField(fixture.waitersKey(), "r")).isEqualTo("null");
   }
 
   @Test
@@ -209,14 +210,14 @@ class RequestLockScriptTest extends ScriptTestBase {
     fixture.holder("r0", "h").waiter("r1", "dead").waiter("r2", "a").waiter("r3", "b");
     assertThat(requestTwice("s", "r", waitMode)).endsWith(" others");
     assertThat(fixture.currentHolder()).isEqualTo("r s");
-    assertThat(fixture.text(fixture.record())).startsWith("w 0000000000000 ");
+    assertThat(fixture.stringValue(fixture.recordKey())).startsWith("w 0000000000000 ");
     assertThat(fixture.queued()).containsExactly("r2", "r3");
-    assertThat(fixture.snapshot().get(fixture.waiters())).doesNotContain("r1");
+    assertThat(fixture.snapshot().get(fixture.waitersKey())).doesNotContain("r1");
   }
 
   @Test
   void pollingUnsubscribedWaiter_overtakesAnotherWaiterOfItsSession() {
-    fixture.session("s").placeholder().waiter("r1", "s").waiter("r", "s");
+    fixture.session("s").noExclusiveHolder().waiter("r1", "s").waiter("r", "s");
     assertThat(requestTwice("s", "r", "wait")).endsWith(" others");
     assertThat(fixture.currentHolder()).isEqualTo("r s");
     assertThat(fixture.queued()).containsExactly("r1");
@@ -224,7 +225,7 @@ class RequestLockScriptTest extends ScriptTestBase {
 
   @Test
   void fairWaiter_isNotSkipped_behindASkippedWaiterOfItsSession() {
-    fixture.session("s").session("unsubscribed").placeholder();
+    fixture.session("s").session("unsubscribed").noExclusiveHolder();
     fixture.waiter("r1", "unsubscribed").fairWaiter("r2", "unsubscribed").waiter("r", "s");
     assertThat(request("s", "r", "wait")).startsWith("queued 2 ");
     assertThat(fixture.currentHolder()).isEqualTo("r2 unsubscribed");
@@ -233,7 +234,7 @@ class RequestLockScriptTest extends ScriptTestBase {
 
   @Test
   void moreThanAHundredUnsubscribedWaiters_theFirstIsGranted() {
-    fixture.session("s").session("unsubscribed").placeholder();
+    fixture.session("s").session("unsubscribed").noExclusiveHolder();
     for (int i = 0; i < 101; i++) {
       fixture.waiter("r" + i, "unsubscribed");
     }
@@ -243,14 +244,15 @@ class RequestLockScriptTest extends ScriptTestBase {
   }
 
   @Test
-  void manyDeadWaiters_areDroppedInSteps() {
+  void manyDeadWaiters_areDroppedOverSeveralCalls() {
     fixture.session("s").holder("r0", "h");
     for (int i = 0; i < 250; i++) {
       fixture.waiter("dead-" + i, "h");
     }
     assertThat(request("s", "r", "wait")).isEqualTo("more");
     assertThat(fixture.queued()).hasSize(150);
-    assertThat(fixture.text(fixture.record())).isEqualTo("w 0000000000000 0000000000000000   ");
+    assertThat(fixture.stringValue(fixture.recordKey()))
+        .isEqualTo("w 0000000000000 0000000000000000   ");
     assertThat(request("s", "r", "wait")).isEqualTo("more");
     assertThat(request("s", "r", "wait")).startsWith("granted ").endsWith(" alone");
     assertThat(fixture.snapshot()).containsOnlyKeys("{hf:0}:s", "{hf:0}:l:n");
@@ -258,7 +260,7 @@ class RequestLockScriptTest extends ScriptTestBase {
 
   @Test
   void queueWithoutAHolder_isServedFirst() {
-    fixture.session("s").session("w").placeholder().waiter("r1", "w");
+    fixture.session("s").session("w").noExclusiveHolder().waiter("r1", "w");
     try (RawRedis waiter = fixture.subscribe("w")) {
       assertThat(request("s", "r", "once")).isEqualTo("refused");
       assertThat(waiter.awaitPush(TIMEOUT)).isPresent();
@@ -270,7 +272,7 @@ class RequestLockScriptTest extends ScriptTestBase {
   void sessionDeadlineBeyondItsTtl_isCapped() {
     fixture.session("s").session("h", 3_600_000).holder("r0", "h");
     assertThat(request("s", "r", "wait")).isEqualTo("queued 1 30000");
-    long deadline = Long.parseLong(fixture.field("{hf:0}:s", "h").substring(0, 13));
+    long deadline = Long.parseLong(fixture.hashField("{hf:0}:s", "h").substring(0, 13));
     assertThat(deadline).isBetween(fixture.nowMillis() + 20_000, fixture.nowMillis() + 30_001);
   }
 

@@ -19,7 +19,7 @@ class RequestLocksScriptTest extends ScriptTestBase {
   private static final long SEQUENCE_MAX = (1L << 53) - 1;
   private static final List<String> LOCKS = List.of("a", ScriptFixture.LOCK, "z");
 
-  private static String record(String lock) {
+  private static String lockKey(String lock) {
     return ScriptFixture.KEYS.lock(new ResourceId(ResourceKind.LOCK, lock)).record();
   }
 
@@ -31,7 +31,7 @@ class RequestLocksScriptTest extends ScriptTestBase {
     List<String> keys = new ArrayList<>(List.of(ScriptFixture.KEYS.sessions()));
     List<String> arguments = new ArrayList<>(List.of(session, epoch, mode));
     for (String lock : LOCKS) {
-      keys.add(record(lock));
+      keys.add(lockKey(lock));
       arguments.addAll(List.of("r-" + lock, lease, "thread\tnote"));
     }
     return run(Script.REQUEST_LOCKS, keys.toArray(String[]::new), arguments.toArray(String[]::new));
@@ -53,12 +53,12 @@ class RequestLocksScriptTest extends ScriptTestBase {
     assertThat(sequences).hasSize(3).isSorted().doesNotHaveDuplicates();
     assertThat(sequences.get(0)).isBetween(before * 1000, (fixture.nowMillis() + 1) * 1000);
     for (int i = 0; i < 3; i++) {
-      assertThat(fixture.text(record(LOCKS.get(i))))
+      assertThat(fixture.stringValue(lockKey(LOCKS.get(i))))
           .isEqualTo(
               "- 0000000000000 %d r-%s s thread\tnote".formatted(sequences.get(i), LOCKS.get(i)));
-      assertThat(fixture.millisLeft(record(LOCKS.get(i)))).isEqualTo(-1);
+      assertThat(fixture.millisLeft(lockKey(LOCKS.get(i)))).isEqualTo(-1);
     }
-    assertThat(fixture.field("{hf:0}:s", "#")).isEqualTo(Long.toString(sequences.get(2)));
+    assertThat(fixture.hashField("{hf:0}:s", "#")).isEqualTo(Long.toString(sequences.get(2)));
     assertThat(fixture.snapshot()).hasSize(4);
   }
 
@@ -78,7 +78,7 @@ class RequestLocksScriptTest extends ScriptTestBase {
     long before = fixture.nowMillis();
     request("s", "3", "all", "1500");
     for (String lock : LOCKS) {
-      long deadline = Long.parseLong(fixture.text(record(lock)).substring(2, 15));
+      long deadline = Long.parseLong(fixture.stringValue(lockKey(lock)).substring(2, 15));
       assertThat(deadline).isBetween(before + 1_500, fixture.nowMillis() + 1_501);
     }
   }
@@ -86,44 +86,44 @@ class RequestLocksScriptTest extends ScriptTestBase {
   @Test
   void oneLockHeld_modeAllGrantsNone_andModeSomeGrantsThePrecedingLocks() {
     fixture.session("s").session("o").holder("theirs", "o");
-    assertThat(withoutChange(() -> request("all"))).isEqualTo("held 2 -");
+    assertThat(callExpectingNoChange(() -> request("all"))).isEqualTo("held 2 -");
     assertThat(request("some")).matches("held 2 [0-9]{16}");
-    assertThat(fixture.text(record("a"))).contains("r-a s");
-    assertThat(fixture.text(record("z"))).isEqualTo("null");
+    assertThat(fixture.stringValue(lockKey("a"))).contains("r-a s");
+    assertThat(fixture.stringValue(lockKey("z"))).isEqualTo("null");
     assertThat(fixture.currentHolder()).isEqualTo("theirs o");
   }
 
   @ParameterizedTest
   @CsvSource({"expired", "gone", "lease-expired", "placeholder", "own"})
-  void recordWithoutAnotherLiveHolder_mustBeRequestedSeparately(String kind) {
+  void existingLockKeyWithoutAnotherLiveHolder_mustBeRequestedSeparately(String kind) {
     fixture.session("s");
     switch (kind) {
       case "expired" -> fixture.expiredSession("o").holder("theirs", "o");
       case "gone" -> fixture.holder("theirs", "o");
       case "lease-expired" -> fixture.session("o").holder("theirs", "o", fixture.nowMillis() - 1);
-      case "placeholder" -> fixture.placeholder();
+      case "placeholder" -> fixture.noExclusiveHolder();
       default -> fixture.holder("r-" + ScriptFixture.LOCK, "s");
     }
-    assertThat(withoutChange(() -> request("all"))).isEqualTo("used 2 -");
+    assertThat(callExpectingNoChange(() -> request("all"))).isEqualTo("used 2 -");
     assertThat(request("some")).matches("used 2 [0-9]{16}");
   }
 
   @Test
   void counterAheadOfTheClock_isIncremented() {
-    fixture.session("s").counter(4_000_000_000_000_000L);
+    fixture.session("s").sequenceCounter(4_000_000_000_000_000L);
     assertThat(sequences(request("all")))
         .containsExactly(4_000_000_000_000_001L, 4_000_000_000_000_002L, 4_000_000_000_000_003L);
-    assertThat(fixture.field("{hf:0}:s", "#")).isEqualTo("4000000000000003");
+    assertThat(fixture.hashField("{hf:0}:s", "#")).isEqualTo("4000000000000003");
   }
 
   @Test
   void highestSequences_areGranted_thenExhausted() {
-    fixture.session("s").counter(SEQUENCE_MAX - 3);
+    fixture.session("s").sequenceCounter(SEQUENCE_MAX - 3);
     assertThat(sequences(request("all")).get(2)).isEqualTo(SEQUENCE_MAX);
-    LOCKS.forEach(lock -> fixture.redis().command("DEL", record(lock)));
+    LOCKS.forEach(lock -> fixture.redis().command("DEL", lockKey(lock)));
     for (long counter = SEQUENCE_MAX - 2; counter <= SEQUENCE_MAX; counter++) {
-      fixture.counter(counter);
-      assertThat(withoutChange(() -> request("some"))).isEqualTo("exhausted");
+      fixture.sequenceCounter(counter);
+      assertThat(callExpectingNoChange(() -> request("some"))).isEqualTo("exhausted");
     }
   }
 

@@ -21,7 +21,7 @@ class RequestSharedScriptTest extends ScriptTestBase {
 
   private String request(
       String session, String epoch, String request, String lease, String waitMode, String units) {
-    String[] keys = fixture.lock().forRequests();
+    String[] keys = fixture.lockKeys().forRequests();
     return run(
         Script.REQUEST_LOCK, keys, session, epoch, request, "thread\tnote", units, waitMode, lease);
   }
@@ -37,12 +37,13 @@ class RequestSharedScriptTest extends ScriptTestBase {
     String reply = request("s", "r", "1");
     String sequence = reply.split(" ", -1)[1];
     assertThat(reply).isEqualTo("shared " + sequence + " alone 1");
-    assertThat(fixture.text(fixture.record())).isEqualTo("w 0000000000000 0000000000000000   ");
-    assertThat(fixture.field(fixture.waiters(), "r"))
+    assertThat(fixture.stringValue(fixture.recordKey()))
+        .isEqualTo("w 0000000000000 0000000000000000   ");
+    assertThat(fixture.hashField(fixture.waitersKey(), "r"))
         .isEqualTo("h s " + sequence + " 1 0000000000000 thread\tnote");
-    assertThat(fixture.field(fixture.waiters(), "#")).isEqualTo("1");
-    assertThat(fixture.field("{hf:0}:s", "#")).isEqualTo(sequence);
-    for (String key : List.of(fixture.record(), fixture.waiters(), fixture.holders())) {
+    assertThat(fixture.hashField(fixture.waitersKey(), "#")).isEqualTo("1");
+    assertThat(fixture.hashField("{hf:0}:s", "#")).isEqualTo(sequence);
+    for (String key : List.of(fixture.recordKey(), fixture.waitersKey(), fixture.holdersKey())) {
       assertThat(fixture.millisLeft(key)).isEqualTo(-1);
     }
     Map<String, String> after = fixture.snapshot();
@@ -57,8 +58,8 @@ class RequestSharedScriptTest extends ScriptTestBase {
     long first = sequence(request("s", "r1", "1"));
     assertThat(sequence(request("t", "r2", "3"))).isGreaterThan(first);
     assertThat(fixture.sharedHolders()).isEqualTo(Map.of("r1", 1, "r2", 3));
-    assertThat(fixture.field(fixture.waiters(), "#")).isEqualTo("4");
-    assertThat(withoutChange(() -> request("s", "3", "r3", "0", "once", "all")))
+    assertThat(fixture.hashField(fixture.waitersKey(), "#")).isEqualTo("4");
+    assertThat(callExpectingNoChange(() -> request("s", "3", "r3", "0", "once", "all")))
         .isEqualTo("refused");
   }
 
@@ -67,7 +68,7 @@ class RequestSharedScriptTest extends ScriptTestBase {
     fixture.session("s");
     long before = fixture.nowMillis();
     request("s", "3", "r", "15000", "once", "1");
-    long deadline = Long.parseLong(fixture.field(fixture.waiters(), "r").split(" ", 6)[4]);
+    long deadline = Long.parseLong(fixture.hashField(fixture.waitersKey(), "r").split(" ", 6)[4]);
     assertThat(deadline).isBetween(before + 15_000, fixture.nowMillis() + 15_001);
     Map<String, String> after = fixture.snapshot();
     request("s", "3", "r", "9000", "once", "1");
@@ -78,8 +79,9 @@ class RequestSharedScriptTest extends ScriptTestBase {
   void heldExclusively_isQueuedWithItsUnits() {
     fixture.session("s").session("h").holder("r0", "h");
     assertThat(request("s", "r", "1")).startsWith("queued 1 ");
-    assertThat(fixture.field(fixture.waiters(), "r")).matches("- s [0-9]{13} 1 thread\tnote");
-    assertThat(fixture.text(fixture.record())).startsWith("w ");
+    assertThat(fixture.hashField(fixture.waitersKey(), "r"))
+        .matches("- s [0-9]{13} 1 thread\tnote");
+    assertThat(fixture.stringValue(fixture.recordKey())).startsWith("w ");
   }
 
   @Test
@@ -105,7 +107,7 @@ class RequestSharedScriptTest extends ScriptTestBase {
   void readerBehindASubscribedWriter_isQueuedOrRefused() {
     fixture.session("s").session("a").session("w").sharedHolder("r1", "a", 1).waiter("r2", "w");
     try (RawRedis writer = fixture.subscribe("w")) {
-      assertThat(withoutChange(() -> request("s", "3", "r", "0", "once", "1")))
+      assertThat(callExpectingNoChange(() -> request("s", "3", "r", "0", "once", "1")))
           .isEqualTo("refused");
       assertThat(request("s", "r", "1")).startsWith("queued 2 ");
       assertNoMessage(writer);
@@ -139,8 +141,8 @@ class RequestSharedScriptTest extends ScriptTestBase {
     fixture.sharedHolder("r3", "b", 1, fixture.nowMillis() + 19_000, fixture.nowMillis() + 19_000);
     assertThat(request("s", "r", "all")).matches("queued 1 [2-7][0-9]{3}");
     assertThat(fixture.sharedHolders()).containsOnlyKeys("r2", "r3");
-    assertThat(fixture.field(fixture.waiters(), "#")).isEqualTo("2");
-    String expiry = fixture.redis().command("ZSCORE", fixture.holders(), "r2").toString();
+    assertThat(fixture.hashField(fixture.waitersKey(), "#")).isEqualTo("2");
+    String expiry = fixture.redis().command("ZSCORE", fixture.holdersKey(), "r2").toString();
     assertThat((long) Double.parseDouble(expiry)).isGreaterThan(fixture.nowMillis() + 1_000);
   }
 
@@ -149,7 +151,7 @@ class RequestSharedScriptTest extends ScriptTestBase {
     fixture.session("s").session("a", 3_600_000);
     fixture.sharedHolder("r1", "a", 1, 0, fixture.nowMillis() + 3_600_000);
     assertThat(request("s", "r", "all")).matches("queued 1 3000[01]");
-    long deadline = Long.parseLong(fixture.field("{hf:0}:s", "a").substring(0, 13));
+    long deadline = Long.parseLong(fixture.hashField("{hf:0}:s", "a").substring(0, 13));
     assertThat(deadline).isBetween(fixture.nowMillis() + 20_000, fixture.nowMillis() + 30_001);
   }
 
@@ -172,11 +174,11 @@ class RequestSharedScriptTest extends ScriptTestBase {
         .session("s")
         .sharedHolder("r", "s", 1, fixture.nowMillis() - 1, fixture.nowMillis() - 1);
     assertThat(sequence(request("s", "r", "1"))).isGreaterThan(7);
-    assertThat(fixture.field(fixture.waiters(), "#")).isEqualTo("1");
+    assertThat(fixture.hashField(fixture.waitersKey(), "#")).isEqualTo("1");
   }
 
   @Test
-  void manyReadersBehindADeadWriter_areGrantedInSteps() {
+  void manyReadersBehindADeadWriter_areGrantedOverSeveralCalls() {
     fixture.session("s").session("w").holder("r0", "h");
     for (int i = 0; i < 150; i++) {
       fixture.fairWaiter("r" + i, "w", 1);
@@ -188,17 +190,17 @@ class RequestSharedScriptTest extends ScriptTestBase {
   }
 
   @Test
-  void manyDeadReaders_areRemovedInSteps() {
+  void manyDeadReaders_areRemovedOverSeveralCalls() {
     fixture.session("s");
-    List<String> addExpiries = new ArrayList<>(List.of("ZADD", fixture.holders()));
-    List<String> addEntries = new ArrayList<>(List.of("HSET", fixture.waiters(), "#", "1500"));
+    List<String> addExpiries = new ArrayList<>(List.of("ZADD", fixture.holdersKey()));
+    List<String> addEntries = new ArrayList<>(List.of("HSET", fixture.waitersKey(), "#", "1500"));
     for (int i = 0; i < 1_500; i++) {
       addExpiries.addAll(List.of("1", "dead-" + i));
       addEntries.addAll(List.of("dead-" + i, "h gone-" + i + " 1 1 0000000000000 "));
     }
     fixture.redis().command(addExpiries.toArray(String[]::new));
     fixture.redis().command(addEntries.toArray(String[]::new));
-    fixture.placeholder();
+    fixture.noExclusiveHolder();
     assertThat(request("s", "r", "all")).isEqualTo("more");
     assertThat(fixture.sharedHolders()).hasSize(500);
     assertThat(request("s", "r", "all")).startsWith("granted ");
@@ -206,8 +208,8 @@ class RequestSharedScriptTest extends ScriptTestBase {
 
   @Test
   void wrongUnitCount_isCorrectedWhenItBlocksARequest() {
-    fixture.session("s").placeholder();
-    fixture.redis().command("HSET", fixture.waiters(), "#", "5");
+    fixture.session("s").noExclusiveHolder();
+    fixture.redis().command("HSET", fixture.waitersKey(), "#", "5");
     assertThat(request("s", "r", "all")).startsWith("granted ");
     assertThat(fixture.snapshot()).containsOnlyKeys("{hf:0}:s", "{hf:0}:l:n");
   }
@@ -221,8 +223,8 @@ class RequestSharedScriptTest extends ScriptTestBase {
       assertThat(request("t", "3", "r3", "0", "once", "1")).isEqualTo("refused");
       assertNoMessage(waiter);
     }
-    assertThat(fixture.text(fixture.record())).isEqualTo("3 1000000000000:change-0");
-    assertThat(fixture.millisLeft(fixture.record())).isEqualTo(-1);
+    assertThat(fixture.stringValue(fixture.recordKey())).isEqualTo("3 1000000000000:change-0");
+    assertThat(fixture.millisLeft(fixture.recordKey())).isEqualTo(-1);
     assertThat(fixture.snapshot())
         .containsOnlyKeys("{hf:0}:s", "{hf:0}:m:n", "{hf:0}:mq:n", "{hf:0}:mw:n", "{hf:0}:mh:n");
   }

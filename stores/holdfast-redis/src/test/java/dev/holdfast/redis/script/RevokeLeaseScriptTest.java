@@ -17,7 +17,7 @@ class RevokeLeaseScriptTest extends ScriptTestBase {
   @Test
   void liveSession_recordsTheRevocationOnce_andIsNotifiedEachTime() {
     fixture.session("s").holder("r", "s");
-    String record = fixture.text(fixture.record());
+    String record = fixture.stringValue(fixture.recordKey());
     try (RawRedis subscriber = fixture.subscribe("s")) {
       long before = fixture.nowMillis();
       assertThat(revoke("s", "r 7168 record by")).isEqualTo("noted");
@@ -32,12 +32,12 @@ class RevokeLeaseScriptTest extends ScriptTestBase {
             .contains("revoke r 7168 record by");
       }
     }
-    assertThat(fixture.text(fixture.record())).isEqualTo(record);
+    assertThat(fixture.stringValue(fixture.recordKey())).isEqualTo(record);
   }
 
   @Test
   void revocationOfTheSameRequest_isReplaced_andOthersAreKept() {
-    fixture.session("s").revoked("s", "a 1 record by", "r 1 record by", "b 1 record by");
+    fixture.session("s").pendingRevocations("s", "a 1 record by", "r 1 record by", "b 1 record by");
     assertThat(revoke("s", "r * record by")).isEqualTo("noted");
     assertThat(fixture.revocations("s").substring(13))
         .isEqualTo("\na 1 record by\nb 1 record by\nr * record by");
@@ -45,7 +45,7 @@ class RevokeLeaseScriptTest extends ScriptTestBase {
 
   @Test
   void requestIdThatIsAPrefixOrSuffixOfAnother_isDistinct() {
-    fixture.session("s").revoked("s", "ar 1 record by", "ra 1 record by");
+    fixture.session("s").pendingRevocations("s", "ar 1 record by", "ra 1 record by");
     assertThat(revoke("s", "r * record by")).isEqualTo("noted");
     assertThat(fixture.revocations("s").substring(13))
         .isEqualTo("\nar 1 record by\nra 1 record by\nr * record by");
@@ -55,13 +55,13 @@ class RevokeLeaseScriptTest extends ScriptTestBase {
   @ValueSource(strings = {"missing", "expired"})
   void endedSession_repliesGone_andChangesNothing(String session) {
     fixture.session("s").expiredSession("expired");
-    assertThat(withoutChange(() -> revoke(session, "r 7 record by"))).isEqualTo("gone");
+    assertThat(callExpectingNoChange(() -> revoke(session, "r 7 record by"))).isEqualTo("gone");
   }
 
   @Test
   void revocationBeyondTheSizeLimit_isRefused() {
-    fixture.session("s").revoked("s", "a 1 record " + "x".repeat(50_000));
-    assertThat(withoutChange(() -> revoke("s", "r 7 record by"))).isEqualTo("full");
+    fixture.session("s").pendingRevocations("s", "a 1 record " + "x".repeat(50_000));
+    assertThat(callExpectingNoChange(() -> revoke("s", "r 7 record by"))).isEqualTo("full");
   }
 
   @Test

@@ -14,9 +14,15 @@ class SampleIndexScriptTest extends ScriptTestBase {
   }
 
   @Test
-  void recordsIdleForAMinute_areDue_andExpiredSessionsAreRemoved() {
-    fixture.counter(7).revoked("s", "note").revoked("expired", "note");
-    fixture.indexed("{hf:0}:l:old", 61_000).indexed("{hf:0}:l:new", 0).outOfMemory();
+  void locksIdleForAMinute_areDueForCleanup_andExpiredSessionsAreRemoved() {
+    fixture
+        .sequenceCounter(7)
+        .pendingRevocations("s", "note")
+        .pendingRevocations("expired", "note");
+    fixture
+        .sweepIndexEntry("{hf:0}:l:old", 61_000)
+        .sweepIndexEntry("{hf:0}:l:new", 0)
+        .outOfMemory();
     assertThat(fixture.dueForSweep()).containsExactly("{hf:0}:l:old");
     assertThat((List<?>) fixture.redis().command("HKEYS", "{hf:0}:s"))
         .map(String::valueOf)
@@ -26,7 +32,7 @@ class SampleIndexScriptTest extends ScriptTestBase {
   @Test
   void sample_isBounded() {
     for (int i = 0; i < 200; i++) {
-      fixture.indexed("{hf:0}:l:" + i, 61_000);
+      fixture.sweepIndexEntry("{hf:0}:l:" + i, 61_000);
     }
     assertThat(fixture.dueForSweep()).hasSizeBetween(48, 50);
   }
@@ -36,8 +42,8 @@ class SampleIndexScriptTest extends ScriptTestBase {
    * field if that deadline has passed.
    */
   @Test
-  void indexEntry_appearsUnexpiredToOlderClients() {
-    fixture.run(Script.REQUEST_LOCK, fixture.lock().forRequests(), "s", "3", "r", "");
-    assertThat(fixture.field("{hf:0}:s", fixture.record())).matches("9[0-9]{16}");
+  void sweepIndexEntry_appearsUnexpiredToOlderClientVersions() {
+    fixture.run(Script.REQUEST_LOCK, fixture.lockKeys().forRequests(), "s", "3", "r", "");
+    assertThat(fixture.hashField("{hf:0}:s", fixture.recordKey())).matches("9[0-9]{16}");
   }
 }

@@ -56,7 +56,7 @@ final class ScriptFixture implements AutoCloseable {
     return server;
   }
 
-  LockKeys lock() {
+  LockKeys lockKeys() {
     return KEYS.lock(resource);
   }
 
@@ -78,8 +78,8 @@ final class ScriptFixture implements AutoCloseable {
   }
 
   ScriptFixture session(String id, long remainingMillis, long ttlMillis) {
-    String entry = "%013d %010d 3".formatted(nowMillis() + remainingMillis, ttlMillis);
-    redis.command("HSET", KEYS.sessions(), id, entry);
+    String storedSession = "%013d %010d 3".formatted(nowMillis() + remainingMillis, ttlMillis);
+    redis.command("HSET", KEYS.sessions(), id, storedSession);
     return this;
   }
 
@@ -92,24 +92,24 @@ final class ScriptFixture implements AutoCloseable {
   }
 
   /** Stores pending revocations for a session. */
-  ScriptFixture revoked(String session, String... revocations) {
+  ScriptFixture pendingRevocations(String session, String... revocations) {
     String text = (nowMillis() + 86_400_000) + "\n" + String.join("\n", revocations);
     redis.command("HSET", KEYS.sessions(), "!" + session, text);
     return this;
   }
 
   String revocations(String session) {
-    return field(KEYS.sessions(), "!" + session);
+    return hashField(KEYS.sessions(), "!" + session);
   }
 
   /** Stores a sweep index entry for a record that was last used {@code ageMillis} ago. */
-  ScriptFixture indexed(String record, long ageMillis) {
-    redis.command("HSET", KEYS.sessions(), record, "9" + (nowMillis() - ageMillis) + "000");
+  ScriptFixture sweepIndexEntry(String recordKey, long ageMillis) {
+    redis.command("HSET", KEYS.sessions(), recordKey, "9" + (nowMillis() - ageMillis) + "000");
     return this;
   }
 
-  boolean isIndexed(String record) {
-    return redis.command("HEXISTS", KEYS.sessions(), record).equals(1L);
+  boolean isInSweepIndex(String recordKey) {
+    return redis.command("HEXISTS", KEYS.sessions(), recordKey).equals(1L);
   }
 
   /** Returns the records that a sweep step would check. */
@@ -118,7 +118,7 @@ final class ScriptFixture implements AutoCloseable {
         .stream().map(String::valueOf).toList();
   }
 
-  ScriptFixture counter(long sequence) {
+  ScriptFixture sequenceCounter(long sequence) {
     redis.command("HSET", KEYS.sessions(), "#", "%016d".formatted(sequence));
     return this;
   }
@@ -129,11 +129,11 @@ final class ScriptFixture implements AutoCloseable {
   }
 
   ScriptFixture holder(String request, String session, long leaseDeadlineMillis) {
-    String flag = redis.command("EXISTS", queue()).equals(1L) ? "w" : "-";
+    String flag = redis.command("EXISTS", queueKey()).equals(1L) ? "w" : "-";
     String text =
         "%s %013d %016d %s %s thread\tnote"
             .formatted(flag, leaseDeadlineMillis, 7, request, session);
-    redis.command("SET", record(), text, "PX", DAY_MILLIS);
+    redis.command("SET", recordKey(), text, "PX", DAY_MILLIS);
     return this;
   }
 
@@ -141,8 +141,8 @@ final class ScriptFixture implements AutoCloseable {
    * Stores the placeholder record of a lock that has waiters or shared holders but no exclusive
    * holder.
    */
-  ScriptFixture placeholder() {
-    redis.command("SET", record(), "w 0000000000000 0000000000000000   ", "PX", DAY_MILLIS);
+  ScriptFixture noExclusiveHolder() {
+    redis.command("SET", recordKey(), "w 0000000000000 0000000000000000   ", "PX", DAY_MILLIS);
     return this;
   }
 
@@ -163,26 +163,28 @@ final class ScriptFixture implements AutoCloseable {
   }
 
   private ScriptFixture waiter(String request, String session, String flag, String units) {
-    String position = String.valueOf((Long) redis.command("ZCARD", queue()) + 1);
-    redis.command("ZADD", queue(), position, request);
+    String position = String.valueOf((Long) redis.command("ZCARD", queueKey()) + 1);
+    redis.command("ZADD", queueKey(), position, request);
     redis.command(
         "HSET",
-        waiters(),
+        waitersKey(),
         request,
         flag + " " + session + " 1700000000000 " + units + " thread\tnote");
-    redis.command("PEXPIRE", queue(), DAY_MILLIS);
-    redis.command("PEXPIRE", waiters(), DAY_MILLIS);
-    if (isLock() && redis.command("EXISTS", record()).equals(1L)) {
-      redis.command("SETRANGE", record(), "0", "w");
+    redis.command("PEXPIRE", queueKey(), DAY_MILLIS);
+    redis.command("PEXPIRE", waitersKey(), DAY_MILLIS);
+    if (isLock() && redis.command("EXISTS", recordKey()).equals(1L)) {
+      redis.command("SETRANGE", recordKey(), "0", "w");
     }
     return this;
   }
 
   /** Stores a shared holder that expires at its session's deadline. */
   ScriptFixture sharedHolder(String request, String session, int units) {
-    Object entry = redis.command("HGET", KEYS.sessions(), session);
+    Object storedSession = redis.command("HGET", KEYS.sessions(), session);
     long expiry =
-        entry == null ? nowMillis() + 20_000 : Long.parseLong(entry.toString().substring(0, 13));
+        storedSession == null
+            ? nowMillis() + 20_000
+            : Long.parseLong(storedSession.toString().substring(0, 13));
     return sharedHolder(request, session, units, 0, expiry);
   }
 
@@ -190,18 +192,18 @@ final class ScriptFixture implements AutoCloseable {
       String request, String session, int units, long leaseDeadlineMillis, long expiryMillis) {
     String text =
         "h %s %016d %d %013d thread\tnote".formatted(session, 7, units, leaseDeadlineMillis);
-    redis.command("ZADD", holders(), Long.toString(expiryMillis), request);
-    redis.command("HSET", waiters(), request, text);
-    redis.command("HINCRBY", waiters(), "#", Integer.toString(units));
+    redis.command("ZADD", holdersKey(), Long.toString(expiryMillis), request);
+    redis.command("HSET", waitersKey(), request, text);
+    redis.command("HINCRBY", waitersKey(), "#", Integer.toString(units));
     if (isLock()) {
-      placeholder();
+      noExclusiveHolder();
     }
     return this;
   }
 
   /** Sets the semaphore's permits. */
   ScriptFixture permits(int count) {
-    redis.command("SET", record(), count + " 1000000000000:change-0");
+    redis.command("SET", recordKey(), count + " 1000000000000:change-0");
     return this;
   }
 
@@ -235,37 +237,37 @@ final class ScriptFixture implements AutoCloseable {
     return redis.command(fields.toArray(String[]::new));
   }
 
-  String record() {
-    return lock().record();
+  String recordKey() {
+    return lockKeys().record();
   }
 
-  String queue() {
-    return lock().queue();
+  String queueKey() {
+    return lockKeys().queue();
   }
 
-  String waiters() {
-    return lock().waiters();
+  String waitersKey() {
+    return lockKeys().waiters();
   }
 
-  String holders() {
-    return lock().holders();
+  String holdersKey() {
+    return lockKeys().holders();
   }
 
   /** Returns the units of each shared holder, by request id. */
   Map<String, Integer> sharedHolders() {
     Map<String, Integer> sharedHolders = new TreeMap<>();
-    for (Object request : (List<?>) redis.command("ZRANGE", holders(), "0", "-1")) {
-      String[] fields = field(waiters(), request.toString()).split(" ", 6);
+    for (Object request : (List<?>) redis.command("ZRANGE", holdersKey(), "0", "-1")) {
+      String[] fields = hashField(waitersKey(), request.toString()).split(" ", 6);
       sharedHolders.put(request.toString(), Integer.parseInt(fields[3]));
     }
     return sharedHolders;
   }
 
-  String text(String key) {
+  String stringValue(String key) {
     return String.valueOf(redis.command("GET", key));
   }
 
-  String field(String key, String field) {
+  String hashField(String key, String field) {
     return String.valueOf(redis.command("HGET", key, field));
   }
 
@@ -275,7 +277,7 @@ final class ScriptFixture implements AutoCloseable {
 
   /** Returns the holder's request and session, or {@code "none"}. */
   String currentHolder() {
-    Object text = redis.command("GET", record());
+    Object text = redis.command("GET", recordKey());
     if (text == null) {
       return "none";
     }
@@ -285,7 +287,7 @@ final class ScriptFixture implements AutoCloseable {
 
   /** Returns the queued requests in order. */
   List<String> queued() {
-    return ((List<?>) redis.command("ZRANGE", queue(), "0", "-1"))
+    return ((List<?>) redis.command("ZRANGE", queueKey(), "0", "-1"))
         .stream().map(String::valueOf).toList();
   }
 
@@ -300,7 +302,7 @@ final class ScriptFixture implements AutoCloseable {
             case "hash" -> sortedFields((List<?>) redis.command("HGETALL", key));
             case "set" -> new TreeSet<>((List<?>) redis.command("SMEMBERS", key)).toString();
             case "zset" -> String.valueOf(redis.command("ZRANGE", key, "0", "-1", "WITHSCORES"));
-            default -> text(key);
+            default -> stringValue(key);
           });
     }
     return all;

@@ -122,7 +122,7 @@ class ScriptHeaderTest {
   }
 
   @Test
-  void sameName_hasTheSamePositionInAllScripts() {
+  void argumentWithTheSameName_hasTheSamePositionInAllScripts() {
     Map<String, Integer> positions = new HashMap<>();
     for (Script script : Script.ALL) {
       List<String> names = declaredNames(script, "ARGV");
@@ -213,7 +213,7 @@ class ScriptHeaderTest {
 
   @Test
   void everyFile_isAScriptOrALibrary() throws IOException {
-    Set<String> used = new TreeSet<>(ScriptText.LIBRARIES);
+    Set<String> used = new TreeSet<>(LinkedScript.LIBRARIES);
     for (Script script : Script.ALL) {
       used.add(script.file());
     }
@@ -224,7 +224,7 @@ class ScriptHeaderTest {
 
   @Test
   void everyLibraryDefinition_isUsed() {
-    for (String file : ScriptText.LIBRARIES) {
+    for (String file : LinkedScript.LIBRARIES) {
       for (LuaSource.Statement definition : LuaSource.parse(file)) {
         String first = definition.lines().get(0).text();
         assertThat(Script.ALL).as(first).anyMatch(script -> script.text().contains(first));
@@ -243,9 +243,9 @@ class ScriptHeaderTest {
   @ParameterizedTest
   @MethodSource("scripts")
   void everyScript_hasATestClass_andIsDocumented(Script script) throws Exception {
-    Matcher caller = Pattern.compile("\nCalled by   (\\w+)\n").matcher(header(script));
-    assertThat(caller.find()).isTrue();
-    Class.forName("dev.holdfast.redis.script." + caller.group(1) + "ScriptTest");
+    Matcher calledByLine = Pattern.compile("\nCalled by   (\\w+)\n").matcher(header(script));
+    assertThat(calledByLine.find()).isTrue();
+    Class.forName("dev.holdfast.redis.script." + calledByLine.group(1) + "ScriptTest");
     Path page = Script.PLAIN.contains(script) ? PLAIN_PROTOCOL : PROTOCOL;
     if (Script.REDISSON.contains(script)) {
       page = PROTOCOL.resolveSibling("redisson.md");

@@ -34,7 +34,7 @@ abstract class ScriptTestBase {
   }
 
   /** Returns the result of a call, and asserts that the call changed no stored data. */
-  final <T> T withoutChange(Supplier<T> call) {
+  final <T> T callExpectingNoChange(Supplier<T> call) {
     Map<String, String> before = fixture.snapshot();
     T result = call.get();
     assertThat(fixture.snapshot()).isEqualTo(before);

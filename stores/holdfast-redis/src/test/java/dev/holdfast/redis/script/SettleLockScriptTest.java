@@ -8,38 +8,41 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class SettleLockScriptTest extends ScriptTestBase {
 
-  private String settle(String session, String epoch, String request, String lease) {
-    String[] keys = fixture.lock().forHolders();
-    return run(Script.SETTLE_LOCK, keys, session, epoch, request, lease);
+  private String startLeaseTime(String session, String epoch, String request, String leaseMillis) {
+    String[] keys = fixture.lockKeys().forHolders();
+    return run(Script.SETTLE_LOCK, keys, session, epoch, request, leaseMillis);
   }
 
   private long leaseDeadline() {
-    return Long.parseLong(fixture.text(fixture.record()).substring(2, 15));
+    return Long.parseLong(fixture.stringValue(fixture.recordKey()).substring(2, 15));
   }
 
   @Test
   void holder_leaseTimeStartsOnce() {
     fixture.session("s").holder("r", "s").waiter("r1", "s");
     long before = fixture.nowMillis();
-    assertThat(settle("s", "3", "r", "12000")).isEqualTo("settled");
+    assertThat(startLeaseTime("s", "3", "r", "12000")).isEqualTo("settled");
     assertThat(leaseDeadline()).isBetween(before + 12_000, fixture.nowMillis() + 12_001);
-    assertThat(fixture.text(fixture.record())).endsWith(" 0000000000000007 r s thread\tnote");
-    assertThat(withoutChange(() -> settle("s", "3", "r", "9000"))).isEqualTo("settled");
+    assertThat(fixture.stringValue(fixture.recordKey()))
+        .endsWith(" 0000000000000007 r s thread\tnote");
+    assertThat(callExpectingNoChange(() -> startLeaseTime("s", "3", "r", "9000")))
+        .isEqualTo("settled");
   }
 
   @Test
   void sharedHolder_leaseTimeStartsOnce_andOtherHoldersAreUnaffected() {
     fixture.session("s").sharedHolder("r", "s", 1).sharedHolder("r1", "s", 1);
     long before = fixture.nowMillis();
-    assertThat(settle("s", "3", "r", "12000")).isEqualTo("settled");
-    String text = fixture.field(fixture.waiters(), "r");
+    assertThat(startLeaseTime("s", "3", "r", "12000")).isEqualTo("settled");
+    String text = fixture.hashField(fixture.waitersKey(), "r");
     long deadline = Long.parseLong(text.split(" ", 6)[4]);
     assertThat(deadline).isBetween(before + 12_000, fixture.nowMillis() + 12_001);
     assertThat(text).isEqualTo("h s 0000000000000007 1 " + deadline + " thread\tnote");
-    assertThat(fixture.redis().command("ZSCORE", fixture.holders(), "r").toString())
+    assertThat(fixture.redis().command("ZSCORE", fixture.holdersKey(), "r").toString())
         .isEqualTo(Long.toString(deadline));
-    assertThat(fixture.field(fixture.waiters(), "r1")).contains(" 1 0000000000000 ");
-    assertThat(withoutChange(() -> settle("s", "3", "r", "9000"))).isEqualTo("settled");
+    assertThat(fixture.hashField(fixture.waitersKey(), "r1")).contains(" 1 0000000000000 ");
+    assertThat(callExpectingNoChange(() -> startLeaseTime("s", "3", "r", "9000")))
+        .isEqualTo("settled");
   }
 
   @Test
@@ -78,17 +81,18 @@ class SettleLockScriptTest extends ScriptTestBase {
   @Test
   void outOfMemory_stillSetsTheLeaseTime() {
     fixture.session("s").holder("r", "s").outOfMemory();
-    assertThat(settle("s", "3", "r", "12000")).isEqualTo("settled");
+    assertThat(startLeaseTime("s", "3", "r", "12000")).isEqualTo("settled");
     assertThat(leaseDeadline()).isPositive();
   }
 
   @Test
   void outOfMemory_stillSetsTheLeaseTimeOfASharedHolder() {
     fixture.semaphore().permits(2).session("s").sharedHolder("r", "s", 1).outOfMemory();
-    assertThat(settle("s", "3", "r", "12000")).isEqualTo("settled");
+    assertThat(startLeaseTime("s", "3", "r", "12000")).isEqualTo("settled");
   }
 
   private void assertUnchanged(String reply, String session, String epoch, String request) {
-    assertThat(withoutChange(() -> settle(session, epoch, request, "2000"))).isEqualTo(reply);
+    assertThat(callExpectingNoChange(() -> startLeaseTime(session, epoch, request, "2000")))
+        .isEqualTo(reply);
   }
 }

@@ -22,9 +22,9 @@ class SharedCostTest extends ScriptTestBase {
   }
 
   /** Runs a script and counts the Redis commands that it calls, by name. */
-  private Map<String, Long> calls(Script script, String... arguments) {
+  private Map<String, Long> countCommands(Script script, String... arguments) {
     fixture.redis().resetStats();
-    fixture.run(script, fixture.lock().forRequests(), arguments);
+    fixture.run(script, fixture.lockKeys().forRequests(), arguments);
     Map<String, Long> calls = new TreeMap<>(fixture.redis().commandStats());
     calls.keySet().removeIf(name -> name.matches("config.*|info|eval"));
     return calls;
@@ -35,11 +35,11 @@ class SharedCostTest extends ScriptTestBase {
   }
 
   private Map<String, Long> release(String session, String request) {
-    return calls(Script.RELEASE_LOCK, session, "3", request);
+    return countCommands(Script.RELEASE_LOCK, session, "3", request);
   }
 
   private Map<String, Long> request(String session, String request, String units) {
-    return calls(Script.REQUEST_LOCK, session, "3", request, "", units);
+    return countCommands(Script.REQUEST_LOCK, session, "3", request, "", units);
   }
 
   private static long sum(Map<String, Long> calls) {
@@ -55,10 +55,12 @@ class SharedCostTest extends ScriptTestBase {
     assertThat(sum(release("s", "r1"))).isEqualTo(9);
     assertThat(sum(release("s", "r2"))).isEqualTo(6);
     request("s", "r3", "all");
-    assertThat(sum(calls(Script.SHRINK_LOCK, "s", "3", "r3", "1"))).isEqualTo(12);
+    assertThat(sum(countCommands(Script.SHRINK_LOCK, "s", "3", "r3", "1"))).isEqualTo(12);
     fixture.semaphore();
-    assertThat(sum(calls(Script.CHANGE_PERMITS, "s", "3", "c1", "set", "5", "0"))).isEqualTo(8);
-    assertThat(sum(calls(Script.CHANGE_PERMITS, "s", "3", "c2", "add", "-1", "0"))).isEqualTo(9);
+    assertThat(sum(countCommands(Script.CHANGE_PERMITS, "s", "3", "c1", "set", "5", "0")))
+        .isEqualTo(8);
+    assertThat(sum(countCommands(Script.CHANGE_PERMITS, "s", "3", "c2", "add", "-1", "0")))
+        .isEqualTo(9);
     assertThat(sum(request("s", "p", "2"))).isEqualTo(7);
     assertThat(sum(release("s", "p"))).isEqualTo(6);
   }

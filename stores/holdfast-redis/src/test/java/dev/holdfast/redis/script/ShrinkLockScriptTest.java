@@ -9,15 +9,16 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class ShrinkLockScriptTest extends ScriptTestBase {
 
-  private String shrink(String session, String epoch, String request, String kept) {
-    String[] keys = fixture.lock().forRequests();
-    return run(Script.SHRINK_LOCK, keys, session, epoch, request, kept);
+  private String shrink(String session, String epoch, String request, String keptUnits) {
+    String[] keys = fixture.lockKeys().forRequests();
+    return run(Script.SHRINK_LOCK, keys, session, epoch, request, keptUnits);
   }
 
   /** Shrinks twice, and asserts that the second call changes nothing. */
-  private void shrinkTwice(String request, String kept) {
-    assertThat(shrink("s", "3", request, kept)).isEqualTo("shrunk");
-    assertThat(withoutChange(() -> shrink("s", "3", request, kept))).isEqualTo("shrunk");
+  private void shrinkTwice(String request, String keptUnits) {
+    assertThat(shrink("s", "3", request, keptUnits)).isEqualTo("shrunk");
+    assertThat(callExpectingNoChange(() -> shrink("s", "3", request, keptUnits)))
+        .isEqualTo("shrunk");
   }
 
   @Test
@@ -25,13 +26,15 @@ class ShrinkLockScriptTest extends ScriptTestBase {
     long deadline = fixture.nowMillis() + 9_000;
     fixture.session("s").holder("r", "s", deadline);
     shrinkTwice("r", "1");
-    assertThat(fixture.field(fixture.waiters(), "r"))
+    assertThat(fixture.hashField(fixture.waitersKey(), "r"))
         .isEqualTo("h s 0000000000000007 1 " + deadline + " thread\tnote");
-    assertThat(fixture.text(fixture.record())).isEqualTo("w 0000000000000 0000000000000000   ");
-    assertThat(fixture.field(fixture.waiters(), "#")).isEqualTo("1");
-    assertThat(fixture.redis().command("ZSCORE", fixture.holders(), "r").toString())
+    assertThat(fixture.stringValue(fixture.recordKey()))
+        .isEqualTo("w 0000000000000 0000000000000000   ");
+    assertThat(fixture.hashField(fixture.waitersKey(), "#")).isEqualTo("1");
+    assertThat(fixture.redis().command("ZSCORE", fixture.holdersKey(), "r").toString())
         .isEqualTo(Long.toString(deadline));
-    for (String key : new String[] {fixture.record(), fixture.waiters(), fixture.holders()}) {
+    for (String key :
+        new String[] {fixture.recordKey(), fixture.waitersKey(), fixture.holdersKey()}) {
       assertThat(fixture.millisLeft(key)).isEqualTo(-1);
     }
   }
@@ -62,11 +65,11 @@ class ShrinkLockScriptTest extends ScriptTestBase {
     assertThat(fixture.sharedHolders()).isEqualTo(Map.of("r", 2, "r1", 2));
     shrinkTwice("r", "4");
     assertThat(fixture.sharedHolders()).isEqualTo(Map.of("r", 2, "r1", 2));
-    assertThat(fixture.field(fixture.waiters(), "#")).isEqualTo("4");
+    assertThat(fixture.hashField(fixture.waitersKey(), "#")).isEqualTo("4");
   }
 
   @Test
-  void manyWaitingReaders_areGrantedInSteps() {
+  void manyWaitingReaders_areGrantedOverSeveralCalls() {
     fixture.session("s").session("w").holder("r", "s");
     for (int i = 0; i < 150; i++) {
       fixture.fairWaiter("r" + i, "w", 1);
@@ -117,6 +120,6 @@ class ShrinkLockScriptTest extends ScriptTestBase {
   }
 
   private void assertUnchanged(String reply, String session, String epoch, String request) {
-    assertThat(withoutChange(() -> shrink(session, epoch, request, "1"))).isEqualTo(reply);
+    assertThat(callExpectingNoChange(() -> shrink(session, epoch, request, "1"))).isEqualTo(reply);
   }
 }

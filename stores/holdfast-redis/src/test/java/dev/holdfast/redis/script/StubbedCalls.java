@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.holdfast.redis.layout.LockKeys;
 import dev.holdfast.redis.layout.ShardKeys;
 import dev.holdfast.redis.script.HashScripts.Expiry;
-import dev.holdfast.redis.script.PlainLockScripts.Hold;
-import dev.holdfast.redis.script.PlainLockScripts.Target;
+import dev.holdfast.redis.script.PlainLockScripts.LeaseTarget;
+import dev.holdfast.redis.script.PlainLockScripts.MinimumHold;
 import dev.holdfast.spi.LatchRequest;
 import dev.holdfast.spi.PermitsChange;
 import dev.holdfast.spi.Request;
@@ -23,7 +23,7 @@ import java.util.concurrent.CompletionStage;
 record StubbedCalls(Script expected, String reply) implements ScriptRunner {
 
   private static final ShardKeys SHARD = new ShardKeys("hf", 0);
-  private static final Caller CALLER = new Caller("s", "1");
+  private static final SessionIdentity CALLER = new SessionIdentity("s", "1");
   private static final RequestId ID = new RequestId("r");
   private static final ResourceId LOCK = new ResourceId(ResourceKind.LOCK, "n");
   private static final ResourceId LATCH = new ResourceId(ResourceKind.LATCH, "n");
@@ -33,7 +33,7 @@ record StubbedCalls(Script expected, String reply) implements ScriptRunner {
   private static final PermitsChange CHANGE =
       new PermitsChange(
           ID, new ResourceId(ResourceKind.SEMAPHORE, "n"), PermitsChange.Action.SET, 1);
-  private static final Target TARGET = new Target("k", "c", "s", "v", 1);
+  private static final LeaseTarget TARGET = new LeaseTarget("k", "c", "s", "v", 1);
 
   /** Returns the parsed reply, or throws the parser's exception. */
   static Object parse(Script script, String reply) {
@@ -65,10 +65,10 @@ record StubbedCalls(Script expected, String reply) implements ScriptRunner {
       case "count-latch-down" -> latch(new LatchRequest.CountDown(ID, LATCH, 1));
       case "delete-latch" -> latch(new LatchRequest.Delete(ID, LATCH, 1));
       case "inspect-latch" -> latch(new LatchRequest.Look(ID, LATCH));
-      case "leave-latch" -> LatchScripts.leave(this, SHARD.latch(LATCH), CALLER, ID);
+      case "leave-latch" -> LatchScripts.removeWaiter(this, SHARD.latch(LATCH), CALLER, ID);
       case "read-latch" -> LatchScripts.readCount(this, SHARD.latch(LATCH));
       case "read-permits" -> AdminScripts.readPermits(this, KEYS);
-      case "end-hold" -> AdminScripts.endHold(this, KEYS, 1);
+      case "end-hold" -> AdminScripts.endMinimumHold(this, KEYS, 1);
       case "revoke-lease" -> AdminScripts.revoke(this, SHARD, "s", "");
       case "sweep-lock" -> SweepScripts.sweep(this, SHARD, LOCK);
       case "sweep-latch" -> SweepScripts.sweep(this, SHARD, LATCH);
@@ -79,7 +79,8 @@ record StubbedCalls(Script expected, String reply) implements ScriptRunner {
       case "raise-plain" -> PlainLockScripts.raiseCounter(this, "k", "c", "v", 1);
       case "extend-plain" -> PlainLockScripts.extend(this, "k", "c", "v", 1, 1, false);
       case "free-plain" -> PlainLockScripts.release(this, "k", "v");
-      case "hold-plain" -> PlainLockScripts.extendWithHold(this, TARGET, Hold.REVOKED, 1, false);
+      case "hold-plain" ->
+          PlainLockScripts.extendWithMinimumHold(this, TARGET, MinimumHold.REVOKED, 1, false);
       case "look-plain" -> PlainLockScripts.inspect(this, "k", "c", "s");
       default -> throw new AssertionError("Add the call of " + expected);
     };
@@ -96,7 +97,8 @@ record StubbedCalls(Script expected, String reply) implements ScriptRunner {
   }
 
   @Override
-  public CompletionStage<List<String>> list(Script script, String[] keys, String... arguments) {
+  public CompletionStage<List<String>> runForList(
+      Script script, String[] keys, String... arguments) {
     throw new AssertionError(script + " must reply with a string");
   }
 }

@@ -8,11 +8,11 @@ import org.junit.jupiter.api.Test;
 
 class SweepLatchScriptTest extends LatchScriptTestBase {
 
-  private final String record = LatchFixture.RECORD;
+  private final String stateKey = LatchFixture.STATE_KEY;
 
   @BeforeEach
   void setUp() {
-    fixture.indexed(record, 61_000);
+    fixture.sweepIndexEntry(stateKey, 61_000);
   }
 
   private String sweep() {
@@ -20,13 +20,13 @@ class SweepLatchScriptTest extends LatchScriptTestBase {
     return latch.run(Script.SWEEP_LATCH);
   }
 
-  private void endedOverADayAgo(int round) {
+  private void markRoundEndedOverADayAgo(int round) {
     fixture
         .redis()
         .command(
             "HSET",
             "{hf:0}:s",
-            record,
+            stateKey,
             "9%d000 %016d".formatted(fixture.nowMillis() - 61_000, round));
   }
 
@@ -42,7 +42,7 @@ class SweepLatchScriptTest extends LatchScriptTestBase {
   }
 
   @Test
-  void manyDeadWaiters_areRemovedInSteps_andTheRoundStays() {
+  void manyDeadWaiters_areRemovedOverSeveralCalls_andTheLatchStays() {
     latch.openRound(3, "c1");
     for (int i = 0; i < 120; i++) {
       latch.waiter("dead-" + i, "absent");
@@ -50,7 +50,7 @@ class SweepLatchScriptTest extends LatchScriptTestBase {
     assertThat(sweep()).isEqualTo("more");
     assertThat(sweep()).isEqualTo("removed");
     assertThat(latch.read()).isEqualTo("applied 7 5 2");
-    assertThat(fixture.isIndexed(record)).isFalse();
+    assertThat(fixture.isInSweepIndex(stateKey)).isFalse();
   }
 
   @Test
@@ -58,30 +58,30 @@ class SweepLatchScriptTest extends LatchScriptTestBase {
     long day = 86_400_000;
     long before = fixture.nowMillis();
     latch.openRound(1).run(Script.COUNT_LATCH_DOWN, "s", "3", "c", "7");
-    String entry = fixture.field("{hf:0}:s", record);
-    assertThat(Long.parseLong(entry.substring(1, 14)))
+    String sweepIndexEntry = fixture.hashField("{hf:0}:s", stateKey);
+    assertThat(Long.parseLong(sweepIndexEntry.substring(1, 14)))
         .isBetween(before + day, fixture.nowMillis() + day);
     assertThat(sweep()).isEqualTo("kept");
-    assertThat(fixture.field("{hf:0}:s", record)).isEqualTo(entry);
+    assertThat(fixture.hashField("{hf:0}:s", stateKey)).isEqualTo(sweepIndexEntry);
     assertThat(latch.read()).isEqualTo("applied 7 5 0");
   }
 
   @Test
   void roundThatEndedOverADayAgo_isRemoved() {
     latch.endedRound().waiter("w", "expired");
-    endedOverADayAgo(7);
-    assertThat(fixture.dueForSweep()).containsExactly(record);
+    markRoundEndedOverADayAgo(7);
+    assertThat(fixture.dueForSweep()).containsExactly(stateKey);
     assertThat(sweep()).isEqualTo("removed");
     assertThat(fixture.snapshot()).containsOnlyKeys("{hf:0}:s");
-    assertThat(fixture.isIndexed(record)).isFalse();
+    assertThat(fixture.isInSweepIndex(stateKey)).isFalse();
   }
 
   @Test
-  void laterRoundEndedByAnOlderClient_isKeptForAnotherDay() {
+  void laterRoundEndedByAnOlderClientVersion_isKeptForAnotherDay() {
     latch.endedRound();
-    endedOverADayAgo(6);
+    markRoundEndedOverADayAgo(6);
     assertThat(sweep()).isEqualTo("kept");
-    assertThat(latch.recordMillisLeft()).isEqualTo(-1);
+    assertThat(latch.stateMillisLeft()).isEqualTo(-1);
     assertThat(fixture.dueForSweep()).isEmpty();
   }
 }

@@ -15,8 +15,8 @@ class SweepLockScriptTest extends ScriptTestBase {
 
   /** Runs the sweep while the server is out of memory, which is when the sweep is needed most. */
   private Object sweep() {
-    fixture.indexed(fixture.record(), 61_000).outOfMemory();
-    Object reply = fixture.run(Script.SWEEP_LOCK, fixture.lock().forRequests());
+    fixture.sweepIndexEntry(fixture.recordKey(), 61_000).outOfMemory();
+    Object reply = fixture.run(Script.SWEEP_LOCK, fixture.lockKeys().forRequests());
     fixture.redis().command("CONFIG", "SET", "maxmemory", "0");
     return reply;
   }
@@ -24,7 +24,7 @@ class SweepLockScriptTest extends ScriptTestBase {
   private void assertRemoved() {
     assertThat(sweep()).isEqualTo("removed");
     assertThat(fixture.snapshot()).containsOnlyKeys("{hf:0}:s");
-    assertThat(fixture.isIndexed(fixture.record())).isFalse();
+    assertThat(fixture.isInSweepIndex(fixture.recordKey())).isFalse();
   }
 
   @Test
@@ -43,7 +43,7 @@ class SweepLockScriptTest extends ScriptTestBase {
   }
 
   @Test
-  void entryOfALockThatAnOlderClientReleased_isRemoved() {
+  void sweepIndexEntryLeftByAnOlderClientVersion_isRemoved() {
     assertRemoved();
   }
 
@@ -51,16 +51,16 @@ class SweepLockScriptTest extends ScriptTestBase {
   void semaphore_keepsItsPermits() {
     fixture.semaphore().permits(2).sharedHolder("r", "expired", 2).waiter("r1", "expired", 1);
     assertThat(sweep()).isEqualTo("removed");
-    assertThat(fixture.snapshot()).containsOnlyKeys("{hf:0}:s", fixture.record());
+    assertThat(fixture.snapshot()).containsOnlyKeys("{hf:0}:s", fixture.recordKey());
   }
 
   @Test
-  void liveHolder_isKept_andIsNoLongerDue() {
+  void liveHolder_isKept_andTheLockIsNoLongerDueForASweep() {
     fixture.holder("r", "s").waiter("r1", "expired");
     assertThat(sweep()).isEqualTo("kept");
     assertThat(fixture.currentHolder()).isEqualTo("r s");
     assertThat(fixture.dueForSweep()).isEmpty();
-    assertThat(fixture.run(Script.RELEASE_LOCK, fixture.lock().forRequests(), "s", "3", "r"))
+    assertThat(fixture.run(Script.RELEASE_LOCK, fixture.lockKeys().forRequests(), "s", "3", "r"))
         .isEqualTo("released free");
     assertThat(fixture.snapshot()).containsOnlyKeys("{hf:0}:s");
   }
@@ -68,30 +68,30 @@ class SweepLockScriptTest extends ScriptTestBase {
   @Test
   void liveWaiterOfADeadHolder_keepsItsPosition() {
     fixture.holder("r", "expired").waiter("r1", "s");
-    assertThat(withoutChange(() -> sweep())).isEqualTo("kept");
+    assertThat(callExpectingNoChange(() -> sweep())).isEqualTo("kept");
   }
 
   @Test
-  void ttlsOfOlderClients_areRemoved() {
+  void ttlsSetByOlderClientVersions_areRemoved() {
     fixture.sharedHolder("r", "s", 1).waiter("r1", "s");
-    fixture.redis().command("PEXPIRE", fixture.holders(), ScriptFixture.DAY_MILLIS);
+    fixture.redis().command("PEXPIRE", fixture.holdersKey(), ScriptFixture.DAY_MILLIS);
     assertThat(sweep()).isEqualTo("kept");
-    assertThat(fixture.lock().forRequests()).allMatch(key -> fixture.millisLeft(key) == -1);
+    assertThat(fixture.lockKeys().forRequests()).allMatch(key -> fixture.millisLeft(key) == -1);
   }
 
   @Test
-  void manyDeadSharedHolders_areRemovedInSteps_andTheCountStaysExact() {
+  void manyDeadSharedHolders_areRemovedOverSeveralCalls_andTheHeldPermitCountStaysExact() {
     fixture.semaphore().permits(1_000).sharedHolder("live", "s", 3);
     for (int i = 0; i < 120; i++) {
       fixture.sharedHolder("dead-" + i, "expired", 2);
     }
     assertThat(sweep()).isEqualTo("more");
-    assertThat(fixture.dueForSweep()).containsExactly(fixture.record());
+    assertThat(fixture.dueForSweep()).containsExactly(fixture.recordKey());
     assertThat(fixture.sharedHolders()).hasSizeBetween(21, 23);
-    assertThat(Integer.parseInt(fixture.field(fixture.waiters(), "#")))
+    assertThat(Integer.parseInt(fixture.hashField(fixture.waitersKey(), "#")))
         .isEqualTo(2 * fixture.sharedHolders().size() + 1);
     assertThat(sweep()).isEqualTo("kept");
     assertThat(fixture.sharedHolders()).isEqualTo(Map.of("live", 3));
-    assertThat(fixture.field(fixture.waiters(), "#")).isEqualTo("3");
+    assertThat(fixture.hashField(fixture.waitersKey(), "#")).isEqualTo("3");
   }
 }

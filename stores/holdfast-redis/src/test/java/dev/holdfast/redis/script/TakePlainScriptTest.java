@@ -6,11 +6,11 @@ import org.junit.jupiter.api.Test;
 
 class TakePlainScriptTest extends ScriptTestBase {
 
-  private static final String COUNTER = "holdfast:fence:n";
+  private static final String FENCING_COUNTER_KEY = "holdfast:fence:n";
 
   private String acquire(String value) {
     return String.valueOf(
-        fixture.run(Script.TAKE_PLAIN, new String[] {"n", COUNTER}, value, "50000"));
+        fixture.run(Script.TAKE_PLAIN, new String[] {"n", FENCING_COUNTER_KEY}, value, "50000"));
   }
 
   private long sequence(String reply) {
@@ -24,23 +24,23 @@ class TakePlainScriptTest extends ScriptTestBase {
     long sequence = sequence(acquire("v1"));
     assertThat(sequence % (1 << 20)).isZero();
     assertThat(sequence).isBetween(before - (1 << 20), (fixture.nowMillis() + 1) * 1_000);
-    assertThat(fixture.text("n")).isEqualTo("v1");
+    assertThat(fixture.stringValue("n")).isEqualTo("v1");
     assertThat(fixture.millisLeft("n")).isBetween(40_000L, 50_000L);
-    assertThat(fixture.text(COUNTER)).isEqualTo(Long.toString(sequence));
-    assertThat(fixture.millisLeft(COUNTER)).isBetween(86_000_000L, 86_400_000L);
+    assertThat(fixture.stringValue(FENCING_COUNTER_KEY)).isEqualTo(Long.toString(sequence));
+    assertThat(fixture.millisLeft(FENCING_COUNTER_KEY)).isBetween(86_000_000L, 86_400_000L);
   }
 
   @Test
   void counterAheadOfTheClock_isIncremented() {
-    fixture.redis().command("SET", COUNTER, "8000000000000001");
+    fixture.redis().command("SET", FENCING_COUNTER_KEY, "8000000000000001");
     assertThat(acquire("v1")).isEqualTo("granted 8000000000000002");
   }
 
   @Test
   void exhaustedCounter_grantsNothing() {
-    fixture.redis().command("SET", COUNTER, "9007199254740991");
+    fixture.redis().command("SET", FENCING_COUNTER_KEY, "9007199254740991");
     assertThat(acquire("v1")).isEqualTo("exhausted");
-    assertThat(fixture.text("n")).isEqualTo("null");
+    assertThat(fixture.stringValue("n")).isEqualTo("null");
   }
 
   @Test

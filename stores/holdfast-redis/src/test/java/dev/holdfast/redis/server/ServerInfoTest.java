@@ -33,8 +33,8 @@ class ServerInfoTest {
     "100, noeviction, false",
     "100, volatile-ttl, true"
   })
-  void eviction_needsALimitAndAPolicy(long max, String policy, boolean mayEvict) {
-    String info = "maxmemory:%d\r\nmaxmemory_policy:%s\r\n".formatted(max, policy);
+  void eviction_needsALimitAndAPolicy(long maxMemory, String policy, boolean mayEvict) {
+    String info = "maxmemory:%d\r\nmaxmemory_policy:%s\r\n".formatted(maxMemory, policy);
     assertThat(ServerInfo.parse(info).mayEvict()).isEqualTo(mayEvict);
   }
 
@@ -46,7 +46,7 @@ class ServerInfoTest {
     "cluster_enabled:1, cluster",
     "cluster_enabled:0, standalone"
   })
-  void mode_isParsedFromRedisValkeyOrClusterField(String info, String mode) {
+  void mode_isParsedFromRedisModeServerModeOrClusterEnabled(String info, String mode) {
     assertThat(ServerInfo.parse(info).mode()).isEqualTo(mode);
   }
 

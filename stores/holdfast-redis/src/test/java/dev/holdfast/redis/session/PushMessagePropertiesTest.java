@@ -3,8 +3,8 @@ package dev.holdfast.redis.session;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.redis.WarningCapture;
-import dev.holdfast.redis.layout.PartyText;
-import dev.holdfast.redis.layout.RevocationText;
+import dev.holdfast.redis.layout.PartyCodec;
+import dev.holdfast.redis.layout.RevocationCodec;
 import dev.holdfast.redis.layout.ShardKeys;
 import dev.holdfast.spi.Grant;
 import dev.holdfast.spi.RequestId;
@@ -33,29 +33,29 @@ class PushMessagePropertiesTest {
   void grant_isDeliveredForAnyName(
       @ForAll @NotEmpty String name,
       @ForAll @LongRange(min = 1, max = Token.SEQUENCE_MAX) long sequence) {
-    assertThat(deliver("grant r1 %016d alone %s".formatted(sequence, record(name))).events())
+    assertThat(deliver("grant r1 %016d alone %s".formatted(sequence, recordKey(name))).events())
         .containsExactly(new Event.Granted(ID, lock(name), new Grant(sequence, false)));
   }
 
   @Property(seed = "2")
   void revocation_isDeliveredForAnyName(@ForAll @NotEmpty String name, @ForAll String client) {
-    String revokedBy = PartyText.ofClient(42, "host", client);
+    String revokedBy = PartyCodec.ofClient(42, "host", client);
     String storedRevocation =
-        RevocationText.of("r1", OptionalLong.of(7), false, record(name), revokedBy);
+        RevocationCodec.of("r1", OptionalLong.of(7), false, recordKey(name), revokedBy);
 
     assertThat(deliver("revoke " + storedRevocation).revocations())
         .containsExactly(
             new Revocation(
-                ID, lock(name), OptionalLong.of(7), false, PartyText.parse(revokedBy, "")));
+                ID, lock(name), OptionalLong.of(7), false, PartyCodec.parse(revokedBy, "")));
   }
 
   @Property(seed = "3", tries = 50)
   void malformedSequence_isLogged_andGrantsNothing(@ForAll("malformedSequences") String sequence) {
     try (WarningCapture log = WarningCapture.of(PushMessages.class.getName())) {
-      assertThat(deliver("grant r1 %s alone %s".formatted(sequence, record("a"))).events())
+      assertThat(deliver("grant r1 %s alone %s".formatted(sequence, recordKey("a"))).events())
           .isEmpty();
       assertThat(
-              deliver("grants 2 alone r1 %016d r2 %s %s".formatted(1, sequence, record("a")))
+              deliver("grants 2 alone r1 %016d r2 %s %s".formatted(1, sequence, recordKey("a")))
                   .events())
           .isEmpty();
       assertThat(log.warnings()).hasSize(2);
@@ -82,7 +82,7 @@ class PushMessagePropertiesTest {
     return new ResourceId(ResourceKind.LOCK, name);
   }
 
-  private static String record(String name) {
+  private static String recordKey(String name) {
     return KEYS.lock(lock(name)).record();
   }
 }

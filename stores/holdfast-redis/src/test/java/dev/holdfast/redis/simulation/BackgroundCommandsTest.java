@@ -57,27 +57,27 @@ class BackgroundCommandsTest {
   @EnumSource
   void manyHeldLocks_surviveASlowLinkAndAReconnect(Format format) {
     connect(format);
-    hold(LOCK_COUNT);
+    acquireLocks(LOCK_COUNT);
     slowDown(2 * SLOW_LINK_BYTES_PER_SECOND);
     sim.time.advance(TTL);
     client.routes().forEach(route -> route.cut(Duration.ofSeconds(1)));
     sim.time.advance(TTL.multipliedBy(2));
     assertAllHeld();
-    assertQuorumHadInFlightAtMost(400);
+    assertMajorityHadInFlightAtMost(400);
   }
 
   @ParameterizedTest
   @EnumSource
   void waitingForManyLocks_losesNoLease_andAllAreGranted(Format format) {
     connect(format);
-    hold(1);
-    List<CompletableFuture<Lease>> waiters = waitForForeignLocks();
+    acquireLocks(1);
+    List<CompletableFuture<Lease>> waiters = startAcquiringForeignLocks();
     slowDown(SLOW_LINK_BYTES_PER_SECOND);
     sim.time.advance(TTL);
     client.routes().forEach(route -> route.cut(Duration.ofSeconds(1)));
     sim.time.advance(TTL);
     assertAllHeld();
-    assertQuorumHadInFlightAtMost(LOCK_COUNT / 2);
+    assertMajorityHadInFlightAtMost(LOCK_COUNT / 2);
     client.routes().forEach(Route::heal);
     IntStream.range(0, LOCK_COUNT).forEach(i -> setForeignLock("foreign-" + i, 1));
     sim.time.advance(TTL.dividedBy(2));
@@ -90,7 +90,7 @@ class BackgroundCommandsTest {
   @EnumSource(names = {"PLAIN", "REDLOCK"})
   void manyCancellations_unsubscribeGradually(Format format) {
     connect(format);
-    List<CompletableFuture<Lease>> waiters = waitForForeignLocks();
+    List<CompletableFuture<Lease>> waiters = startAcquiringForeignLocks();
     assertThat(sim.servers).allMatch(server -> server.channelCount() == LOCK_COUNT);
     slowDown(SLOW_LINK_BYTES_PER_SECOND);
     waiters.forEach(waiter -> waiter.cancel(false));
@@ -103,7 +103,7 @@ class BackgroundCommandsTest {
   @EnumSource
   void whileRenewalsBarelyKeepUp_acquisitionsAreRefused(Format format) {
     connect(format);
-    hold(LOCK_COUNT);
+    acquireLocks(LOCK_COUNT);
     // At this bandwidth, renewing all keys once takes about a third of the TTL.
     slowDown(
         format == Format.REDISSON
@@ -123,15 +123,15 @@ class BackgroundCommandsTest {
     assertThat(sim.time.runUntil(released::isDone, TTL.multipliedBy(10))).isTrue();
     client.routes().forEach(Route::heal);
     sim.time.advance(TTL);
-    hold(1);
+    acquireLocks(1);
   }
 
   @Test
   void burst_isLimitedToTheLeasesThatCanBeRenewed() {
     Duration ttl = Duration.ofSeconds(6);
-    sim = RedisSimulation.plain(1, 1);
+    sim = RedisSimulation.withModelServers(1, 1);
     client = sim.connect("redis-plain", "ttl=6s", ttl);
-    hold(1);
+    acquireLocks(1);
     client.routes().get(0).latency = Duration.ofMillis(55);
     List<CompletableFuture<Lease>> burst =
         IntStream.range(0, 16_000)
@@ -151,7 +151,7 @@ class BackgroundCommandsTest {
   @Test
   void slowMinorityNode_getsABoundedBacklog() {
     connect(Format.REDLOCK);
-    hold(LOCK_COUNT);
+    acquireLocks(LOCK_COUNT);
     client.routes().get(2).bytesPerSecond = 2_000;
     sim.time.advance(TTL.multipliedBy(2));
     assertAllHeld();
@@ -159,38 +159,38 @@ class BackgroundCommandsTest {
   }
 
   @Test
-  void releasesThatANodeMissed_areKeptUpToALimit() {
+  void releasesThatANodeMissed_areResentUpToALimit() {
     connect(Format.REDLOCK);
-    hold(10_100);
+    acquireLocks(10_100);
     Route disconnected = client.routes().get(2);
     disconnected.cut(Duration.ofSeconds(2));
     var unused = releaseAll();
     sim.time.advance(Duration.ofSeconds(1));
-    long before = disconnected.commands;
+    long before = disconnected.commandsSent;
     sim.time.advance(Duration.ofSeconds(8));
-    assertThat(disconnected.commands - before).isEqualTo(10_000);
+    assertThat(disconnected.commandsSent - before).isEqualTo(10_000);
   }
 
   @Test
   void releasesThatANodeMissed_areResentGradually() {
     connect(Format.REDLOCK);
-    hold(LOCK_COUNT);
+    acquireLocks(LOCK_COUNT);
     Route disconnected = client.routes().get(2);
     disconnected.cut(Duration.ofSeconds(2));
     var unused = releaseAll();
     sim.time.advance(Duration.ofSeconds(1));
-    disconnected.inFlightMax = 0;
-    long before = disconnected.commands;
+    disconnected.peakInFlight = 0;
+    long before = disconnected.commandsSent;
     sim.time.advance(Duration.ofSeconds(8));
-    assertThat(disconnected.commands - before).isEqualTo(LOCK_COUNT);
-    assertThat(disconnected.inFlightMax).isLessThanOrEqualTo(32);
+    assertThat(disconnected.commandsSent - before).isEqualTo(LOCK_COUNT);
+    assertThat(disconnected.peakInFlight).isLessThanOrEqualTo(32);
   }
 
   @ParameterizedTest
   @EnumSource
   void callsDuringAnOutage_leaveNoTimers(Format format) {
     connect(format);
-    hold(1);
+    acquireLocks(1);
     client.routes().forEach(route -> route.cut(Duration.ofSeconds(12)));
     for (int i = 0; i < LOCK_COUNT; i++) {
       var unused = client.locks().lock("call-" + i).acquireAsync(Duration.ZERO);
@@ -206,7 +206,7 @@ class BackgroundCommandsTest {
   void manyGrantMessages_areConfirmedGradually() {
     sim = new RedisSimulation(1, time -> List.of(new RealServer(redis)));
     client = sim.connect("redis", "", TTL);
-    hold(600);
+    acquireLocks(600);
     client = sim.connect("redis", "minReplicas=1", TTL);
     List<CompletableFuture<Lease>> waiters =
         leases.stream().map(lease -> client.locks().lock(lease.name()).acquireAsync(TTL)).toList();
@@ -223,7 +223,7 @@ class BackgroundCommandsTest {
     sim =
         format == Format.REDISSON
             ? new RedisSimulation(1, time -> List.of(new RealServer(redis)))
-            : RedisSimulation.plain(1, format == Format.PLAIN ? 1 : 3);
+            : RedisSimulation.withModelServers(1, format == Format.PLAIN ? 1 : 3);
     client =
         switch (format) {
           case PLAIN -> sim.connect("redis-plain", "ttl=30s", TTL);
@@ -232,7 +232,7 @@ class BackgroundCommandsTest {
         };
   }
 
-  private void hold(int count) {
+  private void acquireLocks(int count) {
     for (int i = 0; i < count; i++) {
       var call = client.locks().lock("held-" + i).acquireAsync(TTL);
       assertThat(sim.time.runUntil(call::isDone, TTL)).isTrue();
@@ -240,7 +240,7 @@ class BackgroundCommandsTest {
     }
   }
 
-  private List<CompletableFuture<Lease>> waitForForeignLocks() {
+  private List<CompletableFuture<Lease>> startAcquiringForeignLocks() {
     IntStream.range(0, LOCK_COUNT).forEach(i -> setForeignLock("foreign-" + i, 3_600_000));
     List<CompletableFuture<Lease>> waiters =
         IntStream.range(0, LOCK_COUNT)
@@ -268,7 +268,7 @@ class BackgroundCommandsTest {
   private void slowDown(long bytesPerSecond) {
     for (Route route : client.routes()) {
       route.bytesPerSecond = bytesPerSecond;
-      route.inFlightMax = 0;
+      route.peakInFlight = 0;
     }
   }
 
@@ -280,13 +280,13 @@ class BackgroundCommandsTest {
    * Asserts the limit for a majority of the nodes. A minority may fall behind, up to the backlog
    * limit.
    */
-  private void assertQuorumHadInFlightAtMost(int commands) {
-    assertThat(client.routes().stream().filter(route -> route.inFlightMax > commands).count())
+  private void assertMajorityHadInFlightAtMost(int commands) {
+    assertThat(client.routes().stream().filter(route -> route.peakInFlight > commands).count())
         .isLessThanOrEqualTo(client.routes().size() / 2);
     assertInFlightAtMost(4096);
   }
 
   private void assertInFlightAtMost(int commands) {
-    client.routes().forEach(route -> assertThat(route.inFlightMax).isLessThanOrEqualTo(commands));
+    client.routes().forEach(route -> assertThat(route.peakInFlight).isLessThanOrEqualTo(commands));
   }
 }

@@ -21,14 +21,14 @@ final class Pipe {
     long startNanos = Math.max(busyUntilNanos, route.time.elapsedNanos());
     busyUntilNanos = startNanos + bytes * 1_000_000_000L / route.bytesPerSecond;
     messages.add(new Message(busyUntilNanos + route.latencyNanos(), delivery));
-    schedule();
+    scheduleNextDelivery();
   }
 
   void dropAll() {
     messages.clear();
   }
 
-  private void schedule() {
+  private void scheduleNextDelivery() {
     if (!scheduled && !messages.isEmpty()) {
       scheduled = true;
       var unused = route.time.schedule(this::deliver, untilNextNanos());
@@ -45,6 +45,6 @@ final class Pipe {
       messages.remove().delivery().run();
     }
     scheduled = false;
-    schedule();
+    scheduleNextDelivery();
   }
 }

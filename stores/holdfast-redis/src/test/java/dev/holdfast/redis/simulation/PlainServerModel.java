@@ -31,55 +31,60 @@ final class PlainServerModel extends SimulatedServer {
   @Override
   Object evaluate(Script script, List<String> keyNames, List<String> arguments) {
     String key = keyNames.get(0);
-    Entry held = get(key);
+    Entry current = get(key);
     if (script.file().startsWith("look")) {
-      return held == null
+      return current == null
           ? "free"
-          : "held " + millisLeft(held) + " " + counters.getOrDefault(key, 0L) + " " + held.value();
+          : "held "
+              + millisLeft(current)
+              + " "
+              + counters.getOrDefault(key, 0L)
+              + " "
+              + current.value();
     }
     String value = arguments.get(0);
     if (script.file().startsWith("take")) {
-      return acquire(key, held, value, Long.parseLong(arguments.get(1)));
+      return acquire(key, current, value, Long.parseLong(arguments.get(1)));
     }
-    if (held != null && !held.value().equals(value)) {
+    if (current != null && !current.value().equals(value)) {
       return "other";
     }
-    if (held == null && !(script.file().startsWith("extend") && arguments.get(3).equals("1"))) {
+    if (current == null && !(script.file().startsWith("extend") && arguments.get(3).equals("1"))) {
       return "none";
     }
     return switch (script.file()) {
       case "raise-plain-2.lua" -> raise(key, arguments.get(1));
-      case "extend-plain-2.lua" -> extend(key, held, arguments);
+      case "extend-plain-2.lua" -> extend(key, current, arguments);
       case "free-plain-1.lua" -> release(key);
       default -> throw new UnsupportedOperationException(script.file());
     };
   }
 
-  private String acquire(String key, @Nullable Entry held, String value, long millis) {
-    if (held != null) {
-      String owner = held.value().startsWith("hf:") ? "ours" : "others";
-      return "held " + owner + " " + millisLeft(held) + " " + held.value();
+  private String acquire(String key, @Nullable Entry current, String value, long millis) {
+    if (current != null) {
+      String owner = current.value().startsWith("hf:") ? "ours" : "others";
+      return "held " + owner + " " + millisLeft(current) + " " + current.value();
     }
     long micros = time.wallMillis() * 1000;
-    long number = Math.max(counters.getOrDefault(key, 0L) + 1, micros - micros % 1_048_576);
-    counters.put(key, number);
+    long sequence = Math.max(counters.getOrDefault(key, 0L) + 1, micros - micros % 1_048_576);
+    counters.put(key, sequence);
     set(key, value, millis);
-    return "granted " + number;
+    return "granted " + sequence;
   }
 
-  private String raise(String key, String number) {
-    counters.merge(key, Long.parseLong(number), Math::max);
+  private String raise(String key, String sequence) {
+    counters.merge(key, Long.parseLong(sequence), Math::max);
     return "raised";
   }
 
-  private String extend(String key, @Nullable Entry held, List<String> arguments) {
+  private String extend(String key, @Nullable Entry current, List<String> arguments) {
     long millis = Long.parseLong(arguments.get(1));
     raise(key, arguments.get(2));
     set(key, arguments.get(0), millis);
-    if (held != null && millisLeft(held) - millis > 100) {
+    if (current != null && millisLeft(current) - millis > 100) {
       publish("holdfast:free:" + key, "");
     }
-    return held == null ? "restored" : "extended";
+    return current == null ? "restored" : "extended";
   }
 
   private String release(String key) {
@@ -93,12 +98,12 @@ final class PlainServerModel extends SimulatedServer {
   }
 
   private @Nullable Entry get(String key) {
-    Entry held = keys.get(key);
-    return held == null || millisLeft(held) < 0 ? null : held;
+    Entry current = keys.get(key);
+    return current == null || millisLeft(current) < 0 ? null : current;
   }
 
-  private long millisLeft(Entry held) {
-    return held.expiryMillis() - nowMillis();
+  private long millisLeft(Entry current) {
+    return current.expiryMillis() - nowMillis();
   }
 
   private long nowMillis() {

@@ -31,11 +31,11 @@ class PlainServerModelTest {
       compare(real, "extend", "hf:600000:0", TTL_MILLIS, "" + BASE_SEQUENCE, "1");
       for (int i = 0; i < 500; i++) {
         String value = "hf:600000:" + random.nextInt(2);
-        String number = "" + (BASE_SEQUENCE + random.nextInt(i + 1));
+        String sequence = "" + (BASE_SEQUENCE + random.nextInt(i + 1));
         switch (random.nextInt(5)) {
           case 0 -> compare(real, "take", value, TTL_MILLIS);
-          case 1 -> compare(real, "raise", value, number);
-          case 2 -> compare(real, "extend", value, TTL_MILLIS, number, "" + random.nextInt(2));
+          case 1 -> compare(real, "raise", value, sequence);
+          case 2 -> compare(real, "extend", value, TTL_MILLIS, sequence, "" + random.nextInt(2));
           case 3 -> compare(real, "free", value);
           default -> compare(real, "look");
         }
@@ -43,10 +43,15 @@ class PlainServerModelTest {
     }
   }
 
-  private void compare(SimulatedServer real, String name, String... arguments) {
+  private void compare(SimulatedServer real, String scriptPrefix, String... arguments) {
     Script script =
-        Script.PLAIN.stream().filter(each -> each.file().startsWith(name)).findAny().orElseThrow();
-    assertThat(reply(model, script, arguments)).as(name).isEqualTo(reply(real, script, arguments));
+        Script.PLAIN.stream()
+            .filter(each -> each.file().startsWith(scriptPrefix))
+            .findAny()
+            .orElseThrow();
+    assertThat(reply(model, script, arguments))
+        .as(scriptPrefix)
+        .isEqualTo(reply(real, script, arguments));
   }
 
   private static String reply(SimulatedServer server, Script script, String... arguments) {

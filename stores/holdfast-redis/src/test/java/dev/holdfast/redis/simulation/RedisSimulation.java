@@ -48,7 +48,7 @@ final class RedisSimulation implements AutoCloseable {
     logger.addHandler(errorLog);
   }
 
-  static RedisSimulation plain(long seed, int nodes) {
+  static RedisSimulation withModelServers(long seed, int nodes) {
     return new RedisSimulation(
         seed,
         time ->

@@ -24,13 +24,13 @@ class RedisSimulationTest {
 
   @Test
   void plainAndRedlock_keepTheGuarantees() {
-    runAll(SEEDS, RedisSimulationTest::redlock);
+    runAll(SEEDS, RedisSimulationTest::simulateRedlock);
   }
 
   @Test
   void minReplicas_keepsTheGuarantees() {
     try (RedisServer redis = RedisServer.start()) {
-      runAll(Math.max(1, SEEDS / 3), seed -> minReplicas(seed, redis));
+      runAll(Math.max(1, SEEDS / 3), seed -> simulateMinReplicas(seed, redis));
     }
   }
 
@@ -40,14 +40,15 @@ class RedisSimulationTest {
    */
   @Test
   void failedExtensionBeforeAGrant_keepsTheGuarantees() {
-    assertThat(redlock(192).grants()).isPositive();
+    assertThat(simulateRedlock(192).grants()).isPositive();
   }
 
   @Test
   void sameSeed_givesTheSameEvents() {
-    assertThat(redlock(2).events()).isEqualTo(redlock(2).events());
+    assertThat(simulateRedlock(2).events()).isEqualTo(simulateRedlock(2).events());
     try (RedisServer redis = RedisServer.start()) {
-      assertThat(minReplicas(2, redis).events()).isEqualTo(minReplicas(2, redis).events());
+      assertThat(simulateMinReplicas(2, redis).events())
+          .isEqualTo(simulateMinReplicas(2, redis).events());
     }
   }
 
@@ -64,9 +65,9 @@ class RedisSimulationTest {
     assertThat(grants).as("leases that were valid").isGreaterThan(seeds);
   }
 
-  private static Workload redlock(long seed) {
+  private static Workload simulateRedlock(long seed) {
     int nodes = List.of(1, 3, 5).get(Math.floorMod(seed, 3));
-    try (RedisSimulation sim = RedisSimulation.plain(seed, nodes)) {
+    try (RedisSimulation sim = RedisSimulation.withModelServers(seed, nodes)) {
       for (int clients = 2 + sim.random.nextInt(2); clients > 0; clients--) {
         String scheme = nodes == 1 ? "redis-plain" : "redlock";
         configureFaults(sim, sim.connect(scheme, "longestTtl=3s&nodeTimeout=1s", TTL));
@@ -88,7 +89,7 @@ class RedisSimulationTest {
   /**
    * Sessions must outlive every fault, because a real server does not expire them in virtual time.
    */
-  private static Workload minReplicas(long seed, RedisServer redis) {
+  private static Workload simulateMinReplicas(long seed, RedisServer redis) {
     try (RedisSimulation sim = new RedisSimulation(seed, time -> List.of(new RealServer(redis)))) {
       for (int clients = 2 + sim.random.nextInt(2); clients > 0; clients--) {
         String options = "minReplicas=1&minReplicasTimeout=500ms";

@@ -37,8 +37,8 @@ public final class Route {
   /** Called for each pub/sub message that reaches the client. */
   Consumer<String> onMessage = message -> {};
 
-  long commands;
-  int inFlightMax;
+  long commandsSent;
+  int peakInFlight;
   long stalledUntilNanos;
   private long downUntilNanos;
 
@@ -57,7 +57,7 @@ public final class Route {
           } else {
             SimulatedConnection connection = new SimulatedConnection(this);
             connections.add(connection);
-            connected.complete(connection.driver());
+            connected.complete(connection.asLettuceConnection());
           }
         };
     var unused = time.schedule(handshake, 2 * latencyNanos());

@@ -65,7 +65,7 @@ final class SimulatedConnection implements InvocationHandler {
     this.toClient = new Pipe(route);
   }
 
-  StatefulRedisPubSubConnection<String, String> driver() {
+  StatefulRedisPubSubConnection<String, String> asLettuceConnection() {
     return proxy(StatefulRedisPubSubConnection.class);
   }
 
@@ -166,8 +166,8 @@ final class SimulatedConnection implements InvocationHandler {
       return command;
     }
     inFlight.add(command);
-    route.commands++;
-    route.inFlightMax = Math.max(route.inFlightMax, inFlight.size());
+    route.commandsSent++;
+    route.peakInFlight = Math.max(route.peakInFlight, inFlight.size());
     toServer.send(bytes, () -> reply(command, execution.get()));
     return command;
   }

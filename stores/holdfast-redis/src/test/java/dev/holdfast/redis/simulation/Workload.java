@@ -27,7 +27,7 @@ final class Workload {
   private final double leaseTimeProbability;
   private final List<String> names;
   private final List<Lease> leases = new ArrayList<>();
-  private final Map<String, Long> tokens = new HashMap<>();
+  private final Map<String, Long> lastTokens = new HashMap<>();
   private final List<CompletableFuture<?>> calls = new ArrayList<>();
   // Each request is listed twice: under its lock name and under its client name.
   private final Map<String, List<CompletableFuture<?>>> requests = new HashMap<>();
@@ -50,10 +50,10 @@ final class Workload {
     for (Client client : sim.clients) {
       client.routes().forEach(route -> route.onMessage = text -> cancelOnGrant(client, text));
     }
-    Duration pause = Duration.ofMillis(sim.withProbability(0.5) ? 400 : 1500);
+    Duration maxInterval = Duration.ofMillis(sim.withProbability(0.5) ? 400 : 1500);
     for (Duration offset = Duration.ZERO;
         offset.compareTo(FAULT_PHASE) < 0;
-        offset = offset.plus(sim.randomDuration(pause))) {
+        offset = offset.plus(sim.randomDuration(maxInterval))) {
       sim.schedule(offset, sim.withProbability(0.15) ? fault : this::acquire);
     }
     advance(FAULT_PHASE);
@@ -88,28 +88,28 @@ final class Workload {
     for (String key : List.of(lock.name(), client.name())) {
       requests.computeIfAbsent(key, unusedKey -> new ArrayList<>()).add(call);
     }
-    calls.add(call.thenAccept(lease -> hold(client, lease)));
+    calls.add(call.thenAccept(lease -> holdThenRelease(client, lease)));
     if (sim.withProbability(0.2)) {
       sim.schedule(sim.randomDuration(Duration.ofSeconds(2)), () -> call.cancel(false));
     }
   }
 
-  private void hold(Client client, Lease lease) {
+  private void holdThenRelease(Client client, Lease lease) {
     log(client.name() + " acquires " + lease.name());
     leases.add(lease);
     if (lease.isHeld()) {
       grants++;
-      Long before = tokens.put(lease.name(), lease.fencingToken());
+      Long before = lastTokens.put(lease.name(), lease.fencingToken());
       // Assert in a separate task, because an exception here would only fail the dependent future.
       sim.time.execute(
           () -> assertThat(lease.fencingToken()).isGreaterThan(before == null ? 0 : before));
     }
-    Duration hold =
+    Duration holdTime =
         sim.withProbability(0.6)
             ? sim.randomDuration(Duration.ofMillis(300))
             : maxHoldTime.minus(sim.randomDuration(maxHoldTime));
     sim.schedule(
-        hold,
+        holdTime,
         () -> {
           log(client.name() + " releases " + lease.name());
           leases.remove(lease);
@@ -142,11 +142,11 @@ final class Workload {
   }
 
   private void advance(Duration duration) {
-    boolean overlap = sim.time.runUntil(this::overlaps, duration);
+    boolean overlap = sim.time.runUntil(this::hasTwoHolders, duration);
     assertThat(overlap).as("two valid leases of one lock among %s", leases).isFalse();
   }
 
-  private boolean overlaps() {
+  private boolean hasTwoHolders() {
     List<String> held = leases.stream().filter(Lease::isHeld).map(Lease::name).toList();
     return held.stream().distinct().count() < held.size();
   }

@@ -21,8 +21,8 @@ public final class Faults {
 
   // Guarded by the mutex.
   private final Random random;
-  private final Map<CallType, Queue<DeliveryFault>> scripted = new EnumMap<>(CallType.class);
-  private final Map<CallType, Integer> counts = new EnumMap<>(CallType.class);
+  private final Map<CallType, Queue<DeliveryFault>> scriptedFaults = new EnumMap<>(CallType.class);
+  private final Map<CallType, Integer> callCounts = new EnumMap<>(CallType.class);
   private double requestLossRate;
   private double responseLossRate;
   private double messageLossRate;
@@ -119,14 +119,14 @@ public final class Faults {
    * @param fault the fault
    */
   public void injectNext(CallType call, DeliveryFault fault) {
-    withMutex(() -> scripted.computeIfAbsent(call, kind -> new ArrayDeque<>()).add(fault));
+    withMutex(() -> scriptedFaults.computeIfAbsent(call, type -> new ArrayDeque<>()).add(fault));
   }
 
   /** Removes all scripted and random faults. */
   public void clear() {
     withMutex(
         () -> {
-          scripted.clear();
+          scriptedFaults.clear();
           dropFilter = null;
           requestLossRate = 0;
           responseLossRate = 0;
@@ -146,18 +146,18 @@ public final class Faults {
   public int count(CallType call) {
     mutex.lock();
     try {
-      return counts.getOrDefault(call, 0);
+      return callCounts.getOrDefault(call, 0);
     } finally {
       mutex.unlock();
     }
   }
 
   /** Counts a call and chooses its fault. */
-  DeliveryFault forCall(CallType call) {
+  DeliveryFault chooseCallFault(CallType call) {
     mutex.lock();
     try {
-      counts.merge(call, 1, Integer::sum);
-      Queue<DeliveryFault> script = scripted.get(call);
+      callCounts.merge(call, 1, Integer::sum);
+      Queue<DeliveryFault> script = scriptedFaults.get(call);
       DeliveryFault next = script == null ? null : script.poll();
       if (next != null) {
         return next;
@@ -176,7 +176,7 @@ public final class Faults {
   }
 
   /** Chooses how often and how late a notification is delivered. */
-  MessageDelivery forMessage() {
+  MessageDelivery chooseMessageDelivery() {
     mutex.lock();
     try {
       return new MessageDelivery(

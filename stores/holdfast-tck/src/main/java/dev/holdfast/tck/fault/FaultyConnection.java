@@ -65,10 +65,10 @@ final class FaultyConnection {
     }
   }
 
-  StoreSession register(FaultySession session, StoreSession opened) {
+  StoreSession register(FaultySession session, StoreSession realSession) {
     mutex.lock();
     try {
-      session.opened(opened, socket.state() == SimulatedSocket.State.UP);
+      session.onOpened(realSession, socket.state() == SimulatedSocket.State.UP);
       sessions.add(session);
       return session;
     } finally {
@@ -103,7 +103,7 @@ final class FaultyConnection {
       List<CompletableFuture<?>> aborted = socket.disconnect();
       socket = new SimulatedSocket(context);
       for (CompletableFuture<?> response : aborted) {
-        socket.notifyClient(
+        socket.sendConnectionEvent(
             () -> response.completeExceptionally(unavailable("", "the connection broke")));
       }
       sessions.forEach(session -> session.detach(socket));
@@ -178,11 +178,11 @@ final class FaultyConnection {
       }
       SimulatedSocket callSocket = socket;
       if (callSocket.state() != SimulatedSocket.State.UP) {
-        callSocket.notifyClient(
+        callSocket.sendConnectionEvent(
             () -> response.completeExceptionally(unavailable(lockName, "not connected")));
         return response;
       }
-      DeliveryFault fault = faults.forCall(type);
+      DeliveryFault fault = faults.chooseCallFault(type);
       long callId = callSocket.addCall(response);
       boolean lost = !fault.requestArrives() || !fault.responseArrives();
       Duration effectiveTimeout =

@@ -30,7 +30,7 @@ final class FaultyListener extends ForwardingSessionListener {
     if (socket.state() != SimulatedSocket.State.UP) {
       return;
     }
-    Faults.MessageDelivery delivery = store.faults().forMessage();
+    Faults.MessageDelivery delivery = store.faults().chooseMessageDelivery();
     for (int copy = 0; copy < delivery.copies(); copy++) {
       socket.sendToClient(() -> deliver(event), delivery.delay());
     }

@@ -41,7 +41,7 @@ final class FaultySession implements StoreSession {
   private final ReentrantLock mutex = new ReentrantLock();
 
   /** Requests that the store may still have. Guarded by the mutex. */
-  private final Map<RequestId, ResourceId> sentRequests = new LinkedHashMap<>();
+  private final Map<RequestId, ResourceId> possiblyStoredRequests = new LinkedHashMap<>();
 
   /** Requests that the store has lost, not yet reported to the client. Guarded by the mutex. */
   private final Set<RequestId> unreportedLosses = new HashSet<>();
@@ -73,20 +73,20 @@ final class FaultySession implements StoreSession {
     this.listener = listener;
   }
 
-  void opened(StoreSession opened, boolean connected) {
-    delegate = opened;
+  void onOpened(StoreSession realSession, boolean connected) {
+    delegate = realSession;
     attached = connected;
     if (!connected) {
-      store.connection().socket().notifyClient(listener::onDetached);
+      store.connection().socket().sendConnectionEvent(listener::onDetached);
     }
   }
 
   private StoreSession delegate() {
-    StoreSession opened = delegate;
-    if (opened == null) {
+    StoreSession realSession = delegate;
+    if (realSession == null) {
       throw new IllegalStateException("Not open yet");
     }
-    return opened;
+    return realSession;
   }
 
   @Override
@@ -125,7 +125,7 @@ final class FaultySession implements StoreSession {
     if (attached) {
       withMutex(
           () -> {
-            sentRequests.put(request.id(), request.resource());
+            possiblyStoredRequests.put(request.id(), request.resource());
             discardedRequests.remove(request.id());
           });
     }
@@ -137,7 +137,7 @@ final class FaultySession implements StoreSession {
         .thenApply(
             answer -> {
               if (answer instanceof RequestAnswer.Refused) {
-                withMutex(() -> sentRequests.remove(request.id()));
+                withMutex(() -> possiblyStoredRequests.remove(request.id()));
               }
               return answer;
             });
@@ -146,7 +146,7 @@ final class FaultySession implements StoreSession {
   @Override
   public CompletionStage<LatchAnswer> latch(LatchRequest request) {
     if (attached && request instanceof LatchRequest.Await) {
-      withMutex(() -> sentRequests.put(request.id(), request.latch()));
+      withMutex(() -> possiblyStoredRequests.put(request.id(), request.latch()));
     }
     return callForRequest(
         request.id(), CallType.LATCH, request.latch().name(), () -> delegate().latch(request));
@@ -166,7 +166,7 @@ final class FaultySession implements StoreSession {
 
   private void markInFlight(Request request) {
     if (attached) {
-      sentRequests.put(request.id(), request.resource());
+      possiblyStoredRequests.put(request.id(), request.resource());
       discardedRequests.remove(request.id());
     }
     if (!inFlight.add(request.id())) {
@@ -181,7 +181,7 @@ final class FaultySession implements StoreSession {
     }
     for (int i = 0; i < requests.size(); i++) {
       if (i >= answers.size() || answers.get(i) instanceof RequestAnswer.Refused) {
-        sentRequests.remove(requests.get(i).id());
+        possiblyStoredRequests.remove(requests.get(i).id());
       }
     }
   }
@@ -192,7 +192,7 @@ final class FaultySession implements StoreSession {
             id, CallType.RELEASE, resource.name(), () -> delegate().release(resource, id))
         .thenApply(
             answer -> {
-              withMutex(() -> sentRequests.remove(id));
+              withMutex(() -> possiblyStoredRequests.remove(id));
               return answer;
             });
   }
@@ -269,7 +269,7 @@ final class FaultySession implements StoreSession {
       store
           .connection()
           .socket()
-          .notifyClient(
+          .sendConnectionEvent(
               () ->
                   answer.completeExceptionally(
                       store.connection().unavailable(lockName, "not attached yet")));
@@ -284,10 +284,10 @@ final class FaultySession implements StoreSession {
   }
 
   /** Called with the connection's mutex held. */
-  void detach(SimulatedSocket next) {
+  void detach(SimulatedSocket nextSocket) {
     if (attached) {
       attached = false;
-      next.notifyClient(() -> notifyUnlessEnded(listener::onDetached));
+      nextSocket.sendConnectionEvent(() -> notifyUnlessEnded(listener::onDetached));
     }
   }
 
@@ -306,24 +306,24 @@ final class FaultySession implements StoreSession {
       return;
     }
     boolean processChanged = lostFraction >= 0;
-    List<Known> clientRequests = processChanged ? listener.known() : List.of();
-    CompletionStage<?> recovered = applyDataLoss(processChanged, clientRequests);
-    Set<RequestId> missing = findMissing(clientRequests);
+    List<Known> trackedRequests = processChanged ? listener.known() : List.of();
+    CompletionStage<?> dataLossApplied = applyDataLoss(processChanged, trackedRequests);
+    Set<RequestId> missing = findMissing(trackedRequests);
     long sentNanos = store.context().time().nanos();
-    recovered
+    dataLossApplied
         .thenCompose(done -> delegate().renew())
         .whenComplete(
             (answer, failure) ->
                 socket.sendToClient(
                     () -> onVerified(socket, sentNanos, processChanged, missing, answer),
-                    store.faults().forMessage().delay()));
+                    store.faults().chooseMessageDelivery().delay()));
   }
 
-  private Set<RequestId> findMissing(List<Known> clientRequests) {
+  private Set<RequestId> findMissing(List<Known> trackedRequests) {
     Set<RequestId> missing = new HashSet<>();
     withMutex(
         () ->
-            clientRequests.stream()
+            trackedRequests.stream()
                 .map(Known::id)
                 .filter(unreportedLosses::contains)
                 .forEach(missing::add));
@@ -334,7 +334,7 @@ final class FaultySession implements StoreSession {
    * Simulates a server restart by releasing, in the real store, a random fraction of the client's
    * requests and all requests that the client no longer tracks.
    */
-  private CompletableFuture<?> applyDataLoss(boolean processChanged, List<Known> clientRequests) {
+  private CompletableFuture<?> applyDataLoss(boolean processChanged, List<Known> trackedRequests) {
     if (!processChanged) {
       return CompletableFuture.completedFuture(null);
     }
@@ -342,7 +342,7 @@ final class FaultySession implements StoreSession {
     Map<RequestId, ResourceId> toRelease = new LinkedHashMap<>();
     withMutex(
         () -> {
-          for (Known request : clientRequests) {
+          for (Known request : trackedRequests) {
             if (unreportedLosses.contains(request.id())) {
               continue;
             }
@@ -355,9 +355,9 @@ final class FaultySession implements StoreSession {
               survivingIds.add(request.id());
             }
           }
-          toRelease.putAll(sentRequests);
+          toRelease.putAll(possiblyStoredRequests);
           toRelease.keySet().removeAll(survivingIds);
-          sentRequests.keySet().retainAll(survivingIds);
+          possiblyStoredRequests.keySet().retainAll(survivingIds);
           discardedRequests.addAll(toRelease.keySet());
         });
     return CompletableFuture.allOf(

@@ -94,7 +94,7 @@ final class SimulatedSocket {
   }
 
   /** Sends an event about the connection itself, which is delivered even if the socket breaks. */
-  void notifyClient(Runnable event) {
+  void sendConnectionEvent(Runnable event) {
     toClient.send(event, Duration.ZERO);
   }
 }

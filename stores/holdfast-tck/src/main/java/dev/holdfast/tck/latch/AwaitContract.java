@@ -27,18 +27,18 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @Needs(Capability.LATCHES)
 final class AwaitContract {
 
-  private static final Duration LONG = Duration.ofSeconds(20);
-  private static final Duration SHORT = Duration.ofMillis(50);
+  private static final Duration LONG_WAIT = Duration.ofSeconds(20);
+  private static final Duration SHORT_WAIT = Duration.ofMillis(50);
 
   private final ContractFixture fixture;
   private final DistributedCountDownLatch latch;
-  private final DistributedCountDownLatch other;
+  private final DistributedCountDownLatch otherClientLatch;
 
   AwaitContract(ContractFixture fixture) {
     this.fixture = fixture;
     this.latch = connectLatch(fixture);
-    this.other = connectLatch(fixture);
-    other.trySetCount(1);
+    this.otherClientLatch = connectLatch(fixture);
+    otherClientLatch.trySetCount(1);
   }
 
   /** With this TTL, a waiter that depended on polling instead of a notification would time out. */
@@ -54,7 +54,7 @@ final class AwaitContract {
           latch.await();
           return true;
         },
-        () -> latch.await(LONG),
+        () -> latch.await(LONG_WAIT),
         () -> latch.await(20, TimeUnit.SECONDS));
   }
 
@@ -65,10 +65,10 @@ final class AwaitContract {
       all.add(fixture.thread().submit(call));
     }
     all.add(fixture.track(latch.awaitAsync()));
-    all.add(fixture.track(latch.awaitAsync(LONG)));
-    all.add(fixture.track(other.awaitAsync(LONG)));
-    all.add(fixture.track(other.awaitAsync()));
-    all.add(fixture.thread().submit(() -> other.await(LONG)));
+    all.add(fixture.track(latch.awaitAsync(LONG_WAIT)));
+    all.add(fixture.track(otherClientLatch.awaitAsync(LONG_WAIT)));
+    all.add(fixture.track(otherClientLatch.awaitAsync()));
+    all.add(fixture.thread().submit(() -> otherClientLatch.await(LONG_WAIT)));
     fixture.awaitLatchWaiters(2);
     assertThat(all).noneMatch(CompletableFuture::isDone);
     latch.countDown();
@@ -83,22 +83,22 @@ final class AwaitContract {
     assertThat(latch.await(Duration.ZERO)).isFalse();
     assertThat(latch.await(0, TimeUnit.SECONDS)).isFalse();
     assertThat(latch.await(-1, TimeUnit.SECONDS)).isFalse();
-    assertThat(latch.await(SHORT)).isFalse();
+    assertThat(latch.await(SHORT_WAIT)).isFalse();
     assertThat(latch.await(1, TimeUnit.NANOSECONDS)).isFalse();
-    assertThat(latch.awaitAsync(SHORT).get(5, TimeUnit.SECONDS)).isFalse();
+    assertThat(latch.awaitAsync(SHORT_WAIT).get(5, TimeUnit.SECONDS)).isFalse();
     assertThat(latch.awaitAsync(Duration.ZERO).get(5, TimeUnit.SECONDS)).isFalse();
     fixture.awaitLatchWaiters(0);
-    other.countDown();
+    otherClientLatch.countDown();
     assertThat(latch.await(Duration.ZERO)).isTrue();
     assertThat(latch.await(1, TimeUnit.NANOSECONDS)).isTrue();
   }
 
   @Test
   void timeout_doesNotAffectOtherWaiters() throws Exception {
-    CompletableFuture<Boolean> longWait = fixture.track(latch.awaitAsync(LONG));
-    assertThat(latch.await(SHORT)).isFalse();
+    CompletableFuture<Boolean> longWait = fixture.track(latch.awaitAsync(LONG_WAIT));
+    assertThat(latch.await(SHORT_WAIT)).isFalse();
     assertThat(fixture.store().awaiting(fixture.latch())).isEqualTo(1);
-    other.countDown();
+    otherClientLatch.countDown();
     assertThat(longWait.get(5, TimeUnit.SECONDS)).isTrue();
   }
 
@@ -116,12 +116,12 @@ final class AwaitContract {
                         }))
             .isInstanceOf(InterruptedException.class);
       }
-      other.countDown();
+      otherClientLatch.countDown();
     }
   }
 
   @Test
-  void interruptedWhileWaiting_throwsInterruptedException_andLeavesNothing() {
+  void interruptedWhileWaiting_throwsInterruptedException_andUnregistersTheWaiter() {
     TestThread thread = fixture.thread();
     for (Callable<Object> call : blockingAwaits()) {
       CompletableFuture<Object> waiting = thread.submit(call);
@@ -132,11 +132,11 @@ final class AwaitContract {
           .hasCauseInstanceOf(InterruptedException.class);
       fixture.awaitLatchWaiters(0);
     }
-    other.countDown();
+    otherClientLatch.countDown();
   }
 
   @Test
-  void commands_areNotInterruptible_andKeepTheInterruptPending() throws Exception {
+  void nonWaitingMethods_ignoreAnInterrupt_andKeepItPending() throws Exception {
     TestThread thread = fixture.thread();
     boolean pending =
         thread.call(
@@ -152,22 +152,23 @@ final class AwaitContract {
 
   @Test
   void cancelledAwait_isUnregistered() {
-    CompletableFuture<Boolean> bounded = latch.awaitAsync(LONG);
+    CompletableFuture<Boolean> bounded = latch.awaitAsync(LONG_WAIT);
     CompletableFuture<Void> unlimited = latch.awaitAsync();
-    CompletableFuture<Boolean> timedOut = latch.awaitAsync(LONG);
+    CompletableFuture<Boolean> timedOut = latch.awaitAsync(LONG_WAIT);
     fixture.awaitLatchWaiters(1);
     bounded.cancel(false);
     unlimited.cancel(false);
     timedOut.completeExceptionally(new TimeoutException());
     fixture.awaitLatchWaiters(0);
-    other.countDown();
+    otherClientLatch.countDown();
   }
 
   @Test
-  void closedClient_failsItsAwaits_andLeavesNothing() throws Exception {
+  void closedClient_failsAndUnregistersItsAwaits() throws Exception {
     LockClient closing = fixture.client();
     DistributedCountDownLatch closingLatch = closing.countDownLatch(fixture.name());
-    CompletableFuture<Boolean> blocked = fixture.thread().submit(() -> closingLatch.await(LONG));
+    CompletableFuture<Boolean> blocked =
+        fixture.thread().submit(() -> closingLatch.await(LONG_WAIT));
     CompletableFuture<Void> async = fixture.track(closingLatch.awaitAsync());
     fixture.awaitLatchWaiters(1);
     closing.close();
@@ -183,7 +184,7 @@ final class AwaitContract {
     assertThatThrownBy(closingLatch::getCount).isInstanceOf(ClientClosedException.class);
     assertThatThrownBy(closingLatch::delete).isInstanceOf(ClientClosedException.class);
     assertThatThrownBy(() -> closingLatch.trySetCount(1)).isInstanceOf(ClientClosedException.class);
-    other.countDown();
+    otherClientLatch.countDown();
   }
 
   @Test
@@ -202,7 +203,7 @@ final class AwaitContract {
       awaits.get(i).get(5, TimeUnit.SECONDS);
       assertThat(awaits.subList(i + 1, awaits.size())).noneMatch(CompletableFuture::isDone);
     }
-    other.countDown();
+    otherClientLatch.countDown();
   }
 
   @Test
@@ -214,7 +215,7 @@ final class AwaitContract {
     List<CompletableFuture<Boolean>> onFirst = new ArrayList<>();
     List<CompletableFuture<Boolean>> onSecond = new ArrayList<>();
     for (int i = 0; i < 4; i++) {
-      onFirst.add(fixture.thread().submit(() -> first.await(LONG)));
+      onFirst.add(fixture.thread().submit(() -> first.await(LONG_WAIT)));
       onSecond.add(fixture.thread().submit(() -> second.await(Duration.ofSeconds(2))));
     }
     fixture.awaitLatchWaiters(1);
@@ -224,6 +225,6 @@ final class AwaitContract {
     onFirst.forEach(result -> assertThat(result).succeedsWithin(Waits.TIMEOUT).isEqualTo(true));
     onSecond.forEach(result -> assertThat(result).succeedsWithin(Waits.TIMEOUT).isEqualTo(false));
     second.countDown();
-    assertThat(second.await(LONG)).isTrue();
+    assertThat(second.await(LONG_WAIT)).isTrue();
   }
 }

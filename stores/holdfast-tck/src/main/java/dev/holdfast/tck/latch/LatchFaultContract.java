@@ -25,7 +25,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @Needs(Capability.LATCHES)
 final class LatchFaultContract {
 
-  private static final Duration LONG = Duration.ofSeconds(20);
+  private static final Duration LONG_WAIT = Duration.ofSeconds(20);
 
   private final ContractFixture fixture;
   private final FaultyNetwork network;
@@ -33,13 +33,13 @@ final class LatchFaultContract {
   /** Connected through the faulty network. */
   private final DistributedCountDownLatch latch;
 
-  private final DistributedCountDownLatch other;
+  private final DistributedCountDownLatch directLatch;
 
   LatchFaultContract(ContractFixture fixture) {
     this.fixture = fixture;
     this.network = fixture.network();
     this.latch = fixture.client(network).countDownLatch(fixture.name());
-    this.other = fixture.client().countDownLatch(fixture.name());
+    this.directLatch = fixture.client().countDownLatch(fixture.name());
   }
 
   private static <T> T get(CompletableFuture<T> future) throws Exception {
@@ -57,31 +57,31 @@ final class LatchFaultContract {
 
   @Test
   void countDown_responseLost_countsOnce() {
-    other.trySetCount(3);
+    directLatch.trySetCount(3);
     injectAfterInitialRead(DeliveryFault.RESPONSE_LOST);
     latch.countDown();
-    assertThat(other.getCount()).isEqualTo(2);
+    assertThat(directLatch.getCount()).isEqualTo(2);
     injectAfterInitialRead(DeliveryFault.REQUEST_LOST);
     latch.countDown();
-    assertThat(other.getCount()).isEqualTo(1);
-    other.countDown();
+    assertThat(directLatch.getCount()).isEqualTo(1);
+    directLatch.countDown();
   }
 
   @Test
   void countDown_responseLost_doesNotAffectTheNextRound() throws Exception {
-    other.trySetCount(1);
+    directLatch.trySetCount(1);
     injectAfterInitialRead(DeliveryFault.RESPONSE_LOST);
-    CompletableFuture<Void> counting = fixture.track(latch.countDownAsync());
-    Waits.await("zero").until(() -> other.getCount() == 0);
-    assertThat(other.trySetCount(2)).isTrue();
-    get(counting);
-    assertThat(other.getCount()).isEqualTo(2);
-    other.delete();
+    CompletableFuture<Void> pendingCountDown = fixture.track(latch.countDownAsync());
+    Waits.await("zero").until(() -> directLatch.getCount() == 0);
+    assertThat(directLatch.trySetCount(2)).isTrue();
+    get(pendingCountDown);
+    assertThat(directLatch.getCount()).isEqualTo(2);
+    directLatch.delete();
   }
 
   @Test
   void countDown_firstArrivingInTheNextRound_countsInThatRound() throws Exception {
-    other.trySetCount(1);
+    directLatch.trySetCount(1);
     Duration requestDelay = Duration.ofSeconds(1);
     // Use a longer TTL: a renewal that timed out behind the delayed call would cause a reconnect
     // and a retry.
@@ -90,74 +90,75 @@ final class LatchFaultContract {
     DistributedCountDownLatch delayed = client.countDownLatch(fixture.name());
     injectAfterInitialRead(DeliveryFault.delayRequest(requestDelay));
     long startNanos = System.nanoTime();
-    CompletableFuture<Void> counting = fixture.track(delayed.countDownAsync());
+    CompletableFuture<Void> pendingCountDown = fixture.track(delayed.countDownAsync());
     Waits.await("the initial read").until(() -> network.faults().count(CallType.LATCH) >= 2);
-    other.countDown();
-    assertThat(other.trySetCount(2)).isTrue();
+    directLatch.countDown();
+    assertThat(directLatch.trySetCount(2)).isTrue();
     boolean ranWithoutStall = System.nanoTime() - startNanos < requestDelay.toNanos();
-    get(counting);
+    get(pendingCountDown);
     ranWithoutStall &= System.nanoTime() - startNanos < requestDelay.toNanos() * 2;
     // If the machine stalled, the call may have arrived in the previous round or been retried.
     if (ranWithoutStall) {
-      assertThat(other.getCount()).isEqualTo(1);
+      assertThat(directLatch.getCount()).isEqualTo(1);
     }
-    other.delete();
+    directLatch.delete();
   }
 
   @Test
   void setCount_responseLost_startsOneRound() throws Exception {
     injectAfterInitialRead(DeliveryFault.RESPONSE_LOST);
-    CompletableFuture<Boolean> setting = fixture.thread().submit(() -> latch.trySetCount(1));
-    Waits.await("the round").until(() -> other.getCount() == 1);
-    other.countDown();
-    assertThat(get(setting)).isTrue();
-    assertThat(other.getCount()).isZero();
+    CompletableFuture<Boolean> pendingSetCount =
+        fixture.thread().submit(() -> latch.trySetCount(1));
+    Waits.await("the round").until(() -> directLatch.getCount() == 1);
+    directLatch.countDown();
+    assertThat(get(pendingSetCount)).isTrue();
+    assertThat(directLatch.getCount()).isZero();
     assertThat(latch.await(Duration.ZERO)).isTrue();
   }
 
   @Test
   void lostNotification_isRecoveredByPolling() throws Exception {
-    other.trySetCount(1);
+    directLatch.trySetCount(1);
     network.faults().loseOrDuplicateMessages(1, 0);
     CompletableFuture<Void> awaited = fixture.track(latch.awaitAsync());
     fixture.awaitLatchWaiters(1);
-    other.countDown();
-    assertThat(other.trySetCount(1)).isTrue();
+    directLatch.countDown();
+    assertThat(directLatch.trySetCount(1)).isTrue();
     get(awaited);
-    other.countDown();
+    directLatch.countDown();
   }
 
   @Test
   void roundEndingDuringADisconnect_isNotMissed() throws Exception {
-    other.trySetCount(1);
+    directLatch.trySetCount(1);
     CompletableFuture<Void> awaited = fixture.track(latch.awaitAsync());
     fixture.awaitLatchWaiters(1);
     Waits.await("the response that contains the round number").until(network.store()::isIdle);
     network.store().disconnect();
-    other.countDown();
-    assertThat(other.trySetCount(1)).isTrue();
+    directLatch.countDown();
+    assertThat(directLatch.trySetCount(1)).isTrue();
     network.store().reconnect();
     get(awaited);
-    other.countDown();
+    directLatch.countDown();
   }
 
   @Test
   void countDown_whileDisconnected_isAppliedOnceAfterTheReconnect() throws Exception {
-    other.trySetCount(2);
+    directLatch.trySetCount(2);
     assertThat(latch.getCount()).isEqualTo(2);
     network.store().disconnect();
-    CompletableFuture<Void> counting = fixture.track(latch.countDownAsync());
-    assertThat(counting).isNotDone();
+    CompletableFuture<Void> pendingCountDown = fixture.track(latch.countDownAsync());
+    assertThat(pendingCountDown).isNotDone();
     network.store().reconnect();
-    get(counting);
-    assertThat(other.getCount()).isEqualTo(1);
-    other.countDown();
+    get(pendingCountDown);
+    assertThat(directLatch.getCount()).isEqualTo(1);
+    directLatch.countDown();
   }
 
   @Test
   @Needs(Capability.END_SESSION)
   void lostSession_failsNeitherAwaitNorCountDown() throws Exception {
-    other.trySetCount(2);
+    directLatch.trySetCount(2);
     CompletableFuture<Void> awaited = fixture.track(latch.awaitAsync());
     fixture.awaitLatchWaiters(1);
     for (StoreSession session : network.store().sessions()) {
@@ -166,13 +167,13 @@ final class LatchFaultContract {
     latch.countDown();
     fixture.awaitLatchWaiters(1);
     assertThat(awaited).isNotDone();
-    other.countDown();
+    directLatch.countDown();
     get(awaited);
   }
 
   @Test
   void withoutAConnection_throwsStoreUnavailableException() {
-    other.trySetCount(1);
+    directLatch.trySetCount(1);
     assertThat(latch.getCount()).isEqualTo(1);
     network.store().disconnect();
     Duration wait = Duration.ofMillis(100);
@@ -185,18 +186,18 @@ final class LatchFaultContract {
     assertThatThrownBy(() -> latch.await(Duration.ZERO))
         .isInstanceOf(StoreUnavailableException.class);
     network.store().reconnect();
-    other.countDown();
+    directLatch.countDown();
   }
 
   @Test
   void awaitCancelledWhileDisconnected_isRemovedAfterTheReconnect() {
-    other.trySetCount(1);
-    CompletableFuture<Boolean> awaited = latch.awaitAsync(LONG);
+    directLatch.trySetCount(1);
+    CompletableFuture<Boolean> awaited = latch.awaitAsync(LONG_WAIT);
     fixture.awaitLatchWaiters(1);
     network.store().disconnect();
     awaited.cancel(false);
     network.store().reconnect();
     fixture.awaitLatchWaiters(0);
-    other.countDown();
+    directLatch.countDown();
   }
 }

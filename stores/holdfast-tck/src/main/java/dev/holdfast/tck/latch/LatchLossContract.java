@@ -21,11 +21,11 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @Needs(Capability.LATCHES)
 final class LatchLossContract {
 
-  private static final Duration LONG = Duration.ofSeconds(20);
+  private static final Duration LONG_WAIT = Duration.ofSeconds(20);
 
   private final ContractFixture fixture;
   private final DistributedCountDownLatch latch;
-  private final DistributedCountDownLatch other;
+  private final DistributedCountDownLatch otherClientLatch;
 
   LatchLossContract(ContractFixture fixture) {
     this.fixture = fixture;
@@ -34,7 +34,7 @@ final class LatchLossContract {
         fixture
             .client(options -> options.sessionTtl(ContractFixture.SHORT_TTL))
             .countDownLatch(fixture.name());
-    this.other = fixture.client().countDownLatch(fixture.name());
+    this.otherClientLatch = fixture.client().countDownLatch(fixture.name());
   }
 
   private static void assertLost(CompletableFuture<?> awaited) {
@@ -46,37 +46,37 @@ final class LatchLossContract {
 
   @Test
   void deleted_awaitThrowsLatchLostException_andTheCountIsZero() throws Exception {
-    DistributedCountDownLatch third = fixture.client().countDownLatch(fixture.name());
-    other.trySetCount(2);
-    CompletableFuture<Boolean> blocked = fixture.thread().submit(() -> latch.await(LONG));
-    CompletableFuture<Void> async = fixture.track(third.awaitAsync());
+    DistributedCountDownLatch thirdClientLatch = fixture.client().countDownLatch(fixture.name());
+    otherClientLatch.trySetCount(2);
+    CompletableFuture<Boolean> blocked = fixture.thread().submit(() -> latch.await(LONG_WAIT));
+    CompletableFuture<Void> async = fixture.track(thirdClientLatch.awaitAsync());
     // Separate clients, because the store registers one waiter for each client.
     fixture.awaitLatchWaiters(2);
-    assertThat(other.delete()).isTrue();
+    assertThat(otherClientLatch.delete()).isTrue();
     assertLost(blocked);
     assertLost(async);
     assertThat(latch.getCount()).isZero();
-    assertThat(other.delete()).isFalse();
-    assertThat(other.await(Duration.ZERO)).isTrue();
+    assertThat(otherClientLatch.delete()).isFalse();
+    assertThat(otherClientLatch.await(Duration.ZERO)).isTrue();
     assertThat(fixture.store().leftovers()).isEmpty();
   }
 
   @Test
   void deletedAndSetAgain_failsWaitersOfTheOldRound() {
-    other.trySetCount(1);
+    otherClientLatch.trySetCount(1);
     CompletableFuture<Void> async = fixture.track(latch.awaitAsync());
     fixture.awaitLatchWaiters(1);
-    other.delete();
-    assertThat(other.trySetCount(1)).isTrue();
+    otherClientLatch.delete();
+    assertThat(otherClientLatch.trySetCount(1)).isTrue();
     assertLost(async);
-    other.countDown();
+    otherClientLatch.countDown();
   }
 
   @Test
   @Needs(Capability.FORGET)
   void recordLostWhileAwaited_throwsLatchLostException_atTheNextPoll() {
-    other.trySetCount(1);
-    CompletableFuture<Boolean> blocked = fixture.thread().submit(() -> latch.await(LONG));
+    otherClientLatch.trySetCount(1);
+    CompletableFuture<Boolean> blocked = fixture.thread().submit(() -> latch.await(LONG_WAIT));
     fixture.awaitLatchWaiters(1);
     fixture.store().forget(fixture.latch());
     assertLost(blocked);
@@ -85,13 +85,13 @@ final class LatchLossContract {
   @Test
   @Needs(Capability.FORGET)
   void recordLostAndSetAgain_failsWaitersOfTheOldRound() {
-    other.trySetCount(1);
-    CompletableFuture<Boolean> blocked = fixture.thread().submit(() -> latch.await(LONG));
+    otherClientLatch.trySetCount(1);
+    CompletableFuture<Boolean> blocked = fixture.thread().submit(() -> latch.await(LONG_WAIT));
     fixture.awaitLatchWaiters(1);
     fixture.store().forget(fixture.latch());
-    assertThat(other.trySetCount(1)).isTrue();
+    assertThat(otherClientLatch.trySetCount(1)).isTrue();
     assertLost(blocked);
-    other.countDown();
+    otherClientLatch.countDown();
   }
 
   @Test

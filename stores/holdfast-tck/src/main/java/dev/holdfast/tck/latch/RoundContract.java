@@ -20,16 +20,16 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @Needs(Capability.LATCHES)
 final class RoundContract {
 
-  private static final Duration LONG = Duration.ofSeconds(20);
+  private static final Duration LONG_WAIT = Duration.ofSeconds(20);
 
   private final ContractFixture fixture;
   private final DistributedCountDownLatch latch;
-  private final DistributedCountDownLatch other;
+  private final DistributedCountDownLatch otherClientLatch;
 
   RoundContract(ContractFixture fixture) {
     this.fixture = fixture;
     this.latch = fixture.client().countDownLatch(fixture.name());
-    this.other = fixture.client().countDownLatch(fixture.name());
+    this.otherClientLatch = fixture.client().countDownLatch(fixture.name());
   }
 
   @Test
@@ -43,28 +43,28 @@ final class RoundContract {
   }
 
   @Test
-  void setCount_isSeenByAll_andCanNotBeSetAgainWhileOpen() {
+  void setCount_isSeenByAllClients_andIsRefusedUntilTheCountIsZero() {
     assertThat(latch.trySetCount(2)).isTrue();
-    assertThat(other.getCount()).isEqualTo(2);
-    assertThat(other.trySetCount(5)).isFalse();
-    other.countDown();
+    assertThat(otherClientLatch.getCount()).isEqualTo(2);
+    assertThat(otherClientLatch.trySetCount(5)).isFalse();
+    otherClientLatch.countDown();
     assertThat(latch.getCount()).isEqualTo(1);
     latch.countDown();
-    assertThat(other.getCount()).isZero();
+    assertThat(otherClientLatch.getCount()).isZero();
     latch.countDown();
-    assertThat(other.getCount()).isZero();
+    assertThat(otherClientLatch.getCount()).isZero();
   }
 
   @Test
   void nextRound_isStartedByTheFirstTrySetCount() throws Exception {
     for (int round = 1; round <= 3; round++) {
       assertThat(latch.trySetCount(1)).isTrue();
-      assertThat(other.trySetCount(1)).isFalse();
-      CompletableFuture<Boolean> awaited = fixture.track(other.awaitAsync(LONG));
+      assertThat(otherClientLatch.trySetCount(1)).isFalse();
+      CompletableFuture<Boolean> awaited = fixture.track(otherClientLatch.awaitAsync(LONG_WAIT));
       fixture.awaitLatchWaiters(1);
       latch.countDown();
       assertThat(awaited.get(5, TimeUnit.SECONDS)).isTrue();
-      assertThat(latch.await(LONG)).isTrue();
+      assertThat(latch.await(LONG_WAIT)).isTrue();
     }
   }
 
@@ -73,15 +73,15 @@ final class RoundContract {
     assertThat(latch.trySetCount(0)).isTrue();
     assertThat(latch.getCount()).isZero();
     assertThat(latch.await(Duration.ZERO)).isTrue();
-    assertThat(other.trySetCount(1)).isTrue();
-    other.countDown();
+    assertThat(otherClientLatch.trySetCount(1)).isTrue();
+    otherClientLatch.countDown();
   }
 
   @Test
   void concurrentSetters_exactlyOneSucceeds() throws Exception {
     List<CompletableFuture<Boolean>> setters = new ArrayList<>();
     for (int i = 0; i < 8; i++) {
-      DistributedCountDownLatch target = i % 2 == 0 ? latch : other;
+      DistributedCountDownLatch target = i % 2 == 0 ? latch : otherClientLatch;
       setters.add(fixture.thread().submit(() -> target.trySetCount(1)));
     }
     int succeeded = 0;
@@ -99,9 +99,9 @@ final class RoundContract {
     latch.trySetCount(count);
     List<CompletableFuture<?>> all = new ArrayList<>();
     for (int i = 0; i < count; i++) {
-      all.add(fixture.track((i % 2 == 0 ? latch : other).countDownAsync()));
+      all.add(fixture.track((i % 2 == 0 ? latch : otherClientLatch).countDownAsync()));
     }
-    assertThat(latch.await(LONG)).isTrue();
+    assertThat(latch.await(LONG_WAIT)).isTrue();
     for (CompletableFuture<?> future : all) {
       future.get(5, TimeUnit.SECONDS);
     }
@@ -111,8 +111,8 @@ final class RoundContract {
   @Test
   void awaitAfterSetCount_refersToThatRound_evenIfTheNextHasStarted() throws Exception {
     assertThat(latch.trySetCount(1)).isTrue();
-    other.countDown();
-    assertThat(other.trySetCount(1)).isTrue();
+    otherClientLatch.countDown();
+    assertThat(otherClientLatch.trySetCount(1)).isTrue();
     latch.await();
     assertThat(latch.await(Duration.ZERO)).isFalse();
     latch.countDown();

@@ -75,7 +75,7 @@ final class ArgumentsContract {
   }
 
   @Test
-  void hugeWaitsAndLeaseTimes_saturate() throws Exception {
+  void hugeWaitsAndLeaseTimes_doNotOverflow() throws Exception {
     assertThat(lock.tryLock(FOREVER)).isTrue();
     lock.unlock();
     assertThat(lock.tryLock(Duration.ZERO, FOREVER)).isTrue();
@@ -183,32 +183,33 @@ final class ArgumentsContract {
 
   @Test
   void defaultWait_isHowLongAcquireWaits() throws Exception {
-    LockClient noWait = fixture.client(options -> options.defaultWait(Duration.ZERO));
+    LockClient noWaitClient = fixture.client(options -> options.defaultWait(Duration.ZERO));
     try (Lease lease = lock.acquire()) {
-      assertThat(noWait.lock(fixture.name()).acquireAsync()).failsWithin(Duration.ofSeconds(5));
+      assertThat(noWaitClient.lock(fixture.name()).acquireAsync())
+          .failsWithin(Duration.ofSeconds(5));
       assertThat(lease.isHeld()).isTrue();
     }
   }
 
   @Test
   void client_reportsItsConfiguration() {
-    LockClient named =
+    LockClient namedClient =
         fixture.client(options -> options.clientName("Ledger").sessionTtl(Duration.ofSeconds(7)));
-    assertThat(named.name()).isEqualTo("Ledger");
-    assertThat(named.sessionTtl()).isEqualTo(Duration.ofSeconds(7));
-    assertThat(fixture.store().uri()).startsWith(named.store().substring(0, 4));
-    assertThat(named.lock(fixture.name()).name()).isEqualTo(fixture.name());
+    assertThat(namedClient.name()).isEqualTo("Ledger");
+    assertThat(namedClient.sessionTtl()).isEqualTo(Duration.ofSeconds(7));
+    assertThat(fixture.store().uri()).startsWith(namedClient.store().substring(0, 4));
+    assertThat(namedClient.lock(fixture.name()).name()).isEqualTo(fixture.name());
   }
 
   @Test
   void toString_showsNameAndStore() {
-    LockClient named = fixture.client(options -> options.clientName("Ledger"));
-    String store = named.store();
-    assertThat(named).hasToString("LockClient[Ledger at " + store + "]");
-    assertThat(named.lock("a b")).hasToString("DistributedLock[a b in " + store + "]");
-    assertThat(named.lock("x").fair().leaseTime(Duration.ofSeconds(90)).note("private"))
+    LockClient namedClient = fixture.client(options -> options.clientName("Ledger"));
+    String store = namedClient.store();
+    assertThat(namedClient).hasToString("LockClient[Ledger at " + store + "]");
+    assertThat(namedClient.lock("a b")).hasToString("DistributedLock[a b in " + store + "]");
+    assertThat(namedClient.lock("x").fair().leaseTime(Duration.ofSeconds(90)).note("private"))
         .hasToString("DistributedLock[x in " + store + ", fair, lease time 90s]");
-    named.close();
-    assertThat(named).hasToString("LockClient[Ledger at " + store + ", closed]");
+    namedClient.close();
+    assertThat(namedClient).hasToString("LockClient[Ledger at " + store + ", closed]");
   }
 }

@@ -28,7 +28,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @ExtendWith(ContractExtension.class)
 final class CloseContract {
 
-  private static final Duration LONG = Duration.ofSeconds(20);
+  private static final Duration LONG_WAIT = Duration.ofSeconds(20);
 
   private final ContractFixture fixture;
 
@@ -38,24 +38,24 @@ final class CloseContract {
 
   @Test
   void close_releasesAllLeases_andWaitersAcquire() throws Exception {
-    DistributedLock waiting = fixture.client().lock(fixture.name());
+    DistributedLock waiterLock = fixture.client().lock(fixture.name());
     LockClient closing = fixture.client();
     List<Lease> leases = new ArrayList<>();
-    leases.add(closing.lock(fixture.name()).acquire(LONG));
+    leases.add(closing.lock(fixture.name()).acquire(LONG_WAIT));
     for (int i = 0; i < 20; i++) {
-      leases.add(closing.lock(fixture.name() + "-" + i).acquire(LONG));
+      leases.add(closing.lock(fixture.name() + "-" + i).acquire(LONG_WAIT));
     }
-    AtomicInteger lost = new AtomicInteger();
-    leases.forEach(lease -> lease.onLost(lost::incrementAndGet));
+    AtomicInteger lossNotifications = new AtomicInteger();
+    leases.forEach(lease -> lease.onLost(lossNotifications::incrementAndGet));
     TestThread waiter = fixture.thread();
-    CompletableFuture<Boolean> acquired = waiter.submit(() -> waiting.tryLock(LONG));
+    CompletableFuture<Boolean> acquired = waiter.submit(() -> waiterLock.tryLock(LONG_WAIT));
     fixture.awaitQueue(1);
     closing.close();
     assertThat(acquired.get(5, TimeUnit.SECONDS)).isTrue();
     assertThat(leases).noneMatch(Lease::isHeld);
     leases.forEach(Lease::close);
-    assertThat(lost).hasValue(0);
-    waiter.run(waiting::unlock);
+    assertThat(lossNotifications).hasValue(0);
+    waiter.run(waiterLock::unlock);
     fixture.awaitEmptyStore();
   }
 
@@ -69,8 +69,8 @@ final class CloseContract {
     TestThread first = fixture.thread();
     TestThread second = fixture.thread();
     CompletableFuture<Boolean> locking = first.start(contender::lock);
-    CompletableFuture<Lease> acquiring = second.submit(() -> contender.acquire(LONG));
-    CompletableFuture<Lease> async = fixture.track(contender.fair().acquireAsync(LONG));
+    CompletableFuture<Lease> acquiring = second.submit(() -> contender.acquire(LONG_WAIT));
+    CompletableFuture<Lease> async = fixture.track(contender.fair().acquireAsync(LONG_WAIT));
     first.awaitBlocked();
     second.awaitBlocked();
     closing.close();
@@ -91,9 +91,9 @@ final class CloseContract {
     client.close();
     assertThatThrownBy(lock::lock).isInstanceOf(ClientClosedException.class);
     assertThatThrownBy(lock::tryLock).isInstanceOf(ClientClosedException.class);
-    assertThatThrownBy(() -> lock.tryLock(LONG)).isInstanceOf(ClientClosedException.class);
-    assertThatThrownBy(() -> lock.acquire(LONG)).isInstanceOf(ClientClosedException.class);
-    assertThatThrownBy(() -> lock.tryAcquire(LONG)).isInstanceOf(ClientClosedException.class);
+    assertThatThrownBy(() -> lock.tryLock(LONG_WAIT)).isInstanceOf(ClientClosedException.class);
+    assertThatThrownBy(() -> lock.acquire(LONG_WAIT)).isInstanceOf(ClientClosedException.class);
+    assertThatThrownBy(() -> lock.tryAcquire(LONG_WAIT)).isInstanceOf(ClientClosedException.class);
     assertThatThrownBy(lock::isLocked).isInstanceOf(ClientClosedException.class);
     assertThatThrownBy(lock::inspect).isInstanceOf(ClientClosedException.class);
     assertThat(lock.isHeldByCurrentThread()).isFalse();
@@ -103,7 +103,7 @@ final class CloseContract {
   void close_whileTheStoreIsUnreachable_returnsInBoundedTime() throws Exception {
     FaultyNetwork network = fixture.network();
     LockClient client = fixture.client(network);
-    client.lock(fixture.name()).acquire(LONG);
+    client.lock(fixture.name()).acquire(LONG_WAIT);
     network.store().disconnect();
     TestThread closing = fixture.thread();
     CompletableFuture<Boolean> closed = closing.start(client::close);

@@ -24,15 +24,15 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @ExtendWith(ContractExtension.class)
 final class CrossClientMultiLockContract {
 
-  private static final Duration LONG = Duration.ofSeconds(20);
-  private static final Duration SHORT = Duration.ofMillis(400);
+  private static final Duration LONG_WAIT = Duration.ofSeconds(20);
+  private static final Duration SHORT_WAIT = Duration.ofMillis(400);
 
   private final ContractFixture fixture;
   private final LockClient firstClient;
   private final LockClient secondClient;
   private final DistributedLock first;
   private final DistributedLock second;
-  private final DistributedLock both;
+  private final DistributedLock multiLock;
 
   CrossClientMultiLockContract(ContractFixture fixture) {
     this.fixture = fixture;
@@ -40,15 +40,15 @@ final class CrossClientMultiLockContract {
     this.secondClient = fixture.client("memory://" + fixture.name(), options -> options);
     this.first = firstClient.lock(fixture.name() + "-first");
     this.second = secondClient.lock("second");
-    this.both = firstClient.multiLock(first, second);
+    this.multiLock = firstClient.multiLock(first, second);
   }
 
   @Test
   void freeMembers_areAcquiredImmediately() {
-    assertThat(both.tryLock()).isTrue();
+    assertThat(multiLock.tryLock()).isTrue();
     assertThat(first.isHeldByCurrentThread()).isTrue();
     assertThat(second.isHeldByCurrentThread()).isTrue();
-    both.unlock();
+    multiLock.unlock();
     assertThat(first.isLocked()).isFalse();
     assertThat(second.isLocked()).isFalse();
   }
@@ -59,11 +59,11 @@ final class CrossClientMultiLockContract {
     for (DistributedLock busy : List.of(first, second)) {
       DistributedLock free = busy == first ? second : first;
       holder.run(busy::lock);
-      assertThat(both.tryLock()).isFalse();
-      assertThat(both.tryLock(SHORT)).isFalse();
-      assertThat(free.tryLock(LONG)).isTrue();
+      assertThat(multiLock.tryLock()).isFalse();
+      assertThat(multiLock.tryLock(SHORT_WAIT)).isFalse();
+      assertThat(free.tryLock(LONG_WAIT)).isTrue();
       free.unlock();
-      CompletableFuture<Lease> waiting = fixture.track(both.acquireAsync(LONG));
+      CompletableFuture<Lease> waiting = fixture.track(multiLock.acquireAsync(LONG_WAIT));
       holder.run(busy::unlock);
       waiting.get(5, TimeUnit.SECONDS).close();
     }
@@ -75,8 +75,8 @@ final class CrossClientMultiLockContract {
     for (DistributedLock busy : List.of(first, second)) {
       DistributedLock free = busy == first ? second : first;
       holder.run(busy::lock);
-      CompletableFuture<Lease> waiting = fixture.track(both.acquireAsync(LONG));
-      assertThat(free.tryLock(LONG)).isTrue();
+      CompletableFuture<Lease> waiting = fixture.track(multiLock.acquireAsync(LONG_WAIT));
+      assertThat(free.tryLock(LONG_WAIT)).isTrue();
       holder.run(busy::unlock);
       assertThat(waiting).isNotDone();
       free.unlock();
@@ -89,7 +89,7 @@ final class CrossClientMultiLockContract {
     List<CompletableFuture<Boolean>> results = new ArrayList<>();
     AtomicInteger holders = new AtomicInteger();
     for (int i = 0; i < 4; i++) {
-      DistributedLock locks = i % 2 == 0 ? both : secondClient.multiLock(second, first);
+      DistributedLock locks = i % 2 == 0 ? multiLock : secondClient.multiLock(second, first);
       Random random = new Random(i);
       results.add(
           fixture
@@ -121,23 +121,23 @@ final class CrossClientMultiLockContract {
   void closedClient_endsTheWait() throws Exception {
     TestThread holder = fixture.thread();
     holder.run(first::lock);
-    CompletableFuture<Lease> waiting = fixture.track(both.acquireAsync(LONG));
+    CompletableFuture<Lease> waiting = fixture.track(multiLock.acquireAsync(LONG_WAIT));
     secondClient.close();
     holder.run(first::unlock);
     assertThatThrownBy(() -> waiting.get(5, TimeUnit.SECONDS))
         .hasCauseInstanceOf(ClientClosedException.class);
-    assertThat(first.tryLock(LONG)).isTrue();
+    assertThat(first.tryLock(LONG_WAIT)).isTrue();
     first.unlock();
   }
 
   @Test
   void sameNameInTwoStores_countsAsTwoMembers_andTokenLookupByNameFails() throws Exception {
-    DistributedLock same =
+    DistributedLock innerMultiLock =
         firstClient.multiLock(
             firstClient.lock("same" + fixture.name()), secondClient.lock("other"));
     DistributedLock sameNameTwice =
-        firstClient.multiLock(same, secondClient.lock("same" + fixture.name()));
-    try (Lease lease = sameNameTwice.acquire(LONG)) {
+        firstClient.multiLock(innerMultiLock, secondClient.lock("same" + fixture.name()));
+    try (Lease lease = sameNameTwice.acquire(LONG_WAIT)) {
       assertThat(lease.members()).hasSize(3);
       assertThatThrownBy(() -> lease.fencingToken("same" + fixture.name()))
           .isInstanceOf(IllegalArgumentException.class)

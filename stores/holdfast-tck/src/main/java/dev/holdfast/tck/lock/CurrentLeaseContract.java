@@ -70,16 +70,16 @@ final class CurrentLeaseContract {
   }
 
   @Test
-  void leaseTimeOfMinusOne_isRenewed_alsoForAMultiLock() throws Exception {
+  void leaseTimeOfMinusOne_meansAutomaticRenewal_alsoForAMultiLock() throws Exception {
     DistributedLock second = client.lock(fixture.name() + "-b");
     DistributedLock third = client.lock(fixture.name() + "-c");
-    DistributedLock all = client.multiLock(lock, second, third);
+    DistributedLock multiLock = client.multiLock(lock, second, third);
     lock.lockInterruptibly(-1, TimeUnit.MILLISECONDS);
     assertThat(second.tryLock(20_000, -1, TimeUnit.MILLISECONDS)).isTrue();
-    assertThat(all.currentLease()).isEmpty();
-    assertThat(all.tryLock(20_000, -1, TimeUnit.MILLISECONDS)).isTrue();
+    assertThat(multiLock.currentLease()).isEmpty();
+    assertThat(multiLock.tryLock(20_000, -1, TimeUnit.MILLISECONDS)).isTrue();
 
-    Lease lease = all.currentLease().orElseThrow();
+    Lease lease = multiLock.currentLease().orElseThrow();
     assertThat(lease.members()).hasSize(3);
     assertThat(third.currentLease().map(Lease::fencingToken))
         .contains(lease.fencingToken(third.name()));
@@ -90,6 +90,6 @@ final class CurrentLeaseContract {
               Duration remaining = lease.remaining();
               return remaining.compareTo(previous.getAndSet(remaining)) > 0;
             });
-    List.of(all, second, lock).forEach(DistributedLock::unlock);
+    List.of(multiLock, second, lock).forEach(DistributedLock::unlock);
   }
 }

@@ -31,8 +31,8 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @ExtendWith(ContractExtension.class)
 final class ElectionContract {
 
-  private static final Duration LONG = Duration.ofSeconds(20);
-  private static final Duration SHORT = Duration.ofMillis(150);
+  private static final Duration LONG_WAIT = Duration.ofSeconds(20);
+  private static final Duration SHORT_WAIT = Duration.ofMillis(150);
 
   private final ContractFixture fixture;
   private final LockClient client;
@@ -52,14 +52,14 @@ final class ElectionContract {
     assertThat(local.isLeader()).isTrue();
     assertThat(local.term()).contains(first);
     assertThat(first.name()).isEqualTo(fixture.name());
-    assertThat(remote.tryCampaign(SHORT)).isEmpty();
+    assertThat(remote.tryCampaign(SHORT_WAIT)).isEmpty();
     assertThat(remote.tryCampaign(Duration.ZERO)).isEmpty();
     assertThat(remote.isLeader()).isFalse();
     local.resign();
     assertThat(local.isLeader()).isFalse();
     assertThat(first.isHeld()).isFalse();
     first.close();
-    Lease second = remote.tryCampaign(LONG).orElseThrow();
+    Lease second = remote.tryCampaign(LONG_WAIT).orElseThrow();
     assertThat(second.fencingToken()).isGreaterThan(first.fencingToken());
     second.close();
     assertThat(remote.isLeader()).isFalse();
@@ -105,7 +105,7 @@ final class ElectionContract {
     client
         .lock(fixture.name())
         .run(
-            LONG,
+            LONG_WAIT,
             lease -> assertThat(local.leader().orElseThrow().candidate()).isEqualTo(client.name()));
   }
 
@@ -115,7 +115,7 @@ final class ElectionContract {
     assertThatThrownBy(local::campaign).isInstanceOf(IllegalStateException.class);
     assertThatThrownBy(local::campaignAsync).isInstanceOf(IllegalStateException.class);
     CompletableFuture<Lease> waiting = fixture.track(remote.campaignAsync());
-    assertThatThrownBy(() -> remote.tryCampaign(SHORT))
+    assertThatThrownBy(() -> remote.tryCampaign(SHORT_WAIT))
         .isInstanceOf(IllegalStateException.class)
         .hasMessageContaining(fixture.name());
     term.close();
@@ -225,7 +225,7 @@ final class ElectionContract {
     LeaderElection candidate = fixture.client(network).election(fixture.name());
     Lease term = candidate.campaign();
     network.store().disconnect();
-    Lease next = local.tryCampaign(LONG).orElseThrow();
+    Lease next = local.tryCampaign(LONG_WAIT).orElseThrow();
     assertThat(candidate.isLeader()).isFalse();
     assertThat(next.fencingToken()).isGreaterThan(term.fencingToken());
     network.store().reconnect();
@@ -242,7 +242,7 @@ final class ElectionContract {
     listener.awaitLast("vacant");
     local.campaign();
     listener.awaitLast("local");
-    LeaderElection.Observation late = local.observe(new RecordingLeaderListener());
+    LeaderElection.Observation secondObservation = local.observe(new RecordingLeaderListener());
     local.resign();
     remote.campaign();
     listener.awaitLast("remote");
@@ -250,7 +250,7 @@ final class ElectionContract {
     listener.awaitLast("vacant");
     int before = listener.size();
     observation.close();
-    late.close();
+    secondObservation.close();
     local.campaign().close();
     assertThat(listener.size()).isEqualTo(before);
     assertThatThrownBy(() -> local.observe(Duration.ZERO, listener))
@@ -276,7 +276,7 @@ final class ElectionContract {
   }
 
   @Test
-  void tryCampaign_withANegativeWait_throwsIllegalArgumentException() {
+  void negativeWaitOrInvalidName_throwsIllegalArgumentException() {
     assertThatThrownBy(() -> local.tryCampaign(Duration.ofNanos(-1)))
         .isInstanceOf(IllegalArgumentException.class);
     assertThatThrownBy(() -> client.election(fixture.name(), ""))

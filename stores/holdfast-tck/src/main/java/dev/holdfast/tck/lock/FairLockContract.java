@@ -30,12 +30,12 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @Needs(Capability.QUEUE)
 final class FairLockContract {
 
-  private static final Duration LONG = Duration.ofSeconds(20);
+  private static final Duration LONG_WAIT = Duration.ofSeconds(20);
 
   private final ContractFixture fixture;
   private final LockClient client;
   private final DistributedLock fair;
-  private final DistributedLock other;
+  private final DistributedLock otherClientLock;
 
   /** Labels of the waiters, in the order in which they acquired. */
   private final List<String> acquisitionOrder = Collections.synchronizedList(new ArrayList<>());
@@ -44,7 +44,7 @@ final class FairLockContract {
     this.fixture = fixture;
     this.client = fixture.client();
     this.fair = client.fairLock(fixture.name());
-    this.other = fixture.client().fairLock(fixture.name());
+    this.otherClientLock = fixture.client().fairLock(fixture.name());
   }
 
   private CompletableFuture<Boolean> enqueue(TestThread thread, DistributedLock lock, String label)
@@ -62,22 +62,22 @@ final class FairLockContract {
   }
 
   @Test
-  void fairAndPlainLockWithTheSameName_areOneLock() throws Exception {
-    DistributedLock plain = client.lock(fixture.name());
-    assertThat(fair.name()).isEqualTo(plain.name());
+  void fairAndNonFairLockWithTheSameName_areOneLock() throws Exception {
+    DistributedLock nonFair = client.lock(fixture.name());
+    assertThat(fair.name()).isEqualTo(nonFair.name());
     fair.lock();
-    plain.lock();
+    nonFair.lock();
     assertThat(fair.getHoldCount()).isEqualTo(2);
-    assertThat(fixture.thread().call(() -> plain.tryLock())).isFalse();
-    plain.unlock();
+    assertThat(fixture.thread().call(() -> nonFair.tryLock())).isFalse();
+    nonFair.unlock();
     fair.unlock();
-    assertThat(plain.isHeldByCurrentThread()).isFalse();
+    assertThat(nonFair.isHeldByCurrentThread()).isFalse();
   }
 
   @Test
   @Needs(Capability.PLACES)
   void eachFairWaiter_hasItsOwnQueueEntry_evenWithinOneClient() throws Exception {
-    try (Lease held = other.acquire()) {
+    try (Lease held = otherClientLock.acquire()) {
       List<CompletableFuture<Boolean>> waiting = new ArrayList<>();
       for (String label : List.of("first", "second", "third")) {
         waiting.add(enqueue(fixture.thread(), fair.note(label), label));
@@ -101,19 +101,20 @@ final class FairLockContract {
     TestThread timedOut = fixture.thread();
     CompletableFuture<Boolean> first;
     CompletableFuture<Boolean> last;
-    try (Lease held = other.acquire()) {
+    try (Lease held = otherClientLock.acquire()) {
       first = enqueue(fixture.thread(), fair, "first");
-      CompletableFuture<Boolean> stopped = interrupted.start(fair::lockInterruptibly);
-      CompletableFuture<Lease> cancelled = fixture.track(fair.acquireAsync(LONG));
+      CompletableFuture<Boolean> interruptedAttempt = interrupted.start(fair::lockInterruptibly);
+      CompletableFuture<Lease> cancelled = fixture.track(fair.acquireAsync(LONG_WAIT));
       fixture.awaitQueue(3);
-      last = enqueue(fixture.thread(), other, "last");
+      last = enqueue(fixture.thread(), otherClientLock, "last");
       // Started last, because it could time out before the others are queued.
-      CompletableFuture<Boolean> late = timedOut.submit(() -> fair.tryLock(Duration.ofMillis(300)));
+      CompletableFuture<Boolean> timedAttempt =
+          timedOut.submit(() -> fair.tryLock(Duration.ofMillis(300)));
 
       interrupted.interrupt();
       cancelled.cancel(true);
-      assertThat(late.get(10, TimeUnit.SECONDS)).isFalse();
-      assertThatThrownBy(() -> stopped.get(10, TimeUnit.SECONDS))
+      assertThat(timedAttempt.get(10, TimeUnit.SECONDS)).isFalse();
+      assertThatThrownBy(() -> interruptedAttempt.get(10, TimeUnit.SECONDS))
           .hasCauseInstanceOf(InterruptedException.class);
       fixture.awaitQueue(2);
       held.close();
@@ -125,13 +126,13 @@ final class FairLockContract {
 
   @Test
   @Needs(Capability.PLACES)
-  void handlesAndThreads_shareOneQueue() throws Exception {
+  void acquireAsyncAndLock_shareOneQueue() throws Exception {
     CompletableFuture<Boolean> handle;
     CompletableFuture<Boolean> thread;
-    try (Lease held = other.acquire()) {
+    try (Lease held = otherClientLock.acquire()) {
       handle =
           fixture.track(
-              fair.acquireAsync(LONG)
+              fair.acquireAsync(LONG_WAIT)
                   .thenApply(
                       lease -> {
                         acquisitionOrder.add("handle");
@@ -139,7 +140,7 @@ final class FairLockContract {
                         return true;
                       }));
       fixture.awaitQueue(1);
-      thread = enqueue(fixture.thread(), other, "thread");
+      thread = enqueue(fixture.thread(), otherClientLock, "thread");
       held.close();
     }
     handle.get(10, TimeUnit.SECONDS);
@@ -150,7 +151,7 @@ final class FairLockContract {
   @Test
   void tryLock_withoutWait_doesNotOvertakeWaiters() throws Exception {
     CompletableFuture<Boolean> waiting;
-    try (Lease held = other.acquire()) {
+    try (Lease held = otherClientLock.acquire()) {
       waiting = enqueue(fixture.thread(), fair, "waiting");
       assertThat(client.fairLock(fixture.name()).tryLock()).isFalse();
       held.close();
@@ -159,7 +160,7 @@ final class FairLockContract {
   }
 
   @Test
-  void timedOutWaitersWithLongLeaseTimes_doNotDelayALaterOne() throws Exception {
+  void timedOutWaitersWithLongLeaseTimes_doNotDelayALaterWaiter() throws Exception {
     List<CompletableFuture<Boolean>> runs = new ArrayList<>();
     for (int i = 0; i < 3; i++) {
       runs.add(fixture.thread().start(this::tryRepeatedlyWithShortWaits));
@@ -169,7 +170,7 @@ final class FairLockContract {
     }
 
     fixture.awaitQueue(0);
-    other.acquire(LONG.dividedBy(2)).close();
+    otherClientLock.acquire(LONG_WAIT.dividedBy(2)).close();
   }
 
   private void tryRepeatedlyWithShortWaits() throws InterruptedException {

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @Needs(Capability.QUEUE)
 final class FairnessContract {
 
-  private static final Duration LONG = Duration.ofSeconds(20);
+  private static final Duration LONG_WAIT = Duration.ofSeconds(20);
 
   private final ContractFixture fixture;
 
@@ -90,20 +90,20 @@ final class FairnessContract {
   }
 
   @Test
-  void fairAndPlainRequests_excludeEachOther() throws Exception {
-    DistributedLock plain = fixture.client().lock(fixture.name());
+  void fairAndNonFairRequests_excludeEachOther() throws Exception {
+    DistributedLock nonFair = fixture.client().lock(fixture.name());
     DistributedLock fair = fixture.client().fairLock(fixture.name());
-    plain.lock();
+    nonFair.lock();
     assertThat(fair.tryLock()).isFalse();
     assertThat(fair.tryLock(Duration.ofMillis(50))).isFalse();
-    plain.unlock();
+    nonFair.unlock();
     assertThat(fair.tryLock()).isTrue();
-    assertThat(plain.tryLock()).isFalse();
+    assertThat(nonFair.tryLock()).isFalse();
     fair.unlock();
   }
 
   @Test
-  void busyThreadsOfOneClient_doNotStarveAnother() throws Exception {
+  void busyThreadsOfOneClient_doNotStarveAnotherClient() throws Exception {
     DistributedLock busy = fixture.client().lock(fixture.name());
     assertNotStarved(4, busy, fixture.client().lock(fixture.name()), 20);
   }
@@ -133,7 +133,7 @@ final class FairnessContract {
     }
     try {
       for (int round = 0; round < rounds; round++) {
-        assertThat(contender.tryLock(LONG)).isTrue();
+        assertThat(contender.tryLock(LONG_WAIT)).isTrue();
         contender.unlock();
       }
     } finally {

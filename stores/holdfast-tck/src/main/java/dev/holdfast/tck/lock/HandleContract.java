@@ -25,17 +25,17 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @ExtendWith(ContractExtension.class)
 final class HandleContract {
 
-  private static final Duration SHORT = Duration.ofMillis(100);
-  private static final Duration LONG = Duration.ofSeconds(20);
+  private static final Duration SHORT_WAIT = Duration.ofMillis(100);
+  private static final Duration LONG_WAIT = Duration.ofSeconds(20);
 
   private final ContractFixture fixture;
   private final DistributedLock lock;
-  private final DistributedLock other;
+  private final DistributedLock otherClientLock;
 
   HandleContract(ContractFixture fixture) {
     this.fixture = fixture;
     this.lock = fixture.client().lock(fixture.name());
-    this.other = fixture.client().lock(fixture.name());
+    this.otherClientLock = fixture.client().lock(fixture.name());
   }
 
   @Test
@@ -50,16 +50,16 @@ final class HandleContract {
     assertThat(lease.isHeld()).isFalse();
     assertThat(lease.remaining()).isZero();
     assertThat(lease.lossReason()).isEmpty();
-    assertThat(other.tryLock()).isTrue();
-    other.unlock();
+    assertThat(otherClientLock.tryLock()).isTrue();
+    otherClientLock.unlock();
   }
 
   @Test
   void close_worksFromAnotherThread_andIsIdempotent() throws Exception {
-    Lease first = lock.acquireAsync(LONG).get(10, TimeUnit.SECONDS);
+    Lease first = lock.acquireAsync(LONG_WAIT).get(10, TimeUnit.SECONDS);
 
     fixture.thread().run(first::close);
-    Lease second = other.acquire(Duration.ZERO);
+    Lease second = otherClientLock.acquire(Duration.ZERO);
     first.close();
     assertThat(second.isHeld()).isTrue();
     assertThat(lock.tryLock()).isFalse();
@@ -68,9 +68,9 @@ final class HandleContract {
 
   @Test
   void closeAfter_releasesAutomatically() throws Exception {
-    Lease first = lock.acquire(LONG);
-    assertThat(first.closeAfter(SHORT)).isTrue();
-    try (Lease second = other.acquire(LONG)) {
+    Lease first = lock.acquire(LONG_WAIT);
+    assertThat(first.closeAfter(SHORT_WAIT)).isTrue();
+    try (Lease second = otherClientLock.acquire(LONG_WAIT)) {
       assertThat(first.isHeld()).isFalse();
       assertThat(second.fencingToken()).isGreaterThan(first.fencingToken());
       first.close();
@@ -81,15 +81,15 @@ final class HandleContract {
   @Test
   @Needs(Capability.SESSIONS)
   void acquire_onTimeout_throwsLockNotAcquiredException_namingTheHolder() throws Exception {
-    try (Lease lease = lock.note("nightly report").acquire(LONG)) {
-      assertThatThrownBy(() -> other.acquire(SHORT))
+    try (Lease lease = lock.note("nightly report").acquire(LONG_WAIT)) {
+      assertThatThrownBy(() -> otherClientLock.acquire(SHORT_WAIT))
           .isInstanceOf(LockNotAcquiredException.class)
           .hasMessageContaining(fixture.name())
           .hasMessageContaining("client-1")
           .hasMessageContaining("nightly report")
           .satisfies(failure -> assertNamesHolder((LockNotAcquiredException) failure, lease));
-      assertThat(other.tryAcquire(SHORT)).isEmpty();
-      assertThat(other.tryAcquire(Duration.ZERO)).isEmpty();
+      assertThat(otherClientLock.tryAcquire(SHORT_WAIT)).isEmpty();
+      assertThat(otherClientLock.tryAcquire(Duration.ZERO)).isEmpty();
     }
   }
 
@@ -104,8 +104,8 @@ final class HandleContract {
 
   @Test
   void acquireAsync_completesWhenItIsGranted() throws Exception {
-    Lease first = lock.acquire(LONG);
-    CompletableFuture<Lease> second = fixture.track(other.acquireAsync(LONG));
+    Lease first = lock.acquire(LONG_WAIT);
+    CompletableFuture<Lease> second = fixture.track(otherClientLock.acquireAsync(LONG_WAIT));
     fixture.awaitQueue(1);
     assertThat(second).isNotDone();
     first.close();
@@ -116,9 +116,10 @@ final class HandleContract {
 
   @Test
   void acquireAsync_onTimeout_failsWithLockNotAcquiredException() throws Exception {
-    try (Lease lease = lock.acquire(LONG)) {
-      CompletableFuture<Lease> late = fixture.track(other.acquireAsync(SHORT));
-      assertThatThrownBy(() -> late.get(5, TimeUnit.SECONDS))
+    try (Lease lease = lock.acquire(LONG_WAIT)) {
+      CompletableFuture<Lease> timedAttempt =
+          fixture.track(otherClientLock.acquireAsync(SHORT_WAIT));
+      assertThatThrownBy(() -> timedAttempt.get(5, TimeUnit.SECONDS))
           .isInstanceOf(ExecutionException.class)
           .hasCauseInstanceOf(LockNotAcquiredException.class);
       assertThat(lease.isHeld()).isTrue();
@@ -127,24 +128,24 @@ final class HandleContract {
 
   @Test
   void acquireAsync_cancelled_isWithdrawn() throws Exception {
-    try (Lease lease = lock.acquire(LONG)) {
-      CompletableFuture<Lease> pending = fixture.track(other.acquireAsync(LONG));
+    try (Lease lease = lock.acquire(LONG_WAIT)) {
+      CompletableFuture<Lease> pending = fixture.track(otherClientLock.acquireAsync(LONG_WAIT));
       fixture.awaitQueue(1);
       assertThat(pending.cancel(false)).isTrue();
       fixture.awaitQueue(0);
       assertThat(lease.isHeld()).isTrue();
     }
-    assertThat(lock.tryLock(LONG)).isTrue();
+    assertThat(lock.tryLock(LONG_WAIT)).isTrue();
     lock.unlock();
   }
 
   @Test
   void acquire_byTheThreadThatOwnsTheLock_failsImmediately() throws Exception {
     lock.lock();
-    assertThatThrownBy(() -> lock.acquire(LONG))
+    assertThatThrownBy(() -> lock.acquire(LONG_WAIT))
         .isInstanceOf(ReentrantWaitException.class)
         .hasMessageContaining(fixture.name());
-    assertThatThrownBy(() -> lock.tryAcquire(LONG)).isInstanceOf(ReentrantWaitException.class);
+    assertThatThrownBy(() -> lock.tryAcquire(LONG_WAIT)).isInstanceOf(ReentrantWaitException.class);
     assertThat(lock.tryAcquire(Duration.ZERO)).isEmpty();
     lock.unlock();
   }
@@ -152,14 +153,14 @@ final class HandleContract {
   @Test
   void acquireAsync_byTheThreadThatOwnsTheLock_failsImmediately() throws Exception {
     lock.lock();
-    CompletableFuture<Lease> refused = fixture.track(lock.acquireAsync(LONG));
+    CompletableFuture<Lease> refused = fixture.track(lock.acquireAsync(LONG_WAIT));
     assertThat(refused).isCompletedExceptionally();
     assertThatThrownBy(refused::get)
         .hasCauseInstanceOf(ReentrantWaitException.class)
         .hasMessageContaining(fixture.name());
 
     CompletableFuture<Lease> later =
-        fixture.track(fixture.thread().call(() -> lock.acquireAsync(LONG)));
+        fixture.track(fixture.thread().call(() -> lock.acquireAsync(LONG_WAIT)));
     assertThat(later).as("request from a thread that does not own the lock").isNotDone();
     lock.unlock();
     later.get(5, TimeUnit.SECONDS).close();
@@ -167,26 +168,27 @@ final class HandleContract {
 
   @Test
   void run_releasesOnReturnAndOnException() throws Exception {
-    lock.run(LONG, lease -> assertThat(lease.isHeld()).isTrue());
-    assertThat(other.tryLock()).isTrue();
-    other.unlock();
+    lock.run(LONG_WAIT, lease -> assertThat(lease.isHeld()).isTrue());
+    assertThat(otherClientLock.tryLock()).isTrue();
+    otherClientLock.unlock();
     assertThatThrownBy(
             () ->
                 lock.run(
-                    LONG,
+                    LONG_WAIT,
                     lease -> {
                       throw new IOException("from the action");
                     }))
         .isInstanceOf(IOException.class)
         .hasMessage("from the action");
-    assertThat(other.<Integer, RuntimeException>call(LONG, lease -> 42)).isEqualTo(42);
+    assertThat(otherClientLock.<Integer, RuntimeException>call(LONG_WAIT, lease -> 42))
+        .isEqualTo(42);
   }
 
   @Test
-  void localHandoff_increasesTheToken() throws Exception {
-    Lease first = lock.acquire(LONG);
+  void handoffWithinOneClient_increasesTheFencingToken() throws Exception {
+    Lease first = lock.acquire(LONG_WAIT);
     TestThread waiter = fixture.thread();
-    CompletableFuture<Lease> next = waiter.submit(() -> lock.acquire(LONG));
+    CompletableFuture<Lease> next = waiter.submit(() -> lock.acquire(LONG_WAIT));
     waiter.awaitBlocked();
     first.close();
     try (Lease second = next.get(5, TimeUnit.SECONDS)) {

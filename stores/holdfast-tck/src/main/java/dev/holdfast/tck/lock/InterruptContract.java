@@ -20,16 +20,16 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @ExtendWith(ContractExtension.class)
 final class InterruptContract {
 
-  private static final Duration LONG = Duration.ofSeconds(20);
+  private static final Duration LONG_WAIT = Duration.ofSeconds(20);
 
   private final ContractFixture fixture;
   private final DistributedLock lock;
-  private final DistributedLock other;
+  private final DistributedLock otherClientLock;
 
   InterruptContract(ContractFixture fixture) {
     this.fixture = fixture;
     this.lock = fixture.client().lock(fixture.name());
-    this.other = fixture.client().lock(fixture.name());
+    this.otherClientLock = fixture.client().lock(fixture.name());
   }
 
   private List<Callable<Object>> interruptibleCalls() {
@@ -38,13 +38,13 @@ final class InterruptContract {
           lock.lockInterruptibly();
           return true;
         },
-        () -> lock.tryLock(LONG),
-        () -> lock.tryLock(LONG, LONG),
+        () -> lock.tryLock(LONG_WAIT),
+        () -> lock.tryLock(LONG_WAIT, LONG_WAIT),
         () -> lock.tryLock(20, TimeUnit.SECONDS),
         () -> lock.tryLock(20, 20, TimeUnit.SECONDS),
         () -> lock.acquire(),
-        () -> lock.acquire(LONG),
-        () -> lock.tryAcquire(LONG));
+        () -> lock.acquire(LONG_WAIT),
+        () -> lock.tryAcquire(LONG_WAIT));
   }
 
   @Test
@@ -63,13 +63,13 @@ final class InterruptContract {
     }
     Thread.currentThread().interrupt();
     assertThatThrownBy(() -> lock.acquire(Duration.ZERO)).isInstanceOf(InterruptedException.class);
-    assertThat(other.tryLock()).isTrue();
-    other.unlock();
+    assertThat(otherClientLock.tryLock()).isTrue();
+    otherClientLock.unlock();
   }
 
   @Test
-  void interruptedWhileWaiting_throwsInterruptedException_andLeavesNothing() throws Exception {
-    other.lock();
+  void interruptedWhileWaiting_throwsInterruptedException_andLeavesTheQueue() throws Exception {
+    otherClientLock.lock();
     TestThread thread = fixture.thread();
     for (Callable<Object> call : interruptibleCalls()) {
       CompletableFuture<Object> waiting = thread.submit(call);
@@ -80,14 +80,14 @@ final class InterruptContract {
           .hasCauseInstanceOf(InterruptedException.class);
       fixture.awaitQueue(0);
     }
-    other.unlock();
+    otherClientLock.unlock();
     assertThat(lock.tryLock()).isTrue();
     lock.unlock();
   }
 
   @Test
   void lock_keepsWaiting_andKeepsTheInterruptPending() throws Exception {
-    other.lock();
+    otherClientLock.lock();
     TestThread thread = fixture.thread();
     CompletableFuture<Boolean> interrupted =
         thread.submit(
@@ -99,7 +99,7 @@ final class InterruptContract {
     thread.interrupt();
     thread.awaitBlocked();
     assertThat(interrupted).isNotDone();
-    other.unlock();
+    otherClientLock.unlock();
     assertThat(interrupted.get(5, TimeUnit.SECONDS)).isTrue();
     assertThat(thread.call(lock::isHeldByCurrentThread)).isTrue();
     thread.run(lock::unlock);
@@ -131,24 +131,24 @@ final class InterruptContract {
               return Thread.interrupted();
             });
     assertThat(pendingAfterUnlock).isTrue();
-    assertThat(other.tryLock()).isTrue();
-    other.unlock();
+    assertThat(otherClientLock.tryLock()).isTrue();
+    otherClientLock.unlock();
     boolean pendingAfterClose =
         thread.call(
             () -> {
-              Lease lease = lock.acquire(LONG);
+              Lease lease = lock.acquire(LONG_WAIT);
               Thread.currentThread().interrupt();
               lease.close();
               return Thread.interrupted();
             });
     assertThat(pendingAfterClose).isTrue();
-    assertThat(other.tryLock()).isTrue();
-    other.unlock();
+    assertThat(otherClientLock.tryLock()).isTrue();
+    otherClientLock.unlock();
   }
 
   @Test
   void localWaiterThatIsInterrupted_leavesTheOthersWaiting() throws Exception {
-    other.lock();
+    otherClientLock.lock();
     TestThread first = fixture.thread();
     TestThread second = fixture.thread();
     CompletableFuture<Boolean> interrupted = first.start(lock::lockInterruptibly);
@@ -159,18 +159,18 @@ final class InterruptContract {
     assertThatThrownBy(() -> interrupted.get(5, TimeUnit.SECONDS))
         .hasCauseInstanceOf(InterruptedException.class);
     fixture.awaitQueue(1);
-    other.unlock();
+    otherClientLock.unlock();
     assertThat(stillWaiting.get(5, TimeUnit.SECONDS)).isTrue();
     second.run(lock::unlock);
   }
 
   @Test
   void interruptingAllLocalWaiters_cancelsTheirSharedRequest() throws Exception {
-    other.lock();
+    otherClientLock.lock();
     List<TestThread> threads = List.of(fixture.thread(), fixture.thread());
     List<CompletableFuture<Boolean>> waits =
         List.of(
-            threads.get(0).submit(() -> lock.tryLock(LONG)),
+            threads.get(0).submit(() -> lock.tryLock(LONG_WAIT)),
             threads.get(1).start(lock::lockInterruptibly));
     threads.forEach(TestThread::awaitBlocked);
 
@@ -181,7 +181,7 @@ final class InterruptContract {
           .hasCauseInstanceOf(InterruptedException.class);
     }
     fixture.awaitQueue(0);
-    other.unlock();
+    otherClientLock.unlock();
     lock.acquire(Duration.ZERO).close();
   }
 }

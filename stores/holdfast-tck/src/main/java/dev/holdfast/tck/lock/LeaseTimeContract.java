@@ -29,34 +29,34 @@ final class LeaseTimeContract {
 
   private static final Duration LEASE_TIME = Duration.ofSeconds(1);
   private static final Duration MIN_ELAPSED = Duration.ofMillis(950);
-  private static final Duration LONG = Duration.ofSeconds(20);
+  private static final Duration LONG_WAIT = Duration.ofSeconds(20);
 
   private final ContractFixture fixture;
   private final LockClient client;
   private final DistributedLock lock;
-  private final DistributedLock other;
+  private final DistributedLock otherClientLock;
 
   LeaseTimeContract(ContractFixture fixture) {
     this.fixture = fixture;
     this.client = fixture.client();
     this.lock = client.lock(fixture.name());
-    this.other = fixture.client().lock(fixture.name());
+    this.otherClientLock = fixture.client().lock(fixture.name());
   }
 
   @Test
   void withLeaseTime_theLeaseExpires_althoughTheSessionLives() throws Exception {
     long startNanos = System.nanoTime();
-    assertThat(lock.tryLock(LONG, LEASE_TIME)).isTrue();
+    assertThat(lock.tryLock(LONG_WAIT, LEASE_TIME)).isTrue();
     assertThat(lock.remaining()).isLessThanOrEqualTo(LEASE_TIME);
-    assertThat(other.tryLock(LONG)).isTrue();
+    assertThat(otherClientLock.tryLock(LONG_WAIT)).isTrue();
     // The client may end the lease up to one percent early, to allow for clock drift.
     assertThat(Duration.ofNanos(System.nanoTime() - startNanos)).isGreaterThan(MIN_ELAPSED);
     assertThat(lock.isHeldByCurrentThread()).isFalse();
     assertThatThrownBy(lock::unlock)
         .isInstanceOfSatisfying(
             LockLostException.class, lost -> assertThat(lost.reason()).isEqualTo(LossReason.TAKEN));
-    assertThat(other.isHeldByCurrentThread()).isTrue();
-    other.unlock();
+    assertThat(otherClientLock.isHeldByCurrentThread()).isTrue();
+    otherClientLock.unlock();
     lock.lock();
     lock.unlock();
   }
@@ -64,7 +64,7 @@ final class LeaseTimeContract {
   @Test
   void expiredLeaseTime_isReportedOnceAsALoss() throws Exception {
     AtomicInteger notifications = new AtomicInteger();
-    Lease lease = lock.leaseTime(LEASE_TIME).acquire(LONG);
+    Lease lease = lock.leaseTime(LEASE_TIME).acquire(LONG_WAIT);
     lease.onLost(notifications::incrementAndGet);
     await("the loss notification").until(() -> notifications.get() == 1);
     assertThat(lease.isHeld()).isFalse();
@@ -74,27 +74,27 @@ final class LeaseTimeContract {
             LockLostException.class,
             lost -> assertThat(lost.reason()).isEqualTo(LossReason.EXPIRED));
     lease.close();
-    AtomicInteger late = new AtomicInteger();
-    lease.onLost(late::incrementAndGet);
-    await("a late listener").until(() -> late.get() == 1);
+    AtomicInteger lateListenerCalls = new AtomicInteger();
+    lease.onLost(lateListenerCalls::incrementAndGet);
+    await("a late listener").until(() -> lateListenerCalls.get() == 1);
     assertThat(notifications).hasValue(1);
   }
 
   @Test
   @Needs(Capability.QUEUE)
   void leaseTime_ofARequestThatWaited_countsFromTheGrant() throws Exception {
-    other.lock();
+    otherClientLock.lock();
     TestThread waiter = fixture.thread();
-    CompletableFuture<Boolean> acquired = waiter.submit(() -> lock.tryLock(LONG, LEASE_TIME));
+    CompletableFuture<Boolean> acquired = waiter.submit(() -> lock.tryLock(LONG_WAIT, LEASE_TIME));
     fixture.awaitQueue(1);
     long startNanos = System.nanoTime();
     await("more than the lease time to pass")
         .until(() -> System.nanoTime() - startNanos > LEASE_TIME.multipliedBy(2).toNanos());
-    other.unlock();
+    otherClientLock.unlock();
     assertThat(acquired.get(5, TimeUnit.SECONDS)).isTrue();
-    assertThat(other.tryLock(LONG)).isTrue();
+    assertThat(otherClientLock.tryLock(LONG_WAIT)).isTrue();
     assertThatThrownBy(() -> waiter.run(lock::unlock)).isInstanceOf(LockLostException.class);
-    other.unlock();
+    otherClientLock.unlock();
   }
 
   @Test
@@ -109,7 +109,7 @@ final class LeaseTimeContract {
 
   @Test
   void requireRemaining_tooLittleLeft_throwsLockLostException() throws Exception {
-    try (Lease lease = lock.leaseTime(LONG).acquire(LONG)) {
+    try (Lease lease = lock.leaseTime(LONG_WAIT).acquire(LONG_WAIT)) {
       lease.requireRemaining(Duration.ofMillis(10));
       assertThatThrownBy(() -> lease.requireRemaining(Duration.ofMinutes(1)))
           .isInstanceOf(LockLostException.class)
@@ -122,7 +122,7 @@ final class LeaseTimeContract {
 
   @Test
   void leaseTimeLongerThanTheTtl_stillDependsOnTheSession() throws Exception {
-    try (Lease lease = lock.leaseTime(Duration.ofDays(40_000)).acquire(LONG)) {
+    try (Lease lease = lock.leaseTime(Duration.ofDays(40_000)).acquire(LONG_WAIT)) {
       assertThat(lease.isHeld()).isTrue();
       assertThat(lease.remaining()).isLessThanOrEqualTo(client.sessionTtl());
     }
@@ -139,13 +139,13 @@ final class LeaseTimeContract {
     await("the end of the lease")
         .until(
             () -> {
-              boolean free = other.tryLock();
+              boolean free = otherClientLock.tryLock();
               if (free || !lock.isHeldByCurrentThread()) {
                 assertThat(Duration.ofNanos(System.nanoTime() - startNanos)).isGreaterThan(minimum);
               }
               return free;
             });
-    other.unlock();
+    otherClientLock.unlock();
     assertThatThrownBy(lock::unlock).isInstanceOf(LockLostException.class);
   }
 }

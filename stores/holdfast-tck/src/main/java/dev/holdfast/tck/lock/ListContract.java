@@ -28,7 +28,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @Needs(Capability.OPERATOR)
 final class ListContract {
 
-  private static final Duration LONG = Duration.ofSeconds(20);
+  private static final Duration LONG_WAIT = Duration.ofSeconds(20);
 
   private final ContractFixture fixture;
   private final LockClient client;
@@ -40,7 +40,7 @@ final class ListContract {
     this.operator = fixture.client();
   }
 
-  private List<String> names(String pattern) {
+  private List<String> listNames(String pattern) {
     return operator.list(pattern).map(LockSummary::name).toList();
   }
 
@@ -52,13 +52,13 @@ final class ListContract {
 
   @Test
   void heldLock_isListedWithItsHolder() throws Exception {
-    try (Lease lease = client.lock(fixture.name()).note("nightly import").acquire(LONG)) {
-      LockSummary found = operator.list(fixture.name()).findFirst().orElseThrow();
-      assertThat(found.name()).isEqualTo(fixture.name());
-      assertThat(found.kind()).isEqualTo(LockKind.LOCK);
-      assertThat(found.holders()).isEqualTo(1);
-      assertThat(found.waiting()).isZero();
-      LockView.Holder holder = found.holder().orElseThrow();
+    try (Lease lease = client.lock(fixture.name()).note("nightly import").acquire(LONG_WAIT)) {
+      LockSummary summary = operator.list(fixture.name()).findFirst().orElseThrow();
+      assertThat(summary.name()).isEqualTo(fixture.name());
+      assertThat(summary.kind()).isEqualTo(LockKind.LOCK);
+      assertThat(summary.holders()).isEqualTo(1);
+      assertThat(summary.waiting()).isZero();
+      LockView.Holder holder = summary.holder().orElseThrow();
       assertThat(holder.fencingToken()).isEqualTo(lease.fencingToken());
       assertThat(holder.party().client()).isEqualTo(client.name());
       assertThat(holder.party().note()).isEqualTo("nightly import");
@@ -73,17 +73,18 @@ final class ListContract {
   @Test
   @Needs(Capability.QUEUE)
   void waiters_areCounted() throws Exception {
-    Lease lease = client.lock(fixture.name()).acquire(LONG);
-    CompletableFuture<Lease> one = operator.lock(fixture.name()).acquireAsync(LONG);
+    Lease lease = client.lock(fixture.name()).acquire(LONG_WAIT);
+    CompletableFuture<Lease> firstWaiter = operator.lock(fixture.name()).acquireAsync(LONG_WAIT);
     fixture.awaitQueue(1);
-    CompletableFuture<Lease> two = fixture.client().lock(fixture.name()).acquireAsync(LONG);
+    CompletableFuture<Lease> secondWaiter =
+        fixture.client().lock(fixture.name()).acquireAsync(LONG_WAIT);
     fixture.awaitQueue(2);
     assertThat(operator.list(fixture.name()))
         .singleElement()
-        .satisfies(found -> assertThat(found.waiting()).isEqualTo(2));
+        .satisfies(summary -> assertThat(summary.waiting()).isEqualTo(2));
     lease.close();
-    one.get(10, TimeUnit.SECONDS).close();
-    two.get(10, TimeUnit.SECONDS).close();
+    firstWaiter.get(10, TimeUnit.SECONDS).close();
+    secondWaiter.get(10, TimeUnit.SECONDS).close();
   }
 
   @Test
@@ -92,21 +93,21 @@ final class ListContract {
     List<Lease> leases = new ArrayList<>();
     for (String suffix :
         List.of("/a", "/b*", "/b?", "/größe", "/\uD83D\uDD12", "/a b", "/[x]", "/\\")) {
-      leases.add(client.lock(fixture.name() + suffix).acquire(LONG));
+      leases.add(client.lock(fixture.name() + suffix).acquire(LONG_WAIT));
     }
     String name = fixture.name();
-    assertThat(names(name + "/*")).hasSize(8);
-    assertThat(names(name + "/?"))
+    assertThat(listNames(name + "/*")).hasSize(8);
+    assertThat(listNames(name + "/?"))
         .containsExactlyInAnyOrder(name + "/a", name + "/\uD83D\uDD12", name + "/\\");
-    assertThat(names(name + "/b\\*")).containsExactly(name + "/b*");
-    assertThat(names(name + "/b?")).containsExactlyInAnyOrder(name + "/b*", name + "/b?");
-    assertThat(names(name + "/gr??e")).containsExactly(name + "/größe");
-    assertThat(names(name + "/* *")).containsExactly(name + "/a b");
-    assertThat(names(name + "/[x]")).containsExactly(name + "/[x]");
-    assertThat(names(name + "/[a]")).isEmpty();
-    assertThat(names(name + "/\\\\")).containsExactly(name + "/\\");
-    assertThat(names(name + "/\\")).containsExactly(name + "/\\");
-    assertThat(names(name)).isEmpty();
+    assertThat(listNames(name + "/b\\*")).containsExactly(name + "/b*");
+    assertThat(listNames(name + "/b?")).containsExactlyInAnyOrder(name + "/b*", name + "/b?");
+    assertThat(listNames(name + "/gr??e")).containsExactly(name + "/größe");
+    assertThat(listNames(name + "/* *")).containsExactly(name + "/a b");
+    assertThat(listNames(name + "/[x]")).containsExactly(name + "/[x]");
+    assertThat(listNames(name + "/[a]")).isEmpty();
+    assertThat(listNames(name + "/\\\\")).containsExactly(name + "/\\");
+    assertThat(listNames(name + "/\\")).containsExactly(name + "/\\");
+    assertThat(listNames(name)).isEmpty();
     for (Lease lease : leases) {
       lease.close();
     }
@@ -121,7 +122,7 @@ final class ListContract {
     List<String> expected = new ArrayList<>();
     for (int i = 0; i < 1_000; i++) {
       expected.add(fixture.name() + "/" + i);
-      leases.add(holder.lock(fixture.name() + "/" + i).acquireAsync(LONG));
+      leases.add(holder.lock(fixture.name() + "/" + i).acquireAsync(LONG_WAIT));
       if (i >= 50) {
         // Limit the requests in flight. Sent all at once, they could queue in a busy server for
         // longer than the command timeout.
@@ -131,12 +132,12 @@ final class ListContract {
     for (CompletableFuture<Lease> lease : leases) {
       lease.get(20, TimeUnit.SECONDS);
     }
-    assertThat(names(fixture.name() + "/*")).containsExactlyInAnyOrderElementsOf(expected);
+    assertThat(listNames(fixture.name() + "/*")).containsExactlyInAnyOrderElementsOf(expected);
     assertThat(operator.list(fixture.name() + "/*").limit(7)).hasSize(7);
     for (CompletableFuture<Lease> lease : leases) {
       lease.join().close();
     }
-    assertThat(names(fixture.name() + "/*")).isEmpty();
+    assertThat(listNames(fixture.name() + "/*")).isEmpty();
   }
 
   @Test
@@ -144,9 +145,9 @@ final class ListContract {
   void deadHolder_isNotListed() {
     TestSession dead = fixture.session();
     dead.request().assertGranted();
-    assertThat(names(fixture.name())).hasSize(1);
+    assertThat(listNames(fixture.name())).hasSize(1);
     fixture.store().endSession(dead.storeSession().id());
-    assertThat(names(fixture.name())).isEmpty();
+    assertThat(listNames(fixture.name())).isEmpty();
   }
 
   @Test

@@ -28,14 +28,14 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @ExtendWith(ContractExtension.class)
 final class LossContract {
 
-  private static final Duration LONG = Duration.ofSeconds(20);
+  private static final Duration LONG_WAIT = Duration.ofSeconds(20);
 
   private final ContractFixture fixture;
-  private final DistributedLock other;
+  private final DistributedLock otherClientLock;
 
   LossContract(ContractFixture fixture) {
     this.fixture = fixture;
-    this.other = fixture.client().lock(fixture.name());
+    this.otherClientLock = fixture.client().lock(fixture.name());
   }
 
   @Test
@@ -44,8 +44,8 @@ final class LossContract {
     FaultyNetwork network = fixture.network();
     LockClient client = fixture.client(network);
     AtomicInteger notifications = new AtomicInteger();
-    Lease first = client.lock(fixture.name()).acquire(LONG);
-    Lease second = client.lock(fixture.name() + "-second").acquire(LONG);
+    Lease first = client.lock(fixture.name()).acquire(LONG_WAIT);
+    Lease second = client.lock(fixture.name() + "-second").acquire(LONG_WAIT);
     first.onLost(notifications::incrementAndGet);
     second.onLost(notifications::incrementAndGet);
     fixture.endSessions(network);
@@ -59,7 +59,7 @@ final class LossContract {
 
   @Test
   @Needs(Capability.END_SESSION)
-  void lostHold_eachUnlockThrows_andDecrementsTheHoldCount() throws Exception {
+  void lostReentrantLock_eachUnlockThrows_andDecrementsTheHoldCount() throws Exception {
     FaultyNetwork network = fixture.network();
     DistributedLock lock = fixture.client(network).lock(fixture.name());
     lock.lock();
@@ -84,14 +84,14 @@ final class LossContract {
   void waiterWhoseSessionEnds_requeuesInANewSession() throws Exception {
     FaultyNetwork network = fixture.network();
     DistributedLock lock = fixture.client(network).lock(fixture.name());
-    other.lock();
+    otherClientLock.lock();
     TestThread waiter = fixture.thread();
     CompletableFuture<Boolean> acquired = waiter.start(lock::lock);
     fixture.awaitQueue(1);
     fixture.endSessions(network);
     await("a new queue entry")
         .until(() -> network.store().sessions().size() == 1 && fixture.queueSize() == 1);
-    other.unlock();
+    otherClientLock.unlock();
     assertThat(acquired.get(10, TimeUnit.SECONDS)).isTrue();
     waiter.run(lock::unlock);
   }
@@ -99,7 +99,7 @@ final class LossContract {
   @Test
   void shortDisconnection_isSurvived() throws Exception {
     FaultyNetwork network = fixture.network();
-    Lease lease = fixture.client(network).lock(fixture.name()).acquire(LONG);
+    Lease lease = fixture.client(network).lock(fixture.name()).acquire(LONG_WAIT);
     network.store().disconnect(ContractFixture.SHORT_TTL.dividedBy(4));
     long startNanos = System.nanoTime();
     await("a time to live to pass")
@@ -114,19 +114,19 @@ final class LossContract {
   @Test
   void longDisconnection_losesTheLease_beforeAnotherClientAcquires() throws Exception {
     FaultyNetwork network = fixture.network();
-    Lease lease = fixture.client(network).lock(fixture.name()).acquire(LONG);
+    Lease lease = fixture.client(network).lock(fixture.name()).acquire(LONG_WAIT);
     AtomicInteger notifications = new AtomicInteger();
     lease.onLost(notifications::incrementAndGet);
     network.store().disconnect();
-    assertThat(other.tryLock(LONG)).isTrue();
+    assertThat(otherClientLock.tryLock(LONG_WAIT)).isTrue();
     assertThat(lease.isHeld()).isFalse();
     await("the loss notification").until(() -> notifications.get() == 1);
     assertThat(lease.lossReason()).contains(LossReason.EXPIRED);
     network.store().reconnect();
     assertThatThrownBy(lease::close).isInstanceOf(LockLostException.class);
-    assertThat(other.isHeldByCurrentThread()).isTrue();
-    assertThat(other.remaining()).isPositive();
-    other.unlock();
+    assertThat(otherClientLock.isHeldByCurrentThread()).isTrue();
+    assertThat(otherClientLock.remaining()).isPositive();
+    otherClientLock.unlock();
     assertThat(notifications).hasValue(1);
   }
 
@@ -134,12 +134,12 @@ final class LossContract {
   void storeThatLostItsData_reportsTheLeaseLost() throws Exception {
     FaultyNetwork network = fixture.network();
     LockClient client = fixture.client(network);
-    Lease lease = client.lock(fixture.name()).acquire(LONG);
+    Lease lease = client.lock(fixture.name()).acquire(LONG_WAIT);
     network.store().loseData(1);
     await("the loss").until(() -> !lease.isHeld());
     assertThat(lease.lossReason()).contains(LossReason.STORE_SAID);
     assertThatThrownBy(lease::close).isInstanceOf(LockLostException.class);
-    try (Lease next = client.lock(fixture.name()).acquire(LONG)) {
+    try (Lease next = client.lock(fixture.name()).acquire(LONG_WAIT)) {
       assertThat(next.fencingToken()).isGreaterThan(lease.fencingToken());
     }
   }
@@ -147,9 +147,9 @@ final class LossContract {
   @Test
   void storeThatKeptItsData_keepsTheLease() throws Exception {
     FaultyNetwork network = fixture.network();
-    Lease lease = fixture.client(network).lock(fixture.name()).acquire(LONG);
+    Lease lease = fixture.client(network).lock(fixture.name()).acquire(LONG_WAIT);
     network.store().loseData(0);
-    assertThat(other.tryLock(Duration.ofSeconds(1))).isFalse();
+    assertThat(otherClientLock.tryLock(Duration.ofSeconds(1))).isFalse();
     assertThat(lease.isHeld()).isTrue();
     lease.close();
   }
@@ -162,7 +162,7 @@ final class LossContract {
     assertThatThrownBy(
             () ->
                 lock.run(
-                    LONG,
+                    LONG_WAIT,
                     lease -> {
                       fixture.endSessions(network);
                       await("the loss").until(() -> !lease.isHeld());
@@ -193,9 +193,9 @@ final class LossContract {
   void outage_failsTryLock_insteadOfReportingBusy() throws Exception {
     FaultyNetwork network = fixture.network();
     DistributedLock lock = fixture.client(network).lock(fixture.name());
-    other.lock();
+    otherClientLock.lock();
     assertThat(lock.tryLock(Duration.ofMillis(300))).isFalse();
-    other.unlock();
+    otherClientLock.unlock();
 
     network.store().disconnect();
 

@@ -33,7 +33,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @ExtendWith(ContractExtension.class)
 final class MinimumHoldContract {
 
-  private static final Duration SHORT = Duration.ofSeconds(1);
+  private static final Duration ONE_SECOND = Duration.ofSeconds(1);
   private static final Duration WAIT = Duration.ofSeconds(20);
   private static final Duration HOUR = Duration.ofHours(1);
 
@@ -42,7 +42,7 @@ final class MinimumHoldContract {
   private final LockClient operator;
   private final LockClient client;
   private final DistributedLock lock;
-  private final DistributedLock other;
+  private final DistributedLock operatorLock;
 
   MinimumHoldContract(ContractFixture fixture) {
     this.fixture = fixture;
@@ -51,7 +51,7 @@ final class MinimumHoldContract {
     this.operator = fixture.client(options -> options.sessionTtl(ttl(fixture)));
     this.client = fixture.client(options -> options.sessionTtl(ttl(fixture)));
     this.lock = client.lock(name);
-    this.other = operator.lock(name);
+    this.operatorLock = operator.lock(name);
   }
 
   private static Duration ttl(ContractFixture fixture) {
@@ -71,7 +71,7 @@ final class MinimumHoldContract {
   }
 
   private Holder holder() {
-    List<Holder> holders = other.inspect().holders();
+    List<Holder> holders = operatorLock.inspect().holders();
     assertThat(holders).hasSize(1);
     return holders.get(0);
   }
@@ -91,105 +91,105 @@ final class MinimumHoldContract {
   @Test
   void minimumHold_outlivesReleaseAndClientClose_thenExpires() throws Exception {
     long start = System.nanoTime();
-    Lease lease = lock.atLeast(SHORT).acquire(WAIT);
+    Lease lease = lock.atLeast(ONE_SECOND).acquire(WAIT);
     lease.close();
     assertThat(lease.isHeld()).isFalse();
     client.close();
-    try (Lease next = other.acquire(WAIT)) {
-      assertElapsed(SHORT, start);
+    try (Lease next = operatorLock.acquire(WAIT)) {
+      assertElapsed(ONE_SECOND, start);
       assertThat(next.fencingToken()).isGreaterThan(lease.fencingToken());
     }
   }
 
   @Test
-  void waiterOfTheSameClient_getsNoHandoff() throws Exception {
+  void waiterOfTheSameClient_alsoWaitsForTheMinimumHold() throws Exception {
     Lease first = lock.acquire(WAIT);
-    CompletableFuture<Lease> job = lock.atLeast(SHORT).acquireAsync(WAIT);
+    CompletableFuture<Lease> job = lock.atLeast(ONE_SECOND).acquireAsync(WAIT);
     CompletableFuture<Lease> next = lock.acquireAsync(WAIT);
     long start = System.nanoTime();
     first.close();
     job.get().close();
     next.get().close();
-    assertElapsed(SHORT, start);
+    assertElapsed(ONE_SECOND, start);
   }
 
   @Test
   @Needs(Capability.QUEUE)
-  void queuedWaiter_acquiresWhenTheMinimumEnds() throws Exception {
+  void queuedWaiter_acquiresWhenTheMinimumHoldEnds() throws Exception {
     Lease first = fixture.client().lock(name).acquire(WAIT);
-    CompletableFuture<Lease> job = lock.fair().atLeast(SHORT).acquireAsync(WAIT);
+    CompletableFuture<Lease> job = lock.fair().atLeast(ONE_SECOND).acquireAsync(WAIT);
     fixture.awaitQueue(1);
-    CompletableFuture<Lease> next = other.fair().acquireAsync(WAIT);
+    CompletableFuture<Lease> next = operatorLock.fair().acquireAsync(WAIT);
     fixture.awaitQueue(2);
     long start = System.nanoTime();
     first.close();
     job.get().close();
     next.get().close();
-    assertElapsed(SHORT, start);
+    assertElapsed(ONE_SECOND, start);
   }
 
   @Test
   void workLongerThanTheMinimum_keepsTheLeaseThroughRenewal() throws Exception {
-    Duration minimum = ContractFixture.SHORT_TTL.plus(SHORT);
+    Duration minimum = ContractFixture.SHORT_TTL.plus(ONE_SECOND);
     try (Lease lease =
         fixture.client(fixture.network()).lock(name).atLeast(minimum).acquire(WAIT)) {
-      assertThat(other.tryAcquire(minimum.plus(SHORT))).isEmpty();
+      assertThat(operatorLock.tryAcquire(minimum.plus(ONE_SECOND))).isEmpty();
       assertThat(lease.isHeld()).isTrue();
       assertThat(holder().minimumHoldUntil()).isEmpty();
       assertThat(holder().remaining()).isLessThan(minimum);
     }
-    other.acquire(WAIT).close();
+    operatorLock.acquire(WAIT).close();
   }
 
   @Test
   void minimumHold_outlivesAnExpiredSession() throws Exception {
-    Duration minimum = ContractFixture.SHORT_TTL.plus(SHORT).plus(SHORT);
+    Duration minimum = ContractFixture.SHORT_TTL.plus(ONE_SECOND).plus(ONE_SECOND);
     FaultyNetwork network = fixture.network();
     DistributedLock job = fixture.client(network).lock(name).atLeast(minimum);
     long start = System.nanoTime();
     Lease lease = job.acquire(WAIT);
     network.store().disconnect();
-    other.acquire(WAIT).close();
+    operatorLock.acquire(WAIT).close();
     assertElapsed(minimum, start);
     assertThat(lease.isHeld()).isFalse();
     network.store().reconnect();
   }
 
   @Test
-  void leaseTime_endsTheLease_andMustCoverTheMinimum() throws Exception {
-    assertThatThrownBy(() -> lock.atLeast(SHORT.negated()))
+  void leaseTime_endsTheLease_andMustNotBeShorterThanTheMinimumHold() throws Exception {
+    assertThatThrownBy(() -> lock.atLeast(ONE_SECOND.negated()))
         .isInstanceOf(IllegalArgumentException.class);
-    assertThatThrownBy(() -> lock.atLeast(HOUR).leaseTime(SHORT))
+    assertThatThrownBy(() -> lock.atLeast(HOUR).leaseTime(ONE_SECOND))
         .hasMessageContaining("longer than the lease time");
-    assertThatThrownBy(() -> client.multiLock(lock).atLeast(HOUR).tryLock(WAIT, SHORT))
+    assertThatThrownBy(() -> client.multiLock(lock).atLeast(HOUR).tryLock(WAIT, ONE_SECOND))
         .hasMessageContaining("longer than the lease time");
-    Lease lease = lock.atLeast(SHORT).leaseTime(ContractFixture.SHORT_TTL).acquire(WAIT);
-    other.acquire(WAIT).close();
+    Lease lease = lock.atLeast(ONE_SECOND).leaseTime(ContractFixture.SHORT_TTL).acquire(WAIT);
+    operatorLock.acquire(WAIT).close();
     assertThat(lease.isHeld()).isFalse();
   }
 
   @Test
-  void reentry_ignoresTheMinimum() throws Exception {
+  void reentry_ignoresTheMinimumHold() throws Exception {
     lock.lock();
     assertThat(lock.atLeast(HOUR).tryLock()).isTrue();
     lock.unlock();
     lock.unlock();
-    other.acquire(WAIT).close();
+    operatorLock.acquire(WAIT).close();
   }
 
   @Test
   void minimumHold_canBeShortened() throws Exception {
     Lease lease = lock.atLeast(HOUR).acquire(WAIT);
     long start = System.nanoTime();
-    assertThat(lease.holdAtLeast(SHORT)).isTrue();
+    assertThat(lease.holdAtLeast(ONE_SECOND)).isTrue();
     lease.close();
     assertThat(lease.holdAtLeast(HOUR)).isFalse();
-    other.acquire(WAIT).close();
-    assertElapsed(SHORT, start);
+    operatorLock.acquire(WAIT).close();
+    assertElapsed(ONE_SECOND, start);
   }
 
   @Test
-  void acquireCancelledAfterTheMinimumIsStored_removesTheMinimumHold() throws Exception {
+  void acquireCancelledAfterTheGrant_removesTheMinimumHold() throws Exception {
     CompletableFuture<Runnable> delivery = new CompletableFuture<>();
     LockClient paused = fixture.client(options -> options.callbackExecutor(delivery::complete));
     CompletableFuture<Lease> job = paused.lock(name).atLeast(HOUR).acquireAsync(WAIT);
@@ -197,11 +197,11 @@ final class MinimumHoldContract {
     assertThat(holder().remaining()).isGreaterThan(HOUR.dividedBy(2));
     assertThat(job.cancel(false)).isTrue();
     fixture.thread().run(delivery.get()::run);
-    other.acquire(WAIT).close();
+    operatorLock.acquire(WAIT).close();
   }
 
   @Test
-  void multiLockThatIsRolledBack_leavesNoHold() throws Exception {
+  void failedMultiLock_leavesNoMinimumHold() throws Exception {
     try (Lease busy = operator.lock(name + "-b").acquire(WAIT)) {
       assertThat(
               client
@@ -210,12 +210,12 @@ final class MinimumHoldContract {
                   .tryLock(Duration.ofMillis(100)))
           .isFalse();
     }
-    other.acquire(WAIT).close();
+    operatorLock.acquire(WAIT).close();
   }
 
   @Test
   @Needs(Capability.OPERATOR)
-  void multiLock_holdsEveryMember() throws Exception {
+  void multiLock_appliesTheMinimumHoldToEachOfItsLocks() throws Exception {
     Lease both = client.multiLock(lock, client.lock(name + "-b")).atLeast(HOUR).acquire(WAIT);
     both.close();
     for (Lease member : both.members()) {
@@ -230,15 +230,15 @@ final class MinimumHoldContract {
     DistributedLock forgingLock = fixture.client(options -> options.clientName(forged)).lock(name);
 
     try (Lease lease = forgingLock.note(forged).acquire(WAIT)) {
-      Holder shown = forgingLock.inspect().holders().get(0);
-      assertThat(shown.minimumHoldUntil()).isEmpty();
-      assertThat(shown.minimumHoldOnly()).isFalse();
-      assertThat(shown.party().toString()).doesNotContain(forged);
+      Holder inspectedHolder = forgingLock.inspect().holders().get(0);
+      assertThat(inspectedHolder.minimumHoldUntil()).isEmpty();
+      assertThat(inspectedHolder.minimumHoldOnly()).isFalse();
+      assertThat(inspectedHolder.party().toString()).doesNotContain(forged);
 
       assertThat(lease.holdAtLeast(HOUR)).isTrue();
-      shown = forgingLock.inspect().holders().get(0);
-      assertThat(shown.minimumHoldUntil()).isPresent();
-      assertThat(shown.minimumHoldOnly()).isFalse();
+      inspectedHolder = forgingLock.inspect().holders().get(0);
+      assertThat(inspectedHolder.minimumHoldUntil()).isPresent();
+      assertThat(inspectedHolder.minimumHoldOnly()).isFalse();
       assertThat(lease.holdAtLeast(Duration.ZERO)).isTrue();
     }
   }
@@ -249,18 +249,18 @@ final class MinimumHoldContract {
     Lease lease = lock.note("report").atLeast(Duration.ofDays(400)).acquire(WAIT);
     assertThat(holder().minimumHoldUntil()).isPresent();
     assertThat(holder().minimumHoldOnly()).isFalse();
-    assertThat(other.inspect().queue()).isEmpty();
+    assertThat(operatorLock.inspect().queue()).isEmpty();
     client.close();
-    CompletableFuture<Lease> next = other.acquireAsync(WAIT);
+    CompletableFuture<Lease> next = operatorLock.acquireAsync(WAIT);
     fixture.awaitQueue(1);
 
     Holder listed = operator.list(name).toList().get(0).holder().orElseThrow();
-    for (Holder shown : List.of(holder(), listed)) {
-      assertThat(shown.minimumHoldOnly()).isTrue();
-      assertThat(shown.remaining()).isGreaterThan(Duration.ofDays(399));
-      assertThat(shown.fencingToken()).isEqualTo(lease.fencingToken());
-      assertThat(shown.party().client()).isEqualTo("client-2");
-      assertThat(shown.party().note()).startsWith("report [");
+    for (Holder inspectedHolder : List.of(holder(), listed)) {
+      assertThat(inspectedHolder.minimumHoldOnly()).isTrue();
+      assertThat(inspectedHolder.remaining()).isGreaterThan(Duration.ofDays(399));
+      assertThat(inspectedHolder.fencingToken()).isEqualTo(lease.fencingToken());
+      assertThat(inspectedHolder.party().client()).isEqualTo("client-2");
+      assertThat(inspectedHolder.party().note()).startsWith("report [");
     }
     revokeMinimumHold(name, lease.fencingToken());
     next.get().close();
@@ -275,7 +275,7 @@ final class MinimumHoldContract {
     await("the loss").until(() -> !lease.isHeld());
     assertThat(holder().minimumHoldOnly()).isTrue();
     revokeMinimumHold(name, lease.fencingToken());
-    other.acquire(Duration.ZERO).close();
+    operatorLock.acquire(Duration.ZERO).close();
   }
 
   @Test
@@ -288,11 +288,11 @@ final class MinimumHoldContract {
       assertThat(operator.revoke(name, lease.fencingToken(), RevokeMode.LEASE, Duration.ZERO))
           .isEqualTo(RevokeOutcome.PENDING);
       await("the loss").until(() -> !lease.isHeld());
-      assertThat(other.tryLock()).isFalse();
+      assertThat(operatorLock.tryLock()).isFalse();
     } finally {
       stopped.complete(true);
     }
-    other.acquire(WAIT).close();
+    operatorLock.acquire(WAIT).close();
   }
 
   @Test
@@ -303,7 +303,7 @@ final class MinimumHoldContract {
     network.store().disconnect();
     assertThat(operator.revoke(name, lease.fencingToken(), RevokeMode.FORCE, WAIT))
         .isEqualTo(RevokeOutcome.RELEASED);
-    other.acquire(Duration.ZERO).close();
+    operatorLock.acquire(Duration.ZERO).close();
     network.store().reconnect();
   }
 
@@ -329,8 +329,8 @@ final class MinimumHoldContract {
 
   private void assertOnlyWritersAreExcluded() throws InterruptedException {
     operator.readWriteLock(name).readLock().acquire(Duration.ZERO).close();
-    assertThat(other.tryLock()).isFalse();
+    assertThat(operatorLock.tryLock()).isFalse();
     revokeMinimumHold(name, holder().fencingToken());
-    other.acquire(Duration.ZERO).close();
+    operatorLock.acquire(Duration.ZERO).close();
   }
 }

@@ -29,77 +29,80 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @ExtendWith(ContractExtension.class)
 final class MultiHandleContract {
 
-  private static final Duration LONG = Duration.ofSeconds(20);
-  private static final Duration SHORT = Duration.ofMillis(150);
+  private static final Duration LONG_WAIT = Duration.ofSeconds(20);
+  private static final Duration SHORT_WAIT = Duration.ofMillis(150);
 
   private final ContractFixture fixture;
   private final LockClient client;
-  private final DistributedLock otherB;
-  private final String a;
-  private final String b;
-  private final DistributedLock ab;
+  private final DistributedLock otherClientLockB;
+  private final String nameA;
+  private final String nameB;
+  private final DistributedLock multiLock;
 
   MultiHandleContract(ContractFixture fixture) {
     this.fixture = fixture;
-    this.a = fixture.name() + "-a";
-    this.b = fixture.name() + "-b";
+    this.nameA = fixture.name() + "-a";
+    this.nameB = fixture.name() + "-b";
     this.client = fixture.client();
-    this.otherB = fixture.client().lock(b);
-    this.ab = client.multiLock(client.lock(b), client.lock(a));
+    this.otherClientLockB = fixture.client().lock(nameB);
+    this.multiLock = client.multiLock(client.lock(nameB), client.lock(nameA));
   }
 
   private void awaitQueue(int count) {
-    fixture.awaitQueue(otherB, count);
+    fixture.awaitQueue(otherClientLockB, count);
   }
 
   @Test
   void lease_hasATokenForEachMember_andTheShortestValidity() throws Exception {
-    Lease lease = ab.acquire(LONG);
+    Lease lease = multiLock.acquire(LONG_WAIT);
     assertThat(lease.isHeld()).isTrue();
-    assertThat(lease.name()).isEqualTo(ab.name());
+    assertThat(lease.name()).isEqualTo(multiLock.name());
     assertThatThrownBy(lease::fencingToken)
         .isInstanceOf(UnsupportedOperationException.class)
-        .hasMessageContaining(a);
+        .hasMessageContaining(nameA);
     List<Lease> members = lease.members();
-    assertThat(members).extracting(Lease::name).containsExactly(a, b);
-    assertThat(lease.fencingToken(a)).isEqualTo(members.get(0).fencingToken()).isPositive();
-    assertThat(lease.fencingToken(b)).isEqualTo(members.get(1).fencingToken()).isPositive();
+    assertThat(members).extracting(Lease::name).containsExactly(nameA, nameB);
+    assertThat(lease.fencingToken(nameA)).isEqualTo(members.get(0).fencingToken()).isPositive();
+    assertThat(lease.fencingToken(nameB)).isEqualTo(members.get(1).fencingToken()).isPositive();
     assertThatThrownBy(() -> lease.fencingToken(fixture.name()))
         .isInstanceOf(IllegalArgumentException.class);
     assertThat(lease.remaining()).isPositive().isLessThanOrEqualTo(ContractFixture.DEFAULT_TTL);
     lease.requireRemaining(Duration.ofMillis(1));
-    assertThatThrownBy(() -> lease.requireRemaining(LONG))
+    assertThatThrownBy(() -> lease.requireRemaining(LONG_WAIT))
         .isInstanceOf(LockLostException.class)
         .hasMessageContaining(fixture.name());
     assertThatThrownBy(members.get(0)::close).isInstanceOf(UnsupportedOperationException.class);
-    assertThat(otherB.tryLock()).isFalse();
-    long firstToken = lease.fencingToken(b);
+    assertThat(otherClientLockB.tryLock()).isFalse();
+    long firstToken = lease.fencingToken(nameB);
     lease.close();
     lease.close();
     assertThat(lease.isHeld()).isFalse();
     assertThat(lease.remaining()).isZero();
     assertThat(lease.lossReason()).isEmpty();
-    try (Lease later = otherB.acquire(Duration.ZERO)) {
-      assertThat(later.fencingToken(b)).isEqualTo(later.fencingToken()).isGreaterThan(firstToken);
+    try (Lease later = otherClientLockB.acquire(Duration.ZERO)) {
+      assertThat(later.fencingToken(nameB))
+          .isEqualTo(later.fencingToken())
+          .isGreaterThan(firstToken);
       assertThat(later.members()).containsExactly(later);
-      assertThatThrownBy(() -> later.fencingToken(a)).isInstanceOf(IllegalArgumentException.class);
+      assertThatThrownBy(() -> later.fencingToken(nameA))
+          .isInstanceOf(IllegalArgumentException.class);
     }
   }
 
   @Test
   void busyMember_isNamedInTheException_andTheOthersAreReleased() throws Exception {
-    try (Lease otherLease = otherB.acquire(LONG)) {
-      assertThatThrownBy(() -> ab.acquire(SHORT))
+    try (Lease otherLease = otherClientLockB.acquire(LONG_WAIT)) {
+      assertThatThrownBy(() -> multiLock.acquire(SHORT_WAIT))
           .isInstanceOfSatisfying(
               LockNotAcquiredException.class,
               failure -> {
-                assertThat(failure.lockName()).isEqualTo(b);
+                assertThat(failure.lockName()).isEqualTo(nameB);
                 assertThat(failure.view()).isPresent();
               })
           .hasMessageContaining("together");
-      assertThat(ab.tryAcquire(Duration.ZERO)).isEmpty();
-      assertThat(ab.tryAcquire(SHORT)).isEmpty();
-      try (Lease free = client.lock(a).acquire(LONG)) {
+      assertThat(multiLock.tryAcquire(Duration.ZERO)).isEmpty();
+      assertThat(multiLock.tryAcquire(SHORT_WAIT)).isEmpty();
+      try (Lease free = client.lock(nameA).acquire(LONG_WAIT)) {
         assertThat(free.isHeld()).isTrue();
       }
       assertThat(otherLease.isHeld()).isTrue();
@@ -108,8 +111,8 @@ final class MultiHandleContract {
 
   @Test
   void acquireAsync_completesWhenAllAreHeld() throws Exception {
-    Lease otherLease = otherB.acquire(LONG);
-    CompletableFuture<Lease> pending = fixture.track(ab.acquireAsync(LONG));
+    Lease otherLease = otherClientLockB.acquire(LONG_WAIT);
+    CompletableFuture<Lease> pending = fixture.track(multiLock.acquireAsync(LONG_WAIT));
     awaitQueue(1);
     assertThat(pending).isNotDone();
     otherLease.close();
@@ -120,9 +123,9 @@ final class MultiHandleContract {
 
   @Test
   void acquireAsync_onTimeout_failsWithLockNotAcquiredException() throws Exception {
-    try (Lease otherLease = otherB.acquire(LONG)) {
-      CompletableFuture<Lease> late = fixture.track(ab.acquireAsync(SHORT));
-      assertThatThrownBy(() -> late.get(5, TimeUnit.SECONDS))
+    try (Lease otherLease = otherClientLockB.acquire(LONG_WAIT)) {
+      CompletableFuture<Lease> timedAttempt = fixture.track(multiLock.acquireAsync(SHORT_WAIT));
+      assertThatThrownBy(() -> timedAttempt.get(5, TimeUnit.SECONDS))
           .isInstanceOf(ExecutionException.class)
           .hasCauseInstanceOf(LockNotAcquiredException.class);
       assertThat(otherLease.isHeld()).isTrue();
@@ -131,33 +134,34 @@ final class MultiHandleContract {
 
   @Test
   void acquireAsync_cancelled_leavesNothing() throws Exception {
-    try (Lease otherLease = otherB.acquire(LONG)) {
-      CompletableFuture<Lease> pending = fixture.track(ab.acquireAsync(LONG));
+    try (Lease otherLease = otherClientLockB.acquire(LONG_WAIT)) {
+      CompletableFuture<Lease> pending = fixture.track(multiLock.acquireAsync(LONG_WAIT));
       awaitQueue(1);
       assertThat(pending.cancel(false)).isTrue();
       awaitQueue(0);
-      client.lock(a).acquire(LONG).close();
+      client.lock(nameA).acquire(LONG_WAIT).close();
       assertThat(otherLease.isHeld()).isTrue();
     }
   }
 
   @Test
   void acquire_byAThreadThatOwnsAMember_throwsReentrantWaitException() throws Exception {
-    client.lock(b).lock();
-    assertThatThrownBy(() -> ab.acquire(LONG))
+    client.lock(nameB).lock();
+    assertThatThrownBy(() -> multiLock.acquire(LONG_WAIT))
         .isInstanceOf(ReentrantWaitException.class)
-        .hasMessageContaining(b);
-    assertThatThrownBy(ab.acquireAsync(LONG)::get).hasCauseInstanceOf(ReentrantWaitException.class);
-    assertThat(ab.tryAcquire(Duration.ZERO)).isEmpty();
-    client.lock(b).unlock();
+        .hasMessageContaining(nameB);
+    assertThatThrownBy(multiLock.acquireAsync(LONG_WAIT)::get)
+        .hasCauseInstanceOf(ReentrantWaitException.class);
+    assertThat(multiLock.tryAcquire(Duration.ZERO)).isEmpty();
+    client.lock(nameB).unlock();
   }
 
   @Test
   void run_holdsAllMembers() throws Exception {
-    ab.run(LONG, lease -> assertThat(otherB.tryLock()).isFalse());
-    assertThat(ab.<Integer, RuntimeException>call(LONG, lease -> 42)).isEqualTo(42);
-    assertThat(otherB.tryLock()).isTrue();
-    otherB.unlock();
+    multiLock.run(LONG_WAIT, lease -> assertThat(otherClientLockB.tryLock()).isFalse());
+    assertThat(multiLock.<Integer, RuntimeException>call(LONG_WAIT, lease -> 42)).isEqualTo(42);
+    assertThat(otherClientLockB.tryLock()).isTrue();
+    otherClientLockB.unlock();
   }
 
   @Test
@@ -165,21 +169,24 @@ final class MultiHandleContract {
   void lostMember_isReportedOnce_andCloseReleasesTheOthers() throws Exception {
     FaultyNetwork network = fixture.network();
     LockClient faultyClient = fixture.client(network);
-    DistributedLock both = client.multiLock(faultyClient.lock(b), client.lock(a));
+    DistributedLock both = client.multiLock(faultyClient.lock(nameB), client.lock(nameA));
     AtomicInteger notifications = new AtomicInteger();
-    Lease lease = both.acquire(LONG);
+    Lease lease = both.acquire(LONG_WAIT);
     lease.onLost(notifications::incrementAndGet);
     fixture.endSessions(network);
     await("the loss").until(() -> notifications.get() == 1);
     assertThat(lease.isHeld()).isFalse();
     assertThat(lease.remaining()).isZero();
     assertThat(lease.lossReason()).contains(LossReason.STORE_SAID);
-    assertThat(lease.members()).filteredOn(Lease::isHeld).extracting(Lease::name).containsOnly(a);
+    assertThat(lease.members())
+        .filteredOn(Lease::isHeld)
+        .extracting(Lease::name)
+        .containsOnly(nameA);
     assertThatThrownBy(lease::close)
         .isInstanceOfSatisfying(
-            LockLostException.class, lost -> assertThat(lost.lockName()).isEqualTo(b));
-    assertThat(client.lock(a).tryLock()).isTrue();
-    client.lock(a).unlock();
+            LockLostException.class, lost -> assertThat(lost.lockName()).isEqualTo(nameB));
+    assertThat(client.lock(nameA).tryLock()).isTrue();
+    client.lock(nameA).unlock();
     assertThat(notifications).hasValue(1);
   }
 }

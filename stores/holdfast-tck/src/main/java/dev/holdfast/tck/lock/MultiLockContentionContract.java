@@ -43,7 +43,7 @@ final class MultiLockContentionContract {
 
   @Test
   @Tag("slow")
-  void overlappingSetsInAnyOrder_neitherDeadlockNorOverlap() throws Exception {
+  void overlappingLockSetsInAnyOrder_areExclusive_andDoNotDeadlock() throws Exception {
     List<CompletableFuture<Boolean>> results = new ArrayList<>();
     for (int i = 0; i < CLIENTS; i++) {
       LockClient client = fixture.client();
@@ -88,11 +88,12 @@ final class MultiLockContentionContract {
     ThreadMXBean threads = ManagementFactory.getThreadMXBean();
     LockClient client = fixture.client();
     DistributedLock held = fixture.client().lock(fixture.name() + "-b");
-    DistributedLock both =
+    DistributedLock multiLock =
         client.multiLock(client.lock(fixture.name() + "-a"), client.lock(fixture.name() + "-b"));
     TestThread waiter = fixture.thread();
     held.lock();
-    CompletableFuture<Boolean> waiting = waiter.submit(() -> both.tryLock(2, 1, TimeUnit.MINUTES));
+    CompletableFuture<Boolean> waiting =
+        waiter.submit(() -> multiLock.tryLock(2, 1, TimeUnit.MINUTES));
     waiter.awaitBlocked();
     long id = waiter.javaThread().getId();
     AtomicLong parks = new AtomicLong();
@@ -107,7 +108,7 @@ final class MultiLockContentionContract {
     assertThat(waiting).isNotDone();
     held.unlock();
     assertThat(waiting.get(10, TimeUnit.SECONDS)).isTrue();
-    assertThat(waiter.call(both::remaining)).isPositive();
-    waiter.run(both::unlock);
+    assertThat(waiter.call(multiLock::remaining)).isPositive();
+    waiter.run(multiLock::unlock);
   }
 }

@@ -34,96 +34,97 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @ExtendWith(ContractExtension.class)
 final class MultiLockContract {
 
-  private static final Duration LONG = Duration.ofSeconds(20);
-  private static final Duration SHORT = Duration.ofMillis(150);
+  private static final Duration LONG_WAIT = Duration.ofSeconds(20);
+  private static final Duration SHORT_WAIT = Duration.ofMillis(150);
 
   private final ContractFixture fixture;
   private final LockClient client;
-  private final LockClient other;
-  private final DistributedLock abc;
+  private final LockClient otherClient;
+  private final DistributedLock multiLockAbc;
 
   MultiLockContract(ContractFixture fixture) {
     this.fixture = fixture;
     this.client = fixture.client();
-    this.other = fixture.client();
-    this.abc = client.multiLock(member(client, "c"), member(client, "a"), member(client, "b"));
+    this.otherClient = fixture.client();
+    this.multiLockAbc =
+        client.multiLock(memberLock(client, "c"), memberLock(client, "a"), memberLock(client, "b"));
   }
 
-  private DistributedLock member(LockClient holder, String suffix) {
+  private DistributedLock memberLock(LockClient holder, String suffix) {
     return holder.lock(fixture.name() + "-" + suffix);
   }
 
   private void awaitQueue(String suffix, int count) {
-    fixture.awaitQueue(member(other, suffix), count);
+    fixture.awaitQueue(memberLock(otherClient, suffix), count);
   }
 
   private void assertFree(String... suffixes) throws Exception {
     for (String suffix : suffixes) {
       // Waits, because the release may run in the background.
-      assertThat(member(other, suffix).tryLock(LONG)).as(suffix).isTrue();
-      member(other, suffix).unlock();
+      assertThat(memberLock(otherClient, suffix).tryLock(LONG_WAIT)).as(suffix).isTrue();
+      memberLock(otherClient, suffix).unlock();
     }
   }
 
   @Test
   void freeMembers_areAcquiredAndReleasedTogether() {
-    assertThat(abc.tryLock()).isTrue();
-    assertThat(abc.isHeldByCurrentThread()).isTrue();
-    assertThat(abc.getHoldCount()).isEqualTo(1);
-    assertThat(abc.isLocked()).isTrue();
-    assertThat(abc.remaining()).isPositive();
+    assertThat(multiLockAbc.tryLock()).isTrue();
+    assertThat(multiLockAbc.isHeldByCurrentThread()).isTrue();
+    assertThat(multiLockAbc.getHoldCount()).isEqualTo(1);
+    assertThat(multiLockAbc.isLocked()).isTrue();
+    assertThat(multiLockAbc.remaining()).isPositive();
     for (String suffix : List.of("a", "b", "c")) {
-      assertThat(member(client, suffix).isHeldByCurrentThread()).as(suffix).isTrue();
-      assertThat(member(other, suffix).tryLock()).as(suffix).isFalse();
+      assertThat(memberLock(client, suffix).isHeldByCurrentThread()).as(suffix).isTrue();
+      assertThat(memberLock(otherClient, suffix).tryLock()).as(suffix).isFalse();
     }
-    abc.unlock();
+    multiLockAbc.unlock();
     for (String suffix : List.of("a", "b", "c")) {
-      assertThat(member(other, suffix).tryLock()).as(suffix).isTrue();
-      member(other, suffix).unlock();
+      assertThat(memberLock(otherClient, suffix).tryLock()).as(suffix).isTrue();
+      memberLock(otherClient, suffix).unlock();
     }
-    assertThat(abc.isLocked()).isFalse();
-    assertThat(abc.remaining()).isZero();
+    assertThat(multiLockAbc.isLocked()).isFalse();
+    assertThat(multiLockAbc.remaining()).isZero();
   }
 
   @Test
   void busyMember_leavesTheOthersFree() throws Exception {
-    member(other, "b").lock();
-    assertThat(abc.tryLock()).isFalse();
-    assertThat(abc.tryLock(SHORT)).isFalse();
-    assertThat(abc.isHeldByCurrentThread()).isFalse();
-    assertThat(abc.isLocked()).isTrue();
+    memberLock(otherClient, "b").lock();
+    assertThat(multiLockAbc.tryLock()).isFalse();
+    assertThat(multiLockAbc.tryLock(SHORT_WAIT)).isFalse();
+    assertThat(multiLockAbc.isHeldByCurrentThread()).isFalse();
+    assertThat(multiLockAbc.isLocked()).isTrue();
     assertFree("a", "c");
-    member(other, "b").unlock();
-    assertThat(abc.tryLock(LONG)).isTrue();
-    abc.unlock();
+    memberLock(otherClient, "b").unlock();
+    assertThat(multiLockAbc.tryLock(LONG_WAIT)).isTrue();
+    multiLockAbc.unlock();
   }
 
   @Test
   @Needs(Capability.QUEUE)
   void waiter_queuesForTheFirstBusyMember_whileHoldingEarlierMembers() throws Exception {
-    member(other, "b").lock();
+    memberLock(otherClient, "b").lock();
     TestThread waiter = fixture.thread();
-    CompletableFuture<Boolean> acquired = waiter.submit(() -> abc.tryLock(LONG));
+    CompletableFuture<Boolean> acquired = waiter.submit(() -> multiLockAbc.tryLock(LONG_WAIT));
     awaitQueue("b", 1);
-    assertThat(member(other, "a").inspect().holders())
+    assertThat(memberLock(otherClient, "a").inspect().holders())
         .singleElement()
         .satisfies(
             holder ->
                 assertThat(holder.party().note())
                     .contains("together with", fixture.name() + "-b", fixture.name() + "-c"));
-    assertThat(member(other, "c").isLocked()).isFalse();
+    assertThat(memberLock(otherClient, "c").isLocked()).isFalse();
     assertThat(acquired).isNotDone();
-    member(other, "b").unlock();
+    memberLock(otherClient, "b").unlock();
     assertThat(acquired.get(5, TimeUnit.SECONDS)).isTrue();
-    assertThat(member(other, "c").isLocked()).isTrue();
-    waiter.run(abc::unlock);
+    assertThat(memberLock(otherClient, "c").isLocked()).isTrue();
+    waiter.run(multiLockAbc::unlock);
   }
 
   @Test
   void interrupt_whileWaiting_leavesNothing() throws Exception {
-    member(other, "b").lock();
+    memberLock(otherClient, "b").lock();
     TestThread waiter = fixture.thread();
-    CompletableFuture<Boolean> acquired = waiter.start(abc::lockInterruptibly);
+    CompletableFuture<Boolean> acquired = waiter.start(multiLockAbc::lockInterruptibly);
     awaitQueue("b", 1);
     waiter.awaitBlocked();
     waiter.interrupt();
@@ -131,85 +132,88 @@ final class MultiLockContract {
         .hasCauseInstanceOf(InterruptedException.class);
     awaitQueue("b", 0);
     assertFree("a", "c");
-    member(other, "b").unlock();
+    memberLock(otherClient, "b").unlock();
   }
 
   @Test
   void interruptDuringLock_doesNotAbortTheWait_andPreservesInterruptStatus() throws Exception {
-    member(other, "b").lock();
+    memberLock(otherClient, "b").lock();
     TestThread waiter = fixture.thread();
     CompletableFuture<Boolean> acquired =
         waiter.submit(
             () -> {
-              abc.lock();
+              multiLockAbc.lock();
               return Thread.interrupted();
             });
     awaitQueue("b", 1);
     waiter.awaitBlocked();
     waiter.interrupt();
-    member(other, "b").unlock();
+    memberLock(otherClient, "b").unlock();
     assertThat(acquired.get(5, TimeUnit.SECONDS)).isTrue();
-    waiter.run(abc::unlock);
+    waiter.run(multiLockAbc::unlock);
   }
 
   @Test
   void alreadyOwnedMember_isReentered() throws Exception {
-    DistributedLock b = member(client, "b");
+    DistributedLock b = memberLock(client, "b");
     b.lock();
-    assertThat(abc.tryLock()).isTrue();
-    abc.lock();
+    assertThat(multiLockAbc.tryLock()).isTrue();
+    multiLockAbc.lock();
     assertThat(b.getHoldCount()).isEqualTo(3);
-    assertThat(abc.getHoldCount()).isEqualTo(2);
-    abc.unlock();
-    abc.unlock();
+    assertThat(multiLockAbc.getHoldCount()).isEqualTo(2);
+    multiLockAbc.unlock();
+    multiLockAbc.unlock();
     assertThat(b.getHoldCount()).isEqualTo(1);
-    assertThat(abc.isHeldByCurrentThread()).isFalse();
-    member(other, "c").lock();
-    assertThat(abc.tryLock()).isFalse();
-    assertThat(abc.tryLock(SHORT)).isFalse();
-    assertThatThrownBy(abc::unlock).isInstanceOf(NotHeldException.class);
+    assertThat(multiLockAbc.isHeldByCurrentThread()).isFalse();
+    memberLock(otherClient, "c").lock();
+    assertThat(multiLockAbc.tryLock()).isFalse();
+    assertThat(multiLockAbc.tryLock(SHORT_WAIT)).isFalse();
+    assertThatThrownBy(multiLockAbc::unlock).isInstanceOf(NotHeldException.class);
     assertThat(b.isHeldByCurrentThread()).isTrue();
     assertThat(b.getHoldCount()).isEqualTo(1);
-    member(other, "c").unlock();
+    memberLock(otherClient, "c").unlock();
     b.unlock();
     assertFree("a", "b", "c");
   }
 
   @Test
   void unlock_withoutOwningAllMembers_throwsNotHeldException_andReleasesNothing() throws Exception {
-    assertThatThrownBy(abc::unlock).isInstanceOf(NotHeldException.class);
-    DistributedLock a = member(client, "a");
+    assertThatThrownBy(multiLockAbc::unlock).isInstanceOf(NotHeldException.class);
+    DistributedLock a = memberLock(client, "a");
     a.lock();
-    assertThatThrownBy(abc::unlock)
+    assertThatThrownBy(multiLockAbc::unlock)
         .isInstanceOf(NotHeldException.class)
         .hasMessageContaining(fixture.name() + "-b");
     assertThat(a.isHeldByCurrentThread()).isTrue();
     a.unlock();
-    abc.lock();
+    multiLockAbc.lock();
     TestThread otherThread = fixture.thread();
-    assertThatThrownBy(() -> otherThread.run(abc::unlock)).isInstanceOf(NotHeldException.class);
-    assertThat(abc.isHeldByCurrentThread()).isTrue();
-    abc.unlock();
+    assertThatThrownBy(() -> otherThread.run(multiLockAbc::unlock))
+        .isInstanceOf(NotHeldException.class);
+    assertThat(multiLockAbc.isHeldByCurrentThread()).isTrue();
+    multiLockAbc.unlock();
   }
 
   @Test
   void leaseTime_endsAllMembers_countedFromWhenAllAreHeld() throws Exception {
     Duration leaseTime = Duration.ofMillis(800);
-    member(other, "b").lock();
+    memberLock(otherClient, "b").lock();
     TestThread waiter = fixture.thread();
-    CompletableFuture<Boolean> acquired = waiter.submit(() -> abc.tryLock(LONG, leaseTime));
+    CompletableFuture<Boolean> acquired =
+        waiter.submit(() -> multiLockAbc.tryLock(LONG_WAIT, leaseTime));
     awaitQueue("b", 1);
     long startNanos = System.nanoTime();
     await("the lease time to pass while it waits")
         .until(() -> System.nanoTime() - startNanos > leaseTime.toNanos());
     long releasedNanos = System.nanoTime();
-    member(other, "b").unlock();
+    memberLock(otherClient, "b").unlock();
     assertThat(acquired.get(5, TimeUnit.SECONDS)).isTrue();
     assertFree("a", "b", "c");
     // The client may end the leases up to one percent early, to allow for clock drift.
     assertThat(Duration.ofNanos(System.nanoTime() - releasedNanos))
         .isGreaterThan(leaseTime.minusMillis(50));
-    assertThatThrownBy(() -> waiter.run(abc::unlock)).isInstanceOf(LockLostException.class);
+    assertThatThrownBy(() -> waiter.run(multiLockAbc::unlock))
+        .isInstanceOf(LockLostException.class);
   }
 
   @Test
@@ -217,33 +221,34 @@ final class MultiLockContract {
   void lostMembers_failLockAndUnlock_andUnlockDecrementsAllHoldCounts() throws Exception {
     FaultyNetwork network = fixture.network();
     LockClient client = fixture.client(network);
-    DistributedLock ab = client.multiLock(member(client, "a"), member(client, "b"));
-    ab.lock();
+    DistributedLock multiLockAb =
+        client.multiLock(memberLock(client, "a"), memberLock(client, "b"));
+    multiLockAb.lock();
     fixture.endSessions(network);
     await("the loss").until(() -> client.status().held().isEmpty());
-    assertThatThrownBy(ab::lock).isInstanceOf(LockLostException.class);
-    assertThat(ab.getHoldCount()).isEqualTo(1);
-    assertThatThrownBy(ab::unlock)
+    assertThatThrownBy(multiLockAb::lock).isInstanceOf(LockLostException.class);
+    assertThat(multiLockAb.getHoldCount()).isEqualTo(1);
+    assertThatThrownBy(multiLockAb::unlock)
         .isInstanceOf(LockLostException.class)
         .satisfies(failure -> assertThat(failure.getSuppressed()).hasSize(1));
-    assertThatThrownBy(ab::unlock).isInstanceOf(NotHeldException.class);
-    assertThat(ab.tryLock()).isTrue();
-    ab.unlock();
+    assertThatThrownBy(multiLockAb::unlock).isInstanceOf(NotHeldException.class);
+    assertThat(multiLockAb.tryLock()).isTrue();
+    multiLockAb.unlock();
   }
 
   @Test
   void closedClient_failsTheWait_withClientClosedException() throws Exception {
-    member(other, "b").lock();
+    memberLock(otherClient, "b").lock();
     TestThread waiter = fixture.thread();
-    CompletableFuture<Boolean> acquired = waiter.submit(() -> abc.tryLock(LONG));
+    CompletableFuture<Boolean> acquired = waiter.submit(() -> multiLockAbc.tryLock(LONG_WAIT));
     awaitQueue("b", 1);
     client.close();
     assertThatThrownBy(() -> acquired.get(5, TimeUnit.SECONDS))
         .isInstanceOf(ExecutionException.class)
         .hasCauseInstanceOf(ClientClosedException.class);
-    assertThatThrownBy(abc::lock).isInstanceOf(ClientClosedException.class);
+    assertThatThrownBy(multiLockAbc::lock).isInstanceOf(ClientClosedException.class);
     assertFree("a", "c");
-    member(other, "b").unlock();
+    memberLock(otherClient, "b").unlock();
   }
 
   @Test
@@ -254,9 +259,9 @@ final class MultiLockContract {
     String[] suffixes = suffixesInOneShard(network.store());
     DistributedLock locks =
         faultyClient.multiLock(
-            member(faultyClient, suffixes[0]),
-            member(faultyClient, suffixes[1]),
-            member(faultyClient, suffixes[2]));
+            memberLock(faultyClient, suffixes[0]),
+            memberLock(faultyClient, suffixes[1]),
+            memberLock(faultyClient, suffixes[2]));
     locks.lock();
     locks.unlock();
     assertThat(network.faults().count(CallType.REQUEST_TOGETHER)).isEqualTo(1);
@@ -266,10 +271,10 @@ final class MultiLockContract {
     assertThatThrownBy(locks::tryLock).isInstanceOf(StoreUnavailableException.class);
     assertFree(suffixes);
     network.faults().injectNext(CallType.REQUEST_TOGETHER, DeliveryFault.RESPONSE_LOST);
-    assertThat(locks.tryLock(LONG)).isTrue();
+    assertThat(locks.tryLock(LONG_WAIT)).isTrue();
     locks.unlock();
     network.faults().injectNext(CallType.REQUEST_TOGETHER, DeliveryFault.REQUEST_LOST);
-    assertThat(locks.tryLock(LONG)).isTrue();
+    assertThat(locks.tryLock(LONG_WAIT)).isTrue();
     locks.unlock();
     assertThat(network.store().violations()).isEmpty();
   }
@@ -291,12 +296,15 @@ final class MultiLockContract {
   void members_areDeduplicated_andSortedByName() throws Exception {
     DistributedLock withDuplicates =
         client.multiLock(
-            member(client, "b"), abc, member(client, "a").fair(), client.multiLock(abc));
-    assertThat(withDuplicates.name()).isEqualTo(abc.name());
-    assertThat(abc.name())
+            memberLock(client, "b"),
+            multiLockAbc,
+            memberLock(client, "a").fair(),
+            client.multiLock(multiLockAbc));
+    assertThat(withDuplicates.name()).isEqualTo(multiLockAbc.name());
+    assertThat(multiLockAbc.name())
         .containsSubsequence(fixture.name() + "-a", fixture.name() + "-b", fixture.name() + "-c");
     withDuplicates.lock();
-    assertThat(member(client, "b").getHoldCount()).isEqualTo(1);
+    assertThat(memberLock(client, "b").getHoldCount()).isEqualTo(1);
     withDuplicates.unlock();
     assertFree("a", "b", "c");
   }
@@ -304,10 +312,10 @@ final class MultiLockContract {
   @Test
   @Needs(Capability.QUEUE)
   void options_applyToAllMembers() throws Exception {
-    DistributedLock configured = abc.fair().note("moving").leaseTime(LONG);
+    DistributedLock configured = multiLockAbc.fair().note("moving").leaseTime(LONG_WAIT);
     assertThat(configured.tryLock()).isTrue();
     for (String suffix : List.of("a", "b", "c")) {
-      assertThat(member(other, suffix).inspect().holders())
+      assertThat(memberLock(otherClient, suffix).inspect().holders())
           .singleElement()
           .satisfies(holder -> assertThat(holder.party().note()).isEqualTo("moving"));
     }
@@ -318,31 +326,32 @@ final class MultiLockContract {
   void invalidArgumentsAndUnsupportedOperations_throw() {
     assertThatThrownBy(() -> client.multiLock()).isInstanceOf(IllegalArgumentException.class);
     List<DistributedLock> many =
-        IntStream.range(0, 129).mapToObj(i -> member(client, "many" + i)).toList();
+        IntStream.range(0, 129).mapToObj(i -> memberLock(client, "many" + i)).toList();
     assertThatThrownBy(() -> client.multiLock(many))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining("128");
-    assertThatThrownBy(abc::newCondition).isInstanceOf(UnsupportedOperationException.class);
-    assertThatThrownBy(abc::inspect).isInstanceOf(UnsupportedOperationException.class);
-    assertThatThrownBy(() -> abc.tryLock(Duration.ofNanos(-1)))
+    assertThatThrownBy(multiLockAbc::newCondition)
+        .isInstanceOf(UnsupportedOperationException.class);
+    assertThatThrownBy(multiLockAbc::inspect).isInstanceOf(UnsupportedOperationException.class);
+    assertThatThrownBy(() -> multiLockAbc.tryLock(Duration.ofNanos(-1)))
         .isInstanceOf(IllegalArgumentException.class);
-    assertThatThrownBy(() -> abc.leaseTime(Duration.ZERO))
+    assertThatThrownBy(() -> multiLockAbc.leaseTime(Duration.ZERO))
         .isInstanceOf(IllegalArgumentException.class);
   }
 
   @Test
   @Needs(Capability.FORGET)
   void unlock_withALostMember_namesIt_andReleasesTheOthers() throws Exception {
-    String lost = member(client, "b").name();
-    assertThat(abc.tryLock(Duration.ZERO, LONG)).isTrue();
+    String lost = memberLock(client, "b").name();
+    assertThat(multiLockAbc.tryLock(Duration.ZERO, LONG_WAIT)).isTrue();
     fixture.store().forget(new ResourceId(ResourceKind.LOCK, lost));
 
-    assertThatThrownBy(abc::unlock)
+    assertThatThrownBy(multiLockAbc::unlock)
         .isInstanceOf(LockLostException.class)
         .hasMessageContaining(lost);
 
     for (String suffix : List.of("a", "b", "c")) {
-      member(other, suffix).acquire(Duration.ZERO).close();
+      memberLock(otherClient, suffix).acquire(Duration.ZERO).close();
     }
   }
 }

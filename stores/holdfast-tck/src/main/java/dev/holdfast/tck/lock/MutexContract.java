@@ -25,7 +25,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @ExtendWith(ContractExtension.class)
 final class MutexContract {
 
-  private static final Duration LONG = Duration.ofSeconds(20);
+  private static final Duration LONG_WAIT = Duration.ofSeconds(20);
 
   private final ContractFixture fixture;
 
@@ -101,13 +101,13 @@ final class MutexContract {
   void heldLock_isRefusedToOtherThreadsOfTheSameClient() throws Exception {
     DistributedLock lock = fixture.client().lock(fixture.name());
     lock.lock();
-    TestThread other = fixture.thread();
-    assertThat(other.call(() -> lock.tryLock())).isFalse();
-    assertThat(other.call(() -> lock.tryLock(Duration.ofMillis(100)))).isFalse();
-    assertThat(other.call(() -> lock.tryAcquire(Duration.ZERO))).isEmpty();
+    TestThread otherThread = fixture.thread();
+    assertThat(otherThread.call(() -> lock.tryLock())).isFalse();
+    assertThat(otherThread.call(() -> lock.tryLock(Duration.ofMillis(100)))).isFalse();
+    assertThat(otherThread.call(() -> lock.tryAcquire(Duration.ZERO))).isEmpty();
     lock.unlock();
-    assertThat(other.call(() -> lock.tryLock())).isTrue();
-    other.run(lock::unlock);
+    assertThat(otherThread.call(() -> lock.tryLock())).isTrue();
+    otherThread.run(lock::unlock);
   }
 
   @Test
@@ -116,7 +116,7 @@ final class MutexContract {
     DistributedLock contender = fixture.client().lock(fixture.name());
     held.lock();
     TestThread waiter = fixture.thread();
-    CompletableFuture<Boolean> acquired = waiter.submit(() -> contender.tryLock(LONG));
+    CompletableFuture<Boolean> acquired = waiter.submit(() -> contender.tryLock(LONG_WAIT));
     waiter.awaitBlocked();
     held.unlock();
     assertThat(acquired.get(5, TimeUnit.SECONDS)).isTrue();
@@ -183,7 +183,7 @@ final class MutexContract {
 
   @Test
   @Tag("slow")
-  void releasesRacingWithRequests_missNoHandoff() {
+  void releasesRacingWithRequests_alwaysWakeTheWaiter() {
     // Puts the fallback poll beyond the timeout, so that a missed notification fails the test.
     Duration ttl = Duration.ofHours(1);
     List<CompletableFuture<Boolean>> runs = new ArrayList<>();

@@ -27,13 +27,13 @@ final class NamesContract {
   private static final int NAME_BYTES_MAX = 1_024;
 
   private final LockClient client;
-  private final LockClient other;
+  private final LockClient otherClient;
   private final String prefix;
   private final Set<Capability> capabilities;
 
   NamesContract(ContractFixture fixture) {
     this.client = fixture.client();
-    this.other = fixture.client();
+    this.otherClient = fixture.client();
     this.prefix = fixture.name();
     this.capabilities = fixture.store().capabilities();
   }
@@ -81,7 +81,7 @@ final class NamesContract {
       assertThat(lock.tryLock()).as("free: %s", lock.name()).isTrue();
     }
     for (DistributedLock lock : locks) {
-      DistributedLock same = other.lock(lock.name());
+      DistributedLock same = otherClient.lock(lock.name());
       assertThat(same.tryLock()).as("held: %s", lock.name()).isFalse();
       assertThat(same.inspect().name()).isEqualTo(lock.name());
       assertThat(same.inspect().holders()).hasSize(1);
@@ -96,7 +96,7 @@ final class NamesContract {
 
     assertThat(all.tryLock()).isTrue();
 
-    assertThat(unusualNames()).noneMatch(name -> other.lock(name).tryLock());
+    assertThat(unusualNames()).noneMatch(name -> otherClient.lock(name).tryLock());
     all.unlock();
   }
 
@@ -112,8 +112,8 @@ final class NamesContract {
     }
 
     for (String name : unusualNames()) {
-      assertThat(other.readWriteLock(name).writeLock().tryLock()).as("%s", name).isFalse();
-      assertThat(other.semaphore(name).availablePermits()).as("%s", name).isZero();
+      assertThat(otherClient.readWriteLock(name).writeLock().tryLock()).as("%s", name).isFalse();
+      assertThat(otherClient.semaphore(name).availablePermits()).as("%s", name).isZero();
       client.readWriteLock(name).readLock().unlock();
     }
     permits.forEach(Permits::close);
@@ -129,7 +129,7 @@ final class NamesContract {
     }
 
     for (int i = 0; i < names.size(); i++) {
-      DistributedCountDownLatch latch = other.countDownLatch(names.get(i));
+      DistributedCountDownLatch latch = otherClient.countDownLatch(names.get(i));
       assertThat(latch.name()).isEqualTo(names.get(i));
       assertThat(latch.getCount()).as("%s", latch.name()).isEqualTo(i + 1);
       assertThat(latch.delete()).isTrue();
@@ -144,7 +144,7 @@ final class NamesContract {
     for (String name : List.of("\u0001", longest)) {
       DistributedLock lock = client.lock(name);
       assertThat(lock.tryLock()).isTrue();
-      assertThat(other.lock(name).tryLock()).isFalse();
+      assertThat(otherClient.lock(name).tryLock()).isFalse();
       lock.unlock();
     }
   }

@@ -27,18 +27,18 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @ExtendWith(ContractExtension.class)
 final class NotAcquiredContract {
 
-  private static final Duration LONG = Duration.ofSeconds(20);
-  private static final Duration SHORT = Duration.ofMillis(100);
+  private static final Duration LONG_WAIT = Duration.ofSeconds(20);
+  private static final Duration SHORT_WAIT = Duration.ofMillis(100);
 
   private final ContractFixture fixture;
-  private final LockClient other;
+  private final LockClient otherClient;
   private final FaultyNetwork network;
   private final LockClient client;
   private final String name;
 
   NotAcquiredContract(ContractFixture fixture) {
     this.fixture = fixture;
-    this.other = fixture.client();
+    this.otherClient = fixture.client();
     this.network = fixture.network();
     this.client =
         fixture.client(network.uri(), options -> options.sessionTtl(ContractFixture.DEFAULT_TTL));
@@ -52,16 +52,16 @@ final class NotAcquiredContract {
   }
 
   @Test
-  void multiLock_hasReleasedItsFreeMembers() throws Exception {
+  void failedMultiLock_releasesAcquiredLocksBeforeReturning() throws Exception {
     DistributedLock free = client.lock(name + "-a");
-    try (Lease busy = other.lock(name + "-b").acquire(LONG)) {
+    try (Lease busy = otherClient.lock(name + "-b").acquire(LONG_WAIT)) {
       for (LockClient second : List.of(client, fixture.client())) {
         DistributedLock both = client.multiLock(free, second.lock(busy.name()));
-        for (Duration wait : List.of(Duration.ZERO, SHORT)) {
+        for (Duration wait : List.of(Duration.ZERO, SHORT_WAIT)) {
           delayNextRelease();
           delayNextRelease();
           assertThat(both.tryLock(wait)).isFalse();
-          assertThat(other.lock(free.name()).isLocked()).isFalse();
+          assertThat(otherClient.lock(free.name()).isLocked()).isFalse();
         }
       }
     }
@@ -74,28 +74,28 @@ final class NotAcquiredContract {
   private void assertDequeued(Callable<Optional<?>> attempt) throws Exception {
     delayNextRelease();
     assertThat(attempt.call()).isEmpty();
-    assertThat(other.inspect(name)).isNotEmpty().allMatch(view -> view.queue().isEmpty());
+    assertThat(otherClient.inspect(name)).isNotEmpty().allMatch(view -> view.queue().isEmpty());
   }
 
   @Test
   @Needs(Capability.QUEUE)
-  void lockAndCampaign_haveLeftTheQueue() throws Exception {
-    other.lock(name).lock();
-    assertDequeued(() -> client.lock(name).tryAcquire(SHORT));
-    assertDequeued(() -> client.fairLock(name).tryAcquire(SHORT));
-    assertDequeued(() -> client.election(name).tryCampaign(SHORT));
-    other.lock(name).unlock();
+  void timedOutLockOrElectionCampaign_leavesTheQueueBeforeReturning() throws Exception {
+    otherClient.lock(name).lock();
+    assertDequeued(() -> client.lock(name).tryAcquire(SHORT_WAIT));
+    assertDequeued(() -> client.fairLock(name).tryAcquire(SHORT_WAIT));
+    assertDequeued(() -> client.election(name).tryCampaign(SHORT_WAIT));
+    otherClient.lock(name).unlock();
   }
 
   @Test
   @Needs(Capability.UNITS)
-  void readerAndSemaphore_haveLeftTheQueue() throws Exception {
-    other.lock(name).lock();
-    assertDequeued(() -> client.readWriteLock(name).readLock().tryAcquire(SHORT));
-    other.lock(name).unlock();
-    assertThat(other.semaphore(name).trySetPermits(2)).isTrue();
-    Permits one = other.semaphore(name).acquire(1, LONG);
-    assertDequeued(() -> client.semaphore(name).tryAcquire(2, SHORT));
+  void timedOutReadLockOrSemaphore_leavesTheQueueBeforeReturning() throws Exception {
+    otherClient.lock(name).lock();
+    assertDequeued(() -> client.readWriteLock(name).readLock().tryAcquire(SHORT_WAIT));
+    otherClient.lock(name).unlock();
+    assertThat(otherClient.semaphore(name).trySetPermits(2)).isTrue();
+    Permits one = otherClient.semaphore(name).acquire(1, LONG_WAIT);
+    assertDequeued(() -> client.semaphore(name).tryAcquire(2, SHORT_WAIT));
     one.close();
   }
 }

@@ -21,12 +21,12 @@ final class OwnershipContract {
 
   private final ContractFixture fixture;
   private final DistributedLock lock;
-  private final DistributedLock other;
+  private final DistributedLock otherClientLock;
 
   OwnershipContract(ContractFixture fixture) {
     this.fixture = fixture;
     this.lock = fixture.client().lock(fixture.name());
-    this.other = fixture.client().lock(fixture.name());
+    this.otherClientLock = fixture.client().lock(fixture.name());
   }
 
   private void assertState(int count, boolean held) {
@@ -46,16 +46,16 @@ final class OwnershipContract {
     for (int remaining = 3; remaining > 0; remaining--) {
       lock.unlock();
       assertState(remaining, true);
-      assertThat(other.tryLock()).isFalse();
+      assertThat(otherClientLock.tryLock()).isFalse();
     }
     lock.unlock();
     assertState(0, false);
-    assertThat(other.tryLock()).isTrue();
-    other.unlock();
+    assertThat(otherClientLock.tryLock()).isTrue();
+    otherClientLock.unlock();
   }
 
   @Test
-  void otherViewsOfTheSameLock_areTheSameLock() {
+  void sameLockWithDifferentOptions_isReentered() {
     lock.lock();
     assertThat(lock.fair().tryLock()).isTrue();
     assertThat(lock.leaseTime(Duration.ofSeconds(1)).tryLock()).isTrue();
@@ -84,22 +84,22 @@ final class OwnershipContract {
     assertThat(otherThread.call(lock::isHeldByCurrentThread)).isFalse();
     assertThat(otherThread.call(lock::getHoldCount)).isZero();
     assertState(1, true);
-    assertThat(other.tryLock()).isFalse();
+    assertThat(otherClientLock.tryLock()).isFalse();
     lock.unlock();
     assertThatThrownBy(lock::unlock).isInstanceOf(NotHeldException.class);
-    other.acquire(Duration.ZERO).close();
+    otherClientLock.acquire(Duration.ZERO).close();
   }
 
   @Test
   void unlock_throughAnotherClient_throwsNotHeldException() {
     lock.lock();
-    assertThatThrownBy(other::unlock).isInstanceOf(NotHeldException.class);
+    assertThatThrownBy(otherClientLock::unlock).isInstanceOf(NotHeldException.class);
     assertState(1, true);
     lock.unlock();
   }
 
   @Test
-  void handle_isNotOwnedByItsThread() throws Exception {
+  void leaseFromAcquire_isNotOwnedByTheCallingThread() throws Exception {
     try (Lease lease = lock.acquire()) {
       assertState(0, false);
       assertThat(lock.tryLock()).isFalse();
@@ -111,8 +111,8 @@ final class OwnershipContract {
   @Test
   void twoClientsOfOneThread_excludeEachOther() {
     lock.lock();
-    assertThat(other.tryLock()).isFalse();
-    assertThat(other.isHeldByCurrentThread()).isFalse();
+    assertThat(otherClientLock.tryLock()).isFalse();
+    assertThat(otherClientLock.isHeldByCurrentThread()).isFalse();
     lock.unlock();
   }
 
@@ -123,8 +123,8 @@ final class OwnershipContract {
     second.lock();
     lock.unlock();
     assertThat(second.isHeldByCurrentThread()).isTrue();
-    assertThat(other.tryLock()).isTrue();
-    other.unlock();
+    assertThat(otherClientLock.tryLock()).isTrue();
+    otherClientLock.unlock();
     second.unlock();
   }
 

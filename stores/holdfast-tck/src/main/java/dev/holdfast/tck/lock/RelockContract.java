@@ -22,7 +22,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @ExtendWith(ContractExtension.class)
 final class RelockContract {
 
-  private static final Duration LONG = Duration.ofSeconds(20);
+  private static final Duration LONG_WAIT = Duration.ofSeconds(20);
 
   private final ContractFixture fixture;
   private final FaultyNetwork network;
@@ -44,7 +44,7 @@ final class RelockContract {
 
   private static void assertUsable(DistributedLock lock) throws InterruptedException {
     for (int i = 0; i < 2; i++) {
-      assertThat(lock.tryLock(LONG)).isTrue();
+      assertThat(lock.tryLock(LONG_WAIT)).isTrue();
       assertThat(lock.isHeldByCurrentThread()).isTrue();
       assertThat(lock.getHoldCount()).isEqualTo(1);
       lock.unlock();
@@ -53,7 +53,7 @@ final class RelockContract {
   }
 
   @Test
-  void observedLoss_allowsLocking_andUnlockOfTheLostHoldStillThrows() throws Exception {
+  void observedLoss_allowsRelocking_andUnlocksOfTheLostLeaseStillThrow() throws Exception {
     lock.lock();
     lock.lock();
     loseLeasesInStore();
@@ -66,22 +66,22 @@ final class RelockContract {
   }
 
   @Test
-  void unnoticedLoss_failsOnlyTheFirstNestedLock() throws Exception {
-    DistributedLock both = client.multiLock(lock, client.lock(fixture.name() + "-b"));
-    for (DistributedLock each : List.of(lock, both)) {
-      each.lock();
+  void unobservedLoss_failsOnlyTheFirstRelock() throws Exception {
+    DistributedLock multiLock = client.multiLock(lock, client.lock(fixture.name() + "-b"));
+    for (DistributedLock target : List.of(lock, multiLock)) {
+      target.lock();
       loseLeasesInStore();
-      assertThatThrownBy(each::lock).isInstanceOf(LockLostException.class);
-      assertUsable(each);
-      assertThatThrownBy(each::unlock).isInstanceOf(LockLostException.class);
-      assertThatThrownBy(each::unlock).isInstanceOf(NotHeldException.class);
+      assertThatThrownBy(target::lock).isInstanceOf(LockLostException.class);
+      assertUsable(target);
+      assertThatThrownBy(target::unlock).isInstanceOf(LockLostException.class);
+      assertThatThrownBy(target::unlock).isInstanceOf(NotHeldException.class);
     }
   }
 
   @Test
   void elapsedLeaseTime_allowsLocking() throws Exception {
     for (int i = 0; i < 2; i++) {
-      assertThat(lock.tryLock(LONG, Duration.ofMillis(100))).isTrue();
+      assertThat(lock.tryLock(LONG_WAIT, Duration.ofMillis(100))).isTrue();
       await("the lease time to pass").until(() -> client.status().held().isEmpty());
     }
     assertUsable(lock);
@@ -89,7 +89,7 @@ final class RelockContract {
 
   @Test
   @Needs(Capability.UNITS)
-  void lossObservedInOneMode_allowsBothModes() throws Exception {
+  void lossObservedOnTheReadLock_allowsRelockingForReadAndWrite() throws Exception {
     DistributedLock readLock = client.readWriteLock(fixture.name()).readLock();
     lock.lock();
     readLock.lock();
@@ -101,21 +101,21 @@ final class RelockContract {
   }
 
   @Test
-  void multiLockObservedLost_releasesItsOtherMembers_butNoOuterHold() throws Exception {
-    LockClient healthy = fixture.client();
-    DistributedLock survivor = healthy.lock(fixture.name() + "-survivor");
-    DistributedLock outer = healthy.lock(fixture.name() + "-outer");
-    DistributedLock all = client.multiLock(lock, survivor, outer);
-    outer.lock();
+  void observedMultiLockLoss_releasesItsOtherLocks_exceptThoseOwnedBeforehand() throws Exception {
+    LockClient healthyClient = fixture.client();
+    DistributedLock healthyMember = healthyClient.lock(fixture.name() + "-survivor");
+    DistributedLock alreadyOwnedMember = healthyClient.lock(fixture.name() + "-outer");
+    DistributedLock all = client.multiLock(lock, healthyMember, alreadyOwnedMember);
+    alreadyOwnedMember.lock();
     all.lock();
     loseLeasesInStore();
 
     assertThat(all.isHeldByCurrentThread()).isFalse();
-    assertThat(survivor.getHoldCount()).isZero();
-    client.lock(survivor.name()).acquire(LONG).close();
+    assertThat(healthyMember.getHoldCount()).isZero();
+    client.lock(healthyMember.name()).acquire(LONG_WAIT).close();
     assertUsable(all);
     assertThatThrownBy(all::unlock).isInstanceOf(LockLostException.class);
-    assertThat(outer.getHoldCount()).isEqualTo(1);
-    outer.unlock();
+    assertThat(alreadyOwnedMember.getHoldCount()).isEqualTo(1);
+    alreadyOwnedMember.unlock();
   }
 }

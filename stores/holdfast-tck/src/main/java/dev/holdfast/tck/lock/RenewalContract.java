@@ -27,19 +27,19 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @ExtendWith(ContractExtension.class)
 final class RenewalContract {
 
-  private static final Duration LONG = Duration.ofSeconds(20);
+  private static final Duration LONG_WAIT = Duration.ofSeconds(20);
   private static final Duration MIN_TTL = Duration.ofMillis(500);
 
   private final ContractFixture fixture;
-  private final DistributedLock other;
+  private final DistributedLock otherClientLock;
 
   RenewalContract(ContractFixture fixture) {
     this.fixture = fixture;
-    this.other = fixture.client().lock(fixture.name());
+    this.otherClientLock = fixture.client().lock(fixture.name());
   }
 
   @Test
-  void lease_isRenewedBeyondTheTtl_evenAfterManyLocalHandoffs() throws Exception {
+  void lease_isRenewedBeyondTheTtl_evenAfterManyHandoffsBetweenThreads() throws Exception {
     Duration ttl = Duration.ofSeconds(4);
     DistributedLock lock = fixture.client(options -> options.sessionTtl(ttl)).lock(fixture.name());
     CompletableFuture<Boolean> first = fixture.thread().start(() -> lockRepeatedly(lock));
@@ -47,23 +47,23 @@ final class RenewalContract {
     first.get(20, TimeUnit.SECONDS);
     second.get(20, TimeUnit.SECONDS);
 
-    try (Lease lease = lock.acquire(LONG)) {
+    try (Lease lease = lock.acquire(LONG_WAIT)) {
       long endNanos = System.nanoTime() + ttl.plusSeconds(2).toNanos();
       await("more than the TTL to pass")
-          .atMost(LONG)
+          .atMost(LONG_WAIT)
           .until(
               () -> {
                 assertThat(lease.isHeld()).isTrue();
-                assertThat(other.remaining()).isPositive();
+                assertThat(otherClientLock.remaining()).isPositive();
                 return System.nanoTime() - endNanos > 0;
               });
-      assertThat(other.tryLock()).isFalse();
+      assertThat(otherClientLock.tryLock()).isFalse();
     }
   }
 
   private static void lockRepeatedly(DistributedLock lock) throws InterruptedException {
     for (int i = 0; i < 500; i++) {
-      if (lock.tryLock(LONG)) {
+      if (lock.tryLock(LONG_WAIT)) {
         lock.unlock();
       }
     }
@@ -71,7 +71,7 @@ final class RenewalContract {
 
   /** A busy machine can miss so short a deadline. SessionRenewerTest checks the renewals. */
   @Test
-  void shortestTtl_neverEndsBeforeItsDeadline() throws Exception {
+  void leaseWithTheMinimumTtl_isNeverLostBeforeItsDeadline() throws Exception {
     LockClient client = fixture.client(options -> options.sessionTtl(MIN_TTL));
     Lease lease = client.lock(fixture.name()).acquire(Waits.TIMEOUT);
     long endNanos = System.nanoTime() + MIN_TTL.multipliedBy(3).toNanos();
@@ -83,7 +83,7 @@ final class RenewalContract {
               deadlineNanos.accumulateAndGet(now + lease.remaining().toNanos(), Math::max);
               return !lease.isHeld() || now - endNanos > 0;
             });
-    boolean acquired = other.tryLock();
+    boolean acquired = otherClientLock.tryLock();
     if (lease.isHeld()) {
       assertThat(acquired).isFalse();
       // Releases asynchronously, because the response may take longer than the lease has left.
@@ -94,12 +94,12 @@ final class RenewalContract {
           .isLessThan(MIN_TTL.dividedBy(10));
     }
     if (acquired) {
-      other.unlock();
+      otherClientLock.unlock();
     }
   }
 
   @Test
-  void grantsRacingWithInterrupts_areNotRenewed() throws Exception {
+  void grantsRacingWithInterrupts_leakNoLease() throws Exception {
     Duration ttl = Duration.ofSeconds(1);
     FaultyNetwork network = fixture.network();
     LockClient client = fixture.client(network.uri(), options -> options.sessionTtl(ttl));
@@ -120,7 +120,7 @@ final class RenewalContract {
         .until(() -> !nothingIsLeft(client) || System.nanoTime() - endNanos > 0);
 
     assertThat(fixture.store().leftovers()).as("records that reappeared").isEmpty();
-    other.acquire(Duration.ZERO).close();
+    otherClientLock.acquire(Duration.ZERO).close();
   }
 
   /** Checks the client as well as the store, because the client would renew a leaked lease. */

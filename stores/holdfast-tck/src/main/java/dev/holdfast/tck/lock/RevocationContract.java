@@ -31,7 +31,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @Needs(Capability.OPERATOR)
 final class RevocationContract {
 
-  private static final Duration LONG = Duration.ofSeconds(10);
+  private static final Duration LONG_WAIT = Duration.ofSeconds(10);
 
   /**
    * A client that knows of no remote waiters hands off locally for a third of the TTL, so a long
@@ -52,7 +52,7 @@ final class RevocationContract {
   }
 
   private RevokeOutcome revoke(long token, RevokeMode mode) throws InterruptedException {
-    return operator.revoke(fixture.name(), token, mode, LONG);
+    return operator.revoke(fixture.name(), token, mode, LONG_WAIT);
   }
 
   private DistributedLock lockWithLongHandoffWindow() {
@@ -61,11 +61,12 @@ final class RevocationContract {
 
   @Test
   void revokedLease_isReportedLost_andTheLockIsFree() throws Exception {
-    Lease lease = lock.acquire(LONG);
+    Lease lease = lock.acquire(LONG_WAIT);
     AtomicInteger notifications = new AtomicInteger();
     lease.onLost(notifications::incrementAndGet);
-    LockView.Holder shown = operator.lock(fixture.name()).inspect().holders().get(0);
-    assertThat(revoke(shown.fencingToken(), RevokeMode.LEASE)).isEqualTo(RevokeOutcome.RELEASED);
+    LockView.Holder inspectedHolder = operator.lock(fixture.name()).inspect().holders().get(0);
+    assertThat(revoke(inspectedHolder.fencingToken(), RevokeMode.LEASE))
+        .isEqualTo(RevokeOutcome.RELEASED);
     assertThat(lease.isHeld()).isFalse();
     assertThat(lease.lossReason()).contains(LossReason.REVOKED);
     await("the listener").untilAsserted(() -> assertThat(notifications).hasValue(1));
@@ -79,9 +80,9 @@ final class RevocationContract {
 
   @Test
   void waiter_isServed_withAHigherToken() throws Exception {
-    Lease lease = lock.acquire(LONG);
+    Lease lease = lock.acquire(LONG_WAIT);
     CompletableFuture<Lease> waiting =
-        fixture.track(fixture.client().lock(fixture.name()).acquireAsync(LONG));
+        fixture.track(fixture.client().lock(fixture.name()).acquireAsync(LONG_WAIT));
     fixture.awaitQueue(1);
     assertThat(revoke(lease.fencingToken(), RevokeMode.LEASE)).isEqualTo(RevokeOutcome.RELEASED);
     try (Lease next = waiting.get(10, TimeUnit.SECONDS)) {
@@ -91,11 +92,12 @@ final class RevocationContract {
   }
 
   @Test
-  void revokedThreadHold_unlockThrowsLockLostException() throws Exception {
+  void revokedThreadOwnedLock_unlockThrowsLockLostException() throws Exception {
     TestThread owner = fixture.thread();
     owner.run(lock::lock);
-    LockView.Holder shown = lock.inspect().holders().get(0);
-    assertThat(revoke(shown.fencingToken(), RevokeMode.HOLDER)).isEqualTo(RevokeOutcome.RELEASED);
+    LockView.Holder inspectedHolder = lock.inspect().holders().get(0);
+    assertThat(revoke(inspectedHolder.fencingToken(), RevokeMode.HOLDER))
+        .isEqualTo(RevokeOutcome.RELEASED);
     assertThat(owner.call(lock::isHeldByCurrentThread)).isFalse();
     assertThatThrownBy(() -> owner.run(lock::unlock))
         .isInstanceOfSatisfying(
@@ -104,9 +106,9 @@ final class RevocationContract {
   }
 
   @Test
-  void waiterOfTheSameClient_isServedByTheStore() throws Exception {
-    Lease lease = lock.acquire(LONG);
-    CompletableFuture<Lease> waiting = fixture.track(lock.acquireAsync(LONG));
+  void waiterOfTheSameClient_acquiresAfterTheRevocation() throws Exception {
+    Lease lease = lock.acquire(LONG_WAIT);
+    CompletableFuture<Lease> waiting = fixture.track(lock.acquireAsync(LONG_WAIT));
     assertThat(revoke(lease.fencingToken(), RevokeMode.LEASE)).isEqualTo(RevokeOutcome.RELEASED);
     try (Lease next = waiting.get(10, TimeUnit.SECONDS)) {
       assertThat(next.fencingToken()).isGreaterThan(lease.fencingToken());
@@ -119,8 +121,8 @@ final class RevocationContract {
   void afterLocalHandoff_leaseModeRevokesNothing_andHolderModeRevokesTheSuccessor()
       throws Exception {
     DistributedLock lock = lockWithLongHandoffWindow();
-    Lease first = lock.acquire(LONG);
-    CompletableFuture<Lease> waiting = fixture.track(lock.acquireAsync(LONG));
+    Lease first = lock.acquire(LONG_WAIT);
+    CompletableFuture<Lease> waiting = fixture.track(lock.acquireAsync(LONG_WAIT));
     first.close();
     Lease second = waiting.get(10, TimeUnit.SECONDS);
     long token = first.fencingToken();
@@ -132,7 +134,7 @@ final class RevocationContract {
 
   @Test
   void unknownToken_isNotHeld() throws Exception {
-    Lease lease = lock.acquire(LONG);
+    Lease lease = lock.acquire(LONG_WAIT);
     long token = lease.fencingToken();
     assertThat(revoke(token - (1 << 10), RevokeMode.LEASE)).isEqualTo(RevokeOutcome.NOT_HELD);
     assertThat(revoke(token - (1 << 10), RevokeMode.FORCE)).isEqualTo(RevokeOutcome.NOT_HELD);
@@ -145,7 +147,7 @@ final class RevocationContract {
   void badArguments_throwIllegalArgumentException() {
     assertThatThrownBy(() -> revoke(0, RevokeMode.LEASE))
         .isInstanceOf(IllegalArgumentException.class);
-    assertThatThrownBy(() -> operator.revoke("", 1, RevokeMode.LEASE, LONG))
+    assertThatThrownBy(() -> operator.revoke("", 1, RevokeMode.LEASE, LONG_WAIT))
         .isInstanceOf(IllegalArgumentException.class);
     assertThatThrownBy(
             () -> operator.revoke(fixture.name(), 1, RevokeMode.LEASE, Duration.ofSeconds(-1)))
@@ -168,7 +170,7 @@ final class RevocationContract {
   @Test
   void lostNotification_isRedeliveredWithTheNextRenewal() throws Exception {
     FaultyNetwork network = fixture.network();
-    Lease lease = fixture.client(network).lock(fixture.name()).acquire(LONG);
+    Lease lease = fixture.client(network).lock(fixture.name()).acquire(LONG_WAIT);
     network.faults().loseOrDuplicateMessages(1, 0);
     assertThat(
             operator.revoke(fixture.name(), lease.fencingToken(), RevokeMode.LEASE, Duration.ZERO))
@@ -185,7 +187,7 @@ final class RevocationContract {
     FaultyNetwork network = fixture.network();
     LockClient client =
         fixture.client(network.uri(), options -> options.sessionTtl(Duration.ofMinutes(1)));
-    Lease lease = client.lock(fixture.name()).acquire(LONG);
+    Lease lease = client.lock(fixture.name()).acquire(LONG_WAIT);
     long token = lease.fencingToken();
     network.store().disconnect();
     assertThat(operator.revoke(fixture.name(), token, RevokeMode.HOLDER, Duration.ofMillis(100)))
@@ -205,7 +207,7 @@ final class RevocationContract {
     LockClient client =
         fixture.client(
             fixture.network().uri(), options -> options.sessionTtl(Duration.ofMinutes(1)));
-    Lease lease = client.lock(fixture.name()).acquire(LONG);
+    Lease lease = client.lock(fixture.name()).acquire(LONG_WAIT);
     long token = lease.fencingToken();
     CompletableFuture<Void> callbackDone = new CompletableFuture<>();
     lease.onLost(callbackDone::join);
@@ -224,8 +226,8 @@ final class RevocationContract {
   @Needs(Capability.PLACES)
   void afterLocalHandoff_forceRevokesTheSuccessor() throws Exception {
     DistributedLock lock = lockWithLongHandoffWindow();
-    Lease first = lock.acquire(LONG);
-    CompletableFuture<Lease> waiting = fixture.track(lock.acquireAsync(LONG));
+    Lease first = lock.acquire(LONG_WAIT);
+    CompletableFuture<Lease> waiting = fixture.track(lock.acquireAsync(LONG_WAIT));
     first.close();
     Lease second = waiting.get(10, TimeUnit.SECONDS);
     assertThat(revoke(first.fencingToken(), RevokeMode.FORCE)).isEqualTo(RevokeOutcome.RELEASED);

@@ -27,7 +27,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @Needs(Capability.OPERATOR)
 final class RevokedWorkContract {
 
-  private static final Duration LONG = Duration.ofSeconds(10);
+  private static final Duration LONG_WAIT = Duration.ofSeconds(10);
   private static final Duration TTL = Duration.ofMinutes(1);
 
   private final ContractFixture fixture;
@@ -46,12 +46,12 @@ final class RevokedWorkContract {
   }
 
   /** Acquires a lease whose loss callback blocks until the test unblocks it. */
-  private Lease acquire(Duration ttl) throws InterruptedException {
-    return acquire(fixture.client(options -> options.sessionTtl(ttl)));
+  private Lease acquireWithBlockingLossCallback(Duration ttl) throws InterruptedException {
+    return acquireWithBlockingLossCallback(fixture.client(options -> options.sessionTtl(ttl)));
   }
 
-  private Lease acquire(LockClient client) throws InterruptedException {
-    Lease lease = client.lock(fixture.name()).acquire(LONG);
+  private Lease acquireWithBlockingLossCallback(LockClient client) throws InterruptedException {
+    Lease lease = client.lock(fixture.name()).acquire(LONG_WAIT);
     lease.onLost(
         () -> {
           callbackStarted.countDown();
@@ -81,9 +81,9 @@ final class RevokedWorkContract {
 
   @Test
   void lossCallbacks_finishBeforeTheLockIsReleased() throws Exception {
-    Lease lease = acquire(TTL);
+    Lease lease = acquireWithBlockingLossCallback(TTL);
     CompletableFuture<Lease> waiting =
-        fixture.track(fixture.client().lock(fixture.name()).acquireAsync(LONG));
+        fixture.track(fixture.client().lock(fixture.name()).acquireAsync(LONG_WAIT));
     fixture.awaitQueue(1);
     revokeAndAwaitCallback(lease);
     // Repeating the revocation does not speed up the release.
@@ -95,14 +95,14 @@ final class RevokedWorkContract {
 
   @Test
   void hangingLossCallback_delaysTheRelease_byAtMostHalfTheTtl() throws Exception {
-    Lease lease = acquire(ContractFixture.SHORT_TTL);
-    assertThat(revoke(lease, LONG)).isEqualTo(RevokeOutcome.RELEASED);
+    Lease lease = acquireWithBlockingLossCallback(ContractFixture.SHORT_TTL);
+    assertThat(revoke(lease, LONG_WAIT)).isEqualTo(RevokeOutcome.RELEASED);
     assertThat(callbackMayFinish.getCount()).isEqualTo(1);
   }
 
   @Test
   void close_releasesWithoutWaitingForLossCallbacks() throws Exception {
-    Lease lease = acquire(TTL);
+    Lease lease = acquireWithBlockingLossCallback(TTL);
     revokeAndAwaitCallback(lease);
     assertThatThrownBy(lease::close).isInstanceOf(LockLostException.class);
     await("the release").until(() -> !operator.lock(fixture.name()).isLocked());
@@ -110,9 +110,9 @@ final class RevokedWorkContract {
 
   @Test
   void force_releasesWithoutWaitingForLossCallbacks() throws Exception {
-    Lease lease = acquire(TTL);
+    Lease lease = acquireWithBlockingLossCallback(TTL);
     revokeAndAwaitCallback(lease);
-    assertThat(operator.revoke(fixture.name(), lease.fencingToken(), RevokeMode.FORCE, LONG))
+    assertThat(operator.revoke(fixture.name(), lease.fencingToken(), RevokeMode.FORCE, LONG_WAIT))
         .isEqualTo(RevokeOutcome.RELEASED);
     assertThat(operator.lock(fixture.name()).isLocked()).isFalse();
   }
@@ -120,9 +120,9 @@ final class RevokedWorkContract {
   @Test
   void waiterOfTheSameClient_acquiresAfterTheLossCallbacks() throws Exception {
     LockClient client = fixture.client(options -> options.sessionTtl(TTL));
-    Lease lease = acquire(client);
+    Lease lease = acquireWithBlockingLossCallback(client);
     CompletableFuture<Lease> waiting =
-        fixture.track(client.lock(fixture.name()).acquireAsync(LONG));
+        fixture.track(client.lock(fixture.name()).acquireAsync(LONG_WAIT));
     revokeAndAwaitCallback(lease);
     assertThat(waiting).isNotDone();
     callbackMayFinish.countDown();

@@ -26,44 +26,47 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @ExtendWith(ContractExtension.class)
 final class ShutdownContract {
 
-  private static final Duration LONG = Duration.ofSeconds(20);
+  private static final Duration LONG_WAIT = Duration.ofSeconds(20);
 
-  private static final Duration GRACE = Duration.ofHours(1);
+  private static final Duration GRACE_PERIOD = Duration.ofHours(1);
 
   private final ContractFixture fixture;
-  private final LockClient other;
+  private final LockClient otherClient;
   private final LockClient client;
   private final String name;
 
   ShutdownContract(ContractFixture fixture) {
     this.fixture = fixture;
-    this.other = fixture.client();
+    this.otherClient = fixture.client();
     this.client = fixture.client();
     this.name = fixture.name();
   }
 
-  private CompletableFuture<Boolean> beginShutdown(LockClient stopping) {
-    TestThread stopper = fixture.thread();
-    CompletableFuture<Boolean> shutdown = stopper.start(() -> stopping.shutdown(GRACE));
+  private CompletableFuture<Boolean> beginShutdown(LockClient stoppingClient) {
+    TestThread shutdownThread = fixture.thread();
+    CompletableFuture<Boolean> shutdown =
+        shutdownThread.start(() -> stoppingClient.shutdown(GRACE_PERIOD));
     await("the shutdown to wait")
         .until(
             () ->
-                shutdown.isDone() || stopper.javaThread().getState() == Thread.State.TIMED_WAITING);
+                shutdown.isDone()
+                    || shutdownThread.javaThread().getState() == Thread.State.TIMED_WAITING);
     return shutdown;
   }
 
   private void assertHeldUntilClosed(AutoCloseable releaser, String lockName) throws Exception {
-    assertThat(other.lock(lockName).tryLock()).as(lockName).isFalse();
+    assertThat(otherClient.lock(lockName).tryLock()).as(lockName).isFalse();
     releaser.close();
-    other.lock(lockName).acquire(LONG).close();
+    otherClient.lock(lockName).acquire(LONG_WAIT).close();
   }
 
   @Test
   void eachLease_isKeptUntilItsHolderFinishes() throws Exception {
     client.lock(name).lock();
-    Lease timed = client.lock(name + "-timed").acquire(LONG);
-    assertThat(timed.closeAfter(GRACE)).isTrue();
-    Lease both = client.multiLock(client.lock(name + "-a"), client.lock(name + "-b")).acquire(LONG);
+    Lease timed = client.lock(name + "-timed").acquire(LONG_WAIT);
+    assertThat(timed.closeAfter(GRACE_PERIOD)).isTrue();
+    Lease both =
+        client.multiLock(client.lock(name + "-a"), client.lock(name + "-b")).acquire(LONG_WAIT);
     Lease term = client.election(name + "-leader").campaign();
     CompletableFuture<Boolean> shutdown = beginShutdown(client);
 
@@ -71,7 +74,7 @@ final class ShutdownContract {
     assertHeldUntilClosed(term, name + "-leader");
     assertHeldUntilClosed(both, name + "-b");
     assertHeldUntilClosed(timed, name + "-timed");
-    assertThat(shutdown).succeedsWithin(LONG);
+    assertThat(shutdown).succeedsWithin(LONG_WAIT);
   }
 
   @Test
@@ -79,15 +82,15 @@ final class ShutdownContract {
   void readersAndPermits_areKeptUntilTheyFinish() throws Exception {
     DistributedLock readLock = client.readWriteLock(name).readLock();
     readLock.lock();
-    assertThat(other.semaphore(name).trySetPermits(1)).isTrue();
-    Permits permit = client.semaphore(name).acquire(1, LONG);
+    assertThat(otherClient.semaphore(name).trySetPermits(1)).isTrue();
+    Permits permit = client.semaphore(name).acquire(1, LONG_WAIT);
     CompletableFuture<Boolean> shutdown = beginShutdown(client);
 
     assertHeldUntilClosed(readLock::unlock, name);
-    assertThat(other.semaphore(name).tryAcquire()).isEmpty();
+    assertThat(otherClient.semaphore(name).tryAcquire()).isEmpty();
     permit.close();
-    assertThat(shutdown).succeedsWithin(LONG);
-    other.semaphore(name).acquire(1, LONG).close();
+    assertThat(shutdown).succeedsWithin(LONG_WAIT);
+    otherClient.semaphore(name).acquire(1, LONG_WAIT).close();
   }
 
   @Test
@@ -99,79 +102,81 @@ final class ShutdownContract {
     CompletableFuture<Boolean> shutdown = beginShutdown(client);
 
     assertThat(waiting)
-        .failsWithin(LONG)
+        .failsWithin(LONG_WAIT)
         .withThrowableThat()
         .withCauseInstanceOf(ClientClosedException.class);
     DistributedLock nested = client.lock(name + "-nested");
     assertThatThrownBy(() -> newcomer.run(nested::lock)).isInstanceOf(ClientClosedException.class);
-    nested.acquire(LONG).close();
+    nested.acquire(LONG_WAIT).close();
     client.lock(name).unlock();
-    assertThat(shutdown).succeedsWithin(LONG);
+    assertThat(shutdown).succeedsWithin(LONG_WAIT);
   }
 
   @Test
-  void threadThatReceivesAHandle_canAcquireNestedLocks() throws Exception {
-    Lease outer = client.lock(name).acquire(LONG);
+  void whileALeaseHandleIsOpen_anyThreadCanAcquireNestedLocks() throws Exception {
+    Lease outer = client.lock(name).acquire(LONG_WAIT);
     CompletableFuture<Boolean> shutdown = beginShutdown(client);
 
-    fixture.thread().run(() -> client.lock(name + "-nested").acquire(LONG).close());
+    fixture.thread().run(() -> client.lock(name + "-nested").acquire(LONG_WAIT).close());
     outer.close();
-    assertThat(shutdown).succeedsWithin(LONG);
+    assertThat(shutdown).succeedsWithin(LONG_WAIT);
   }
 
   @Test
-  void longLivedHandle_stopsAdmittingOtherThreadsBeforeTheDeadline() throws Exception {
-    Lease term = client.lock(name).acquire(LONG);
-    try (Lease busy = other.lock(name + "-busy").acquire(LONG)) {
+  void leaseHandleStaysOpen_waitersAreRejectedBeforeTheGracePeriodEnds() throws Exception {
+    Lease term = client.lock(name).acquire(LONG_WAIT);
+    try (Lease busy = otherClient.lock(name + "-busy").acquire(LONG_WAIT)) {
       CompletableFuture<Boolean> waiting = fixture.thread().start(client.lock(busy.name())::lock);
       CompletableFuture<Boolean> shutdown =
           fixture.thread().start(() -> client.shutdown(Duration.ofSeconds(8)));
 
       assertThat(waiting)
-          .failsWithin(LONG)
+          .failsWithin(LONG_WAIT)
           .withThrowableThat()
           .withCauseInstanceOf(ClientClosedException.class);
       assertThat(term.isHeld()).isTrue();
       term.close();
-      assertThat(shutdown).succeedsWithin(LONG);
+      assertThat(shutdown).succeedsWithin(LONG_WAIT);
     }
   }
 
   @Test
   void incompleteMultiLock_isReleasedWithoutWaiting() throws Exception {
-    DistributedLock busy = other.lock(name + "-b");
+    DistributedLock busy = otherClient.lock(name + "-b");
     busy.lock();
     CompletableFuture<Lease> both =
-        client.multiLock(client.lock(name + "-a"), client.lock(busy.name())).acquireAsync(GRACE);
+        client
+            .multiLock(client.lock(name + "-a"), client.lock(busy.name()))
+            .acquireAsync(GRACE_PERIOD);
     fixture.awaitQueue(busy, 1);
 
-    assertThat(beginShutdown(client)).succeedsWithin(LONG);
+    assertThat(beginShutdown(client)).succeedsWithin(LONG_WAIT);
     assertThat(both)
-        .failsWithin(LONG)
+        .failsWithin(LONG_WAIT)
         .withThrowableThat()
         .withCauseInstanceOf(ClientClosedException.class);
-    assertThat(other.lock(name + "-a").isLocked()).isFalse();
+    assertThat(otherClient.lock(name + "-a").isLocked()).isFalse();
     busy.unlock();
   }
 
   @Test
   void leaseInUseAfterTheGracePeriod_isReportedLost_andLeftToExpire() throws Exception {
     FaultyNetwork network = fixture.network();
-    LockClient stopping = fixture.client(network);
-    Lease lease = stopping.lock(name).acquire(LONG);
+    LockClient stoppingClient = fixture.client(network);
+    Lease lease = stoppingClient.lock(name).acquire(LONG_WAIT);
     CompletableFuture<Boolean> notified = new CompletableFuture<>();
     lease.onLost(() -> notified.complete(true));
     long validUntilNanos = System.nanoTime() + lease.remaining().toNanos();
 
-    stopping.shutdown(Duration.ZERO);
+    stoppingClient.shutdown(Duration.ZERO);
 
     assertThat(lease.lossReason()).contains(LossReason.EXPIRED);
-    assertThat(notified).succeedsWithin(LONG);
+    assertThat(notified).succeedsWithin(LONG_WAIT);
     assertThatThrownBy(lease::close)
         .isInstanceOf(LockLostException.class)
         .hasMessageContaining("shut down");
-    stopping.close();
-    other.lock(name).acquire(LONG).close();
+    stoppingClient.close();
+    otherClient.lock(name).acquire(LONG_WAIT).close();
     assertThat(System.nanoTime() - validUntilNanos).isPositive();
   }
 
@@ -180,6 +185,6 @@ final class ShutdownContract {
     client.lock(name).lock();
     CompletableFuture<Boolean> shutdown = beginShutdown(client);
     assertHeldUntilClosed(client, name);
-    assertThat(shutdown).succeedsWithin(LONG);
+    assertThat(shutdown).succeedsWithin(LONG_WAIT);
   }
 }

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @ExtendWith(ContractExtension.class)
 final class TokenContract {
 
-  private static final Duration LONG = Duration.ofSeconds(20);
+  private static final Duration LONG_WAIT = Duration.ofSeconds(20);
 
   private final ContractFixture fixture;
 
@@ -41,7 +41,7 @@ final class TokenContract {
                 .start(
                     () -> {
                       for (int round = 0; round < 40; round++) {
-                        lock.run(LONG, lease -> tokens.add(lease.fencingToken()));
+                        lock.run(LONG_WAIT, lease -> tokens.add(lease.fencingToken()));
                       }
                     }));
       }
@@ -56,21 +56,21 @@ final class TokenContract {
   @Test
   void tokens_arePositive_andIncreaseWithANewClient() throws Exception {
     long first;
-    try (Lease lease = fixture.client().lock(fixture.name()).acquire(LONG)) {
+    try (Lease lease = fixture.client().lock(fixture.name()).acquire(LONG_WAIT)) {
       first = lease.fencingToken();
       assertThat(first).isPositive();
     }
-    try (Lease lease = fixture.client().lock(fixture.name()).acquire(LONG)) {
+    try (Lease lease = fixture.client().lock(fixture.name()).acquire(LONG_WAIT)) {
       assertThat(lease.fencingToken()).isGreaterThan(first);
     }
   }
 
   @Test
   @Needs(Capability.FORGET)
-  void tokens_increaseAfterALostRecord() throws Exception {
-    Lease lease = fixture.client().lock(fixture.name()).acquire(LONG);
+  void tokens_increaseAfterTheStoreLosesTheLock() throws Exception {
+    Lease lease = fixture.client().lock(fixture.name()).acquire(LONG_WAIT);
     fixture.store().forget(fixture.resource());
-    try (Lease next = fixture.client().lock(fixture.name()).acquire(LONG)) {
+    try (Lease next = fixture.client().lock(fixture.name()).acquire(LONG_WAIT)) {
       assertThat(next.fencingToken()).isGreaterThan(lease.fencingToken());
     }
   }

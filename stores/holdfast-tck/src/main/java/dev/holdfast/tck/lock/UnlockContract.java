@@ -26,7 +26,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @ExtendWith(ContractExtension.class)
 final class UnlockContract {
 
-  private static final Duration LONG = Duration.ofSeconds(20);
+  private static final Duration LONG_WAIT = Duration.ofSeconds(20);
 
   /**
    * Tests that acquire with this lease time must allow a wait, because the lease can expire before
@@ -37,12 +37,12 @@ final class UnlockContract {
   private final ContractFixture fixture;
   private final FaultyNetwork network;
   private final DistributedLock lock;
-  private final DistributedLock other;
+  private final DistributedLock otherClientLock;
 
   UnlockContract(ContractFixture fixture) {
     this.fixture = fixture;
     this.network = fixture.network();
-    this.other = fixture.client().lock(fixture.name());
+    this.otherClientLock = fixture.client().lock(fixture.name());
     this.lock =
         fixture
             .client(network.uri(), options -> options.sessionTtl(Duration.ofSeconds(30)))
@@ -50,18 +50,18 @@ final class UnlockContract {
   }
 
   @Test
-  void released_returnsWhenTheLockIsFree() {
+  void unlock_returnsOnlyOnceTheLockIsFree() {
     for (int round = 0; round < 20; round++) {
       lock.lock();
       lock.unlock();
-      assertThat(other.tryLock()).isTrue();
-      other.unlock();
+      assertThat(otherClientLock.tryLock()).isTrue();
+      otherClientLock.unlock();
     }
   }
 
   @Test
   void expired_withoutANewHolder_throwsLockLostException() throws Exception {
-    assertThat(lock.tryLock(LONG, SHORT_LEASE_TIME)).isTrue();
+    assertThat(lock.tryLock(LONG_WAIT, SHORT_LEASE_TIME)).isTrue();
     await("the end of the lease").until(() -> !lock.isHeldByCurrentThread());
     assertThatThrownBy(lock::unlock)
         .hasMessageContaining("Unlock")
@@ -75,19 +75,21 @@ final class UnlockContract {
       throws Exception {
     // The TTL exceeds the lease time, so that no renewal extends the remaining time.
     DistributedLock next =
-        fixture.client(options -> options.sessionTtl(LONG.plusSeconds(10))).lock(fixture.name());
-    assertThat(lock.tryLock(LONG, SHORT_LEASE_TIME)).isTrue();
-    assertThat(next.tryLock(LONG, LONG)).isTrue();
-    Duration before = other.remaining();
+        fixture
+            .client(options -> options.sessionTtl(LONG_WAIT.plusSeconds(10)))
+            .lock(fixture.name());
+    assertThat(lock.tryLock(LONG_WAIT, SHORT_LEASE_TIME)).isTrue();
+    assertThat(next.tryLock(LONG_WAIT, LONG_WAIT)).isTrue();
+    Duration before = otherClientLock.remaining();
 
     assertThatThrownBy(lock::unlock)
         .hasMessageContaining("Unlock")
         .isInstanceOfSatisfying(
             LockLostException.class, lost -> assertThat(lost.reason()).isEqualTo(LossReason.TAKEN));
 
-    assertThat(other.tryLock()).isFalse();
+    assertThat(otherClientLock.tryLock()).isFalse();
     assertThat(next.isHeldByCurrentThread()).isTrue();
-    assertThat(other.remaining()).isPositive().isLessThanOrEqualTo(before);
+    assertThat(otherClientLock.remaining()).isPositive().isLessThanOrEqualTo(before);
     next.unlock();
   }
 
@@ -105,8 +107,8 @@ final class UnlockContract {
         .hasMessageContainingAll("Unlock", fixture.name());
     assertThat(lock.isHeldByCurrentThread()).isFalse();
     network.store().reconnect();
-    await("the background release").until(other::tryLock);
-    other.unlock();
+    await("the background release").until(otherClientLock::tryLock);
+    otherClientLock.unlock();
   }
 
   @Test
@@ -116,8 +118,8 @@ final class UnlockContract {
     assertThatThrownBy(lock::unlock).isInstanceOf(ReleaseUnknownException.class);
     network.store().reconnect();
     lock.unlock();
-    assertThat(other.tryLock()).isTrue();
-    other.unlock();
+    assertThat(otherClientLock.tryLock()).isTrue();
+    otherClientLock.unlock();
     assertThatThrownBy(lock::unlock).isInstanceOf(NotHeldException.class);
   }
 
@@ -126,8 +128,8 @@ final class UnlockContract {
     network.faults().injectNext(CallType.RELEASE, DeliveryFault.RESPONSE_LOST);
     lock.lock();
     lock.unlock();
-    assertThat(other.tryLock()).isTrue();
-    other.unlock();
+    assertThat(otherClientLock.tryLock()).isTrue();
+    otherClientLock.unlock();
   }
 
   @Test
@@ -135,22 +137,23 @@ final class UnlockContract {
     lock.lock();
     network.faults().injectNext(CallType.RELEASE, DeliveryFault.RESPONSE_LOST);
     TestThread nextOwner = fixture.thread();
-    CompletableFuture<Boolean> acquired = nextOwner.submit(() -> other.tryLock(LONG));
+    CompletableFuture<Boolean> acquired =
+        nextOwner.submit(() -> otherClientLock.tryLock(LONG_WAIT));
     lock.unlock();
     assertThat(acquired.get(5, TimeUnit.SECONDS)).isTrue();
-    assertThat(nextOwner.call(other::isHeldByCurrentThread)).isTrue();
+    assertThat(nextOwner.call(otherClientLock::isHeldByCurrentThread)).isTrue();
     assertThat(lock.tryLock()).isFalse();
-    nextOwner.run(other::unlock);
+    nextOwner.run(otherClientLock::unlock);
   }
 
   @Test
-  void close_reportsAnUnknownReleaseOnlyOnce() throws Exception {
-    Lease lease = lock.acquire(LONG);
+  void close_throwsReleaseUnknownExceptionOnlyOnce() throws Exception {
+    Lease lease = lock.acquire(LONG_WAIT);
     network.store().disconnect();
     assertThatThrownBy(lease::close).isInstanceOf(ReleaseUnknownException.class);
     lease.close();
     network.store().reconnect();
-    await("the background release").until(other::tryLock);
-    other.unlock();
+    await("the background release").until(otherClientLock::tryLock);
+    otherClientLock.unlock();
   }
 }

@@ -23,16 +23,16 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @ExtendWith(ContractExtension.class)
 final class ViewContract {
 
-  private static final Duration LONG = Duration.ofSeconds(20);
+  private static final Duration LONG_WAIT = Duration.ofSeconds(20);
 
   private final ContractFixture fixture;
   private final DistributedLock lock;
-  private final DistributedLock other;
+  private final DistributedLock otherClientLock;
 
   ViewContract(ContractFixture fixture) {
     this.fixture = fixture;
     this.lock = fixture.client().lock(fixture.name());
-    this.other = fixture.client().lock(fixture.name());
+    this.otherClientLock = fixture.client().lock(fixture.name());
   }
 
   @Test
@@ -44,13 +44,15 @@ final class ViewContract {
 
   @Test
   @Needs(Capability.SESSIONS)
-  void heldLock_isSeenByEveryClient_butHeldByOneOnly() throws Exception {
-    Lease lease = lock.note("a note").acquire(LONG);
-    for (DistributedLock view : List.of(lock, other)) {
-      assertThat(view.isLocked()).isTrue();
-      assertThat(view.remaining()).isPositive().isLessThanOrEqualTo(ContractFixture.DEFAULT_TTL);
-      assertThat(view.isHeldByCurrentThread()).isFalse();
-      assertThat(view.inspect().holders())
+  void heldLock_showsItsHolderToEveryClient() throws Exception {
+    Lease lease = lock.note("a note").acquire(LONG_WAIT);
+    for (DistributedLock observedLock : List.of(lock, otherClientLock)) {
+      assertThat(observedLock.isLocked()).isTrue();
+      assertThat(observedLock.remaining())
+          .isPositive()
+          .isLessThanOrEqualTo(ContractFixture.DEFAULT_TTL);
+      assertThat(observedLock.isHeldByCurrentThread()).isFalse();
+      assertThat(observedLock.inspect().holders())
           .singleElement()
           .satisfies(
               holder -> {
@@ -69,7 +71,7 @@ final class ViewContract {
   void waiter_isSeenInTheQueue() throws Exception {
     lock.lock();
     TestThread waiter = fixture.thread();
-    CompletableFuture<Boolean> acquired = waiter.start(other.note("in a hurry")::lock);
+    CompletableFuture<Boolean> acquired = waiter.start(otherClientLock.note("in a hurry")::lock);
     fixture.awaitQueue(1);
     assertThat(lock.inspect().queue())
         .singleElement()
@@ -81,16 +83,16 @@ final class ViewContract {
             });
     lock.unlock();
     acquired.get(5, TimeUnit.SECONDS);
-    waiter.run(other::unlock);
+    waiter.run(otherClientLock::unlock);
   }
 
   @Test
   void lockOwnedByAThread_isNotOwnedThroughAnotherClient() {
     lock.lock();
-    assertHeldElsewhere(other);
+    assertHeldElsewhere(otherClientLock);
 
     lock.unlock();
-    assertFree(other);
+    assertFree(otherClientLock);
   }
 
   @Test
@@ -101,12 +103,12 @@ final class ViewContract {
     DistributedLock both = client.multiLock(client.lock(lock.name()), client.lock(second.name()));
 
     both.lock();
-    assertHeldElsewhere(other);
+    assertHeldElsewhere(otherClientLock);
     assertHeldElsewhere(second);
     assertHeldElsewhere(observer.multiLock(observer.lock(lock.name()), second));
 
     both.unlock();
-    assertFree(other);
+    assertFree(otherClientLock);
     assertFree(second);
   }
 
@@ -114,28 +116,28 @@ final class ViewContract {
   @Needs(Capability.UNITS)
   void readWriteLock_showsWhichModesAreHeld() {
     DistributedReadWriteLock owned = fixture.client().readWriteLock(fixture.name());
-    DistributedReadWriteLock seen = fixture.client().readWriteLock(fixture.name());
+    DistributedReadWriteLock observed = fixture.client().readWriteLock(fixture.name());
     owned.readLock().lock();
-    assertHeldElsewhere(seen.readLock());
-    assertFree(seen.writeLock());
+    assertHeldElsewhere(observed.readLock());
+    assertFree(observed.writeLock());
     owned.readLock().unlock();
     owned.writeLock().lock();
-    assertHeldElsewhere(seen.writeLock());
+    assertHeldElsewhere(observed.writeLock());
     // The write lock includes the right to read.
-    assertHeldElsewhere(seen.readLock());
+    assertHeldElsewhere(observed.readLock());
     owned.writeLock().unlock();
-    assertFree(seen.writeLock());
+    assertFree(observed.writeLock());
   }
 
-  private static void assertFree(DistributedLock seen) {
-    assertThat(seen.isLocked()).isFalse();
-    assertThat(seen.remaining()).isZero();
+  private static void assertFree(DistributedLock observed) {
+    assertThat(observed.isLocked()).isFalse();
+    assertThat(observed.remaining()).isZero();
   }
 
-  private static void assertHeldElsewhere(DistributedLock seen) {
-    assertThat(seen.isLocked()).isTrue();
-    assertThat(seen.remaining()).isPositive();
-    assertThat(seen.isHeldByCurrentThread()).isFalse();
-    assertThat(seen.getHoldCount()).isZero();
+  private static void assertHeldElsewhere(DistributedLock observed) {
+    assertThat(observed.isLocked()).isTrue();
+    assertThat(observed.remaining()).isPositive();
+    assertThat(observed.isHeldByCurrentThread()).isFalse();
+    assertThat(observed.getHoldCount()).isZero();
   }
 }

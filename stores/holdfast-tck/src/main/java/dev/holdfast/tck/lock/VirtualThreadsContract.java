@@ -48,11 +48,11 @@ final class VirtualThreadsContract {
       holders[i] = new AtomicInteger();
     }
     for (int i = 0; i < THREADS; i++) {
-      int name = i % NAMES;
-      DistributedLock lock = client.lock(fixture.name() + name);
+      int nameIndex = i % NAMES;
+      DistributedLock lock = client.lock(fixture.name() + nameIndex);
       CompletableFuture<Integer> done = fixture.track(new CompletableFuture<>());
       runs.add(done);
-      factory.newThread(() -> lockOnce(lock, holders[name], done)).start();
+      factory.newThread(() -> lockOnce(lock, holders[nameIndex], done)).start();
     }
     for (CompletableFuture<Integer> run : runs) {
       assertThat(run.get(30, TimeUnit.SECONDS)).isEqualTo(1);
@@ -71,13 +71,13 @@ final class VirtualThreadsContract {
   }
 
   @Test
-  void holdOfATerminatedThread_isNotInherited() throws Exception {
+  void lockOfATerminatedThread_isNotInheritedByNewThreads() throws Exception {
     LockClient client = fixture.client();
     DistributedLock lock = client.lock(fixture.name()).leaseTime(Duration.ofSeconds(3));
     ThreadFactory factory = virtualThreads();
-    Thread ending = factory.newThread(lock::lock);
-    ending.start();
-    ending.join();
+    Thread terminatedOwner = factory.newThread(lock::lock);
+    terminatedOwner.start();
+    terminatedOwner.join();
     AtomicInteger inherited = new AtomicInteger();
     for (int i = 0; i < 200; i++) {
       Thread next =

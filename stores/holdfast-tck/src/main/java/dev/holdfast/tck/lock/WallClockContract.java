@@ -47,7 +47,7 @@ final class WallClockContract {
   }
 
   @Test
-  void clientAheadOrBehind_cannotStealTheLock() throws Exception {
+  void clientWithASkewedClock_cannotStealTheLock() throws Exception {
     DistributedLock holder = fixture.client().lock(fixture.name());
     try (TimerThread timer = new TimerThread("holdfast-timer-ahead")) {
       assertThat(holder.tryLock(Duration.ZERO, Duration.ofSeconds(60))).isTrue();
@@ -62,7 +62,7 @@ final class WallClockContract {
   }
 
   @Test
-  void stepsOfAnHour_loseNoLease() throws Exception {
+  void wallClockJumpsByAnHour_leaseIsKept() throws Exception {
     try (TimerThread timer = new TimerThread("holdfast-timer-stepped");
         LockClient client = skewedClient(timer)) {
       Lease lease = client.lock(fixture.name()).acquire(Duration.ofSeconds(10));

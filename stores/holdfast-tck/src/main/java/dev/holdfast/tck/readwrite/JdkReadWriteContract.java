@@ -29,7 +29,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @Needs({Capability.UNITS, Capability.QUEUE})
 final class JdkReadWriteContract {
 
-  private static final Duration LONG = Duration.ofSeconds(20);
+  private static final Duration LONG_WAIT = Duration.ofSeconds(20);
 
   private final ContractFixture fixture;
   private final ReadWriteLock lock;
@@ -43,53 +43,54 @@ final class JdkReadWriteContract {
 
   /** Acquires the write lock in another client, which blocks both modes. */
   private Lease acquireRemoteWriter() throws InterruptedException {
-    return fixture.client().readWriteLock(fixture.name()).writeLock().acquire(LONG);
+    return fixture.client().readWriteLock(fixture.name()).writeLock().acquire(LONG_WAIT);
   }
 
   @Test
   void freeLock_isAcquiredByEveryMethod_andIsReentrant() throws Exception {
-    for (Lock modeLock : bothLocks) {
-      modeLock.lock();
-      modeLock.lockInterruptibly();
-      assertThat(modeLock.tryLock()).isTrue();
-      assertThat(modeLock.tryLock(1, TimeUnit.SECONDS)).isTrue();
-      assertThat(modeLock.tryLock(0, TimeUnit.SECONDS)).isTrue();
-      assertThat(modeLock.tryLock(-1, TimeUnit.SECONDS)).isTrue();
+    for (Lock readOrWriteLock : bothLocks) {
+      readOrWriteLock.lock();
+      readOrWriteLock.lockInterruptibly();
+      assertThat(readOrWriteLock.tryLock()).isTrue();
+      assertThat(readOrWriteLock.tryLock(1, TimeUnit.SECONDS)).isTrue();
+      assertThat(readOrWriteLock.tryLock(0, TimeUnit.SECONDS)).isTrue();
+      assertThat(readOrWriteLock.tryLock(-1, TimeUnit.SECONDS)).isTrue();
       for (int i = 0; i < 6; i++) {
-        modeLock.unlock();
+        readOrWriteLock.unlock();
       }
-      assertThatThrownBy(modeLock::unlock).isInstanceOf(IllegalMonitorStateException.class);
+      assertThatThrownBy(readOrWriteLock::unlock).isInstanceOf(IllegalMonitorStateException.class);
     }
   }
 
   @Test
   void unlock_byAThreadThatDoesNotOwnIt_throwsIllegalMonitorStateException() throws Exception {
     TestThread otherThread = fixture.thread();
-    for (Lock modeLock : bothLocks) {
-      assertThatThrownBy(modeLock::unlock).isInstanceOf(IllegalMonitorStateException.class);
-      modeLock.lock();
-      assertThatThrownBy(() -> otherThread.run(modeLock::unlock))
+    for (Lock readOrWriteLock : bothLocks) {
+      assertThatThrownBy(readOrWriteLock::unlock).isInstanceOf(IllegalMonitorStateException.class);
+      readOrWriteLock.lock();
+      assertThatThrownBy(() -> otherThread.run(readOrWriteLock::unlock))
           .isInstanceOf(IllegalMonitorStateException.class);
-      modeLock.unlock();
+      readOrWriteLock.unlock();
     }
   }
 
   @Test
   void newCondition_isRefused() {
-    for (Lock modeLock : bothLocks) {
-      assertThatThrownBy(modeLock::newCondition).isInstanceOf(UnsupportedOperationException.class);
+    for (Lock readOrWriteLock : bothLocks) {
+      assertThatThrownBy(readOrWriteLock::newCondition)
+          .isInstanceOf(UnsupportedOperationException.class);
     }
   }
 
   @Test
   void heldLock_tryLockReturnsFalse_withAndWithoutAWait() throws Exception {
     try (Lease writeLease = acquireRemoteWriter()) {
-      for (Lock modeLock : bothLocks) {
-        assertThat(modeLock.tryLock()).isFalse();
-        assertThat(modeLock.tryLock(0, TimeUnit.SECONDS)).isFalse();
-        assertThat(modeLock.tryLock(-5, TimeUnit.SECONDS)).isFalse();
+      for (Lock readOrWriteLock : bothLocks) {
+        assertThat(readOrWriteLock.tryLock()).isFalse();
+        assertThat(readOrWriteLock.tryLock(0, TimeUnit.SECONDS)).isFalse();
+        assertThat(readOrWriteLock.tryLock(-5, TimeUnit.SECONDS)).isFalse();
         long before = System.nanoTime();
-        assertThat(modeLock.tryLock(60, TimeUnit.MILLISECONDS)).isFalse();
+        assertThat(readOrWriteLock.tryLock(60, TimeUnit.MILLISECONDS)).isFalse();
         assertThat(Duration.ofNanos(System.nanoTime() - before))
             .isGreaterThanOrEqualTo(Duration.ofMillis(60));
       }
@@ -99,27 +100,29 @@ final class JdkReadWriteContract {
 
   @Test
   void interruptBefore_failsInterruptibleMethods_evenOnAFreeLock() throws Exception {
-    for (Lock modeLock : bothLocks) {
+    for (Lock readOrWriteLock : bothLocks) {
       List<ThrowingRunnable> calls =
-          List.of(modeLock::lockInterruptibly, () -> modeLock.tryLock(1, TimeUnit.SECONDS));
+          List.of(
+              readOrWriteLock::lockInterruptibly,
+              () -> readOrWriteLock.tryLock(1, TimeUnit.SECONDS));
       for (ThrowingRunnable call : calls) {
         Thread.currentThread().interrupt();
         assertThatThrownBy(call::run).isInstanceOf(InterruptedException.class);
         assertThat(Thread.currentThread().isInterrupted()).isFalse();
       }
-      assertThatThrownBy(modeLock::unlock).isInstanceOf(IllegalMonitorStateException.class);
+      assertThatThrownBy(readOrWriteLock::unlock).isInstanceOf(IllegalMonitorStateException.class);
     }
   }
 
   @Test
   void interruptBefore_staysPending_withTryLockAndLock() {
-    for (Lock modeLock : bothLocks) {
+    for (Lock readOrWriteLock : bothLocks) {
       Thread.currentThread().interrupt();
-      assertThat(modeLock.tryLock()).isTrue();
-      modeLock.lock();
+      assertThat(readOrWriteLock.tryLock()).isTrue();
+      readOrWriteLock.lock();
       assertThat(Thread.interrupted()).isTrue();
-      modeLock.unlock();
-      modeLock.unlock();
+      readOrWriteLock.unlock();
+      readOrWriteLock.unlock();
     }
   }
 
@@ -127,9 +130,11 @@ final class JdkReadWriteContract {
   void interruptDuringAWait_endsIt_andLeavesNothing() throws Exception {
     TestThread waiter = fixture.thread();
     try (Lease writeLease = acquireRemoteWriter()) {
-      for (Lock modeLock : bothLocks) {
+      for (Lock readOrWriteLock : bothLocks) {
         List<ThrowingRunnable> calls =
-            List.of(modeLock::lockInterruptibly, () -> modeLock.tryLock(1, TimeUnit.MINUTES));
+            List.of(
+                readOrWriteLock::lockInterruptibly,
+                () -> readOrWriteLock.tryLock(1, TimeUnit.MINUTES));
         for (ThrowingRunnable call : calls) {
           CompletableFuture<Boolean> waiting = waiter.start(call);
           fixture.awaitQueue(1);
@@ -146,34 +151,34 @@ final class JdkReadWriteContract {
   @Test
   void interruptDuringLock_staysPending_andTheLockIsStillAcquired() throws Exception {
     TestThread waiter = fixture.thread();
-    for (Lock modeLock : bothLocks) {
+    for (Lock readOrWriteLock : bothLocks) {
       Lease writeLease = acquireRemoteWriter();
-      CompletableFuture<Boolean> pending =
+      CompletableFuture<Boolean> interruptStatus =
           waiter.submit(
               () -> {
-                modeLock.lock();
-                modeLock.unlock();
+                readOrWriteLock.lock();
+                readOrWriteLock.unlock();
                 return Thread.interrupted();
               });
       fixture.awaitQueue(1);
       waiter.interrupt();
-      assertThat(pending.isDone()).isFalse();
+      assertThat(interruptStatus.isDone()).isFalse();
       writeLease.close();
-      assertThat(pending.get(10, TimeUnit.SECONDS)).isTrue();
+      assertThat(interruptStatus.get(10, TimeUnit.SECONDS)).isTrue();
     }
   }
 
   @Test
   void waiter_acquiresWhenTheLockIsReleased() throws Exception {
     TestThread waiter = fixture.thread();
-    for (Lock modeLock : bothLocks) {
+    for (Lock readOrWriteLock : bothLocks) {
       Lease writeLease = acquireRemoteWriter();
       CompletableFuture<Boolean> waiting =
-          waiter.submit(() -> modeLock.tryLock(1, TimeUnit.MINUTES));
+          waiter.submit(() -> readOrWriteLock.tryLock(1, TimeUnit.MINUTES));
       fixture.awaitQueue(1);
       writeLease.close();
       assertThat(waiting.get(10, TimeUnit.SECONDS)).isTrue();
-      waiter.run(modeLock::unlock);
+      waiter.run(readOrWriteLock::unlock);
     }
   }
 

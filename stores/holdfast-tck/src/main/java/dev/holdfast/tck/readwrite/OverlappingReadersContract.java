@@ -23,7 +23,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @Needs({Capability.UNITS, Capability.QUEUE})
 final class OverlappingReadersContract {
 
-  private static final Duration LONG = Duration.ofSeconds(20);
+  private static final Duration LONG_WAIT = Duration.ofSeconds(20);
 
   private final ContractFixture fixture;
   private final DistributedLock readLock;
@@ -41,8 +41,8 @@ final class OverlappingReadersContract {
 
   @Test
   void writer_entersAfterTheLastReader_withAHigherToken() throws Exception {
-    Lease first = readLock.acquire(LONG);
-    Lease second = readLock.acquire(LONG);
+    Lease first = readLock.acquire(LONG_WAIT);
+    Lease second = readLock.acquire(LONG_WAIT);
 
     first.close();
     assertThat(first.isHeld()).isFalse();
@@ -57,9 +57,9 @@ final class OverlappingReadersContract {
 
   @Test
   void minimumHold_isNotShortenedByAnotherReader() throws Exception {
-    try (Lease first = readLock.acquire(LONG);
-        Lease second = readLock.acquire(LONG)) {
-      assertThat(first.holdAtLeast(LONG)).isTrue();
+    try (Lease first = readLock.acquire(LONG_WAIT);
+        Lease second = readLock.acquire(LONG_WAIT)) {
+      assertThat(first.holdAtLeast(LONG_WAIT)).isTrue();
       assertThat(second.holdAtLeast(Duration.ZERO)).isTrue();
       assertThat(readLock.inspect().holders())
           .anyMatch(holder -> holder.minimumHoldUntil().isPresent());
@@ -72,14 +72,14 @@ final class OverlappingReadersContract {
   @Test
   @Needs(Capability.OPERATOR)
   void revokedGrant_isKeptUntilEveryReaderHasStopped() throws Exception {
-    Lease first = readLock.acquire(LONG);
-    Lease second = readLock.acquire(LONG);
+    Lease first = readLock.acquire(LONG_WAIT);
+    Lease second = readLock.acquire(LONG_WAIT);
     CompletableFuture<Boolean> notified = new CompletableFuture<>();
-    CompletableFuture<Boolean> stopped = new CompletableFuture<>();
+    CompletableFuture<Boolean> callbackMayFinish = new CompletableFuture<>();
     second.onLost(
         () -> {
           notified.complete(true);
-          stopped.join();
+          callbackMayFinish.join();
         });
     LockClient operator = fixture.client();
 
@@ -93,9 +93,9 @@ final class OverlappingReadersContract {
       }
       assertThat(writeLock.tryLock()).isFalse();
     } finally {
-      stopped.complete(true);
+      callbackMayFinish.complete(true);
     }
 
-    writeLock.acquire(LONG).close();
+    writeLock.acquire(LONG_WAIT).close();
   }
 }

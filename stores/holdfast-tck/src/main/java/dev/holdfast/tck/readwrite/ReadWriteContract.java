@@ -26,18 +26,18 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @Needs({Capability.UNITS, Capability.QUEUE})
 final class ReadWriteContract {
 
-  private static final Duration LONG = Duration.ofSeconds(20);
+  private static final Duration LONG_WAIT = Duration.ofSeconds(20);
 
   private final ContractFixture fixture;
   private final LockClient client;
   private final DistributedReadWriteLock lock;
-  private final DistributedReadWriteLock other;
+  private final DistributedReadWriteLock otherClientLock;
 
   ReadWriteContract(ContractFixture fixture) {
     this.fixture = fixture;
     this.client = fixture.client();
     this.lock = client.readWriteLock(fixture.name());
-    this.other = fixture.client().readWriteLock(fixture.name());
+    this.otherClientLock = fixture.client().readWriteLock(fixture.name());
   }
 
   @Test
@@ -45,18 +45,18 @@ final class ReadWriteContract {
     TestThread otherThread = fixture.thread();
     lock.readLock().lock();
     assertThat(otherThread.call(() -> lock.readLock().tryLock())).isTrue();
-    assertThat(other.readLock().tryLock()).isTrue();
-    try (Lease handle = otherThread.call(() -> other.readLock().acquire(LONG))) {
+    assertThat(otherClientLock.readLock().tryLock()).isTrue();
+    try (Lease handle = otherThread.call(() -> otherClientLock.readLock().acquire(LONG_WAIT))) {
       assertThat(handle.isHeld()).isTrue();
       assertThat(lock.readLock().isHeldByCurrentThread()).isTrue();
-      assertThat(other.readLock().isHeldByCurrentThread()).isTrue();
+      assertThat(otherClientLock.readLock().isHeldByCurrentThread()).isTrue();
       assertThat(lock.readLock().inspect().holders())
           .hasSize(4)
           .allSatisfy(holder -> assertThat(holder.units()).isEqualTo(1));
     }
     lock.readLock().unlock();
     otherThread.run(lock.readLock()::unlock);
-    other.readLock().unlock();
+    otherClientLock.readLock().unlock();
   }
 
   @Test
@@ -64,40 +64,41 @@ final class ReadWriteContract {
     TestThread otherThread = fixture.thread();
     lock.writeLock().lock();
     assertThat(otherThread.call(() -> lock.readLock().tryLock())).isFalse();
-    assertThat(other.readLock().tryLock()).isFalse();
-    assertThat(other.writeLock().tryLock()).isFalse();
+    assertThat(otherClientLock.readLock().tryLock()).isFalse();
+    assertThat(otherClientLock.writeLock().tryLock()).isFalse();
     lock.writeLock().unlock();
 
-    other.readLock().lock();
+    otherClientLock.readLock().lock();
     assertThat(lock.writeLock().tryLock()).isFalse();
-    assertThat(otherThread.call(() -> other.writeLock().tryLock())).isFalse();
+    assertThat(otherThread.call(() -> otherClientLock.writeLock().tryLock())).isFalse();
     assertThat(lock.writeLock().tryLock(Duration.ofMillis(50))).isFalse();
-    other.readLock().unlock();
+    otherClientLock.readLock().unlock();
 
     assertThat(lock.writeLock().tryLock()).isTrue();
     lock.writeLock().unlock();
   }
 
   @Test
-  void writeLock_isThePlainLockWithTheSameName() {
-    DistributedLock plain = client.lock(fixture.name());
-    plain.lock();
+  void writeLock_isTheExclusiveLockWithTheSameName() {
+    DistributedLock exclusiveLock = client.lock(fixture.name());
+    exclusiveLock.lock();
     assertThat(lock.writeLock().isHeldByCurrentThread()).isTrue();
-    assertThat(other.readLock().tryLock()).isFalse();
+    assertThat(otherClientLock.readLock().tryLock()).isFalse();
     lock.writeLock().lock();
-    plain.unlock();
-    assertThat(plain.getHoldCount()).isEqualTo(1);
+    exclusiveLock.unlock();
+    assertThat(exclusiveLock.getHoldCount()).isEqualTo(1);
     lock.writeLock().unlock();
-    assertThat(lock.name()).isEqualTo(plain.name());
+    assertThat(lock.name()).isEqualTo(exclusiveLock.name());
   }
 
   @Test
   void release_grantsTheQueuedWriter_thenTheReadersBehindIt() throws Exception {
-    Lease readLease = lock.readLock().fair().acquire(LONG);
-    Lease secondReadLease = other.readLock().acquire(LONG);
-    CompletableFuture<Lease> writer = fixture.track(other.writeLock().acquireAsync(LONG));
+    Lease readLease = lock.readLock().fair().acquire(LONG_WAIT);
+    Lease secondReadLease = otherClientLock.readLock().acquire(LONG_WAIT);
+    CompletableFuture<Lease> writer =
+        fixture.track(otherClientLock.writeLock().acquireAsync(LONG_WAIT));
     fixture.awaitQueue(1);
-    CompletableFuture<Lease> queuedReader = fixture.track(lock.readLock().acquireAsync(LONG));
+    CompletableFuture<Lease> queuedReader = fixture.track(lock.readLock().acquireAsync(LONG_WAIT));
     fixture.awaitQueue(2);
     readLease.close();
     assertThat(writer.isDone()).isFalse();
@@ -110,7 +111,7 @@ final class ReadWriteContract {
 
   @Test
   void readHandle_onTimeout_reportsNotAcquired() throws Exception {
-    try (Lease writer = other.writeLock().acquire(LONG)) {
+    try (Lease writer = otherClientLock.writeLock().acquire(LONG_WAIT)) {
       assertThat(lock.readLock().tryAcquire(Duration.ZERO)).isEmpty();
       assertThatThrownBy(() -> lock.readLock().acquire(Duration.ofMillis(50)))
           .isInstanceOf(LockNotAcquiredException.class)
@@ -118,19 +119,21 @@ final class ReadWriteContract {
           .hasMessageContaining("client-2");
       assertThat(writer.isHeld()).isTrue();
     }
-    assertThat(lock.readLock().<Integer, RuntimeException>call(LONG, lease -> 42)).isEqualTo(42);
+    assertThat(lock.readLock().<Integer, RuntimeException>call(LONG_WAIT, lease -> 42))
+        .isEqualTo(42);
   }
 
   @Test
-  void cancelledReader_leavesNothing() throws Exception {
+  void cancelledReader_leavesTheQueue() throws Exception {
     TestThread interrupted = fixture.thread();
-    try (Lease writer = other.writeLock().acquire(LONG)) {
-      CompletableFuture<Boolean> stopped = interrupted.start(lock.readLock()::lockInterruptibly);
-      CompletableFuture<Lease> cancelled = fixture.track(lock.readLock().acquireAsync(LONG));
+    try (Lease writer = otherClientLock.writeLock().acquire(LONG_WAIT)) {
+      CompletableFuture<Boolean> interruptedAttempt =
+          interrupted.start(lock.readLock()::lockInterruptibly);
+      CompletableFuture<Lease> cancelled = fixture.track(lock.readLock().acquireAsync(LONG_WAIT));
       fixture.awaitQueue(2);
       interrupted.interrupt();
       cancelled.cancel(false);
-      assertThatThrownBy(() -> stopped.get(5, TimeUnit.SECONDS))
+      assertThatThrownBy(() -> interruptedAttempt.get(5, TimeUnit.SECONDS))
           .hasCauseInstanceOf(InterruptedException.class);
       assertThat(lock.readLock().tryLock(Duration.ofMillis(100))).isFalse();
       fixture.awaitQueue(0);
@@ -139,21 +142,21 @@ final class ReadWriteContract {
   }
 
   @Test
-  void views_distinguishReadersFromWriters() throws Exception {
-    try (Lease readLease = lock.readLock().note("reads").acquire(LONG)) {
-      assertThat(other.readLock().isLocked()).isTrue();
-      assertThat(other.readLock().remaining()).isPositive();
-      assertThat(other.writeLock().isLocked()).isFalse();
-      assertThat(other.writeLock().remaining()).isZero();
-      assertThat(other.readLock().inspect().holders())
+  void isLockedAndInspect_distinguishReadersFromWriters() throws Exception {
+    try (Lease readLease = lock.readLock().note("reads").acquire(LONG_WAIT)) {
+      assertThat(otherClientLock.readLock().isLocked()).isTrue();
+      assertThat(otherClientLock.readLock().remaining()).isPositive();
+      assertThat(otherClientLock.writeLock().isLocked()).isFalse();
+      assertThat(otherClientLock.writeLock().remaining()).isZero();
+      assertThat(otherClientLock.readLock().inspect().holders())
           .singleElement()
           .satisfies(holder -> assertThat(holder.party().note()).isEqualTo("reads"));
       assertThat(readLease.isHeld()).isTrue();
     }
-    try (Lease writer = lock.writeLock().acquire(LONG)) {
-      assertThat(other.writeLock().isLocked()).isTrue();
-      assertThat(other.readLock().isLocked()).isTrue();
-      assertThat(other.writeLock().inspect().holders())
+    try (Lease writer = lock.writeLock().acquire(LONG_WAIT)) {
+      assertThat(otherClientLock.writeLock().isLocked()).isTrue();
+      assertThat(otherClientLock.readLock().isLocked()).isTrue();
+      assertThat(otherClientLock.writeLock().inspect().holders())
           .singleElement()
           .satisfies(holder -> assertThat(holder.units()).isEqualTo(LockView.ALL_UNITS));
       assertThat(writer.isHeld()).isTrue();
@@ -165,9 +168,9 @@ final class ReadWriteContract {
     DistributedLock single = client.lock(fixture.name() + "-single");
     DistributedLock both = client.multiLock(single, lock.readLock());
     both.lock();
-    assertThat(other.readLock().tryLock()).isTrue();
-    other.readLock().unlock();
-    assertThat(other.writeLock().tryLock()).isFalse();
+    assertThat(otherClientLock.readLock().tryLock()).isTrue();
+    otherClientLock.readLock().unlock();
+    assertThat(otherClientLock.writeLock().tryLock()).isFalse();
     assertThat(lock.readLock().isHeldByCurrentThread()).isTrue();
     both.unlock();
     assertThat(lock.readLock().isHeldByCurrentThread()).isFalse();
@@ -179,12 +182,14 @@ final class ReadWriteContract {
   @Test
   void closedClient_releasesItsReadLocks() throws Exception {
     // The TTL is longer than the test waits, so expiry cannot free the lock.
-    LockClient third = fixture.client(options -> options.sessionTtl(Duration.ofMinutes(1)));
-    fixture.thread().run(third.readWriteLock(fixture.name()).readLock()::lock);
-    Lease handle = third.readWriteLock(fixture.name()).readLock().acquireAsync(LONG).get();
-    CompletableFuture<Lease> writer = fixture.track(other.writeLock().acquireAsync(LONG));
+    LockClient closingClient = fixture.client(options -> options.sessionTtl(Duration.ofMinutes(1)));
+    fixture.thread().run(closingClient.readWriteLock(fixture.name()).readLock()::lock);
+    Lease handle =
+        closingClient.readWriteLock(fixture.name()).readLock().acquireAsync(LONG_WAIT).get();
+    CompletableFuture<Lease> writer =
+        fixture.track(otherClientLock.writeLock().acquireAsync(LONG_WAIT));
     fixture.awaitQueue(1);
-    third.close();
+    closingClient.close();
     writer.get(10, TimeUnit.SECONDS).close();
     await("the handle to be released").until(() -> !handle.isHeld());
   }

@@ -28,29 +28,29 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @Needs({Capability.UNITS, Capability.QUEUE})
 final class ReadWriteLeaseContract {
 
-  private static final Duration SHORT = Duration.ofMillis(600);
-  private static final Duration LONG = Duration.ofSeconds(20);
+  private static final Duration SHORT_LEASE_TIME = Duration.ofMillis(600);
+  private static final Duration LONG_WAIT = Duration.ofSeconds(20);
 
   private final ContractFixture fixture;
   private final DistributedReadWriteLock lock;
-  private final DistributedReadWriteLock other;
+  private final DistributedReadWriteLock otherClientLock;
 
   ReadWriteLeaseContract(ContractFixture fixture) {
     this.fixture = fixture;
     this.lock = fixture.client().readWriteLock(fixture.name());
-    this.other = fixture.client().readWriteLock(fixture.name());
+    this.otherClientLock = fixture.client().readWriteLock(fixture.name());
   }
 
   @Test
   void expiredReader_noLongerBlocksAWriter() throws Exception {
     DistributedLock readLock = lock.readLock();
-    assertThat(readLock.tryLock(LONG, SHORT)).isTrue();
-    assertThat(other.writeLock().tryLock(LONG)).isTrue();
+    assertThat(readLock.tryLock(LONG_WAIT, SHORT_LEASE_TIME)).isTrue();
+    assertThat(otherClientLock.writeLock().tryLock(LONG_WAIT)).isTrue();
     assertThat(readLock.isHeldByCurrentThread()).isFalse();
     assertThat(readLock.tryLock()).isFalse();
     assertThatThrownBy(readLock::unlock).isInstanceOf(LockLostException.class);
     assertThatThrownBy(readLock::unlock).isInstanceOf(NotHeldException.class);
-    other.writeLock().unlock();
+    otherClientLock.writeLock().unlock();
   }
 
   @Test
@@ -60,10 +60,10 @@ final class ReadWriteLeaseContract {
     lock.readLock().lock();
     lock.writeLock().unlock();
     assertThat(lock.readLock().remaining()).isPositive().isLessThan(leaseTime);
-    assertThat(other.writeLock().tryLock(LONG)).isTrue();
+    assertThat(otherClientLock.writeLock().tryLock(LONG_WAIT)).isTrue();
     assertThat(lock.readLock().isHeldByCurrentThread()).isFalse();
     assertThatThrownBy(lock.readLock()::unlock).isInstanceOf(LockLostException.class);
-    other.writeLock().unlock();
+    otherClientLock.writeLock().unlock();
   }
 
   @Test
@@ -75,14 +75,14 @@ final class ReadWriteLeaseContract {
     owner.run(unreliable.readLock()::lock);
     network.store().disconnect(Duration.ofMillis(300));
     owner.run(unreliable.writeLock()::unlock);
-    assertThat(other.readLock().tryLock()).isTrue();
-    other.readLock().unlock();
-    assertThat(other.writeLock().tryLock()).isFalse();
+    assertThat(otherClientLock.readLock().tryLock()).isTrue();
+    otherClientLock.readLock().unlock();
+    assertThat(otherClientLock.writeLock().tryLock()).isFalse();
     owner.run(unreliable.readLock()::unlock);
   }
 
   @Test
-  void unconfirmedDowngrade_isReportedByTheNextUnlock() throws Exception {
+  void downgradeWithAnUnknownOutcome_isConfirmedByTheNextUnlock() throws Exception {
     FaultyNetwork network = fixture.network();
     DistributedReadWriteLock unreliable =
         fixture
@@ -100,30 +100,30 @@ final class ReadWriteLeaseContract {
     owner.run(unreliable.writeLock()::unlock);
     assertThatThrownBy(() -> owner.run(unreliable.writeLock()::unlock))
         .isInstanceOf(NotHeldException.class);
-    assertThat(other.readLock().tryLock()).isTrue();
-    other.readLock().unlock();
+    assertThat(otherClientLock.readLock().tryLock()).isTrue();
+    otherClientLock.readLock().unlock();
     owner.run(unreliable.readLock()::unlock);
-    assertThat(other.writeLock().tryLock()).isTrue();
-    other.writeLock().unlock();
+    assertThat(otherClientLock.writeLock().tryLock()).isTrue();
+    otherClientLock.writeLock().unlock();
   }
 
   @Test
   void tokens_increaseAcrossConflictingLeases() throws Exception {
     long writeToken = tokenOf(lock.writeLock());
     long highestReadToken;
-    try (Lease first = lock.readLock().acquire(LONG);
-        Lease second = other.readLock().acquire(LONG)) {
+    try (Lease first = lock.readLock().acquire(LONG_WAIT);
+        Lease second = otherClientLock.readLock().acquire(LONG_WAIT)) {
       assertThat(first.fencingToken()).isGreaterThan(writeToken);
       assertThat(second.fencingToken()).isGreaterThan(writeToken);
       highestReadToken = Math.max(first.fencingToken(), second.fencingToken());
     }
-    long nextWriteToken = tokenOf(other.writeLock());
+    long nextWriteToken = tokenOf(otherClientLock.writeLock());
     assertThat(nextWriteToken).isGreaterThan(highestReadToken);
     assertThat(tokenOf(lock.readLock())).isGreaterThan(nextWriteToken);
   }
 
   private static long tokenOf(DistributedLock lock) throws InterruptedException {
-    try (Lease lease = lock.acquire(LONG)) {
+    try (Lease lease = lock.acquire(LONG_WAIT)) {
       return lease.fencingToken();
     }
   }
@@ -135,8 +135,8 @@ final class ReadWriteLeaseContract {
     DistributedReadWriteLock failing = fixture.client(network).readWriteLock(fixture.name());
     TestThread owner = fixture.thread();
     owner.run(failing.readLock()::lock);
-    Lease handle = failing.readLock().acquireAsync(LONG).get(10, TimeUnit.SECONDS);
-    try (Lease unaffected = other.readLock().acquire(LONG)) {
+    Lease handle = failing.readLock().acquireAsync(LONG_WAIT).get(10, TimeUnit.SECONDS);
+    try (Lease unaffected = otherClientLock.readLock().acquire(LONG_WAIT)) {
       fixture.endSessions(network);
       await("the losses")
           .until(
@@ -151,8 +151,8 @@ final class ReadWriteLeaseContract {
       assertThatThrownBy(() -> owner.run(failing.readLock()::unlock))
           .isInstanceOf(LockLostException.class);
     }
-    assertThat(other.writeLock().tryLock(LONG)).isTrue();
-    other.writeLock().unlock();
+    assertThat(otherClientLock.writeLock().tryLock(LONG_WAIT)).isTrue();
+    otherClientLock.writeLock().unlock();
   }
 
   @Test
@@ -174,12 +174,13 @@ final class ReadWriteLeaseContract {
 
   @Test
   void readers_haveIndependentLeaseTimes() throws Exception {
-    Lease longer = lock.readLock().leaseTime(LONG).acquire(LONG);
-    Lease shorter = other.readLock().leaseTime(SHORT).acquire(LONG);
-    CompletableFuture<Lease> writing = fixture.track(other.writeLock().acquireAsync(LONG));
+    Lease longer = lock.readLock().leaseTime(LONG_WAIT).acquire(LONG_WAIT);
+    Lease shorter = otherClientLock.readLock().leaseTime(SHORT_LEASE_TIME).acquire(LONG_WAIT);
+    CompletableFuture<Lease> writing =
+        fixture.track(otherClientLock.writeLock().acquireAsync(LONG_WAIT));
     await("the shorter lease to expire").until(() -> !shorter.isHeld());
     assertThat(longer.isHeld()).isTrue();
-    assertThat(other.writeLock().tryLock()).isFalse();
+    assertThat(otherClientLock.writeLock().tryLock()).isFalse();
     assertThatThrownBy(shorter::close)
         .isInstanceOfSatisfying(
             LockLostException.class,

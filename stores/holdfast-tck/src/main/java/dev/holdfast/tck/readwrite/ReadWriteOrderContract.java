@@ -26,55 +26,57 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @Needs({Capability.UNITS, Capability.QUEUE})
 final class ReadWriteOrderContract {
 
-  private static final Duration LONG = Duration.ofSeconds(20);
+  private static final Duration LONG_WAIT = Duration.ofSeconds(20);
 
   private final ContractFixture fixture;
   private final DistributedReadWriteLock lock;
-  private final DistributedReadWriteLock other;
+  private final DistributedReadWriteLock otherClientLock;
 
   ReadWriteOrderContract(ContractFixture fixture) {
     this.fixture = fixture;
     this.lock = fixture.client().readWriteLock(fixture.name());
-    this.other = fixture.client().readWriteLock(fixture.name());
+    this.otherClientLock = fixture.client().readWriteLock(fixture.name());
   }
 
   @Test
   void readerBehindAWaitingWriter_waits_evenIfItsClientIsReading() throws Exception {
-    Lease readLease = lock.readLock().acquire(LONG);
-    CompletableFuture<Lease> queuedWriter = fixture.track(other.writeLock().acquireAsync(LONG));
+    Lease reading = lock.readLock().acquire(LONG_WAIT);
+    CompletableFuture<Lease> writer =
+        fixture.track(otherClientLock.writeLock().acquireAsync(LONG_WAIT));
     fixture.awaitQueue(1);
     assertThat(lock.readLock().tryLock()).isFalse();
-    assertThat(other.readLock().tryLock()).isFalse();
-    CompletableFuture<Lease> lateReader = fixture.track(lock.readLock().acquireAsync(LONG));
+    assertThat(otherClientLock.readLock().tryLock()).isFalse();
+    CompletableFuture<Lease> lateReader = fixture.track(lock.readLock().acquireAsync(LONG_WAIT));
     fixture.awaitQueue(2);
     assertThat(lateReader.isDone()).isFalse();
-    readLease.close();
-    queuedWriter.get(10, TimeUnit.SECONDS).close();
+    reading.close();
+    writer.get(10, TimeUnit.SECONDS).close();
     lateReader.get(10, TimeUnit.SECONDS).close();
   }
 
   @Test
   void cancelledWriter_unblocksTheReadersBehindIt() throws Exception {
-    Lease readLease = lock.readLock().fair().acquire(LONG);
-    CompletableFuture<Lease> queuedWriter = fixture.track(other.writeLock().acquireAsync(LONG));
+    Lease reading = lock.readLock().fair().acquire(LONG_WAIT);
+    CompletableFuture<Lease> writer =
+        fixture.track(otherClientLock.writeLock().acquireAsync(LONG_WAIT));
     fixture.awaitQueue(1);
-    CompletableFuture<Lease> lateReader = fixture.track(lock.readLock().acquireAsync(LONG));
+    CompletableFuture<Lease> lateReader = fixture.track(lock.readLock().acquireAsync(LONG_WAIT));
     fixture.awaitQueue(2);
-    queuedWriter.cancel(false);
+    writer.cancel(false);
     lateReader.get(10, TimeUnit.SECONDS).close();
-    readLease.close();
+    reading.close();
   }
 
   @Test
   void busyReaders_doNotStarveAWriter_ofAnyClient() throws Exception {
-    for (DistributedReadWriteLock contender : List.of(other, lock)) {
+    for (DistributedReadWriteLock contender : List.of(otherClientLock, lock)) {
       assertNotStarved(lock.readLock(), contender.writeLock());
     }
   }
 
   @Test
   void busyWriters_doNotStarveAReader_ofAnyClient() throws Exception {
-    for (DistributedReadWriteLock contender : List.of(other, lock)) {
+    for (DistributedReadWriteLock contender : List.of(otherClientLock, lock)) {
       assertNotStarved(lock.writeLock(), contender.readLock());
     }
   }
@@ -97,7 +99,7 @@ final class ReadWriteOrderContract {
     }
     try {
       for (int round = 0; round < 5; round++) {
-        assertThat(contender.tryLock(LONG)).isTrue();
+        assertThat(contender.tryLock(LONG_WAIT)).isTrue();
         contender.unlock();
       }
     } finally {
@@ -117,33 +119,33 @@ final class ReadWriteOrderContract {
 
   @Test
   void queuedReadersOfOneClient_acquireTogether() throws Exception {
-    DistributedLock readLease = fixture.client().readWriteLock(fixture.name()).readLock();
-    assertAllHoldConcurrently(IntStream.range(0, 5).mapToObj(thread -> readLease).toList());
+    DistributedLock reading = fixture.client().readWriteLock(fixture.name()).readLock();
+    assertAllHoldConcurrently(IntStream.range(0, 5).mapToObj(thread -> reading).toList());
   }
 
   /** Queues the readers behind a writer. Each releases only once all have acquired. */
   private void assertAllHoldConcurrently(List<DistributedLock> readers) throws Exception {
-    CyclicBarrier all = new CyclicBarrier(readers.size());
-    List<CompletableFuture<Boolean>> readLease = new ArrayList<>();
-    try (Lease queuedWriter = lock.writeLock().acquire(LONG)) {
+    CyclicBarrier allAcquired = new CyclicBarrier(readers.size());
+    List<CompletableFuture<Boolean>> reading = new ArrayList<>();
+    try (Lease writer = lock.writeLock().acquire(LONG_WAIT)) {
       for (DistributedLock reader : readers) {
-        readLease.add(
+        reading.add(
             fixture
                 .thread()
                 .start(
                     () -> {
                       reader.lock();
                       try {
-                        all.await(10, TimeUnit.SECONDS);
+                        allAcquired.await(10, TimeUnit.SECONDS);
                       } finally {
                         reader.unlock();
                       }
                     }));
       }
       fixture.awaitQueue(readers.size());
-      assertThat(queuedWriter.isHeld()).isTrue();
+      assertThat(writer.isHeld()).isTrue();
     }
-    for (CompletableFuture<Boolean> result : readLease) {
+    for (CompletableFuture<Boolean> result : reading) {
       assertThat(result.get(10, TimeUnit.SECONDS)).isTrue();
     }
   }

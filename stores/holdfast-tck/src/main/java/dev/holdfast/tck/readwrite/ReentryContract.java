@@ -27,23 +27,23 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @Needs({Capability.UNITS, Capability.QUEUE})
 final class ReentryContract {
 
-  private static final Duration LONG = Duration.ofSeconds(20);
+  private static final Duration LONG_WAIT = Duration.ofSeconds(20);
 
   private final ContractFixture fixture;
   private final LockClient client;
   private final DistributedLock readLock;
   private final DistributedLock writeLock;
-  private final DistributedReadWriteLock other;
+  private final DistributedReadWriteLock otherClientLock;
 
   ReentryContract(ContractFixture fixture) {
     this.fixture = fixture;
     this.client = fixture.client();
     this.readLock = client.readWriteLock(fixture.name()).readLock();
     this.writeLock = client.readWriteLock(fixture.name()).writeLock();
-    this.other = fixture.client().readWriteLock(fixture.name());
+    this.otherClientLock = fixture.client().readWriteLock(fixture.name());
   }
 
-  private void assertCounts(int read, int write) {
+  private void assertHoldCounts(int read, int write) {
     assertThat(readLock.getHoldCount()).isEqualTo(read);
     assertThat(readLock.isHeldByCurrentThread()).isEqualTo(read > 0);
     assertThat(writeLock.getHoldCount()).isEqualTo(write);
@@ -51,31 +51,32 @@ final class ReentryContract {
   }
 
   /** Asserts which of the two locks another client can acquire. */
-  private void assertOtherClient(boolean mayRead, boolean mayWrite) {
-    assertThat(other.readLock().tryLock()).isEqualTo(mayRead);
+  private void assertOtherClientAccess(boolean mayRead, boolean mayWrite) {
+    assertThat(otherClientLock.readLock().tryLock()).isEqualTo(mayRead);
     if (mayRead) {
-      other.readLock().unlock();
+      otherClientLock.readLock().unlock();
     }
-    assertThat(other.writeLock().tryLock()).isEqualTo(mayWrite);
+    assertThat(otherClientLock.writeLock().tryLock()).isEqualTo(mayWrite);
     if (mayWrite) {
-      other.writeLock().unlock();
+      otherClientLock.writeLock().unlock();
     }
   }
 
   @Test
   void readLock_isReentrant_evenWithAWaitingWriter() throws Exception {
     readLock.lock();
-    CompletableFuture<Lease> waiting = fixture.track(other.writeLock().acquireAsync(LONG));
+    CompletableFuture<Lease> waiting =
+        fixture.track(otherClientLock.writeLock().acquireAsync(LONG_WAIT));
     fixture.awaitQueue(1);
     readLock.lock();
     assertThat(readLock.tryLock()).isTrue();
-    assertCounts(3, 0);
+    assertHoldCounts(3, 0);
     readLock.unlock();
     readLock.unlock();
-    assertCounts(1, 0);
+    assertHoldCounts(1, 0);
     assertThat(waiting.isDone()).isFalse();
     readLock.unlock();
-    assertCounts(0, 0);
+    assertHoldCounts(0, 0);
     waiting.get(10, TimeUnit.SECONDS).close();
   }
 
@@ -83,19 +84,19 @@ final class ReentryContract {
   void readLockInsideTheWriteLock_isReportedAsHeld_andItsUnlockKeepsTheWriteLock() {
     writeLock.lock();
     readLock.lock();
-    assertCounts(1, 1);
+    assertHoldCounts(1, 1);
     assertThat(List.of(readLock, writeLock))
         .allMatch(lock -> lock.isLocked() && lock.remaining().toNanos() > 0);
-    assertThat(List.of(other.readLock(), other.writeLock()))
+    assertThat(List.of(otherClientLock.readLock(), otherClientLock.writeLock()))
         .allMatch(
             lock -> lock.isLocked() && !lock.isHeldByCurrentThread() && lock.getHoldCount() == 0);
 
     readLock.unlock();
-    assertOtherClient(false, false);
+    assertOtherClientAccess(false, false);
 
     writeLock.unlock();
-    assertThat(other.readLock().isLocked()).isFalse();
-    assertOtherClient(true, true);
+    assertThat(otherClientLock.readLock().isLocked()).isFalse();
+    assertOtherClientAccess(true, true);
   }
 
   @Test
@@ -103,18 +104,19 @@ final class ReentryContract {
     writeLock.lock();
     writeLock.lock();
     readLock.lock();
-    CompletableFuture<Lease> nextReader = fixture.track(other.readLock().acquireAsync(LONG));
+    CompletableFuture<Lease> nextReader =
+        fixture.track(otherClientLock.readLock().acquireAsync(LONG_WAIT));
     fixture.awaitQueue(1);
     writeLock.unlock();
     assertThat(nextReader.isDone()).isFalse();
     writeLock.unlock();
-    assertCounts(1, 0);
+    assertHoldCounts(1, 0);
     nextReader.get(10, TimeUnit.SECONDS).close();
-    assertOtherClient(true, false);
+    assertOtherClientAccess(true, false);
     assertThatThrownBy(writeLock::unlock).isInstanceOf(NotHeldException.class);
     readLock.unlock();
-    assertCounts(0, 0);
-    assertOtherClient(true, true);
+    assertHoldCounts(0, 0);
+    assertOtherClientAccess(true, true);
   }
 
   @Test
@@ -122,7 +124,8 @@ final class ReentryContract {
     TestThread otherThread = fixture.thread();
     writeLock.lock();
     readLock.lock();
-    CompletableFuture<Lease> remoteWriter = fixture.track(other.writeLock().acquireAsync(LONG));
+    CompletableFuture<Lease> remoteWriter =
+        fixture.track(otherClientLock.writeLock().acquireAsync(LONG_WAIT));
     fixture.awaitQueue(1);
     CompletableFuture<Boolean> localWriter = otherThread.start(writeLock::lock);
     otherThread.awaitBlocked();
@@ -130,7 +133,7 @@ final class ReentryContract {
     fixture.awaitQueue(2);
     assertThat(remoteWriter.isDone()).isFalse();
     assertThat(localWriter.isDone()).isFalse();
-    assertCounts(1, 0);
+    assertHoldCounts(1, 0);
     readLock.unlock();
     remoteWriter.get(10, TimeUnit.SECONDS).close();
     localWriter.get(10, TimeUnit.SECONDS);
@@ -143,8 +146,9 @@ final class ReentryContract {
     readLock.lock();
     writeLock.unlock();
     readLock.lock();
-    assertCounts(2, 0);
-    assertThatThrownBy(() -> writeLock.tryLock(LONG)).isInstanceOf(ReentrantWaitException.class);
+    assertHoldCounts(2, 0);
+    assertThatThrownBy(() -> writeLock.tryLock(LONG_WAIT))
+        .isInstanceOf(ReentrantWaitException.class);
     readLock.unlock();
     readLock.unlock();
     assertThat(writeLock.tryLock()).isTrue();
@@ -171,19 +175,21 @@ final class ReentryContract {
         .isInstanceOf(NotHeldException.class)
         .hasMessageContaining(fixture.name());
     assertThatThrownBy(writeLock::unlock).isInstanceOf(NotHeldException.class);
-    assertCounts(1, 0);
+    assertHoldCounts(1, 0);
     readLock.unlock();
     assertThatThrownBy(readLock::unlock).isInstanceOf(NotHeldException.class);
   }
 
   @Test
-  void handle_whileTheThreadOwnsTheLock_throwsReentrantWaitException() throws Exception {
+  void acquire_whileTheThreadOwnsTheLock_throwsReentrantWaitException() throws Exception {
     writeLock.lock();
-    assertThatThrownBy(() -> readLock.acquire(LONG)).isInstanceOf(ReentrantWaitException.class);
+    assertThatThrownBy(() -> readLock.acquire(LONG_WAIT))
+        .isInstanceOf(ReentrantWaitException.class);
     assertThat(readLock.tryAcquire(Duration.ZERO)).isEmpty();
     writeLock.unlock();
     readLock.lock();
-    assertThatThrownBy(() -> readLock.acquire(LONG)).isInstanceOf(ReentrantWaitException.class);
+    assertThatThrownBy(() -> readLock.acquire(LONG_WAIT))
+        .isInstanceOf(ReentrantWaitException.class);
     readLock.unlock();
   }
 
@@ -194,11 +200,11 @@ final class ReentryContract {
         List.of(
             writeLock::lock,
             writeLock::lockInterruptibly,
-            () -> writeLock.tryLock(LONG),
-            () -> writeLock.tryLock(LONG, LONG),
+            () -> writeLock.tryLock(LONG_WAIT),
+            () -> writeLock.tryLock(LONG_WAIT, LONG_WAIT),
             () -> writeLock.fair().lock(),
             () -> client.lock(fixture.name()).lock(),
-            () -> writeLock.acquire(LONG));
+            () -> writeLock.acquire(LONG_WAIT));
     for (ThrowingRunnable wait : waits) {
       assertThatThrownBy(wait::run)
           .isInstanceOf(ReentrantWaitException.class)

@@ -27,24 +27,27 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @Needs({Capability.UNITS, Capability.QUEUE})
 final class CapacityContract {
 
-  private static final Duration LONG = Duration.ofSeconds(20);
+  private static final Duration LONG_WAIT = Duration.ofSeconds(20);
 
   private final ContractFixture fixture;
   private final DistributedSemaphore semaphore;
-  private final DistributedSemaphore other;
+  private final DistributedSemaphore otherClientSemaphore;
 
   CapacityContract(ContractFixture fixture) {
     this.fixture = fixture;
     this.semaphore = fixture.client().semaphore(fixture.name());
     // With a long TTL, a waiter that depended on polling instead of a notification would time out.
-    boolean notifies = fixture.store().capabilities().contains(Capability.HANDOFF_MESSAGE);
-    Duration ttl = notifies ? ContractFixture.LONG_TTL : ContractFixture.DEFAULT_TTL;
-    this.other = fixture.client(options -> options.sessionTtl(ttl)).semaphore(fixture.name());
+    boolean storeNotifiesWaiters =
+        fixture.store().capabilities().contains(Capability.HANDOFF_MESSAGE);
+    Duration ttl = storeNotifiesWaiters ? ContractFixture.LONG_TTL : ContractFixture.DEFAULT_TTL;
+    this.otherClientSemaphore =
+        fixture.client(options -> options.sessionTtl(ttl)).semaphore(fixture.name());
   }
 
   private CompletableFuture<Permits> enqueueWaiter(int permits) {
     int before = semaphore.inspect().queue().size();
-    CompletableFuture<Permits> waiting = fixture.track(other.acquireAsync(permits, LONG));
+    CompletableFuture<Permits> waiting =
+        fixture.track(otherClientSemaphore.acquireAsync(permits, LONG_WAIT));
     await("the waiter").until(() -> semaphore.inspect().queue().size() == before + 1);
     return waiting;
   }
@@ -54,9 +57,9 @@ final class CapacityContract {
     List<ThrowingCallable> calls =
         List.of(
             semaphore::acquire,
-            () -> semaphore.acquire(2, LONG),
+            () -> semaphore.acquire(2, LONG_WAIT),
             semaphore::tryAcquire,
-            () -> semaphore.tryAcquire(1, LONG),
+            () -> semaphore.tryAcquire(1, LONG_WAIT),
             semaphore::drainPermits,
             semaphore::availablePermits,
             () -> semaphore.addPermits(1));
@@ -75,10 +78,10 @@ final class CapacityContract {
   @Test
   void capacity_isSetOnceForAllClients_andPersists() throws Exception {
     assertThat(semaphore.trySetPermits(2)).isTrue();
-    assertThat(other.trySetPermits(5)).isFalse();
-    assertThat(other.availablePermits()).isEqualTo(2);
-    try (Permits all = other.acquire(2)) {
-      assertThat(other.trySetPermits(2)).as("while all are held").isFalse();
+    assertThat(otherClientSemaphore.trySetPermits(5)).isFalse();
+    assertThat(otherClientSemaphore.availablePermits()).isEqualTo(2);
+    try (Permits all = otherClientSemaphore.acquire(2)) {
+      assertThat(otherClientSemaphore.trySetPermits(2)).as("while all are held").isFalse();
       assertThat(semaphore.trySetPermits(5)).isFalse();
       assertThat(semaphore.availablePermits()).isZero();
       assertThat(all.isHeld()).isTrue();
@@ -104,16 +107,16 @@ final class CapacityContract {
   void reducedCapacity_keepsHolders_andBlocksNewRequests() throws Exception {
     semaphore.trySetPermits(3);
     Permits two = semaphore.acquire(2);
-    Permits one = other.acquire();
+    Permits one = otherClientSemaphore.acquire();
     assertThat(semaphore.addPermits(-2)).isEqualTo(1);
     assertThat(semaphore.availablePermits()).isEqualTo(-2);
     assertThat(List.of(one, two)).allMatch(Permits::isHeld);
     one.close();
-    assertThat(other.tryAcquire()).isEmpty();
+    assertThat(otherClientSemaphore.tryAcquire()).isEmpty();
     two.release(1);
-    assertThat(other.tryAcquire()).isEmpty();
+    assertThat(otherClientSemaphore.tryAcquire()).isEmpty();
     two.close();
-    other.acquire().close();
+    otherClientSemaphore.acquire().close();
   }
 
   @Test
@@ -123,7 +126,7 @@ final class CapacityContract {
         List.of(
             () -> semaphore.acquire(3),
             () -> semaphore.tryAcquire(3),
-            () -> semaphore.tryAcquire(Integer.MAX_VALUE, LONG));
+            () -> semaphore.tryAcquire(Integer.MAX_VALUE, LONG_WAIT));
     assertThat(calls)
         .allSatisfy(
             call ->
@@ -152,7 +155,7 @@ final class CapacityContract {
     semaphore.trySetPermits(1);
     Permits one = semaphore.acquire();
     CompletableFuture<Permits> waiting = enqueueWaiter(1);
-    assertThat(other.delete()).isTrue();
+    assertThat(otherClientSemaphore.delete()).isTrue();
     assertThatThrownBy(() -> waiting.get(10, TimeUnit.SECONDS))
         .hasCauseInstanceOf(PermitsNotSetException.class);
     assertThat(one.isHeld()).isTrue();

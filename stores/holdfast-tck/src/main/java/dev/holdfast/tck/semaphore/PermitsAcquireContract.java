@@ -29,18 +29,18 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @Needs({Capability.UNITS, Capability.QUEUE})
 final class PermitsAcquireContract {
 
-  private static final Duration LONG = Duration.ofSeconds(20);
+  private static final Duration LONG_WAIT = Duration.ofSeconds(20);
 
   private final ContractFixture fixture;
   private final LockClient client;
   private final DistributedSemaphore semaphore;
-  private final DistributedSemaphore other;
+  private final DistributedSemaphore otherClientSemaphore;
 
   PermitsAcquireContract(ContractFixture fixture) {
     this.fixture = fixture;
     this.client = fixture.client();
     this.semaphore = client.semaphore(fixture.name());
-    this.other = fixture.client().semaphore(fixture.name());
+    this.otherClientSemaphore = fixture.client().semaphore(fixture.name());
     semaphore.trySetPermits(3);
   }
 
@@ -52,14 +52,14 @@ final class PermitsAcquireContract {
   void tryAcquireWithTimeUnit_acquires_andANegativeWaitDoesNotBlock() throws Exception {
     try (Permits two = semaphore.tryAcquire(2, 20, TimeUnit.SECONDS).orElseThrow()) {
       assertThat(two.count()).isEqualTo(2);
-      assertThat(other.tryAcquire(2, -1, TimeUnit.SECONDS)).isEmpty();
+      assertThat(otherClientSemaphore.tryAcquire(2, -1, TimeUnit.SECONDS)).isEmpty();
     }
   }
 
   @Test
   void permits_areGrantedUntilExhausted() throws Exception {
     try (Permits one = semaphore.acquire();
-        Permits two = other.acquire(2)) {
+        Permits two = otherClientSemaphore.acquire(2)) {
       assertThat(one.count()).isEqualTo(1);
       assertThat(two.count()).isEqualTo(2);
       assertThat(List.of(one, two)).allMatch(Permits::isHeld);
@@ -67,9 +67,9 @@ final class PermitsAcquireContract {
       assertThat(one.remaining()).isPositive().isLessThanOrEqualTo(ContractFixture.DEFAULT_TTL);
       assertThat(semaphore.availablePermits()).isZero();
       assertThat(semaphore.tryAcquire()).isEmpty();
-      assertThat(other.tryAcquire(1, Duration.ofMillis(50))).isEmpty();
+      assertThat(otherClientSemaphore.tryAcquire(1, Duration.ofMillis(50))).isEmpty();
       one.close();
-      assertThat(other.availablePermits()).isEqualTo(1);
+      assertThat(otherClientSemaphore.availablePermits()).isEqualTo(1);
     }
     assertThat(semaphore.availablePermits()).isEqualTo(3);
   }
@@ -78,15 +78,16 @@ final class PermitsAcquireContract {
   void oneThread_mayHoldPermitsSeveralTimes() throws Exception {
     try (Permits first = semaphore.acquire();
         Permits second = semaphore.acquire();
-        Permits third = semaphore.tryAcquire().orElseThrow()) {
-      assertThat(List.of(first, second, third)).allMatch(Permits::isHeld);
+        Permits closingClient = semaphore.tryAcquire().orElseThrow()) {
+      assertThat(List.of(first, second, closingClient)).allMatch(Permits::isHeld);
     }
   }
 
   @Test
   void waiter_isServedByARelease() throws Exception {
     Permits all = semaphore.acquire(3);
-    CompletableFuture<Permits> waiting = fixture.track(other.acquireAsync(2, LONG));
+    CompletableFuture<Permits> waiting =
+        fixture.track(otherClientSemaphore.acquireAsync(2, LONG_WAIT));
     awaitQueue(1);
     assertThat(waiting.isDone()).isFalse();
     all.close();
@@ -99,11 +100,12 @@ final class PermitsAcquireContract {
   @Test
   void largeRequest_isNotOvertakenBySmallOnes() throws Exception {
     Permits one = semaphore.acquire();
-    CompletableFuture<Permits> largeRequest = fixture.track(other.acquireAsync(3, LONG));
+    CompletableFuture<Permits> largeRequest =
+        fixture.track(otherClientSemaphore.acquireAsync(3, LONG_WAIT));
     awaitQueue(1);
     assertThat(semaphore.tryAcquire()).isEmpty();
     assertThat(semaphore.drainPermits()).isEmpty();
-    CompletableFuture<Permits> smallRequest = fixture.track(semaphore.acquireAsync(1, LONG));
+    CompletableFuture<Permits> smallRequest = fixture.track(semaphore.acquireAsync(1, LONG_WAIT));
     awaitQueue(2);
     assertThat(smallRequest.isDone()).isFalse();
     one.close();
@@ -116,9 +118,10 @@ final class PermitsAcquireContract {
   @Test
   void cancelledLargeRequest_unblocksSmallOnes() throws Exception {
     Permits two = semaphore.acquire(2);
-    CompletableFuture<Permits> largeRequest = fixture.track(other.acquireAsync(3, LONG));
+    CompletableFuture<Permits> largeRequest =
+        fixture.track(otherClientSemaphore.acquireAsync(3, LONG_WAIT));
     awaitQueue(1);
-    CompletableFuture<Permits> smallRequest = fixture.track(semaphore.acquireAsync(1, LONG));
+    CompletableFuture<Permits> smallRequest = fixture.track(semaphore.acquireAsync(1, LONG_WAIT));
     awaitQueue(2);
     largeRequest.cancel(false);
     smallRequest.get(10, TimeUnit.SECONDS).close();
@@ -127,7 +130,7 @@ final class PermitsAcquireContract {
 
   @Test
   void drainPermits_acquiresAllAvailable() throws Exception {
-    try (Permits one = other.acquire()) {
+    try (Permits one = otherClientSemaphore.acquire()) {
       Optional<Permits> rest = semaphore.drainPermits();
       assertThat(rest).map(Permits::count).contains(2);
       assertThat(semaphore.drainPermits()).isEmpty();
@@ -141,27 +144,29 @@ final class PermitsAcquireContract {
   @Test
   void timeout_reportsHowManyAreHeld() throws Exception {
     try (Permits all = semaphore.acquire(3)) {
-      assertThatThrownBy(() -> other.acquire(2, Duration.ofMillis(50)))
+      assertThatThrownBy(() -> otherClientSemaphore.acquire(2, Duration.ofMillis(50)))
           .isInstanceOf(LockNotAcquiredException.class)
           .hasMessageContaining(fixture.name())
           .hasMessageContaining("of 3 in total 3 are held");
-      CompletableFuture<Permits> late = other.acquireAsync(1, Duration.ofMillis(50));
-      assertThatThrownBy(() -> late.get(10, TimeUnit.SECONDS))
+      CompletableFuture<Permits> timedAttempt =
+          otherClientSemaphore.acquireAsync(1, Duration.ofMillis(50));
+      assertThatThrownBy(() -> timedAttempt.get(10, TimeUnit.SECONDS))
           .hasCauseInstanceOf(LockNotAcquiredException.class);
       assertThat(all.isHeld()).isTrue();
     }
   }
 
   @Test
-  void cancelledWaiter_leavesNothing() throws Exception {
+  void cancelledWaiter_leavesTheQueue_andLeaksNoPermits() throws Exception {
     TestThread interrupted = fixture.thread();
-    try (Permits all = other.acquire(3)) {
-      CompletableFuture<Permits> stopped = interrupted.submit(() -> semaphore.acquire(2, LONG));
+    try (Permits all = otherClientSemaphore.acquire(3)) {
+      CompletableFuture<Permits> interruptedAttempt =
+          interrupted.submit(() -> semaphore.acquire(2, LONG_WAIT));
       CompletableFuture<Permits> cancelled = fixture.track(semaphore.acquireAsync());
       awaitQueue(2);
       interrupted.interrupt();
       cancelled.cancel(false);
-      assertThatThrownBy(() -> stopped.get(5, TimeUnit.SECONDS))
+      assertThatThrownBy(() -> interruptedAttempt.get(5, TimeUnit.SECONDS))
           .hasCauseInstanceOf(InterruptedException.class);
       awaitQueue(0);
       assertThat(all.isHeld()).isTrue();
@@ -170,11 +175,12 @@ final class PermitsAcquireContract {
   }
 
   @Test
-  void inspect_showsHoldersAndWaiters_withTheirUnits() throws Exception {
+  void inspect_showsHoldersAndWaiters_withTheirPermitCounts() throws Exception {
     try (Permits two = semaphore.note("a note").acquire(2)) {
-      CompletableFuture<Permits> waiting = fixture.track(other.acquireAsync(3, LONG));
+      CompletableFuture<Permits> waiting =
+          fixture.track(otherClientSemaphore.acquireAsync(3, LONG_WAIT));
       awaitQueue(1);
-      LockView view = other.inspect();
+      LockView view = otherClientSemaphore.inspect();
       assertThat(view.capacity()).isEqualTo(3);
       assertThat(view.holders())
           .singleElement()
@@ -195,7 +201,7 @@ final class PermitsAcquireContract {
   @Test
   void lockWithTheSameName_isIndependent() throws Exception {
     try (Permits all = semaphore.acquire(3);
-        Lease lease = client.lock(fixture.name()).acquire(LONG)) {
+        Lease lease = client.lock(fixture.name()).acquire(LONG_WAIT)) {
       assertThat(all.isHeld()).isTrue();
       assertThat(lease.isHeld()).isTrue();
     }
@@ -204,11 +210,12 @@ final class PermitsAcquireContract {
   @Test
   void closedClient_releasesItsPermits() throws Exception {
     // The TTL is longer than the test waits, so expiry cannot free the permits.
-    LockClient third = fixture.client(options -> options.sessionTtl(Duration.ofMinutes(1)));
-    Permits closedPermits = third.semaphore(fixture.name()).acquire(3);
-    CompletableFuture<Permits> waiting = fixture.track(other.acquireAsync(2, LONG));
+    LockClient closingClient = fixture.client(options -> options.sessionTtl(Duration.ofMinutes(1)));
+    Permits closedPermits = closingClient.semaphore(fixture.name()).acquire(3);
+    CompletableFuture<Permits> waiting =
+        fixture.track(otherClientSemaphore.acquireAsync(2, LONG_WAIT));
     awaitQueue(1);
-    third.close();
+    closingClient.close();
     waiting.get(10, TimeUnit.SECONDS).close();
     await("the permits to be released").until(() -> !closedPermits.isHeld());
   }
@@ -218,10 +225,10 @@ final class PermitsAcquireContract {
     List<ThrowingCallable> calls =
         List.of(
             () -> semaphore.acquire(0),
-            () -> semaphore.acquire(-1, LONG),
+            () -> semaphore.acquire(-1, LONG_WAIT),
             () -> semaphore.acquire(1, Duration.ofMillis(-1)),
             () -> semaphore.tryAcquire(0),
-            () -> semaphore.tryAcquire(0, LONG),
+            () -> semaphore.tryAcquire(0, LONG_WAIT),
             () -> semaphore.acquireAsync(0),
             () -> semaphore.trySetPermits(-1),
             () -> semaphore.leaseTime(Duration.ZERO));

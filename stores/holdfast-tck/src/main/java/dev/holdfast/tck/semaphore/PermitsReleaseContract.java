@@ -29,16 +29,16 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @Needs({Capability.UNITS, Capability.QUEUE})
 final class PermitsReleaseContract {
 
-  private static final Duration LONG = Duration.ofSeconds(20);
+  private static final Duration LONG_WAIT = Duration.ofSeconds(20);
 
   private final ContractFixture fixture;
   private final DistributedSemaphore semaphore;
-  private final DistributedSemaphore other;
+  private final DistributedSemaphore otherClientSemaphore;
 
   PermitsReleaseContract(ContractFixture fixture) {
     this.fixture = fixture;
     this.semaphore = fixture.client().semaphore(fixture.name());
-    this.other = fixture.client().semaphore(fixture.name());
+    this.otherClientSemaphore = fixture.client().semaphore(fixture.name());
     semaphore.trySetPermits(4);
   }
 
@@ -49,13 +49,14 @@ final class PermitsReleaseContract {
     assertThat(two.isHeld()).isFalse();
     assertThat(two.count()).isZero();
     assertThat(two.remaining()).isZero();
-    assertThat(other.availablePermits()).isEqualTo(4);
+    assertThat(otherClientSemaphore.availablePermits()).isEqualTo(4);
   }
 
   @Test
   void partialRelease_keepsTheRest() throws Exception {
     Permits all = semaphore.acquire(4);
-    CompletableFuture<Permits> waiting = fixture.track(other.acquireAsync(3, LONG));
+    CompletableFuture<Permits> waiting =
+        fixture.track(otherClientSemaphore.acquireAsync(3, LONG_WAIT));
     await("the waiter").until(() -> semaphore.inspect().queue().size() == 1);
     all.release(1);
     assertThat(all.count()).isEqualTo(3);
@@ -97,25 +98,25 @@ final class PermitsReleaseContract {
     }
     assertThat(all.count()).isZero();
     assertThatThrownBy(() -> all.release(1)).isInstanceOf(NotHeldException.class);
-    assertThat(other.availablePermits()).isEqualTo(4);
+    assertThat(otherClientSemaphore.availablePermits()).isEqualTo(4);
   }
 
   @Test
   void expiredPermits_goToTheNextWaiter() throws Exception {
-    Permits bounded = semaphore.leaseTime(Duration.ofMillis(600)).acquire(3);
+    Permits expiring = semaphore.leaseTime(Duration.ofMillis(600)).acquire(3);
     AtomicInteger notifications = new AtomicInteger();
-    bounded.onLost(notifications::incrementAndGet);
-    try (Permits next = other.acquire(4, LONG)) {
-      assertThat(bounded.isHeld()).isFalse();
+    expiring.onLost(notifications::incrementAndGet);
+    try (Permits next = otherClientSemaphore.acquire(4, LONG_WAIT)) {
+      assertThat(expiring.isHeld()).isFalse();
       assertThat(next.isHeld()).isTrue();
       await("the loss notification").until(() -> notifications.get() == 1);
-      assertThat(bounded.lossReason()).contains(LossReason.EXPIRED);
-      assertThatThrownBy(bounded::close)
+      assertThat(expiring.lossReason()).contains(LossReason.EXPIRED);
+      assertThatThrownBy(expiring::close)
           .isInstanceOfSatisfying(
               LockLostException.class,
               lost -> assertThat(lost.reason()).isEqualTo(LossReason.EXPIRED))
           .hasMessageContaining(fixture.name());
-      bounded.close();
+      expiring.close();
       assertThat(semaphore.availablePermits()).isZero();
     }
     assertThat(semaphore.availablePermits()).isEqualTo(4);
@@ -123,7 +124,7 @@ final class PermitsReleaseContract {
 
   @Test
   void requireRemaining_tooLittleLeft_throwsLockLostException() throws Exception {
-    try (Permits two = semaphore.leaseTime(LONG).acquire(2)) {
+    try (Permits two = semaphore.leaseTime(LONG_WAIT).acquire(2)) {
       two.requireRemaining(Duration.ofMillis(10));
       assertThatThrownBy(() -> two.requireRemaining(Duration.ofMinutes(1)))
           .isInstanceOf(LockLostException.class)
@@ -141,13 +142,13 @@ final class PermitsReleaseContract {
     AtomicInteger notifications = new AtomicInteger();
     lost.onLost(notifications::incrementAndGet);
     fixture.endSessions(network);
-    try (Permits all = other.acquire(4, LONG)) {
+    try (Permits all = otherClientSemaphore.acquire(4, LONG_WAIT)) {
       await("the loss notification").until(() -> notifications.get() == 1);
       assertThat(lost.isHeld()).isFalse();
       assertThatThrownBy(lost::release).isInstanceOf(LockLostException.class);
       assertThatThrownBy(lost::release).isInstanceOf(NotHeldException.class);
       assertThat(all.isHeld()).isTrue();
-      assertThat(other.availablePermits()).isZero();
+      assertThat(otherClientSemaphore.availablePermits()).isZero();
     }
   }
 
@@ -157,7 +158,7 @@ final class PermitsReleaseContract {
     AtomicInteger maxHeld = new AtomicInteger();
     List<CompletableFuture<Boolean>> threads = new ArrayList<>();
     for (int i = 0; i < 6; i++) {
-      DistributedSemaphore target = i % 2 == 0 ? semaphore : other;
+      DistributedSemaphore target = i % 2 == 0 ? semaphore : otherClientSemaphore;
       int permits = 1 + i % 3;
       threads.add(
           fixture
@@ -165,7 +166,7 @@ final class PermitsReleaseContract {
               .start(
                   () -> {
                     for (int round = 0; round < 20; round++) {
-                      Permits acquired = target.acquire(permits, LONG);
+                      Permits acquired = target.acquire(permits, LONG_WAIT);
                       maxHeld.accumulateAndGet(held.addAndGet(permits), Math::max);
                       held.addAndGet(-permits);
                       if (permits > 1) {
@@ -183,9 +184,9 @@ final class PermitsReleaseContract {
   }
 
   @Test
-  void releasingExpiredPermits_reportsTheLoss_andAddsNone() throws Exception {
-    DistributedSemaphore bounded = semaphore.leaseTime(Duration.ofMillis(200));
-    List<Permits> expired = List.of(bounded.acquire(), bounded.acquire());
+  void releasingExpiredPermits_reportsTheLoss_andAddsNoPermits() throws Exception {
+    DistributedSemaphore expiring = semaphore.leaseTime(Duration.ofMillis(200));
+    List<Permits> expired = List.of(expiring.acquire(), expiring.acquire());
     List<Permits> kept = List.of(semaphore.acquire(), semaphore.acquire());
     await("two permits to expire").until(() -> expired.stream().noneMatch(Permits::isHeld));
 

@@ -31,12 +31,12 @@ final class BatchRequestContract {
 
   private final ContractFixture fixture;
   private final TestSession session;
-  private final TestSession other;
+  private final TestSession otherSession;
 
   BatchRequestContract(ContractFixture fixture) {
     this.fixture = fixture;
     this.session = fixture.session();
-    this.other = fixture.session();
+    this.otherSession = fixture.session();
   }
 
   /** Creates requests for three locks in the session's shard. */
@@ -72,63 +72,64 @@ final class BatchRequestContract {
     }
   }
 
-  private static long sequence(RequestAnswer answer) {
+  private static long grantSequenceNumber(RequestAnswer answer) {
     assertThat(answer).isInstanceOf(Granted.class);
     return ((Granted) answer).grant().sequence();
   }
 
   @Test
-  void freeLocks_areAllGranted_withIncreasingSequences() {
+  void freeLocks_areAllGranted_withIncreasingSequenceNumbers() {
     List<Request> requests = requests(session);
     List<RequestAnswer> answers = requestBatch(session, requests, ALL_OR_NONE);
     assertThat(answers).hasSize(3).allMatch(Granted.class::isInstance);
-    for (Request request : requests(other)) {
-      assertThat(requestOne(other, request)).isInstanceOf(Refused.class);
+    for (Request request : requests(otherSession)) {
+      assertThat(requestOne(otherSession, request)).isInstanceOf(Refused.class);
     }
     release(session, requests);
-    List<Request> retried = requests(other);
-    List<RequestAnswer> later = requestBatch(other, retried, ALLOW_PARTIAL);
+    List<Request> laterRequests = requests(otherSession);
+    List<RequestAnswer> laterAnswers = requestBatch(otherSession, laterRequests, ALLOW_PARTIAL);
     for (int i = 0; i < 3; i++) {
-      assertThat(sequence(later.get(i))).isGreaterThan(sequence(answers.get(i)));
+      assertThat(grantSequenceNumber(laterAnswers.get(i)))
+          .isGreaterThan(grantSequenceNumber(answers.get(i)));
     }
-    release(other, retried);
+    release(otherSession, laterRequests);
   }
 
   @Test
   void resentBatch_returnsTheSameGrants() {
     List<Request> requests = requests(session);
-    List<RequestAnswer> first = requestBatch(session, requests, ALL_OR_NONE);
-    assertThat(requestBatch(session, requests, ALL_OR_NONE)).isEqualTo(first);
-    assertThat(requestBatch(session, requests, ALLOW_PARTIAL)).isEqualTo(first);
-    assertThat(requestOne(session, requests.get(1))).isEqualTo(first.get(1));
+    List<RequestAnswer> initial = requestBatch(session, requests, ALL_OR_NONE);
+    assertThat(requestBatch(session, requests, ALL_OR_NONE)).isEqualTo(initial);
+    assertThat(requestBatch(session, requests, ALLOW_PARTIAL)).isEqualTo(initial);
+    assertThat(requestOne(session, requests.get(1))).isEqualTo(initial.get(1));
     release(session, requests);
   }
 
   @Test
   void allOrNone_withAHeldLock_grantsNothing() {
-    List<Request> otherRequests = requests(other);
-    requestOne(other, otherRequests.get(1));
+    List<Request> otherRequests = requests(otherSession);
+    requestOne(otherSession, otherRequests.get(1));
     List<Request> requests = requests(session);
     assertThat(requestBatch(session, requests, ALL_OR_NONE))
         .hasSize(2)
         .allMatch(Refused.class::isInstance);
-    assertThat(requestOne(other, otherRequests.get(0))).isInstanceOf(Granted.class);
-    assertThat(requestOne(other, otherRequests.get(2))).isInstanceOf(Granted.class);
-    release(other, otherRequests);
+    assertThat(requestOne(otherSession, otherRequests.get(0))).isInstanceOf(Granted.class);
+    assertThat(requestOne(otherSession, otherRequests.get(2))).isInstanceOf(Granted.class);
+    release(otherSession, otherRequests);
   }
 
   @Test
   void partialBatch_stopsAtTheFirstHeldLock() {
-    List<Request> otherRequests = requests(other);
-    requestOne(other, otherRequests.get(1));
+    List<Request> otherRequests = requests(otherSession);
+    requestOne(otherSession, otherRequests.get(1));
     List<Request> requests = requests(session);
     List<RequestAnswer> answers = requestBatch(session, requests, ALLOW_PARTIAL);
     assertThat(answers).hasSize(2);
     assertThat(answers.get(0)).isInstanceOf(Granted.class);
     assertThat(answers.get(1)).isInstanceOf(Refused.class);
-    assertThat(requestOne(other, otherRequests.get(2))).isInstanceOf(Granted.class);
+    assertThat(requestOne(otherSession, otherRequests.get(2))).isInstanceOf(Granted.class);
     release(session, requests);
-    release(other, otherRequests);
+    release(otherSession, otherRequests);
   }
 
   @Test
@@ -136,11 +137,11 @@ final class BatchRequestContract {
   void lockOfADeadHolder_isGranted_unlessItHasAWaiter() {
     TestSession dying = fixture.session();
     TestSession waiting = fixture.session();
-    List<Request> dead = requests(dying);
-    requestOne(dying, dead.get(1));
-    requestOne(dying, dead.get(2));
-    Request first = requests(waiting).get(2);
-    requestOne(waiting, withWait(first));
+    List<Request> deadHolderRequests = requests(dying);
+    requestOne(dying, deadHolderRequests.get(1));
+    requestOne(dying, deadHolderRequests.get(2));
+    Request initial = requests(waiting).get(2);
+    requestOne(waiting, withWait(initial));
     fixture.store().endSession(dying.storeSession().id());
     List<Request> requests = requests(session);
     List<RequestAnswer> answers = requestBatch(session, requests, ALLOW_PARTIAL);
@@ -148,9 +149,9 @@ final class BatchRequestContract {
     assertThat(answers.subList(0, 2)).allMatch(Granted.class::isInstance);
     assertThat(answers.get(2)).isInstanceOf(Refused.class);
     await("the waiter to be served")
-        .until(() -> waiting.log().grants().stream().anyMatch(g -> g.id().equals(first.id())));
+        .until(() -> waiting.log().grants().stream().anyMatch(g -> g.id().equals(initial.id())));
     release(session, requests);
-    release(waiting, List.of(first));
+    release(waiting, List.of(initial));
   }
 
   private static Request withWait(Request request) {
@@ -165,10 +166,10 @@ final class BatchRequestContract {
     await("the end of the leases")
         .until(
             () -> {
-              List<Request> retried = requests(other);
-              boolean free = requestBatch(other, retried, ALL_OR_NONE).size() == 3;
-              boolean granted = requestOne(other, retried.get(0)) instanceof Granted;
-              release(other, retried);
+              List<Request> laterRequests = requests(otherSession);
+              boolean free = requestBatch(otherSession, laterRequests, ALL_OR_NONE).size() == 3;
+              boolean granted = requestOne(otherSession, laterRequests.get(0)) instanceof Granted;
+              release(otherSession, laterRequests);
               return free && granted;
             });
     release(session, requests);

@@ -90,9 +90,9 @@ final class LatchContract {
   @Test
   void setCount_duringARound_orWithAStaleRound_changesNothing() {
     long round = latch.startRound(1);
-    LatchState open = latch.inspect();
-    assertThat(assertRejected(latch.setCount(latch.newId(), round, 5))).isEqualTo(open);
-    assertThat(assertRejected(latch.setCount(latch.newId(), 0, 5))).isEqualTo(open);
+    LatchState activeState = latch.inspect();
+    assertThat(assertRejected(latch.setCount(latch.newId(), round, 5))).isEqualTo(activeState);
+    assertThat(assertRejected(latch.setCount(latch.newId(), 0, 5))).isEqualTo(activeState);
     countDownToZero(round);
     LatchState ended = latch.inspect();
     assertThat(assertRejected(latch.setCount(latch.newId(), 0, 5))).isEqualTo(ended);
@@ -269,12 +269,12 @@ final class LatchContract {
     TestSession ended = fixture.session();
     long round = latch.startRound(1);
     fixture.store().endSession(ended.storeSession().id());
-    TestLatch late = ended.latch();
+    TestLatch endedSessionLatch = ended.latch();
     RequestId id = latch.newId();
-    assertThat(late.countDown(id, round)).isEqualTo(new LatchAnswer.Gone());
-    assertThat(late.delete(round)).isEqualTo(new LatchAnswer.Gone());
-    assertThat(late.setCount(id, round, 1)).isEqualTo(new LatchAnswer.Gone());
-    assertThat(late.cancelAwait(id).outcome()).isEqualTo(Outcome.GONE);
+    assertThat(endedSessionLatch.countDown(id, round)).isEqualTo(new LatchAnswer.Gone());
+    assertThat(endedSessionLatch.delete(round)).isEqualTo(new LatchAnswer.Gone());
+    assertThat(endedSessionLatch.setCount(id, round, 1)).isEqualTo(new LatchAnswer.Gone());
+    assertThat(endedSessionLatch.cancelAwait(id).outcome()).isEqualTo(Outcome.GONE);
     assertThat(latch.inspect()).isEqualTo(new LatchState(round, round, 1));
     countDownToZero(round);
   }
@@ -292,20 +292,20 @@ final class LatchContract {
   @Test
   @Needs(Capability.UNITS)
   void semaphoreWithTheSameName_isIndependent() {
-    TestSession permits = fixture.session(ContractFixture.LONG_TTL, fixture.semaphore());
+    TestSession semaphoreSession = fixture.session(ContractFixture.LONG_TTL, fixture.semaphore());
     long round = latch.startRound(2);
-    permits.changePermits(Action.SET, 1);
+    semaphoreSession.changePermits(Action.SET, 1);
     TestRequest lock = fixture.session().request();
     lock.assertGranted();
-    TestRequest permit = permits.request(1);
+    TestRequest permit = semaphoreSession.request(1);
     permit.assertGranted();
     assertThat(latch.countDownAndGet(round)).isEqualTo(1);
     lock.release();
-    assertThat(permits.permits().orElseThrow().available()).isZero();
+    assertThat(semaphoreSession.permits().orElseThrow().available()).isZero();
     assertApplied(latch.delete(round));
-    assertThat(permits.permits().orElseThrow().available()).isZero();
+    assertThat(semaphoreSession.permits().orElseThrow().available()).isZero();
     permit.release();
-    permits.changePermits(Action.DELETE, 0);
+    semaphoreSession.changePermits(Action.DELETE, 0);
     assertThat(latch.inspect()).isEqualTo(LatchState.NONE);
     assertThat(fixture.store().leftovers()).isEmpty();
   }

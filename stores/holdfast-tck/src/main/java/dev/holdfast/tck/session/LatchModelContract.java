@@ -45,7 +45,7 @@ final class LatchModelContract {
   private final List<String> history = new ArrayList<>();
 
   /** Maps the model's round numbers to the store's. In both, 0 means no round. */
-  private final Map<Long, Long> rounds = new HashMap<>(Map.of(0L, 0L));
+  private final Map<Long, Long> storeRoundByModelRound = new HashMap<>(Map.of(0L, 0L));
 
   private final List<Long> startedRounds = new ArrayList<>(List.of(0L));
 
@@ -84,58 +84,60 @@ final class LatchModelContract {
     model.open(sessionId(sessions.size() - 1), TTL);
   }
 
-  private String sessionId(int index) {
-    return sessions.get(index).storeSession().id();
+  private String sessionId(int sessionIndex) {
+    return sessions.get(sessionIndex).storeSession().id();
   }
 
-  private RequestId newId(int index) {
-    List<RequestId> used = ids.get(index);
-    RequestId id = new RequestId(sessionId(index) + "." + used.size());
+  private RequestId newId(int sessionIndex) {
+    List<RequestId> used = ids.get(sessionIndex);
+    RequestId id = new RequestId(sessionId(sessionIndex) + "." + used.size());
     used.add(id);
     return id;
   }
 
-  private void sendRandomRequest(Random random, int index) {
-    List<RequestId> used = ids.get(index);
+  private void sendRandomRequest(Random random, int sessionIndex) {
+    List<RequestId> used = ids.get(sessionIndex);
     boolean reuseId = !used.isEmpty() && random.nextInt(3) == 0;
-    RequestId id = reuseId ? used.get(random.nextInt(used.size())) : newId(index);
+    RequestId id = reuseId ? used.get(random.nextInt(used.size())) : newId(sessionIndex);
     // Usually the last round, sometimes an earlier one.
     int roundsBack = random.nextInt(4) == 0 ? random.nextInt(startedRounds.size()) : 0;
     long round = startedRounds.get(startedRounds.size() - 1 - roundsBack);
-    int kind = random.nextInt(100);
-    if (kind < 20) {
-      sendAndCompare(index, new LatchRequest.Await(id, fixture.latch()));
-    } else if (kind < 30) {
-      cancelAwait(index, id);
-    } else if (kind < 55) {
+    int roll = random.nextInt(100);
+    if (roll < 20) {
+      sendAndCompare(sessionIndex, new LatchRequest.Await(id, fixture.latch()));
+    } else if (roll < 30) {
+      cancelAwait(sessionIndex, id);
+    } else if (roll < 55) {
       sendAndCompare(
-          index, new LatchRequest.SetCount(id, fixture.latch(), round, random.nextInt(4)));
-    } else if (kind < 90 && round > 0) {
-      sendAndCompare(index, new LatchRequest.CountDown(id, fixture.latch(), round));
-    } else if (kind < 94 && round > 0) {
-      sendAndCompare(index, new LatchRequest.Delete(id, fixture.latch(), round));
-    } else if (kind < 97) {
-      sendAndCompare(index, new LatchRequest.Look(id, fixture.latch()));
+          sessionIndex, new LatchRequest.SetCount(id, fixture.latch(), round, random.nextInt(4)));
+    } else if (roll < 90 && round > 0) {
+      sendAndCompare(sessionIndex, new LatchRequest.CountDown(id, fixture.latch(), round));
+    } else if (roll < 94 && round > 0) {
+      sendAndCompare(sessionIndex, new LatchRequest.Delete(id, fixture.latch(), round));
+    } else if (roll < 97) {
+      sendAndCompare(sessionIndex, new LatchRequest.Look(id, fixture.latch()));
     } else {
-      replaceSession(index);
+      replaceSession(sessionIndex);
     }
   }
 
   /** Returns the model's state, or {@code NONE} if the session is gone. */
-  private LatchState sendAndCompare(int index, LatchRequest request) {
-    LatchAnswer expected = model.latch(sessionId(index), request);
+  private LatchState sendAndCompare(int sessionIndex, LatchRequest request) {
+    LatchAnswer expected = model.latch(sessionId(sessionIndex), request);
     LatchAnswer actual =
-        TestSession.await(sessions.get(index).storeSession().latch(withStoreRounds(request)));
-    history.add(sessionId(index) + ": " + request + " -> " + actual + ", should be " + expected);
+        TestSession.await(
+            sessions.get(sessionIndex).storeSession().latch(withStoreRounds(request)));
+    history.add(
+        sessionId(sessionIndex) + ": " + request + " -> " + actual + ", should be " + expected);
     assertThat(actual.getClass()).as(this::formatHistory).isEqualTo(expected.getClass());
     if (expected instanceof LatchAnswer.Gone) {
       return LatchState.NONE;
     }
     LatchState expectedState = state(expected);
     LatchState actualState = state(actual);
-    if (!rounds.containsKey(expectedState.round())) {
+    if (!storeRoundByModelRound.containsKey(expectedState.round())) {
       assertThat(actualState.round()).as(this::formatHistory).isGreaterThan(lastStoreRound());
-      rounds.put(expectedState.round(), actualState.round());
+      storeRoundByModelRound.put(expectedState.round(), actualState.round());
       startedRounds.add(expectedState.round());
     }
     assertThat(actualState)
@@ -153,7 +155,7 @@ final class LatchModelContract {
   }
 
   private long toStoreRound(long round) {
-    return Objects.requireNonNull(rounds.get(round), "round");
+    return Objects.requireNonNull(storeRoundByModelRound.get(round), "round");
   }
 
   private static LatchState state(LatchAnswer answer) {
@@ -176,25 +178,26 @@ final class LatchModelContract {
     return request;
   }
 
-  private void cancelAwait(int index, RequestId id) {
-    var expected = model.release(sessionId(index), id);
-    var actual = TestSession.await(sessions.get(index).storeSession().release(fixture.latch(), id));
-    history.add(sessionId(index) + ": cancel " + id + " -> " + actual);
+  private void cancelAwait(int sessionIndex, RequestId id) {
+    var expected = model.release(sessionId(sessionIndex), id);
+    var actual =
+        TestSession.await(sessions.get(sessionIndex).storeSession().release(fixture.latch(), id));
+    history.add(sessionId(sessionIndex) + ": cancel " + id + " -> " + actual);
     assertThat(actual).as(this::formatHistory).isEqualTo(expected);
   }
 
   /** Ends a session in the store and opens a new one. */
-  private void replaceSession(int index) {
-    history.add("end " + sessionId(index));
-    model.end(sessionId(index));
-    fixture.store().endSession(sessionId(index));
+  private void replaceSession(int sessionIndex) {
+    history.add("end " + sessionId(sessionIndex));
+    model.end(sessionId(sessionIndex));
+    fixture.store().endSession(sessionId(sessionIndex));
     openSession();
   }
 
   private void compareNotifications() {
-    for (int index = 0; index < sessions.size(); index++) {
-      List<String> expected = model.latchEnds(sessionId(index));
-      TestSession session = sessions.get(index);
+    for (int sessionIndex = 0; sessionIndex < sessions.size(); sessionIndex++) {
+      List<String> expected = model.latchEnds(sessionId(sessionIndex));
+      TestSession session = sessions.get(sessionIndex);
       await("the latch notifications")
           .untilAsserted(
               () ->

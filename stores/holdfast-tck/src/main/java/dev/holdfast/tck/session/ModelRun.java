@@ -36,28 +36,31 @@ final class ModelRun {
 
   private final ContractFixture fixture;
   private final ResourceId resource;
-  private final boolean shared;
-  private final ToIntFunction<Random> units;
+  private final boolean allowsSharedHolders;
+  private final ToIntFunction<Random> unitsChooser;
   private final ReferenceModel model;
   private final List<TestSession> sessions = new ArrayList<>();
   private final List<List<Request>> requests = new ArrayList<>();
   private final List<String> history = new ArrayList<>();
-  private final Map<Long, RequestId> sequences = new HashMap<>();
-  private long highestSequence;
+  private final Map<Long, RequestId> requestBySequenceNumber = new HashMap<>();
+  private long highestSequenceNumber;
   private int changeCount;
 
   /**
    * Prepares a run.
    *
-   * @param shared whether requests may be for fewer than all units
-   * @param units chooses the number of units for the next request
+   * @param allowsSharedHolders whether requests may be for fewer than all units
+   * @param unitsChooser chooses the number of units for the next request
    */
   ModelRun(
-      ContractFixture fixture, ResourceId resource, boolean shared, ToIntFunction<Random> units) {
+      ContractFixture fixture,
+      ResourceId resource,
+      boolean allowsSharedHolders,
+      ToIntFunction<Random> unitsChooser) {
     this.fixture = fixture;
     this.resource = resource;
-    this.shared = shared;
-    this.units = units;
+    this.allowsSharedHolders = allowsSharedHolders;
+    this.unitsChooser = unitsChooser;
     this.model = new ReferenceModel(resource);
   }
 
@@ -70,14 +73,14 @@ final class ModelRun {
     }
     for (int i = 0; i < commands; i++) {
       sendRandomCommand(random, random.nextInt(sessions.size()));
-      compareNotificationsAndView();
+      compareNotificationsAndState();
     }
-    for (int index = 0; index < sessions.size(); index++) {
-      for (Request request : requests.get(index)) {
-        release(index, request.id());
+    for (int sessionIndex = 0; sessionIndex < sessions.size(); sessionIndex++) {
+      for (Request request : requests.get(sessionIndex)) {
+        release(sessionIndex, request.id());
         // Compare after each release, because a store may skip the notification for a grant that is
         // already released.
-        compareNotificationsAndView();
+        compareNotificationsAndState();
       }
     }
     if (isSemaphore()) {
@@ -96,29 +99,29 @@ final class ModelRun {
     model.open(session.storeSession().id(), TTL);
   }
 
-  private void sendRandomCommand(Random random, int index) {
-    List<Request> sentRequests = requests.get(index);
-    int kind = sentRequests.isEmpty() ? 0 : random.nextInt(100);
+  private void sendRandomCommand(Random random, int sessionIndex) {
+    List<Request> sentRequests = requests.get(sessionIndex);
+    int roll = sentRequests.isEmpty() ? 0 : random.nextInt(100);
     Request earlierRequest =
         sentRequests.isEmpty() ? null : sentRequests.get(random.nextInt(sentRequests.size()));
-    if (earlierRequest == null || kind < 35) {
-      Request next = randomRequest(random, sessions.get(index), sentRequests.size());
+    if (earlierRequest == null || roll < 35) {
+      Request next = randomRequest(random, sessions.get(sessionIndex), sentRequests.size());
       sentRequests.add(next);
-      sendRequest(index, next);
-    } else if (kind < 48) {
-      sendRequest(index, earlierRequest);
-    } else if (kind < 80) {
-      release(index, earlierRequest.id());
-    } else if (kind < 86) {
-      shrinkOrSettle(index, earlierRequest, random.nextInt(3));
-    } else if (kind < 92) {
-      settle(index, earlierRequest.id());
-    } else if (kind < 95) {
-      changeOrRenew(index, random);
-    } else if (kind < 97) {
-      renew(index);
+      sendRequest(sessionIndex, next);
+    } else if (roll < 48) {
+      sendRequest(sessionIndex, earlierRequest);
+    } else if (roll < 80) {
+      release(sessionIndex, earlierRequest.id());
+    } else if (roll < 86) {
+      shrinkOrStartLeaseTime(sessionIndex, earlierRequest, random.nextInt(3));
+    } else if (roll < 92) {
+      startLeaseTime(sessionIndex, earlierRequest.id());
+    } else if (roll < 95) {
+      changePermitsOrRenew(sessionIndex, random);
+    } else if (roll < 97) {
+      renew(sessionIndex);
     } else {
-      replaceSession(index);
+      replaceSession(sessionIndex);
     }
   }
 
@@ -126,7 +129,7 @@ final class ModelRun {
     return new Request(
         new RequestId(session.storeSession().id() + "." + number),
         resource,
-        units.applyAsInt(random),
+        unitsChooser.applyAsInt(random),
         random.nextInt(4) > 0,
         random.nextInt(3) == 0,
         random.nextInt(3) == 0 ? Optional.of(LEASE_TIME) : Optional.empty(),
@@ -134,13 +137,14 @@ final class ModelRun {
         "");
   }
 
-  private String sessionId(int index) {
-    return sessions.get(index).storeSession().id();
+  private String sessionId(int sessionIndex) {
+    return sessions.get(sessionIndex).storeSession().id();
   }
 
-  private void sendRequest(int index, Request request) {
-    RequestAnswer expected = model.request(sessionId(index), request);
-    RequestAnswer actual = TestSession.await(sessions.get(index).storeSession().request(request));
+  private void sendRequest(int sessionIndex, Request request) {
+    RequestAnswer expected = model.request(sessionId(sessionIndex), request);
+    RequestAnswer actual =
+        TestSession.await(sessions.get(sessionIndex).storeSession().request(request));
     history.add("request " + request.id() + " for " + request.units() + " -> " + actual);
     assertThat(actual.getClass()).as(this::formatHistory).isEqualTo(expected.getClass());
     if (expected instanceof Granted expectedValue && actual instanceof Granted actualValue) {
@@ -149,7 +153,7 @@ final class ModelRun {
           .as(this::formatHistory)
           .isTrue();
       assertThat(actualValue.units()).as(this::formatHistory).isEqualTo(expectedValue.units());
-      checkSequence(request.id(), actualValue.grant().sequence());
+      checkSequenceNumber(request.id(), actualValue.grant().sequence());
     } else if (expected instanceof RequestAnswer.TooLarge) {
       assertThat(actual).as(this::formatHistory).isEqualTo(expected);
     }
@@ -159,19 +163,19 @@ final class ModelRun {
    * Asserts that a grant's sequence number is unique, and higher than those granted by earlier
    * commands.
    */
-  private void checkSequence(RequestId id, long sequence) {
-    RequestId before = sequences.putIfAbsent(sequence, id);
+  private void checkSequenceNumber(RequestId id, long sequence) {
+    RequestId before = requestBySequenceNumber.putIfAbsent(sequence, id);
     if (before == null) {
-      assertThat(sequence).as(this::formatHistory).isGreaterThan(highestSequence);
+      assertThat(sequence).as(this::formatHistory).isGreaterThan(highestSequenceNumber);
     } else {
       assertThat(before).as(this::formatHistory).isEqualTo(id);
     }
   }
 
-  private void release(int index, RequestId id) {
-    ReleaseAnswer expected = model.release(sessionId(index), id);
+  private void release(int sessionIndex, RequestId id) {
+    ReleaseAnswer expected = model.release(sessionId(sessionIndex), id);
     ReleaseAnswer actual =
-        TestSession.await(sessions.get(index).storeSession().release(resource, id));
+        TestSession.await(sessions.get(sessionIndex).storeSession().release(resource, id));
     history.add("release " + id + " -> " + actual);
     assertThat(actual.outcome()).as(this::formatHistory).isEqualTo(expected.outcome());
     if (actual.outcome() == ReleaseAnswer.Outcome.RELEASED
@@ -179,68 +183,74 @@ final class ModelRun {
       return;
     }
     // For a shared resource, a store may still count a holder whose session has ended.
-    assertThat(actual.heldByOther()).as(this::formatHistory).isIn(expected.heldByOther(), shared);
+    assertThat(actual.heldByOther())
+        .as(this::formatHistory)
+        .isIn(expected.heldByOther(), allowsSharedHolders);
   }
 
-  private void settle(int index, RequestId id) {
-    var expected = model.settle(sessionId(index), id, LEASE_TIME);
+  private void startLeaseTime(int sessionIndex, RequestId id) {
+    var expected = model.settle(sessionId(sessionIndex), id, LEASE_TIME);
     var actual =
-        TestSession.await(sessions.get(index).storeSession().settle(resource, id, LEASE_TIME));
+        TestSession.await(
+            sessions.get(sessionIndex).storeSession().settle(resource, id, LEASE_TIME));
     history.add("settle " + id + " -> " + actual);
     assertThat(actual).as(this::formatHistory).isEqualTo(expected);
   }
 
   /** Only shared resources can shrink. */
-  private void shrinkOrSettle(int index, Request request, int remainingUnits) {
-    if (remainingUnits == 0 || !shared) {
-      settle(index, request.id());
+  private void shrinkOrStartLeaseTime(int sessionIndex, Request request, int remainingUnits) {
+    if (remainingUnits == 0 || !allowsSharedHolders) {
+      startLeaseTime(sessionIndex, request.id());
       return;
     }
-    var expected = model.shrink(sessionId(index), request.id(), remainingUnits);
+    var expected = model.shrink(sessionId(sessionIndex), request.id(), remainingUnits);
     var actual =
         TestSession.await(
-            sessions.get(index).storeSession().shrink(resource, request.id(), remainingUnits));
+            sessions
+                .get(sessionIndex)
+                .storeSession()
+                .shrink(resource, request.id(), remainingUnits));
     history.add("shrink " + request.id() + " to " + remainingUnits + " -> " + actual);
     assertThat(actual).as(this::formatHistory).isEqualTo(expected);
   }
 
-  private void changeOrRenew(int index, Random random) {
+  private void changePermitsOrRenew(int sessionIndex, Random random) {
     if (!isSemaphore()) {
-      renew(index);
+      renew(sessionIndex);
       return;
     }
-    int kind = random.nextInt(8);
-    if (kind == 0) {
-      changePermits(index, Action.DELETE, 0);
-    } else if (kind < 3) {
-      changePermits(index, Action.SET, PERMITS);
+    int roll = random.nextInt(8);
+    if (roll == 0) {
+      changePermits(sessionIndex, Action.DELETE, 0);
+    } else if (roll < 3) {
+      changePermits(sessionIndex, Action.SET, PERMITS);
     } else {
-      changePermits(index, Action.ADD, random.nextInt(7) - 3);
+      changePermits(sessionIndex, Action.ADD, random.nextInt(7) - 3);
     }
   }
 
-  private void changePermits(int index, Action action, int permits) {
+  private void changePermits(int sessionIndex, Action action, int permits) {
     changeCount++;
-    RequestId id = new RequestId(sessionId(index) + ".change-" + changeCount);
+    RequestId id = new RequestId(sessionId(sessionIndex) + ".change-" + changeCount);
     PermitsChange change = new PermitsChange(id, resource, action, permits);
-    var expected = model.changePermits(sessionId(index), change);
-    var actual = TestSession.await(sessions.get(index).storeSession().changePermits(change));
-    history.add(action + " " + permits + " by " + sessionId(index) + " -> " + actual);
+    var expected = model.changePermits(sessionId(sessionIndex), change);
+    var actual = TestSession.await(sessions.get(sessionIndex).storeSession().changePermits(change));
+    history.add(action + " " + permits + " by " + sessionId(sessionIndex) + " -> " + actual);
     assertThat(actual).as(this::formatHistory).isEqualTo(expected);
   }
 
-  private void renew(int index) {
-    var expected = model.renew(sessionId(index));
-    var actual = sessions.get(index).renew();
-    history.add("renew " + sessionId(index) + " -> " + actual);
+  private void renew(int sessionIndex) {
+    var expected = model.renew(sessionId(sessionIndex));
+    var actual = sessions.get(sessionIndex).renew();
+    history.add("renew " + sessionId(sessionIndex) + " -> " + actual);
     assertThat(actual).as(this::formatHistory).isEqualTo(expected);
   }
 
   /** Ends a session in the store and opens a new one. */
-  private void replaceSession(int index) {
-    history.add("end " + sessionId(index));
-    model.end(sessionId(index));
-    fixture.store().endSession(sessionId(index));
+  private void replaceSession(int sessionIndex) {
+    history.add("end " + sessionId(sessionIndex));
+    model.end(sessionId(sessionIndex));
+    fixture.store().endSession(sessionId(sessionIndex));
     openSession();
     if (fixture.store().capabilities().contains(Capability.SERVES_AT_END)) {
       // The model grants waiters only during a call, so trigger the grants by releasing an unknown
@@ -249,11 +259,11 @@ final class ModelRun {
     }
   }
 
-  private void compareNotificationsAndView() {
-    for (int index = 0; index < sessions.size(); index++) {
-      List<String> grants = model.grants(sessionId(index));
-      List<String> refusals = model.refusals(sessionId(index));
-      TestSession session = sessions.get(index);
+  private void compareNotificationsAndState() {
+    for (int sessionIndex = 0; sessionIndex < sessions.size(); sessionIndex++) {
+      List<String> grants = model.grants(sessionId(sessionIndex));
+      List<String> refusals = model.refusals(sessionId(sessionIndex));
+      TestSession session = sessions.get(sessionIndex);
       await("the notifications")
           .untilAsserted(
               () -> {
@@ -261,13 +271,16 @@ final class ModelRun {
                     .as(this::formatHistory)
                     .extracting(event -> event.id().value())
                     .containsExactlyElementsOf(grants);
-                assertThat(refused(session))
+                assertThat(refusedRequestIds(session))
                     .as(this::formatHistory)
                     .containsExactlyInAnyOrderElementsOf(refusals);
               });
-      session.log().grants().forEach(event -> checkSequence(event.id(), event.grant().sequence()));
+      session
+          .log()
+          .grants()
+          .forEach(event -> checkSequenceNumber(event.id(), event.grant().sequence()));
     }
-    highestSequence = sequences.keySet().stream().max(Long::compare).orElse(0L);
+    highestSequenceNumber = requestBySequenceNumber.keySet().stream().max(Long::compare).orElse(0L);
     LockView expectedValue = model.inspect();
     LockView actualValue = sessions.get(sessions.size() - 1).inspect();
     assertThat(actualValue.capacity()).as(this::formatHistory).isEqualTo(expectedValue.capacity());
@@ -288,7 +301,7 @@ final class ModelRun {
     }
   }
 
-  private static List<String> refused(TestSession session) {
+  private static List<String> refusedRequestIds(TestSession session) {
     return session.log().events().stream()
         .filter(Event.Refused.class::isInstance)
         .map(event -> ((Event.Refused) event).id().value())

@@ -52,15 +52,15 @@ final class QueueContract {
   }
 
   @Test
-  void fairAndPlainRequests_shareOneQueue() {
+  void fairAndNonFairRequests_shareOneQueue() {
     TestRequest holder = fixture.session().request();
     TestRequest fair = fixture.session().requestFair();
-    TestRequest other = fixture.session().request();
+    TestRequest nonFair = fixture.session().request();
     holder.release();
     fair.awaitGrant();
-    assertThat(other.assertQueued()).isNotNull();
+    assertThat(nonFair.assertQueued()).isNotNull();
     fair.release();
-    other.awaitGrant();
+    nonFair.awaitGrant();
   }
 
   @Test
@@ -142,13 +142,13 @@ final class QueueContract {
   @Needs(Capability.PLACES)
   void nextHolder_isNotifiedOfLaterWaiters() {
     TestRequest holder = fixture.session().request();
-    TestSession second = fixture.session();
-    TestRequest next = second.request();
+    TestSession nextSession = fixture.session();
+    TestRequest next = nextSession.request();
     holder.release();
     next.awaitGrant();
     fixture.session().request().assertQueued();
     await("the notification")
         .untilAsserted(
-            () -> assertThat(second.log().events()).contains(new Event.OthersWait(next.id())));
+            () -> assertThat(nextSession.log().events()).contains(new Event.OthersWait(next.id())));
   }
 }

@@ -33,7 +33,7 @@ final class ReferenceModel implements SessionNotifier {
 
   private static final Moment NOW = new Moment(0, 1_700_000_000_000L);
 
-  private final LockSpace space = new LockSpace(this);
+  private final LockSpace lockSpace = new LockSpace(this);
   private final Map<String, List<String>> grants = new HashMap<>();
   private final Map<String, List<String>> refusals = new HashMap<>();
   private final Map<String, List<String>> latchEnds = new HashMap<>();
@@ -84,46 +84,46 @@ final class ReferenceModel implements SessionNotifier {
   }
 
   void open(String session, Duration ttl) {
-    space.open(NOW, session, ttl, new ClientInfo(session, "", 0));
+    lockSpace.open(NOW, session, ttl, new ClientInfo(session, "", 0));
   }
 
   RequestAnswer request(String session, Request request) {
-    return space.request(NOW, session, 0, request);
+    return lockSpace.request(NOW, session, 0, request);
   }
 
   ReleaseAnswer release(String session, RequestId id) {
-    return space.release(NOW, session, 0, resource, id);
+    return lockSpace.release(NOW, session, 0, resource, id);
   }
 
   LatchAnswer latch(String session, LatchRequest request) {
-    return space.latch(NOW, session, 0, request);
+    return lockSpace.latch(NOW, session, 0, request);
   }
 
   SettleAnswer settle(String session, RequestId id, Duration leaseTime) {
-    return space.startLeaseTime(NOW, session, resource, id, leaseTime);
+    return lockSpace.startLeaseTime(NOW, session, resource, id, leaseTime);
   }
 
   ShrinkAnswer shrink(String session, RequestId id, int units) {
-    return space.shrink(NOW, session, 0, resource, id, units);
+    return lockSpace.shrink(NOW, session, 0, resource, id, units);
   }
 
   PermitsAnswer changePermits(String session, PermitsChange change) {
-    return space.changePermits(NOW, session, 0, change);
+    return lockSpace.changePermits(NOW, session, 0, change);
   }
 
   Optional<Permits> permits() {
-    return space.permits(NOW, resource);
+    return lockSpace.permits(NOW, resource);
   }
 
   RenewAnswer renew(String session) {
-    return space.renew(NOW, session);
+    return lockSpace.renew(NOW, session);
   }
 
   void end(String session) {
-    space.close(NOW, session);
+    lockSpace.close(NOW, session);
   }
 
   LockView inspect() {
-    return space.inspect(NOW, resource);
+    return lockSpace.inspect(NOW, resource);
   }
 }

@@ -68,13 +68,13 @@ final class ReleaseContract {
   @Needs(Capability.QUEUE)
   void cancelledWaiter_isSkipped() {
     TestRequest holder = fixture.session().request();
-    TestSession leaving = fixture.session();
-    TestRequest cancelled = leaving.request();
+    TestSession cancellingSession = fixture.session();
+    TestRequest cancelled = cancellingSession.request();
     TestRequest next = fixture.session().request();
     cancelled.release();
     holder.release();
     next.awaitGrant();
-    assertThat(leaving.log().grants()).isEmpty();
+    assertThat(cancellingSession.log().grants()).isEmpty();
   }
 
   @Test
@@ -82,10 +82,10 @@ final class ReleaseContract {
   void grantRacingWithTheCancellation_isReleased() {
     TestRequest holder = fixture.session().request();
     TestRequest waiter = fixture.session().request();
-    TestRequest behind = fixture.session().request();
+    TestRequest secondWaiter = fixture.session().request();
     holder.release();
     assertThat(waiter.release()).isEqualTo(new ReleaseAnswer(Outcome.RELEASED, true));
-    behind.awaitGrant();
+    secondWaiter.awaitGrant();
   }
 
   @Test

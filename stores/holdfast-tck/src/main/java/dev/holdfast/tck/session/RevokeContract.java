@@ -39,7 +39,7 @@ final class RevokeContract {
   void holder_isNotified_andHoldsUntilItReleases() {
     TestSession holderSession = fixture.session();
     TestRequest holder = holderSession.request();
-    TestRequest next = fixture.session().request();
+    TestRequest nextWaiter = fixture.session().request();
     RevokeAnswer answer = fixture.session().revoke(holder.assertGranted().sequence());
     assertThat(answer).isEqualTo(new Noted(holder.id(), false));
     awaitRevocations(holderSession, 1);
@@ -51,7 +51,7 @@ final class RevokeContract {
     assertThat(revocation.by().host()).isEqualTo("tck-host");
     assertThat(holderSession.inspect().holders()).hasSize(1);
     assertThat(holder.release().outcome()).isEqualTo(Outcome.RELEASED);
-    next.awaitGrant();
+    nextWaiter.awaitGrant();
   }
 
   @Test
@@ -116,15 +116,15 @@ final class RevokeContract {
     operator.revoke(second.assertGranted().sequence());
     awaitRevocations(holderSession, 2);
     holder.acknowledge();
-    int before = holderSession.log().revocations().size();
+    int deliveredBefore = holderSession.log().revocations().size();
     holderSession.renew();
     await("the unacknowledged revocation")
-        .until(() -> holderSession.log().revocations().size() == before + 1);
-    assertThat(holderSession.log().revocations().get(before).id()).isEqualTo(second.id());
+        .until(() -> holderSession.log().revocations().size() == deliveredBefore + 1);
+    assertThat(holderSession.log().revocations().get(deliveredBefore).id()).isEqualTo(second.id());
   }
 
   @Test
-  void sequenceWithoutAHolder_returnsNotHeld_andLeavesNoRecord() {
+  void revokingAGrantThatIsNotHeld_returnsNotHeld_andStoresNothing() {
     TestSession operator = fixture.session();
     assertThat(operator.revoke(7)).isEqualTo(new NotHeld());
     TestSession holderSession = fixture.session();
@@ -140,9 +140,9 @@ final class RevokeContract {
   @Test
   @Needs(Capability.END_SESSION)
   void revokingADeadHolder_returnsNotHeld_andTheLockIsFree() {
-    TestSession dead = fixture.session();
-    TestRequest holder = dead.request();
-    fixture.store().endSession(dead.storeSession().id());
+    TestSession deadSession = fixture.session();
+    TestRequest holder = deadSession.request();
+    fixture.store().endSession(deadSession.storeSession().id());
     TestSession other = fixture.session();
     assertThat(other.revoke(holder.assertGranted().sequence())).isEqualTo(new NotHeld());
     holder.acknowledge();
@@ -154,7 +154,7 @@ final class RevokeContract {
   void forcedReleaseByAnotherSession_servesTheNextWaiter() {
     TestSession holderSession = fixture.session();
     TestRequest holder = holderSession.request();
-    TestRequest next = fixture.session().request();
+    TestRequest nextWaiter = fixture.session().request();
     TestSession operator = fixture.session();
     operator.revoke(holder.assertGranted().sequence());
     // A store may deliver only the later of two revocations that follow each other closely.
@@ -169,7 +169,7 @@ final class RevokeContract {
     var answer =
         TestSession.await(operator.storeSession().release(fixture.resource(), holder.id()));
     assertThat(answer.outcome()).isEqualTo(Outcome.RELEASED);
-    next.awaitGrant();
+    nextWaiter.awaitGrant();
     assertThat(holder.release().outcome()).isEqualTo(Outcome.NOT_HOLDING);
   }
 }

@@ -46,7 +46,7 @@ final class RevokeSharedContract {
     return operator.list(fixture.name()).findFirst().orElseThrow();
   }
 
-  private LockView view() {
+  private LockView inspect() {
     return operator.inspect(fixture.name()).get(0);
   }
 
@@ -59,33 +59,34 @@ final class RevokeSharedContract {
     TestSession readerSession = fixture.session();
     TestRequest reader = readerSession.request(1);
     TestSession otherReaderSession = fixture.session();
-    TestRequest other = otherReaderSession.request(1);
-    other.assertGranted();
+    TestRequest otherReader = otherReaderSession.request(1);
+    otherReader.assertGranted();
     TestRequest writer = fixture.session().request();
     assertThat(summary().kind()).isEqualTo(LockKind.LOCK);
     assertThat(summary().holders()).isEqualTo(2);
     assertThat(summary().waiting()).isEqualTo(1);
-    assertThat(view().capacity()).isEqualTo(LockView.ALL_UNITS);
-    assertThat(view().holders()).hasSize(2).allMatch(holder -> holder.units() == 1);
-    assertThat(view().queue()).singleElement().matches(w -> w.units() == LockView.ALL_UNITS);
+    assertThat(inspect().capacity()).isEqualTo(LockView.ALL_UNITS);
+    assertThat(inspect().holders()).hasSize(2).allMatch(holder -> holder.units() == 1);
+    assertThat(inspect().queue()).singleElement().matches(w -> w.units() == LockView.ALL_UNITS);
     assertThat(revoke(reader, RevokeMode.HOLDER)).isEqualTo(RevokeOutcome.PENDING);
     awaitRevocation(readerSession);
     assertThat(readerSession.log().revocations().get(0).id()).isEqualTo(reader.id());
     assertThat(otherReaderSession.log().revocations()).isEmpty();
     assertThat(reader.release().outcome()).isEqualTo(Outcome.RELEASED);
-    assertThat(other.release().outcome()).isEqualTo(Outcome.RELEASED);
+    assertThat(otherReader.release().outcome()).isEqualTo(Outcome.RELEASED);
     writer.awaitGrant();
   }
 
   @Test
   void forcedRevocationOfOneReader_keepsTheOthers() throws Exception {
     TestRequest reader = fixture.session().request(1);
-    TestRequest other = fixture.session().request(1);
-    other.assertGranted();
+    TestRequest otherReader = fixture.session().request(1);
+    otherReader.assertGranted();
     assertThat(revoke(reader, RevokeMode.FORCE)).isEqualTo(RevokeOutcome.RELEASED);
-    assertThat(view().holders())
+    assertThat(inspect().holders())
         .singleElement()
-        .matches(holder -> holder.fencingToken() == Token.of(other.assertGranted().sequence(), 0));
+        .matches(
+            holder -> holder.fencingToken() == Token.of(otherReader.assertGranted().sequence(), 0));
     assertThat(revoke(reader, RevokeMode.FORCE)).isEqualTo(RevokeOutcome.NOT_HELD);
     assertThat(reader.release().outcome()).isEqualTo(Outcome.NOT_HOLDING);
   }
@@ -95,18 +96,19 @@ final class RevokeSharedContract {
     TestSession session = fixture.session(ContractFixture.LONG_TTL, fixture.semaphore());
     session.changePermits(Action.SET, CAPACITY);
     assertThat(operator.list(fixture.name())).isEmpty();
-    TestRequest three = session.request(3);
-    three.assertGranted();
-    TestRequest two = fixture.session(ContractFixture.LONG_TTL, fixture.semaphore()).request(2);
+    TestRequest threePermits = session.request(3);
+    threePermits.assertGranted();
+    TestRequest twoPermits =
+        fixture.session(ContractFixture.LONG_TTL, fixture.semaphore()).request(2);
     assertThat(summary().kind()).isEqualTo(LockKind.SEMAPHORE);
-    assertThat(view().capacity()).isEqualTo(CAPACITY);
-    assertThat(view().holders()).singleElement().matches(holder -> holder.units() == 3);
-    assertThat(view().queue()).singleElement().matches(waiter -> waiter.units() == 2);
-    assertThat(revoke(three, RevokeMode.FORCE)).isEqualTo(RevokeOutcome.RELEASED);
-    two.awaitGrant();
+    assertThat(inspect().capacity()).isEqualTo(CAPACITY);
+    assertThat(inspect().holders()).singleElement().matches(holder -> holder.units() == 3);
+    assertThat(inspect().queue()).singleElement().matches(waiter -> waiter.units() == 2);
+    assertThat(revoke(threePermits, RevokeMode.FORCE)).isEqualTo(RevokeOutcome.RELEASED);
+    twoPermits.awaitGrant();
     awaitRevocation(session);
     assertThat(session.log().revocations().get(0).resource()).isEqualTo(fixture.semaphore());
-    two.release();
+    twoPermits.release();
     session.changePermits(Action.DELETE, 0);
   }
 }

@@ -41,7 +41,7 @@ final class SemaphoreContract {
     return fixture.session(ContractFixture.LONG_TTL, fixture.semaphore());
   }
 
-  private int available() {
+  private int availablePermits() {
     return session.permits().map(Permits::available).orElseThrow();
   }
 
@@ -58,9 +58,9 @@ final class SemaphoreContract {
   @Test
   void permits_areGrantedUntilExhausted() {
     session.request(3).assertGranted();
-    assertThat(available()).isEqualTo(1);
+    assertThat(availablePermits()).isEqualTo(1);
     newSession().request(1).assertGranted();
-    assertThat(available()).isZero();
+    assertThat(availablePermits()).isZero();
     assertThat(newSession().requestNoWait(1).firstAnswer()).isEqualTo(new Refused());
   }
 
@@ -70,7 +70,7 @@ final class SemaphoreContract {
     assertThat(request.release().outcome()).isEqualTo(Outcome.RELEASED);
     assertThat(request.release().outcome()).isEqualTo(Outcome.NOT_HOLDING);
     assertThat(newSession().request(1).release().outcome()).isEqualTo(Outcome.RELEASED);
-    assertThat(available()).isEqualTo(CAPACITY);
+    assertThat(availablePermits()).isEqualTo(CAPACITY);
     assertThat(fixture.store().leftovers()).isEmpty();
   }
 
@@ -79,20 +79,20 @@ final class SemaphoreContract {
     TestRequest request = session.request(2);
     assertThat(request.assertGrantedOnResend().sequence())
         .isEqualTo(request.assertGranted().sequence());
-    assertThat(available()).isEqualTo(2);
+    assertThat(availablePermits()).isEqualTo(2);
   }
 
   @Test
   void largeRequestAtTheHead_isNotOvertakenBySmallOnes() {
-    TestRequest three = session.request(3);
+    TestRequest threePermits = session.request(3);
     TestRequest large = newSession().request(2);
     TestRequest small = newSession().request(1);
     large.assertQueued();
     small.assertQueued();
     assertThat(newSession().requestNoWait(1).firstAnswer()).isEqualTo(new Refused());
-    three.release();
+    threePermits.release();
     assertThat(large.awaitGrant().sequence()).isLessThan(small.awaitGrant().sequence());
-    assertThat(available()).isEqualTo(1);
+    assertThat(availablePermits()).isEqualTo(1);
   }
 
   @Test
@@ -110,11 +110,11 @@ final class SemaphoreContract {
     TestRequest drained = newSession().request(Request.WHAT_IS_FREE);
     assertThat(drained.units()).isEqualTo(3);
     assertThat(drained.resend()).isEqualTo(new Granted(drained.assertGranted(), 3));
-    assertThat(available()).isZero();
+    assertThat(availablePermits()).isZero();
     assertThat(newSession().request(Request.WHAT_IS_FREE).firstAnswer()).isEqualTo(new Refused());
     assertThat(session.inspect().queue()).isEmpty();
     drained.release();
-    assertThat(available()).isEqualTo(3);
+    assertThat(availablePermits()).isEqualTo(3);
   }
 
   @Test
@@ -127,14 +127,15 @@ final class SemaphoreContract {
   @Test
   @Needs(Capability.END_SESSION)
   void permitsOfADeadSession_areReclaimedByTheNextRequest() {
-    TestSession dead = newSession();
-    dead.request(2).assertGranted();
-    dead.request(1).assertGranted();
+    TestSession deadSession = newSession();
+    deadSession.request(2).assertGranted();
+    deadSession.request(1).assertGranted();
     session.request(1).assertGranted();
     TestRequest waiter = newSession().request(3);
-    fixture.store().endSession(dead.storeSession().id());
-    boolean served = fixture.store().capabilities().contains(Capability.SERVES_AT_END);
-    assertThat(available()).isEqualTo(served ? 0 : 3);
+    fixture.store().endSession(deadSession.storeSession().id());
+    boolean grantedToWaiterAtSessionEnd =
+        fixture.store().capabilities().contains(Capability.SERVES_AT_END);
+    assertThat(availablePermits()).isEqualTo(grantedToWaiterAtSessionEnd ? 0 : 3);
     waiter.assertGrantedOnResend();
     assertThat(newSession().requestNoWait(1).firstAnswer()).isEqualTo(new Refused());
   }
@@ -148,7 +149,7 @@ final class SemaphoreContract {
     await("the lease to end").until(() -> waiter.resend() instanceof Granted);
     assertThat(Duration.ofNanos(System.nanoTime() - startNanos))
         .isGreaterThan(Duration.ofMillis(950));
-    assertThat(available()).isZero();
+    assertThat(availablePermits()).isZero();
   }
 
   @Test
@@ -161,9 +162,9 @@ final class SemaphoreContract {
     assertThat(view.queue())
         .singleElement()
         .satisfies(
-            shown -> {
-              assertThat(shown.requestId()).isEqualTo(waiter.id().value());
-              assertThat(shown.units()).isEqualTo(2);
+            queued -> {
+              assertThat(queued.requestId()).isEqualTo(waiter.id().value());
+              assertThat(queued.units()).isEqualTo(2);
             });
   }
 }

@@ -26,18 +26,18 @@ final class SequenceContract {
   void sequences_increaseWithEachGrant_acrossSessions() {
     TestSession one = fixture.session();
     TestSession other = fixture.session();
-    long last = 0;
+    long lastSequence = 0;
     for (int round = 0; round < 50; round++) {
       TestRequest request = (round % 2 == 0 ? one : other).request();
-      assertThat(request.assertGranted().sequence()).isGreaterThan(last);
-      last = request.assertGranted().sequence();
+      assertThat(request.assertGranted().sequence()).isGreaterThan(lastSequence);
+      lastSequence = request.assertGranted().sequence();
       request.release();
     }
   }
 
   @Test
   @Needs({Capability.FORGET, Capability.PLACES})
-  void sequences_increaseAfterALostRecord() {
+  void sequences_increaseAfterTheStoreLosesTheLock() {
     TestSession session = fixture.session();
     TestRequest first = session.request();
     long sequence = first.assertGranted().sequence();
@@ -46,7 +46,7 @@ final class SequenceContract {
   }
 
   @Test
-  void sequences_leaveRoomForHandoffs() {
+  void sequence_leavesRoomInTheTokenForTheHandoffCount() {
     long sequence = fixture.session().request().assertGranted().sequence();
     assertThat(Token.of(sequence, Token.HANDOFFS_MAX)).isPositive();
     assertThat(sequence).isLessThanOrEqualTo(Token.SEQUENCE_MAX);

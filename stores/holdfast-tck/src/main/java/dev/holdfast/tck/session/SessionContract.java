@@ -30,7 +30,7 @@ final class SessionContract {
 
   @Test
   @Needs(Capability.SESSIONS)
-  void opened_hasAtLeastTheRequestedTtl() {
+  void newSession_hasAtLeastTheRequestedTtl() {
     Duration requestedTtl = Duration.ofMillis(12_345);
     TestSession session = fixture.session(requestedTtl);
     assertThat(session.storeSession().ttl()).isGreaterThanOrEqualTo(requestedTtl);
@@ -44,7 +44,7 @@ final class SessionContract {
   }
 
   @Test
-  void renewed_outlivesItsTtl() {
+  void renewedSession_outlivesItsTtl() {
     TestSession session = fixture.session(Duration.ofSeconds(3));
     TestRequest request = session.request();
     long start = System.nanoTime();
@@ -59,7 +59,7 @@ final class SessionContract {
   }
 
   @Test
-  void notRenewed_expiresPermanently() {
+  void unrenewedSession_expiresPermanently() {
     TestSession session = fixture.session(Duration.ofSeconds(2));
     TestRequest request = session.request();
     TestRequest waiter = fixture.session().request();
@@ -69,7 +69,7 @@ final class SessionContract {
 
   @Test
   @Needs(Capability.END_SESSION)
-  void ended_everyCallReturnsGone_andTheListenerIsNotifiedOnce() {
+  void endedSession_returnsGoneFromEveryCall_andNotifiesTheListenerOnce() {
     TestSession session = fixture.session();
     TestRequest request = session.request();
     fixture.store().endSession(session.storeSession().id());
@@ -88,7 +88,7 @@ final class SessionContract {
   }
 
   @Test
-  void closed_releasesItsLocks() {
+  void closedSession_releasesItsLocks() {
     TestSession session = fixture.session();
     session.request().assertGranted();
     TestRequest waiter = fixture.session().request();
@@ -100,7 +100,7 @@ final class SessionContract {
 
   @Test
   @Needs(Capability.SESSIONS)
-  void crashed_isRemovedFromTheStoreAfterItsTtl() {
+  void crashedSession_isRemovedFromTheStoreAfterItsTtl() {
     TestSession session = fixture.session(Duration.ofMillis(500));
     String id = session.storeSession().id();
     session.crash();

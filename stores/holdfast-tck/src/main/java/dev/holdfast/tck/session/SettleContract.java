@@ -23,8 +23,8 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @ExtendWith(ContractExtension.class)
 final class SettleContract {
 
-  private static final Duration SHORT = Duration.ofSeconds(1);
-  private static final Duration LONG = Duration.ofSeconds(20);
+  private static final Duration SHORT_LEASE_TIME = Duration.ofSeconds(1);
+  private static final Duration LONG_LEASE_TIME = Duration.ofSeconds(20);
 
   private final ContractFixture fixture;
 
@@ -39,28 +39,29 @@ final class SettleContract {
   @Test
   void immediateGrant_startsTheLeaseTime_andExpires() {
     TestSession session = fixture.session();
-    TestRequest bounded = session.requestWithLeaseTime(SHORT);
-    bounded.assertGranted();
+    TestRequest timedRequest = session.requestWithLeaseTime(SHORT_LEASE_TIME);
+    timedRequest.assertGranted();
     assertThat(session.inspect().holders())
-        .allMatch(holder -> holder.remaining().compareTo(SHORT) <= 0);
+        .allMatch(holder -> holder.remaining().compareTo(SHORT_LEASE_TIME) <= 0);
     TestRequest next = fixture.session().request();
     await("the lease to end").until(() -> next.resend() instanceof Granted);
-    assertThat(bounded.release().outcome()).isEqualTo(Outcome.NOT_HOLDING);
-    assertThat(bounded.release().heldByOther()).isTrue();
+    assertThat(timedRequest.release().outcome()).isEqualTo(Outcome.NOT_HOLDING);
+    assertThat(timedRequest.release().heldByOther()).isTrue();
   }
 
   @Test
   void immediateGrant_resent_isNotExtended() {
     TestSession session = fixture.session();
-    TestRequest bounded = session.requestWithLeaseTime(LONG);
+    TestRequest timedRequest = session.requestWithLeaseTime(LONG_LEASE_TIME);
     Duration before = remaining(session);
     // In a store with several servers, the remaining time differs between servers, but by less than
     // this margin.
-    Duration later = before.minusMillis(50);
-    await("time to pass").untilAsserted(() -> assertThat(remaining(session)).isLessThan(later));
-    bounded.assertGrantedOnResend();
+    Duration lowerThreshold = before.minusMillis(50);
+    await("time to pass")
+        .untilAsserted(() -> assertThat(remaining(session)).isLessThan(lowerThreshold));
+    timedRequest.assertGrantedOnResend();
     assertThat(remaining(session)).isLessThan(before);
-    assertThat(bounded.settle(LONG)).isEqualTo(SettleAnswer.SETTLED);
+    assertThat(timedRequest.settle(LONG_LEASE_TIME)).isEqualTo(SettleAnswer.SETTLED);
     assertThat(remaining(session)).isLessThan(before);
   }
 
@@ -86,15 +87,15 @@ final class SettleContract {
   void queuedGrant_startsTheLeaseTimeAtTheFirstSettle() {
     TestRequest holder = fixture.session().request();
     TestSession session = fixture.session();
-    TestRequest bounded = session.requestWithLeaseTime(SHORT);
-    bounded.assertQueued();
+    TestRequest timedRequest = session.requestWithLeaseTime(SHORT_LEASE_TIME);
+    timedRequest.assertQueued();
     holder.release();
-    bounded.awaitGrant();
-    assertThat(remaining(session)).isGreaterThan(SHORT);
-    assertThat(bounded.settle(LONG)).isEqualTo(SettleAnswer.SETTLED);
-    assertThat(remaining(session)).isLessThanOrEqualTo(LONG);
-    assertThat(bounded.settle(Duration.ofSeconds(25))).isEqualTo(SettleAnswer.SETTLED);
-    assertThat(remaining(session)).isLessThanOrEqualTo(LONG);
+    timedRequest.awaitGrant();
+    assertThat(remaining(session)).isGreaterThan(SHORT_LEASE_TIME);
+    assertThat(timedRequest.settle(LONG_LEASE_TIME)).isEqualTo(SettleAnswer.SETTLED);
+    assertThat(remaining(session)).isLessThanOrEqualTo(LONG_LEASE_TIME);
+    assertThat(timedRequest.settle(Duration.ofSeconds(25))).isEqualTo(SettleAnswer.SETTLED);
+    assertThat(remaining(session)).isLessThanOrEqualTo(LONG_LEASE_TIME);
   }
 
   @Test
@@ -102,10 +103,10 @@ final class SettleContract {
   void settle_ofAQueuedOrReleasedRequest_returnsNotHolding() {
     TestRequest holder = fixture.session().request();
     TestRequest waiter = fixture.session().request();
-    assertThat(waiter.settle(LONG)).isEqualTo(SettleAnswer.NOT_HOLDING);
+    assertThat(waiter.settle(LONG_LEASE_TIME)).isEqualTo(SettleAnswer.NOT_HOLDING);
     waiter.release();
     holder.release();
-    assertThat(holder.settle(LONG)).isEqualTo(SettleAnswer.NOT_HOLDING);
+    assertThat(holder.settle(LONG_LEASE_TIME)).isEqualTo(SettleAnswer.NOT_HOLDING);
     assertThat(fixture.store().leftovers()).isEmpty();
   }
 }

@@ -94,13 +94,13 @@ final class SharedLockContract {
   void waitingWriter_isNotOvertakenByLaterReaders() {
     TestRequest reader = fixture.session().request(READ_UNITS);
     TestRequest writer = fixture.session().request();
-    TestRequest late = fixture.session().request(READ_UNITS);
+    TestRequest laterReader = fixture.session().request(READ_UNITS);
     assertThat(fixture.session().requestNoWait(READ_UNITS).firstAnswer()).isEqualTo(new Refused());
-    late.assertQueued();
+    laterReader.assertQueued();
     reader.release();
     writer.awaitGrant();
     writer.release();
-    late.awaitGrant();
+    laterReader.awaitGrant();
   }
 
   @Test
@@ -112,7 +112,7 @@ final class SharedLockContract {
       sessions.forEach(session -> readers.add(session.request(READ_UNITS)));
     }
     TestRequest next = fixture.session().request();
-    TestRequest behind = fixture.session().request(READ_UNITS);
+    TestRequest lastReader = fixture.session().request(READ_UNITS);
     writer.release();
     long sequence = writer.assertGranted().sequence();
     for (TestRequest reader : readers) {
@@ -123,7 +123,7 @@ final class SharedLockContract {
       sequence = grant.sequence();
     }
     next.assertQueued();
-    assertThat(behind.resend()).isNotInstanceOf(Granted.class);
+    assertThat(lastReader.resend()).isNotInstanceOf(Granted.class);
     readers.forEach(TestRequest::release);
     next.awaitGrant();
   }
@@ -163,12 +163,12 @@ final class SharedLockContract {
   @Test
   @Needs(Capability.END_SESSION)
   void deadReaders_areDetectedWhenTheWriterResends() {
-    TestSession dead = fixture.session();
-    TestRequest first = dead.request(READ_UNITS);
-    dead.request(READ_UNITS).assertGranted();
+    TestSession deadSession = fixture.session();
+    TestRequest first = deadSession.request(READ_UNITS);
+    deadSession.request(READ_UNITS).assertGranted();
     TestRequest live = fixture.session().request(READ_UNITS);
     TestRequest writer = fixture.session().request();
-    fixture.store().endSession(dead.storeSession().id());
+    fixture.store().endSession(deadSession.storeSession().id());
     assertThat(writer.resend()).isNotInstanceOf(Granted.class);
     live.release();
     assertThat(writer.assertGrantedOnResend().sequence())
@@ -177,10 +177,10 @@ final class SharedLockContract {
 
   @Test
   @Needs(Capability.END_SESSION)
-  void deadReader_isNotShown_andDoesNotStopANewcomer() {
-    TestSession dead = fixture.session();
-    dead.request(READ_UNITS).assertGranted();
-    fixture.store().endSession(dead.storeSession().id());
+  void deadReader_isNotListed_andDoesNotBlockANewWriter() {
+    TestSession deadSession = fixture.session();
+    deadSession.request(READ_UNITS).assertGranted();
+    fixture.store().endSession(deadSession.storeSession().id());
     TestSession other = fixture.session();
     assertThat(other.inspect().holders()).isEmpty();
     other.requestNoWait().assertGranted();
@@ -190,27 +190,27 @@ final class SharedLockContract {
   @Needs(Capability.END_SESSION)
   void deadWriterInTheQueue_doesNotStopTheReadersBehindIt() {
     TestRequest reader = fixture.session().request(READ_UNITS);
-    TestSession dead = fixture.session();
-    dead.request().assertQueued();
-    TestRequest late = fixture.session().request(READ_UNITS);
-    late.assertQueued();
-    fixture.store().endSession(dead.storeSession().id());
-    late.assertGrantedOnResend();
+    TestSession deadSession = fixture.session();
+    deadSession.request().assertQueued();
+    TestRequest laterReader = fixture.session().request(READ_UNITS);
+    laterReader.assertQueued();
+    fixture.store().endSession(deadSession.storeSession().id());
+    laterReader.assertGrantedOnResend();
     reader.assertGrantedOnResend();
   }
 
   @Test
   void readers_haveIndependentLeaseTimes() {
     TestSession session = fixture.session();
-    TestRequest renewed = session.request(READ_UNITS);
-    TestRequest bounded = fixture.session().requestWithLeaseTime(READ_UNITS, SHORT);
-    bounded.assertGranted();
+    TestRequest untimedReader = session.request(READ_UNITS);
+    TestRequest timedReader = fixture.session().requestWithLeaseTime(READ_UNITS, SHORT);
+    timedReader.assertGranted();
     TestRequest writer = fixture.session().request();
     await("the bounded lease to end").until(() -> session.inspect().holders().size() == 1);
-    assertThat(bounded.settle(SHORT)).isEqualTo(SettleAnswer.NOT_HOLDING);
+    assertThat(timedReader.settle(SHORT)).isEqualTo(SettleAnswer.NOT_HOLDING);
     assertThat(writer.resend()).isNotInstanceOf(Granted.class);
-    renewed.assertGrantedOnResend();
-    assertThat(renewed.release().outcome()).isEqualTo(Outcome.RELEASED);
+    untimedReader.assertGrantedOnResend();
+    assertThat(untimedReader.release().outcome()).isEqualTo(Outcome.RELEASED);
     await("the writer's turn").until(() -> writer.resend() instanceof Granted);
   }
 

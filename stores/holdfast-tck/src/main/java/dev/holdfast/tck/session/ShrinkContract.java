@@ -61,17 +61,17 @@ final class ShrinkContract {
   void downgrade_doesNotAdmitAWaitingWriter() {
     TestRequest writer = fixture.session().request();
     TestSession other = fixture.session();
-    TestRequest next = other.request();
+    TestRequest nextWaiter = other.request();
     TestRequest reader = fixture.session().request(READ_UNITS);
     writer.shrink(READ_UNITS);
-    assertThat(next.resend()).isNotInstanceOf(Granted.class);
+    assertThat(nextWaiter.resend()).isNotInstanceOf(Granted.class);
     assertThat(reader.resend()).isNotInstanceOf(Granted.class);
     writer.release();
-    next.awaitGrant();
+    nextWaiter.awaitGrant();
   }
 
   @Test
-  void resentOrLargerShrink_changesNothing() {
+  void shrinkToTheSameOrMoreUnits_changesNothing() {
     TestSession session = fixture.session();
     TestRequest writer = session.request();
     writer.shrink(READ_UNITS);
@@ -84,7 +84,7 @@ final class ShrinkContract {
   }
 
   @Test
-  void queuedOrReleasedRequest_returnsNotHolding() {
+  void shrinkOfAQueuedOrReleasedRequest_returnsNotHolding() {
     TestRequest writer = fixture.session().request();
     TestRequest waiter = fixture.session().request();
     assertThat(waiter.shrink(READ_UNITS)).isEqualTo(ShrinkAnswer.NOT_HOLDING);
@@ -112,14 +112,14 @@ final class ShrinkContract {
   void partialRelease_servesWaiters() {
     TestSession session = fixture.session(ContractFixture.LONG_TTL, fixture.semaphore());
     session.changePermits(Action.SET, 5);
-    TestRequest big = session.request(5);
+    TestRequest permitHolder = session.request(5);
     TestRequest waiter = session.request(2);
-    TestRequest next = session.request(2);
-    assertThat(big.shrink(3)).isEqualTo(ShrinkAnswer.SHRUNK);
+    TestRequest nextWaiter = session.request(2);
+    assertThat(permitHolder.shrink(3)).isEqualTo(ShrinkAnswer.SHRUNK);
     waiter.awaitGrant();
-    assertThat(next.resend()).isNotInstanceOf(Granted.class);
-    assertThat(big.shrink(1)).isEqualTo(ShrinkAnswer.SHRUNK);
-    next.awaitGrant();
+    assertThat(nextWaiter.resend()).isNotInstanceOf(Granted.class);
+    assertThat(permitHolder.shrink(1)).isEqualTo(ShrinkAnswer.SHRUNK);
+    nextWaiter.awaitGrant();
     assertThat(session.permits().orElseThrow().available()).isZero();
   }
 }

@@ -17,7 +17,7 @@ public final class PausableTime implements TimeSource, Scheduler, AutoCloseable 
 
   private final ScheduledThreadPoolExecutor timers = new ScheduledThreadPoolExecutor(1);
   // Held by the pausing thread, or by the timer thread while it runs a task.
-  private final ReentrantLock gate = new ReentrantLock();
+  private final ReentrantLock pauseLock = new ReentrantLock();
 
   /** Creates an instance with its timers running. */
   public PausableTime() {}
@@ -28,8 +28,8 @@ public final class PausableTime implements TimeSource, Scheduler, AutoCloseable 
    * @return a handle that resumes them; the same thread must close it
    */
   public AutoCloseable pauseTimers() {
-    gate.lock();
-    return gate::unlock;
+    pauseLock.lock();
+    return pauseLock::unlock;
   }
 
   @Override
@@ -49,11 +49,11 @@ public final class PausableTime implements TimeSource, Scheduler, AutoCloseable 
   }
 
   private void run(Runnable work) {
-    gate.lock();
+    pauseLock.lock();
     try {
       work.run();
     } finally {
-      gate.unlock();
+      pauseLock.unlock();
     }
   }
 

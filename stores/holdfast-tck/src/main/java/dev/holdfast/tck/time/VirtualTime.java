@@ -186,7 +186,7 @@ public final class VirtualTime implements TimeSource, Scheduler, Executor {
 
   /** Runs the next task if it is due by the given time. */
   private boolean runNext(long endNanos) {
-    Task task = next(endNanos);
+    Task task = pollDueTask(endNanos);
     if (task == null) {
       return false;
     }
@@ -210,7 +210,7 @@ public final class VirtualTime implements TimeSource, Scheduler, Executor {
     }
   }
 
-  private @Nullable Task next(long endNanos) {
+  private @Nullable Task pollDueTask(long endNanos) {
     mutex.lock();
     try {
       Task task = tasks.peek();

@@ -87,7 +87,7 @@ class FaultyStoreTest {
   }
 
   @Test
-  void disconnect_failsEverything_untilAttached() {
+  void disconnect_failsEveryCall_untilTheReconnect() {
     network
         .faults()
         .injectNext(CallType.REQUEST, DeliveryFault.delayResponse(Duration.ofSeconds(1)));
@@ -100,11 +100,11 @@ class FaultyStoreTest {
     assertUnavailable(afterwards);
 
     time.advance(Duration.ofSeconds(5));
-    long sent = time.nanos();
+    long reconnectNanos = time.nanos();
     network.store().reconnect();
     time.runDueTasks();
     assertThat(a.log.events())
-        .containsExactly(new Event.Detached(), new Event.Attached(sent, false, Set.of()));
+        .containsExactly(new Event.Detached(), new Event.Attached(reconnectNanos, false, Set.of()));
     assertThat(a.await(a.session.renew())).isEqualTo(RenewAnswer.RENEWED);
   }
 
@@ -213,11 +213,11 @@ class FaultyStoreTest {
 
   @Test
   void sameSeed_sameFaults() {
-    assertThat(history(11)).isEqualTo(history(11)).isNotEqualTo(history(12));
+    assertThat(recordCalls(11)).isEqualTo(recordCalls(11)).isNotEqualTo(recordCalls(12));
   }
 
   /** Records 100 calls under random faults, and asserts that each completes. */
-  private static List<String> history(long seed) {
+  private static List<String> recordCalls(long seed) {
     VirtualTime time = new VirtualTime(seed);
     Faults faults = new Faults(seed).loseCalls(0.1, 0.1).delay(Duration.ofMillis(50));
     List<String> history = new ArrayList<>();

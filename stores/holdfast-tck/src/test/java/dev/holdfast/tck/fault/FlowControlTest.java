@@ -47,7 +47,7 @@ class FlowControlTest {
 
   private LockClient client(int maxBacklog) {
     LockClient client = client(network.uri(), maxBacklog);
-    get(client.lock("bystander").acquireAsync());
+    awaitResult(client.lock("bystander").acquireAsync());
     return client;
   }
 
@@ -57,12 +57,12 @@ class FlowControlTest {
     network.close();
   }
 
-  private <T> T get(CompletableFuture<T> call) {
+  private <T> T awaitResult(CompletableFuture<T> call) {
     assertThat(time.runUntil(call::isDone, Duration.ofSeconds(5))).isTrue();
     return call.join();
   }
 
-  private static <T> List<CompletableFuture<T>> start(
+  private static <T> List<CompletableFuture<T>> startCalls(
       int count, IntFunction<CompletableFuture<T>> call) {
     return IntStream.range(0, count).mapToObj(call).toList();
   }
@@ -72,14 +72,15 @@ class FlowControlTest {
   }
 
   private Throwable awaitFailure(CompletableFuture<?> call) {
-    return get(call.handle((value, failure) -> failure));
+    return awaitResult(call.handle((value, failure) -> failure));
   }
 
   @Test
   void fullBacklog_rejectsImmediately_andAcceptsAgainWhenAWaiterLeaves() {
     LockClient client = client(3);
-    get(other.lock("k").acquireAsync());
-    List<CompletableFuture<Lease>> waiting = start(3, i -> client.lock("k").acquireAsync(LONG));
+    awaitResult(other.lock("k").acquireAsync());
+    List<CompletableFuture<Lease>> waiting =
+        startCalls(3, i -> client.lock("k").acquireAsync(LONG));
     time.advance(SHORT);
     int requests = faults.count(CallType.REQUEST);
 
@@ -94,14 +95,14 @@ class FlowControlTest {
     assertThat(faults.count(CallType.REQUEST)).isEqualTo(requests);
     waiting.get(1).cancel(false);
     time.runDueTasks();
-    assertThat(get(client.lock("free").acquireAsync()).isHeld()).isTrue();
+    assertThat(awaitResult(client.lock("free").acquireAsync()).isHeld()).isTrue();
   }
 
   @Test
   void everyOutcomeOfAWait_freesItsBacklogSlot() {
     LockClient client = client(1);
     DistributedLock busy = client.lock("busy");
-    get(other.lock("busy").acquireAsync());
+    awaitResult(other.lock("busy").acquireAsync());
     DistributedCountDownLatch latch = client.countDownLatch("l");
 
     for (int i = 0; i < 3; i++) {
@@ -112,22 +113,22 @@ class FlowControlTest {
       busy.acquireAsync(LONG).cancel(false);
       latch.awaitAsync().cancel(false);
       time.runDueTasks();
-      assertThat(get(latch.awaitAsync(SHORT))).isTrue();
-      get(latch.countDownAsync());
+      assertThat(awaitResult(latch.awaitAsync(SHORT))).isTrue();
+      awaitResult(latch.countDownAsync());
       time.runDueTasks();
-      assertThat(get(client.lock("k" + i).acquireAsync()).isHeld()).isTrue();
+      assertThat(awaitResult(client.lock("k" + i).acquireAsync()).isHeld()).isTrue();
     }
   }
 
   @Test
   void countdowns_haveASeparateBacklog() {
     LockClient client = client(2);
-    get(other.lock("k").acquireAsync());
-    start(2, i -> client.lock("k").acquireAsync(LONG));
+    awaitResult(other.lock("k").acquireAsync());
+    startCalls(2, i -> client.lock("k").acquireAsync(LONG));
     network.store().disconnect();
 
     List<CompletableFuture<Void>> calls =
-        start(3, i -> client.countDownLatch("l").countDownAsync());
+        startCalls(3, i -> client.countDownLatch("l").countDownAsync());
     time.advance(SHORT);
     network.store().reconnect();
     time.advance(SHORT);
@@ -147,7 +148,8 @@ class FlowControlTest {
             .callbackExecutor(blockedCallbacks::add)
             .lazyConnect(true)
             .connect();
-    List<CompletableFuture<Lease>> granted = start(10, i -> client.lock("k" + i).acquireAsync());
+    List<CompletableFuture<Lease>> granted =
+        startCalls(10, i -> client.lock("k" + i).acquireAsync());
     time.advance(SHORT);
 
     assertThat(
@@ -176,7 +178,7 @@ class FlowControlTest {
     LockClient client = client(100_000);
     faults.delay(Duration.ofMillis(400));
     List<CompletableFuture<Lease>> burst =
-        start(2_000, i -> client.lock("k" + i).acquireAsync(LONG));
+        startCalls(2_000, i -> client.lock("k" + i).acquireAsync(LONG));
 
     CompletableFuture<Lease> late = client.lock("late").acquireAsync(SHORT);
 
@@ -192,7 +194,7 @@ class FlowControlTest {
   void queryTimingOutInTheCallQueue_reportsOverload_andIsNeverSent() {
     LockClient client = client(100_000);
     faults.delay(Duration.ofMillis(400));
-    start(20_000, i -> client.lock("k" + i).acquireAsync(LONG));
+    startCalls(20_000, i -> client.lock("k" + i).acquireAsync(LONG));
     int timers = time.pending();
 
     CompletableFuture<Boolean> query =
@@ -226,10 +228,10 @@ class FlowControlTest {
   }
 
   @Test
-  void fullCallQueue_failsALatchWait_butACountdownHasPriority() {
+  void fullCallQueue_failsALatchWait_butStillSendsACountdown() {
     LockClient client = client(100_000);
     faults.delay(Duration.ofMillis(400));
-    start(2_000, i -> client.lock("k" + i).acquireAsync(LONG));
+    startCalls(2_000, i -> client.lock("k" + i).acquireAsync(LONG));
 
     assertThat(awaitFailure(client.countDownLatch("l").awaitAsync(SHORT)))
         .isInstanceOf(ClientOverloadedException.class);
@@ -242,7 +244,7 @@ class FlowControlTest {
     network.store().disconnect();
     time.runDueTasks();
     List<Integer> served = new ArrayList<>();
-    start(
+    startCalls(
         100,
         i ->
             client
@@ -265,12 +267,12 @@ class FlowControlTest {
   void shutdown_sendsTheReleasesThatAreStillQueued() {
     LockClient client = LockClient.builder(network.uri()).shutdownHook(false).connect();
     List<Lease> leases =
-        start(2_000, i -> client.lock("k" + i).acquireAsync(LONG)).stream()
+        startCalls(2_000, i -> client.lock("k" + i).acquireAsync(LONG)).stream()
             .map(CompletableFuture::join)
             .toList();
     leases.forEach(
         lease -> faults.injectNext(CallType.RELEASE, DeliveryFault.delayResponse(SHORT)));
-    start(leases.size(), i -> leases.get(i).closeAsync());
+    startCalls(leases.size(), i -> leases.get(i).closeAsync());
 
     client.shutdown(Duration.ZERO);
 
@@ -281,7 +283,8 @@ class FlowControlTest {
   void cancelledBurst_costsOnlyTheCallsThatWereInFlight() {
     LockClient client = client(100_000);
 
-    start(10_000, i -> client.lock("k" + i).acquireAsync(LONG)).forEach(call -> call.cancel(false));
+    startCalls(10_000, i -> client.lock("k" + i).acquireAsync(LONG))
+        .forEach(call -> call.cancel(false));
     time.advance(SHORT);
 
     assertThat(faults.count(CallType.REQUEST)).isLessThan(600);
@@ -296,7 +299,7 @@ class FlowControlTest {
     List<CompletableFuture<?>> calls = new ArrayList<>();
 
     for (int i = 0; i < 2_000; i++) {
-      calls.addAll(start(5, n -> client.lock("k").acquireAsync(Duration.ZERO)));
+      calls.addAll(startCalls(5, n -> client.lock("k").acquireAsync(Duration.ZERO)));
       time.advance(Duration.ofMillis(100));
     }
     time.advance(Duration.ofSeconds(10));
@@ -306,7 +309,7 @@ class FlowControlTest {
     assertThat(time.pending()).isLessThan(100);
     faults.clear();
     time.advance(Duration.ofSeconds(5));
-    assertThat(get(client.lock("k").acquireAsync(Duration.ZERO)).isHeld()).isTrue();
+    assertThat(awaitResult(client.lock("k").acquireAsync(Duration.ZERO)).isHeld()).isTrue();
   }
 
   @Test
@@ -324,14 +327,14 @@ class FlowControlTest {
     time.advance(SHORT);
 
     assertThat(faults.count(CallType.RELEASE)).isEqualTo(1_000);
-    assertThat(get(client.lock("k").acquireAsync(Duration.ZERO)).isHeld()).isTrue();
+    assertThat(awaitResult(client.lock("k").acquireAsync(Duration.ZERO)).isHeld()).isTrue();
   }
 
   @Test
   void waitersOfOneQueue_shareTheirPolls() {
     LockClient client = client(100_000);
-    get(other.fairLock("k").acquireAsync());
-    start(2_000, i -> client.fairLock("k").acquireAsync(LONG));
+    awaitResult(other.fairLock("k").acquireAsync());
+    startCalls(2_000, i -> client.fairLock("k").acquireAsync(LONG));
     time.advance(SHORT);
     int enqueued = faults.count(CallType.REQUEST);
 
@@ -346,9 +349,10 @@ class FlowControlTest {
   @Test
   void lostNotifications_areRecoveredByOnePoll() {
     LockClient client = client(100_000);
-    get(other.readWriteLock("k").writeLock().leaseTime(Duration.ofSeconds(10)).acquireAsync());
+    awaitResult(
+        other.readWriteLock("k").writeLock().leaseTime(Duration.ofSeconds(10)).acquireAsync());
     List<CompletableFuture<Lease>> readers =
-        start(500, i -> client.readWriteLock("k").readLock().acquireAsync(LONG));
+        startCalls(500, i -> client.readWriteLock("k").readLock().acquireAsync(LONG));
     time.advance(SHORT);
     faults.loseOrDuplicateMessages(1, 0);
 

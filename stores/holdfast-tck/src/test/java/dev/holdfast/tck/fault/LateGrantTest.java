@@ -29,7 +29,7 @@ class LateGrantTest {
 
   private final VirtualTime time = new VirtualTime(7);
   private final String name = "late-grant-" + UUID.randomUUID();
-  private final MemorySpaceView space = MemorySpaceView.open(name, time);
+  private final MemorySpaceView storeState = MemorySpaceView.open(name, time);
   private final FaultyNetwork network = FaultyNetwork.to("memory://" + name, Faults.scriptedOnly());
   private final LockClient client =
       LockClient.builder(network.uri())
@@ -62,9 +62,9 @@ class LateGrantTest {
 
   @BeforeEach
   void openSession() {
-    CompletableFuture<Boolean> set = CompletableFuture.supplyAsync(this::setPermits);
-    await().until(() -> time.runUntil(set::isDone, Duration.ZERO));
-    assertThat(set.join()).isTrue();
+    CompletableFuture<Boolean> permitsSet = CompletableFuture.supplyAsync(this::setPermits);
+    await().until(() -> time.runUntil(permitsSet::isDone, Duration.ZERO));
+    assertThat(permitsSet.join()).isTrue();
   }
 
   private boolean setPermits() {
@@ -75,7 +75,7 @@ class LateGrantTest {
   void close() {
     assertThat(network.store().violations()).isEmpty();
     network.close();
-    space.close();
+    storeState.close();
   }
 
   private void delayResponses(int times) {
@@ -100,7 +100,7 @@ class LateGrantTest {
 
   @ParameterizedTest
   @EnumSource
-  void withoutAWait_isNotAcquired(Primitive primitive) {
+  void lateGrant_withZeroWait_isNotAcquired(Primitive primitive) {
     delayResponses(1);
     assertNotAcquired(acquire(primitive, Duration.ZERO));
   }
@@ -108,7 +108,7 @@ class LateGrantTest {
   /** A waiting multi-lock starts its lease time once all members are held, so it is never late. */
   @ParameterizedTest
   @EnumSource(mode = Mode.EXCLUDE, names = "MULTI_LOCK")
-  void waitThatTimesOutMeanwhile_isNotAcquired(Primitive primitive) {
+  void lateGrant_afterTheWaitTimedOut_isNotAcquired(Primitive primitive) {
     delayResponses(1);
     assertNotAcquired(acquire(primitive, LEASE_TIME));
   }
@@ -116,17 +116,19 @@ class LateGrantTest {
   @Test
   void tryLock_returnsFalse() throws Exception {
     delayResponses(1);
-    FutureTask<Boolean> trying = new FutureTask<>(() -> lock.tryLock(Duration.ZERO, LEASE_TIME));
-    Thread caller = new Thread(trying);
+    FutureTask<Boolean> tryLockResult =
+        new FutureTask<>(() -> lock.tryLock(Duration.ZERO, LEASE_TIME));
+    Thread caller = new Thread(tryLockResult);
     caller.start();
     await().until(() -> caller.getState() == Thread.State.TIMED_WAITING);
     time.advance(RESPONSE_DELAY);
-    assertThat(trying.get()).isFalse();
+    assertThat(tryLockResult.get()).isFalse();
   }
 
   @ParameterizedTest
   @EnumSource
-  void withTimeLeft_isRequestedAgain_andAcquiredAlthoughTheStoreStaysSlow(Primitive primitive) {
+  void lateGrant_withWaitTimeLeft_isRetried_andAcquiredAlthoughTheStoreStaysSlow(
+      Primitive primitive) {
     delayResponses(100);
     CompletableFuture<?> pending = acquire(primitive, LONG);
     assertThat(time.runUntil(pending::isDone, RESPONSE_DELAY.multipliedBy(2))).isTrue();

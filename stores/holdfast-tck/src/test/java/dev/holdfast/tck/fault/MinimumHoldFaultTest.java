@@ -25,7 +25,7 @@ class MinimumHoldFaultTest {
   private final FaultyNetwork network = FaultyNetwork.to(uri, Faults.scriptedOnly());
   private final LockClient client = LockClient.connect(network.uri());
   private final LockClient other = LockClient.connect(uri);
-  private final DistributedLock job = client.lock("a").atLeast(HOUR);
+  private final DistributedLock jobLock = client.lock("a").atLeast(HOUR);
 
   @AfterEach
   void close() {
@@ -37,26 +37,26 @@ class MinimumHoldFaultTest {
   @Test
   void interruptWhileStoringTheMinimumHold_removesIt() throws Exception {
     Thread caller = Thread.currentThread();
-    onNthHoldCall(1, caller::interrupt);
-    assertThatThrownBy(job::lockInterruptibly).isInstanceOf(InterruptedException.class);
-    assertThat(job.getHoldCount()).isZero();
+    onNthMinimumHoldCall(1, caller::interrupt);
+    assertThatThrownBy(jobLock::lockInterruptibly).isInstanceOf(InterruptedException.class);
+    assertThat(jobLock.getHoldCount()).isZero();
     // The client must remove the minimum hold from the store before it closes its session.
     client.close();
     other.lock("a").acquire(WAIT).close();
   }
 
   @Test
-  void multiLockCancelledBetweenItsMembers_leavesNoHold() throws Exception {
+  void multiLockCancelledWhileStoringMinimumHolds_removesThem() throws Exception {
     Lease busy = other.lock("a").acquire(WAIT);
     CompletableFuture<Lease> both =
-        client.multiLock(job, client.lock("b")).atLeast(HOUR).acquireAsync(WAIT);
-    onNthHoldCall(2, () -> both.cancel(false));
+        client.multiLock(jobLock, client.lock("b")).atLeast(HOUR).acquireAsync(WAIT);
+    onNthMinimumHoldCall(2, () -> both.cancel(false));
     busy.close();
     await("the cancellation").until(both::isCancelled);
     other.multiLock(other.lock("a"), other.lock("b")).acquire(WAIT).close();
   }
 
-  private void onNthHoldCall(int nth, Runnable action) {
+  private void onNthMinimumHoldCall(int nth, Runnable action) {
     AtomicInteger calls = new AtomicInteger();
     network.faults().delay(Duration.ofMillis(20));
     network
@@ -74,15 +74,15 @@ class MinimumHoldFaultTest {
   void storeWithoutMinimumHolds_clientDelaysTheRelease() throws Exception {
     network.store().lacksMinimumHolds = true;
     long start = System.nanoTime();
-    job.atLeast(SHORT).acquire(WAIT).close();
-    job.atLeast(Duration.ZERO).acquire(WAIT).close();
+    jobLock.atLeast(SHORT).acquire(WAIT).close();
+    jobLock.atLeast(Duration.ZERO).acquire(WAIT).close();
     assertThat(Duration.ofNanos(System.nanoTime() - start)).isGreaterThanOrEqualTo(SHORT);
   }
 
   @Test
   void storeWithoutMinimumHolds_shutdownReleasesImmediately() throws Exception {
     network.store().lacksMinimumHolds = true;
-    job.acquire(WAIT).close();
+    jobLock.acquire(WAIT).close();
     assertThat(other.lock("a").tryLock()).isFalse();
     client.shutdown(HOUR);
     assertThat(other.lock("a").tryLock()).isTrue();

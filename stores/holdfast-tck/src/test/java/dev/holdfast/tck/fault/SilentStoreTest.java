@@ -43,7 +43,7 @@ class SilentStoreTest {
     network.close();
   }
 
-  private Lease get(CompletableFuture<Lease> pending) {
+  private Lease awaitResult(CompletableFuture<Lease> pending) {
     assertThat(time.runUntil(pending::isDone, Duration.ofSeconds(5))).isTrue();
     return pending.join();
   }
@@ -57,7 +57,7 @@ class SilentStoreTest {
 
   @Test
   void queuedWaiter_failsAfterThirtySecondsWithoutAConnection() {
-    Lease otherLease = get(other.lock("k").acquireAsync());
+    Lease otherLease = awaitResult(other.lock("k").acquireAsync());
     CompletableFuture<Lease> pending = client.lock("k").acquireAsync(UNBOUNDED_WAIT);
     time.advance(Duration.ofSeconds(1));
 
@@ -72,7 +72,7 @@ class SilentStoreTest {
 
   @Test
   void requestWhileDisconnected_failsAfterThirtySeconds() {
-    get(client.lock("warm-up").acquireAsync());
+    awaitResult(client.lock("warm-up").acquireAsync());
     network.store().disconnect();
     time.advance(Duration.ofSeconds(3));
 
@@ -86,8 +86,8 @@ class SilentStoreTest {
 
   @Test
   void reconnect_resetsTheTimeout() {
-    DistributedLock bounded = other.lock("k").leaseTime(Duration.ofMinutes(5));
-    Lease otherLease = get(bounded.acquireAsync());
+    DistributedLock timedLock = other.lock("k").leaseTime(Duration.ofMinutes(5));
+    Lease otherLease = awaitResult(timedLock.acquireAsync());
     CompletableFuture<Lease> pending = client.lock("k").acquireAsync(UNBOUNDED_WAIT);
     time.advance(Duration.ofSeconds(1));
     for (int disconnects = 0; disconnects < 3; disconnects++) {
@@ -101,12 +101,12 @@ class SilentStoreTest {
 
     time.advance(Duration.ofMinutes(5));
 
-    assertThat(get(pending).isHeld()).isTrue();
+    assertThat(awaitResult(pending).isHeld()).isTrue();
   }
 
   @Test
-  void earlierOutage_doesNotCountForALaterCaller() {
-    Lease held = get(client.fairLock("k").acquireAsync());
+  void earlierOutage_doesNotCountTowardsALaterCallersTimeout() {
+    Lease held = awaitResult(client.fairLock("k").acquireAsync());
     network.store().disconnect();
     time.advance(Duration.ofSeconds(20));
     network.store().reconnect();

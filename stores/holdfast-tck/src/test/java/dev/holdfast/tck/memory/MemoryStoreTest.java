@@ -98,7 +98,7 @@ class MemoryStoreTest {
   }
 
   @Test
-  void sessionEnd_isReportedOnce_beforeTheGoneResponse() {
+  void expiredSession_notifiesTheListenerOnce_andCallsReturnGone() {
     VirtualSession a = open("memory://end");
     a.send("a1");
     time.advance(TTL);
@@ -108,7 +108,7 @@ class MemoryStoreTest {
   }
 
   @Test
-  void renewal_reportsMissingRequests() {
+  void renewal_reportsRequestsThatTheStoreDoesNotHave() {
     VirtualSession a = open("memory://missing");
     a.send("a1");
     Known held = new Known(new RequestId("a1"), resource("k"), true);
@@ -193,13 +193,14 @@ class MemoryStoreTest {
   void close_completesAfterAllPendingCalls() {
     VirtualSession a = open("memory://owed");
     var answer = a.session.renew().toCompletableFuture();
-    var answered = a.store.close().thenApply(closed -> answer.isDone()).toCompletableFuture();
+    var renewalDoneAtClose =
+        a.store.close().thenApply(closed -> answer.isDone()).toCompletableFuture();
     time.runDueTasks();
-    assertThat(answered.join()).isTrue();
+    assertThat(renewalDoneAtClose.join()).isTrue();
   }
 
   @Test
-  void exhaustedSequences_throwStoreRefusedException() {
+  void clockBeyondTheSequenceNumberRange_throwsStoreRefusedException() {
     VirtualSession a = open("memory://used-up");
     time.stepWallClock(Duration.ofDays(300 * 365));
     assertThatThrownBy(() -> a.send("a1")).hasCauseInstanceOf(StoreRefusedException.class);

@@ -13,7 +13,7 @@ import java.util.UUID;
 public final class MemoryUnderTest implements StoreUnderTest {
 
   private final String name = "tck-" + UUID.randomUUID();
-  private final MemorySpaceView space = MemorySpaceView.open(name, new SystemTime());
+  private final MemorySpaceView storeState = MemorySpaceView.open(name, new SystemTime());
 
   @Override
   public String uri() {
@@ -27,31 +27,31 @@ public final class MemoryUnderTest implements StoreUnderTest {
 
   @Override
   public List<String> leftovers() {
-    return space.resources().stream().map(ResourceId::toString).toList();
+    return storeState.resources().stream().map(ResourceId::toString).toList();
   }
 
   @Override
   public List<String> sessions() {
-    return space.sessions();
+    return storeState.sessions();
   }
 
   @Override
   public void endSession(String sessionId) {
-    space.endSession(sessionId);
+    storeState.endSession(sessionId);
   }
 
   @Override
   public void forget(ResourceId resource) {
-    space.forget(resource);
+    storeState.forget(resource);
   }
 
   @Override
   public int awaiting(ResourceId latch) {
-    return space.awaiting(latch);
+    return storeState.awaiting(latch);
   }
 
   @Override
   public void close() {
-    space.close();
+    storeState.close();
   }
 }

@@ -81,24 +81,24 @@ class OwnHandleWarningTest {
 
   @Test
   void timeout_logsAWarning() throws Exception {
-    try (Lease own = lock.acquire(LONG)) {
+    try (Lease ownLease = lock.acquire(LONG)) {
       assertThat(lock.tryAcquire(SHORT)).isEmpty();
       assertThat(warnings).singleElement().asString().contains("'x'", "its own handle");
 
       assertThat(client.multiLock(lock, client.lock("y")).tryLock(SHORT)).isFalse();
       assertThat(warnings).hasSize(2);
-      assertThat(own.isHeld()).isTrue();
+      assertThat(ownLease.isHeld()).isTrue();
     }
   }
 
   @Test
   void unboundedWait_logsAWarningAtTheStart() {
-    CompletableFuture<Lease> own = new CompletableFuture<>();
+    CompletableFuture<Lease> ownLease = new CompletableFuture<>();
     CompletableFuture<Boolean> entered = new CompletableFuture<>();
     Thread thread =
         new Thread(
             () -> {
-              own.complete(lock.acquireAsync(LONG).join());
+              ownLease.complete(lock.acquireAsync(LONG).join());
               lock.lock();
               try {
                 entered.complete(lock.isHeldByCurrentThread());
@@ -108,7 +108,7 @@ class OwnHandleWarningTest {
             });
     thread.start();
     await().atMost(LONG).until(() -> warnings.size() == 1);
-    own.join().close();
+    ownLease.join().close();
     assertThat(entered).succeedsWithin(LONG).isEqualTo(true);
   }
 }

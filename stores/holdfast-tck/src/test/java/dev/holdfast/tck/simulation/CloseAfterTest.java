@@ -28,7 +28,7 @@ class CloseAfterTest {
 
   private final VirtualTime time = new VirtualTime(7);
   private final String uri = "memory://close-after-" + UUID.randomUUID();
-  private final MemorySpaceView space = MemorySpaceView.open(uri.substring(9), time);
+  private final MemorySpaceView storeState = MemorySpaceView.open(uri.substring(9), time);
   private final List<String> events = new ArrayList<>();
   private final LockClient client = client();
   private final DistributedLock lock = client.lock("a");
@@ -70,7 +70,7 @@ class CloseAfterTest {
 
   @AfterEach
   void close() {
-    space.close();
+    storeState.close();
   }
 
   @Test
@@ -117,16 +117,16 @@ class CloseAfterTest {
     assertThat(closed.closeAfter(SHORT)).isFalse();
     advance(SHORT);
 
-    Lease bounded = acquire(lock.leaseTime(SHORT));
-    assertThat(bounded.closeAfter(MINUTE)).isTrue();
+    Lease timedLease = acquire(lock.leaseTime(SHORT));
+    assertThat(timedLease.closeAfter(MINUTE)).isTrue();
     advance(SHORT);
-    assertThat(bounded.isHeld()).isFalse();
-    assertThat(bounded.closeAfter(MINUTE)).isFalse();
+    assertThat(timedLease.isHeld()).isFalse();
+    assertThat(timedLease.closeAfter(MINUTE)).isFalse();
     assertThat(events).containsExactly("released after 0", "lost after 4");
   }
 
   @Test
-  void multiLock_releasesAllMembers() {
+  void multiLock_releasesAllItsLocks() {
     Lease lease = acquire(client.multiLock(lock, client.lock("b")));
 
     assertThat(lease.closeAfter(SHORT)).isTrue();

@@ -30,7 +30,7 @@ class EngineSimulationTest {
   private final List<LogRecord> errors = Collections.synchronizedList(new ArrayList<>());
 
   /** The engine logs each of the many lost sessions. Only errors matter here. */
-  private final Handler onlyErrors =
+  private final Handler errorCollector =
       new Handler() {
         @Override
         public void publish(LogRecord record) {
@@ -49,31 +49,31 @@ class EngineSimulationTest {
   @BeforeEach
   void captureLog() {
     logger.setUseParentHandlers(false);
-    logger.addHandler(onlyErrors);
+    logger.addHandler(errorCollector);
   }
 
   @AfterEach
   void restoreLog() {
-    logger.removeHandler(onlyErrors);
+    logger.removeHandler(errorCollector);
     logger.setUseParentHandlers(true);
   }
 
   @Test
   @Timeout(value = 10, unit = TimeUnit.MINUTES, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
-  void everySeed_preservesTheInvariants() {
+  void memoryStore_preservesTheInvariants() {
     runSeeds(false, SEEDS);
   }
 
   @Test
   @Timeout(value = 10, unit = TimeUnit.MINUTES, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
-  void orderedLayer_preservesTheInvariants() {
+  void etcdOrZooKeeperLikeStore_preservesTheInvariants() {
     runSeeds(true, Math.max(1, SEEDS / 10));
   }
 
   @Test
-  void orderedLayer_overAMisorderedStore_isCaught() {
+  void storeThatReversesItsQueue_failsTheInvariantCheck() {
     Simulation simulation = new Simulation(1, true, false);
-    ((EntryServer) simulation.store()).misordered = true;
+    ((EntryServer) simulation.store()).reversesQueue = true;
     try {
       assertThatThrownBy(simulation::run).hasMessageContaining("reports that it is held");
     } finally {
@@ -81,21 +81,21 @@ class EngineSimulationTest {
     }
   }
 
-  private void runSeeds(boolean ordered, int seeds) {
+  private void runSeeds(boolean useEntryServer, int seeds) {
     Long replaySeed = Long.getLong("seed");
     if (replaySeed != null) {
-      runSeed(replaySeed, ordered, true);
+      runSeed(replaySeed, useEntryServer, true);
       return;
     }
-    int valid = 0;
+    int validLeases = 0;
     for (long seed = 1; seed <= seeds; seed++) {
-      valid += runSeed(seed, ordered, false);
+      validLeases += runSeed(seed, useEntryServer, false);
     }
-    assertThat(valid).as("leases that were valid").isGreaterThan(seeds);
+    assertThat(validLeases).as("leases that were valid").isGreaterThan(seeds);
   }
 
-  private int runSeed(long seed, boolean ordered, boolean verbose) {
-    Simulation simulation = new Simulation(seed, ordered, verbose);
+  private int runSeed(long seed, boolean useEntryServer, boolean verbose) {
+    Simulation simulation = new Simulation(seed, useEntryServer, verbose);
     if (seed % OVERLOAD_SEED_INTERVAL == 0) {
       simulation.addBursts();
     }

@@ -7,7 +7,7 @@ import dev.holdfast.spi.PermitsChange;
 import dev.holdfast.spi.ResourceId;
 import dev.holdfast.spi.Scheduler;
 import dev.holdfast.spi.StoreSession;
-import dev.holdfast.store.codec.PermitsText;
+import dev.holdfast.store.codec.PermitsValue;
 import dev.holdfast.store.ordered.EntryStore;
 import dev.holdfast.store.ordered.LockViews;
 import dev.holdfast.store.ordered.PermitsUpdate;
@@ -48,12 +48,12 @@ final class EntryServer implements SimulatedStore {
   final boolean transactional;
 
   /** Injects a bug for testing the checker: an enqueue returns the queue in reverse order. */
-  boolean misordered;
+  boolean reversesQueue;
 
   private final String name;
   private final Random random;
   private final Map<ResourceId, NavigableMap<Long, QueueEntry>> queues = new LinkedHashMap<>();
-  private final Map<ResourceId, PermitsText> permits = new HashMap<>();
+  private final Map<ResourceId, PermitsValue> permits = new HashMap<>();
   private final Map<ResourceId, Long> lastWriteRevisions = new HashMap<>();
   private final Map<String, Long> partitionedUntilNanos = new HashMap<>();
   // Cached, because the invariant checker inspects after every event.
@@ -119,7 +119,7 @@ final class EntryServer implements SimulatedStore {
   }
 
   NavigableMap<Long, QueueEntry> entries(ResourceId resource) {
-    return queues.computeIfAbsent(resource, first -> new TreeMap<>());
+    return queues.computeIfAbsent(resource, key -> new TreeMap<>());
   }
 
   QueueSnapshot queue(ResourceId resource) {
@@ -131,7 +131,7 @@ final class EntryServer implements SimulatedStore {
         .withRevision(revision);
   }
 
-  boolean satisfies(ResourceId resource, long condition) {
+  boolean meetsWriteCondition(ResourceId resource, long condition) {
     return condition == EntryStore.IF_EMPTY
         ? entries(resource).isEmpty()
         : condition == EntryStore.ALWAYS
@@ -167,7 +167,7 @@ final class EntryServer implements SimulatedStore {
             () -> {
               permits.put(semaphore, update.newValue());
               lastWriteRevisions.put(semaphore, nextRevision());
-              entries(semaphore).values().removeAll(update.refused());
+              entries(semaphore).values().removeAll(update.refusedWaiters());
               onChanged(semaphore);
               return new PermitsAnswer(PermitsAnswer.Outcome.CHANGED, update.permits());
             });
@@ -197,7 +197,7 @@ final class EntryServer implements SimulatedStore {
   public LockView inspect(ResourceId resource) {
     return views.computeIfAbsent(
         resource,
-        same ->
+        key ->
             LockViews.of(
                 resource,
                 queue(resource),
@@ -210,7 +210,7 @@ final class EntryServer implements SimulatedStore {
     long number = Long.parseLong(id);
     FakeOrderedSession session = sessions.remove(number);
     if (session != null) {
-      session.endedInServer();
+      session.onEndedByServer();
       resources().forEach(resource -> delete(resource, entry -> entry.session() == number));
     }
   }

@@ -15,7 +15,7 @@ import dev.holdfast.spi.SessionListener;
 import dev.holdfast.spi.StoreAddress;
 import dev.holdfast.spi.StoreContext;
 import dev.holdfast.spi.StoreSession;
-import dev.holdfast.store.codec.RevocationText;
+import dev.holdfast.store.codec.RevocationValue;
 import dev.holdfast.store.ordered.LockViews;
 import dev.holdfast.store.ordered.QueueEntry;
 import java.time.Duration;
@@ -83,7 +83,7 @@ public final class EntryServerProvider implements LockStoreProvider {
             var entries = new FakeEntryStore(server, context.clientName());
             var session = new FakeOrderedSession(server, entries, context, ttl, listener);
             server.sessions.put(entries.session(), session);
-            session.extendInServer();
+            session.renewInServer();
             return session;
           });
     }
@@ -106,19 +106,20 @@ public final class EntryServerProvider implements LockStoreProvider {
     @Override
     public CompletionStage<RevokeAnswer> revoke(
         ResourceId resource, long sequence, OptionalLong token, boolean force) {
-      String notice = new RevocationText(resource, token, force, Party.UNKNOWN).format();
+      String revocation = new RevocationValue(resource, token, force, Party.UNKNOWN).format();
       return call(
           () ->
               server
                   .queue(resource)
                   .revocable(sequence)
-                  .map(holder -> notifyHolder(holder, notice))
+                  .map(holder -> notifyHolder(holder, revocation))
                   .orElse(new RevokeAnswer.NotHeld()));
     }
 
-    private RevokeAnswer notifyHolder(QueueEntry holder, String notice) {
+    private RevokeAnswer notifyHolder(QueueEntry holder, String revocation) {
       FakeOrderedSession session = Objects.requireNonNull(server.sessions.get(holder.session()));
-      session.entries.push(() -> session.revocations().onWritten(holder.id(), notice, 1));
+      session.entries.sendToClient(
+          () -> session.revocations().onWritten(holder.id(), revocation, 1));
       return new RevokeAnswer.Noted(holder.id(), false);
     }
 

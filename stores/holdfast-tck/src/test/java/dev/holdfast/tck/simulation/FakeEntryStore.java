@@ -5,7 +5,7 @@ import dev.holdfast.spi.ReleaseAnswer.Outcome;
 import dev.holdfast.spi.RequestId;
 import dev.holdfast.spi.ResourceId;
 import dev.holdfast.spi.ResourceKind;
-import dev.holdfast.store.codec.EntryText;
+import dev.holdfast.store.codec.EntryValue;
 import dev.holdfast.store.ordered.EntryStore;
 import dev.holdfast.store.ordered.QueueEntry;
 import dev.holdfast.store.ordered.QueueSnapshot;
@@ -45,7 +45,7 @@ final class FakeEntryStore implements EntryStore {
         });
   }
 
-  void push(Runnable event) {
+  void sendToClient(Runnable event) {
     server.send(client, event);
   }
 
@@ -61,7 +61,7 @@ final class FakeEntryStore implements EntryStore {
 
   @Override
   public CompletableFuture<Position> enqueue(
-      ResourceId resource, EntryText text, long condition, long deadlineNanos) {
+      ResourceId resource, EntryValue text, long condition, long deadlineNanos) {
     RequestId id = new RequestId(text.request());
     return call(
         deadlineNanos,
@@ -69,16 +69,16 @@ final class FakeEntryStore implements EntryStore {
           QueueSnapshot before = server.queue(resource);
           if (before.isInitialized()
               && before.find(id).isEmpty()
-              && (!server.transactional || server.satisfies(resource, condition))) {
+              && (!server.transactional || server.meetsWriteCondition(resource, condition))) {
             long revision = server.nextRevision();
             server.put(
                 resource,
                 new QueueEntry(id, "entry-" + revision, session, revision, revision, text));
           }
           QueueSnapshot queue =
-              server.misordered
+              server.reversesQueue
                   ? server.queue(resource, server.entries(resource).descendingMap().values())
-                  : listing(resource);
+                  : listQueue(resource);
           return new Position(server.queue(resource).find(id), queue);
         });
   }
@@ -87,7 +87,7 @@ final class FakeEntryStore implements EntryStore {
    * Returns the queue as a client would list it. Without transactions, a lock's entries are loaded
    * only if they have a lease time.
    */
-  private QueueSnapshot listing(ResourceId resource) {
+  private QueueSnapshot listQueue(ResourceId resource) {
     if (server.transactional || resource.kind() == ResourceKind.SEMAPHORE) {
       return server.queue(resource);
     }
@@ -116,7 +116,7 @@ final class FakeEntryStore implements EntryStore {
   }
 
   @Override
-  public CompletableFuture<Boolean> update(QueueEntry entry, EntryText text, long deadlineNanos) {
+  public CompletableFuture<Boolean> update(QueueEntry entry, EntryValue text, long deadlineNanos) {
     return ifUnchanged(
         entry,
         deadlineNanos,
@@ -163,10 +163,11 @@ final class FakeEntryStore implements EntryStore {
   }
 
   @Override
-  public void watch(ResourceId resource, QueueEntry waiter, QueueSnapshot seen, Observer observer) {
+  public void watch(
+      ResourceId resource, QueueEntry waiter, QueueSnapshot snapshot, Observer observer) {
     unwatch(resource, waiter);
     watches.add(new Watch(resource, waiter, observer));
-    push(() -> publish(resource));
+    sendToClient(() -> publish(resource));
   }
 
   @Override
@@ -181,8 +182,8 @@ final class FakeEntryStore implements EntryStore {
   void publish(ResourceId resource) {
     for (Watch watch : watches) {
       if (watch.resource().equals(resource)) {
-        QueueSnapshot queue = listing(resource);
-        push(
+        QueueSnapshot queue = listQueue(resource);
+        sendToClient(
             server.resourceOf(watch.waiter()).isPresent()
                 ? () -> watch.observer().onQueue(queue, !server.transactional)
                 : () -> watch.observer().onDeleted(watch.waiter(), queue));
@@ -199,7 +200,7 @@ final class FakeEntryStore implements EntryStore {
   public void notifyHolder(ResourceId resource, QueueEntry holder) {
     FakeOrderedSession target = server.sessions.get(holder.session());
     if (target != null) {
-      push(() -> target.reportContention(holder.id()));
+      sendToClient(() -> target.reportContention(holder.id()));
     }
   }
 

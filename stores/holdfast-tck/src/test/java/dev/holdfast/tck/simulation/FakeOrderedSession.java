@@ -40,15 +40,15 @@ final class FakeOrderedSession extends OrderedSession {
     this.ttl = ttl;
   }
 
-  RenewAnswer extendInServer() {
+  RenewAnswer renewInServer() {
     expiry.cancel();
     expiry = server.time.schedule(() -> server.endSession(id()), ttl.toNanos());
     return RenewAnswer.RENEWED;
   }
 
-  void endedInServer() {
+  void onEndedByServer() {
     expiry.cancel();
-    entries.push(this::expire);
+    entries.sendToClient(this::expire);
   }
 
   @Override
@@ -67,7 +67,7 @@ final class FakeOrderedSession extends OrderedSession {
     // sixth.
     long deadline = server.time.nanos() + ttl.toNanos() / 7;
     revocations().redeliver();
-    var checked =
+    var heldCheck =
         checkHeld(
             held, granted -> entries.missing(granted, deadline).exceptionally(lost -> List.of()));
     return call(
@@ -75,8 +75,8 @@ final class FakeOrderedSession extends OrderedSession {
         RenewAnswer.GONE,
         () ->
             entries
-                .call(deadline, this::extendInServer)
-                .thenCombine(checked, (answer, done) -> answer));
+                .call(deadline, this::renewInServer)
+                .thenCombine(heldCheck, (answer, done) -> answer));
   }
 
   @Override

@@ -29,7 +29,7 @@ final class InvariantChecker {
   private final Map<ResourceId, Long> highestExclusiveToken = new HashMap<>();
 
   /** When each grant was removed by an injected fault, by sequence. */
-  private final Map<Long, Long> forcedLossNanos = new HashMap<>();
+  private final Map<Long, Long> injectedLossNanos = new HashMap<>();
 
   private final Set<Long> deliveredSequences = new HashSet<>();
   private final Map<Long, Long> undeliveredSinceNanos = new HashMap<>();
@@ -55,18 +55,18 @@ final class InvariantChecker {
   }
 
   /** Exempts a client's leases from the checks, because its session was ended or data was lost. */
-  void recordForcedLoss(SimulatedClient client) {
+  void recordInjectedLoss(SimulatedClient client) {
     for (ResourceId resource : store.resources()) {
       LockView view = store.inspect(resource);
       for (LockView.Holder holder : view.holders()) {
         if (holder.party().client().equals(client.toString())) {
-          forcedLossNanos.put(Token.sequence(holder.fencingToken()), time.elapsedNanos());
+          injectedLossNanos.put(Token.sequence(holder.fencingToken()), time.elapsedNanos());
         }
       }
     }
     for (TrackedLease lease : leases) {
       if (lease.client == client) {
-        forcedLossNanos.put(lease.sequence(), time.elapsedNanos());
+        injectedLossNanos.put(lease.sequence(), time.elapsedNanos());
       }
     }
   }
@@ -77,9 +77,9 @@ final class InvariantChecker {
       if (!lease.isValid()) {
         continue;
       }
-      Long lostAt = forcedLossNanos.get(lease.sequence());
+      Long lostAt = injectedLossNanos.get(lease.sequence());
       if (lostAt != null) {
-        checkForcedLoss(lease, time.elapsedNanos() - lostAt);
+        checkInjectedLossIsDetected(lease, time.elapsedNanos() - lostAt);
         continue;
       }
       holders.computeIfAbsent(lease.resource(), resource -> new ArrayList<>()).add(lease);
@@ -126,9 +126,9 @@ final class InvariantChecker {
     validLeases++;
     long token = lease.token();
     Map<ResourceId, Long> conflicting = lease.exclusive() ? highestToken : highestExclusiveToken;
-    Long before = conflicting.get(lease.resource());
-    if (before != null && before >= token) {
-      throw new AssertionError("Token " + token + " came after " + before + ": " + lease);
+    Long previousToken = conflicting.get(lease.resource());
+    if (previousToken != null && previousToken >= token) {
+      throw new AssertionError("Token " + token + " came after " + previousToken + ": " + lease);
     }
     highestToken.merge(lease.resource(), token, Math::max);
     if (lease.exclusive()) {
@@ -140,7 +140,7 @@ final class InvariantChecker {
    * A client may miss an injected loss for at most one TTL, the longest time that a session can
    * stay unconfirmed.
    */
-  private void checkForcedLoss(TrackedLease lease, long sinceNanos) {
+  private void checkInjectedLossIsDetected(TrackedLease lease, long sinceNanos) {
     if (sinceNanos > SimulatedClient.TTL.toNanos() && !isHeldInStore(lease)) {
       throw new AssertionError("Removed over a TTL ago, but it reports that it is held: " + lease);
     }

@@ -52,11 +52,11 @@ final class LatchSimulation {
 
   private final Random random;
   private final VirtualTime time;
-  private final MemorySpaceView space;
+  private final MemorySpaceView storeState;
   private final List<SimulatedLatchClient> clients = new ArrayList<>();
   private final Map<CompletableFuture<?>, String> futures = new LinkedHashMap<>();
   private final boolean verbose;
-  private @Nullable Round current;
+  private @Nullable Round currentRound;
   private boolean recovering;
   private int endedRounds;
 
@@ -65,7 +65,7 @@ final class LatchSimulation {
     random = new Random(seed);
     time = new VirtualTime(seed);
     String name = "latches-" + UUID.randomUUID();
-    space = MemorySpaceView.open(name, time);
+    storeState = MemorySpaceView.open(name, time);
     int count = 2 + randomInt(3);
     for (int i = 0; i < count; i++) {
       FaultyNetwork network = FaultyNetwork.to("memory://" + name, new Faults(random.nextLong()));
@@ -92,7 +92,7 @@ final class LatchSimulation {
     startRound(1);
     for (Duration at = Duration.ZERO;
         at.compareTo(FAULT_PHASE) < 0;
-        at = at.plus(randomDuration(maxPause()))) {
+        at = at.plus(randomDuration(maxActionInterval()))) {
       SimulatedLatchClient client = randomClient();
       schedule(at, withProbability(0.15) ? () -> injectFault(client) : () -> await(client));
     }
@@ -104,25 +104,25 @@ final class LatchSimulation {
     return endedRounds;
   }
 
-  private static Duration maxPause() {
+  private static Duration maxActionInterval() {
     return Duration.ofMillis(400);
   }
 
   private void startRound(int number) {
-    SimulatedLatchClient setter = randomClient();
+    SimulatedLatchClient roundStarter = randomClient();
     Round round = new Round(number, 1 + randomInt(4));
-    trace(() -> setter + " begins round " + number + " of " + round.count);
+    trace(() -> roundStarter + " begins round " + number + " of " + round.count);
     track(
-        setter
+        roundStarter
             .setCount(round.count)
             .thenAccept(
                 outcome -> {
                   assertThat(outcome.changed()).as("round %s begun", number).isTrue();
-                  current = round;
+                  currentRound = round;
                   for (int i = 0; i < round.count; i++) {
                     schedule(randomDuration(Duration.ofSeconds(2)), () -> countDown(round));
                   }
-                  awaitThenStartNextRound(setter, round);
+                  awaitThenStartNextRound(roundStarter, round);
                 }),
         "round " + number);
   }
@@ -142,15 +142,15 @@ final class LatchSimulation {
   }
 
   /** The client that started a round awaits it, and then schedules the next one. */
-  private void awaitThenStartNextRound(SimulatedLatchClient setter, Round round) {
+  private void awaitThenStartNextRound(SimulatedLatchClient roundStarter, Round round) {
     track(
-        setter
+        roundStarter
             .await()
             .handle(
                 (opened, failure) -> {
                   if (failure != null) {
                     checkFailure(failure);
-                    awaitThenStartNextRound(setter, round);
+                    awaitThenStartNextRound(roundStarter, round);
                     return false;
                   }
                   checkRoundComplete(round);
@@ -165,7 +165,7 @@ final class LatchSimulation {
   }
 
   private void await(SimulatedLatchClient client) {
-    Round activeRound = current;
+    Round activeRound = currentRound;
     trace(
         () ->
             client
@@ -227,7 +227,7 @@ final class LatchSimulation {
       client.network().store().disconnect(outage);
     } else if (kind == 2) {
       trace(() -> client + " loses its session");
-      client.network().store().sessions().forEach(session -> space.endSession(session.id()));
+      client.network().store().sessions().forEach(session -> storeState.endSession(session.id()));
     } else {
       trace(() -> client + " reconnects to a restarted store");
       client.network().store().loseData(1);
@@ -237,8 +237,8 @@ final class LatchSimulation {
   private void checkFinalState() {
     clients.forEach(each -> assertThat(each.network().store().violations()).isEmpty());
     futures.forEach((future, action) -> assertThat(future).as(action).isDone());
-    assertThat(space.awaiting(LATCH)).as("latch waiters in the store").isZero();
-    assertThat(space.resources()).as("latches left in the store").isEmpty();
+    assertThat(storeState.awaiting(LATCH)).as("latch waiters in the store").isZero();
+    assertThat(storeState.resources()).as("latches left in the store").isEmpty();
     List<Thread> closing = clients.stream().map(each -> new Thread(each.client()::close)).toList();
     closing.forEach(Thread::start);
     // Closing blocks, so it runs on separate threads. It needs no virtual time to pass.
@@ -247,13 +247,13 @@ final class LatchSimulation {
       LockSupport.parkNanos(100_000);
     }
     time.advance(Duration.ofSeconds(1));
-    assertThat(space.sessions()).as("sessions left").isEmpty();
+    assertThat(storeState.sessions()).as("sessions left").isEmpty();
     assertThat(time.pending()).as("timers left").isZero();
   }
 
   void close() {
     clients.forEach(each -> each.network().close());
-    space.close();
+    storeState.close();
   }
 
   private SimulatedLatchClient randomClient() {

@@ -40,11 +40,11 @@ class LatchSimulationTest {
       runSeed(replaySeed, true);
       return;
     }
-    int ended = 0;
+    int endedRounds = 0;
     for (long seed = 1; seed <= SEEDS; seed++) {
-      ended += runSeed(seed, false);
+      endedRounds += runSeed(seed, false);
     }
-    assertThat(ended).as("rounds that have ended").isGreaterThan(SEEDS * 5);
+    assertThat(endedRounds).as("rounds that have ended").isGreaterThan(SEEDS * 5);
   }
 
   private static int runSeed(long seed, boolean verbose) {

@@ -34,7 +34,7 @@ class PartialReleaseTest {
 
   private final VirtualTime time = new VirtualTime(7);
   private final String name = "partial-release-" + UUID.randomUUID();
-  private final MemorySpaceView space = MemorySpaceView.open(name, time);
+  private final MemorySpaceView storeState = MemorySpaceView.open(name, time);
   private final FaultyNetwork network = FaultyNetwork.to("memory://" + name, Faults.scriptedOnly());
   private final LockClient client =
       LockClient.builder(network.uri())
@@ -64,7 +64,7 @@ class PartialReleaseTest {
   void close() {
     assertThat(network.store().violations()).isEmpty();
     network.close();
-    space.close();
+    storeState.close();
   }
 
   private CompletableFuture<ReleaseOutcome> releaseUnits(EngineLease lease, int units) {
@@ -76,7 +76,7 @@ class PartialReleaseTest {
   }
 
   private int unitsInTheStore() {
-    return space.inspect(SEMAPHORE).holders().stream().mapToInt(LockView.Holder::units).sum();
+    return storeState.inspect(SEMAPHORE).holders().stream().mapToInt(LockView.Holder::units).sum();
   }
 
   private void assertOutcome(CompletableFuture<ReleaseOutcome> release, ReleaseOutcome outcome) {
@@ -85,7 +85,7 @@ class PartialReleaseTest {
   }
 
   @Test
-  void whileDisconnected_isSentAfterTheReconnect() {
+  void releaseWhileDisconnected_isSentAfterTheReconnect() {
     EngineLease lease = acquire();
     network.store().disconnect();
     CompletableFuture<ReleaseOutcome> first = releaseUnits(lease, 1);
@@ -117,18 +117,18 @@ class PartialReleaseTest {
   void fullRelease_alsoCompletesAPendingPartialRelease() {
     EngineLease lease = acquire();
     network.store().disconnect();
-    CompletableFuture<ReleaseOutcome> part = releaseUnits(lease, 1);
-    CompletableFuture<ReleaseOutcome> rest = lease.queue().release(lease);
+    CompletableFuture<ReleaseOutcome> partialRelease = releaseUnits(lease, 1);
+    CompletableFuture<ReleaseOutcome> fullRelease = lease.queue().release(lease);
     network.store().reconnect();
 
-    assertOutcome(rest, ReleaseOutcome.RELEASED);
-    assertOutcome(part, ReleaseOutcome.SHRUNK);
+    assertOutcome(fullRelease, ReleaseOutcome.RELEASED);
+    assertOutcome(partialRelease, ReleaseOutcome.SHRUNK);
     assertThat(unitsInTheStore()).isZero();
-    assertThat(space.resources()).isEmpty();
+    assertThat(storeState.resources()).isEmpty();
   }
 
   @Test
-  void afterAServerRestart_isStillApplied() {
+  void releaseAfterAServerRestart_isStillApplied() {
     EngineLease lease = acquire();
     network.store().loseData(0);
     CompletableFuture<ReleaseOutcome> release = releaseUnits(lease, 2);
@@ -139,11 +139,11 @@ class PartialReleaseTest {
   }
 
   @Test
-  void sessionEndedMeanwhile_isALoss() {
+  void sessionEndsBeforeTheReleaseIsSent_leaseIsLost() {
     EngineLease lease = acquire();
     network.store().disconnect();
     CompletableFuture<ReleaseOutcome> release = releaseUnits(lease, 2);
-    space.endSession(network.store().sessions().get(0).id());
+    storeState.endSession(network.store().sessions().get(0).id());
     network.store().reconnect();
 
     assertOutcome(release, ReleaseOutcome.UNKNOWN);
@@ -151,7 +151,7 @@ class PartialReleaseTest {
   }
 
   @Test
-  void moreThanIsHeld_isRefused() {
+  void releasingMoreThanIsHeld_isRefused() {
     EngineLease lease = acquire();
     assertThat(lease.queue().release(lease, 5)).isNull();
     assertOutcome(releaseUnits(lease, 3), ReleaseOutcome.SHRUNK);

@@ -26,7 +26,7 @@ class SharedGrantTest {
 
   private final VirtualTime time = new VirtualTime(7);
   private final String name = "shared-grant-" + UUID.randomUUID();
-  private final MemorySpaceView space = MemorySpaceView.open(name, time);
+  private final MemorySpaceView storeState = MemorySpaceView.open(name, time);
   private final FaultyNetwork network = FaultyNetwork.to("memory://" + name, new Faults(1));
   private final LockClient client = client(network.uri());
   private final DistributedLock readLock = client.readWriteLock("a").readLock();
@@ -35,7 +35,7 @@ class SharedGrantTest {
   @AfterEach
   void close() {
     network.close();
-    space.close();
+    storeState.close();
   }
 
   @Test
@@ -43,13 +43,13 @@ class SharedGrantTest {
     List<CompletableFuture<Lease>> pending =
         Stream.generate(readLock::acquireAsync).limit(8).toList();
     List<Lease> readers = pending.stream().map(this::await).toList();
-    assertThat(grants()).isEqualTo(1);
+    assertThat(grantsInStore()).isEqualTo(1);
     assertThat(readers).extracting(Lease::fencingToken).doesNotHaveDuplicates();
 
     readers.subList(0, 7).forEach(this::release);
-    assertThat(grants()).isEqualTo(1);
+    assertThat(grantsInStore()).isEqualTo(1);
     release(readers.get(7));
-    assertThat(grants()).isZero();
+    assertThat(grantsInStore()).isZero();
   }
 
   @Test
@@ -59,11 +59,11 @@ class SharedGrantTest {
     first.cancel(false);
 
     release(await(second));
-    assertThat(grants()).isZero();
+    assertThat(grantsInStore()).isZero();
   }
 
   @Test
-  void optionsAndZeroWait_needTheirOwnGrant() {
+  void readerWithOptionsOrZeroWait_getsItsOwnGrant() {
     acquire(readLock);
     List.of(
             readLock.fair(),
@@ -75,7 +75,7 @@ class SharedGrantTest {
         .forEach(this::acquire);
     await(readLock.acquireAsync(Duration.ZERO));
 
-    assertThat(grants()).isEqualTo(8);
+    assertThat(grantsInStore()).isEqualTo(8);
   }
 
   @Test
@@ -85,7 +85,7 @@ class SharedGrantTest {
   }
 
   @Test
-  void remoteWriter_isNotOvertakenOnceReported() {
+  void remoteWriter_isNotOvertakenOnceTheClientIsNotified() {
     Lease first = acquire(readLock);
     CompletableFuture<Lease> writer = remoteWriteLock.acquireAsync(TTL);
     advance(SHORT);
@@ -93,7 +93,7 @@ class SharedGrantTest {
   }
 
   @Test
-  void unreportedWriter_isOvertakenForAThirdOfTheTtlAtMost() {
+  void writerWhoseNotificationIsLost_isOvertakenForAtMostAThirdOfTheTtl() {
     Lease first = acquire(readLock);
     network.faults().loseOrDuplicateMessages(1, 0);
     CompletableFuture<Lease> writer = remoteWriteLock.acquireAsync(TTL);
@@ -106,9 +106,9 @@ class SharedGrantTest {
     for (int i = 0; i <= Token.HANDOFFS_MAX; i++) {
       acquire(readLock);
     }
-    assertThat(grants()).isEqualTo(1);
+    assertThat(grantsInStore()).isEqualTo(1);
     acquire(readLock);
-    assertThat(grants()).isEqualTo(2);
+    assertThat(grantsInStore()).isEqualTo(2);
   }
 
   @Test
@@ -117,7 +117,7 @@ class SharedGrantTest {
     network.store().disconnect(SHORT);
     advance(Duration.ofSeconds(1));
     acquire(readLock);
-    assertThat(grants()).isEqualTo(2);
+    assertThat(grantsInStore()).isEqualTo(2);
   }
 
   @Test
@@ -126,17 +126,17 @@ class SharedGrantTest {
     Lease second = acquire(readLock);
     first.queue().expire(first);
     advance(SHORT);
-    assertThat(grants()).isEqualTo(1);
+    assertThat(grantsInStore()).isEqualTo(1);
     release(second);
-    assertThat(grants()).isZero();
+    assertThat(grantsInStore()).isZero();
   }
 
   private void assertWriterIsNext(Lease reader, CompletableFuture<Lease> writer) {
-    CompletableFuture<Lease> late = readLock.acquireAsync(TTL);
+    CompletableFuture<Lease> laterReader = readLock.acquireAsync(TTL);
     release(reader);
-    assertThat(late).isNotDone();
+    assertThat(laterReader).isNotDone();
     release(await(writer));
-    assertThat(await(late).isHeld()).isTrue();
+    assertThat(await(laterReader).isHeld()).isTrue();
   }
 
   private LockClient client(String uri) {
@@ -149,10 +149,10 @@ class SharedGrantTest {
         .connect();
   }
 
-  private int grants() {
-    return space.resources().stream()
+  private int grantsInStore() {
+    return storeState.resources().stream()
         .filter(lock -> lock.name().equals("a"))
-        .mapToInt(lock -> space.inspect(lock).holders().size())
+        .mapToInt(lock -> storeState.inspect(lock).holders().size())
         .sum();
   }
 

@@ -59,12 +59,12 @@ final class SimulatedClient {
    * cancels the wait instead.
    */
   void acquireRandomly() {
-    if (simulation.hasSharedResources() && simulation.withProbability(0.4)) {
+    if (simulation.usesReadLocksAndSemaphore() && simulation.withProbability(0.4)) {
       acquirePermits();
     } else {
       DistributedLock lock = randomLock();
       acquireLock(lock);
-      if (simulation.hasSharedResources() && simulation.withProbability(0.3)) {
+      if (simulation.usesReadLocksAndSemaphore() && simulation.withProbability(0.3)) {
         // Overlapping readers share a request or a grant.
         acquireLock(lock);
       }
@@ -98,7 +98,7 @@ final class SimulatedClient {
 
   private DistributedLock randomLock() {
     String name = "lock-" + simulation.randomInt(simulation.lockCount());
-    if (simulation.hasSharedResources() && simulation.withProbability(0.6)) {
+    if (simulation.usesReadLocksAndSemaphore() && simulation.withProbability(0.6)) {
       return client.readWriteLock(name).readLock();
     }
     return simulation.lockCount() > 1
@@ -141,7 +141,7 @@ final class SimulatedClient {
             ? simulation.randomDuration(Duration.ofMillis(200))
             : simulation.randomDuration(TTL.multipliedBy(2));
     if (held.resource().kind() == ResourceKind.SEMAPHORE && held.units() > 1) {
-      simulation.schedule(simulation.randomDuration(holdTime), () -> releaseOne(held));
+      simulation.schedule(simulation.randomDuration(holdTime), () -> releaseOnePermit(held));
     }
     simulation.schedule(holdTime, () -> release(held));
     if (simulation.withProbability(0.1)) {
@@ -173,10 +173,10 @@ final class SimulatedClient {
         "revocation of " + held);
   }
 
-  private void releaseOne(TrackedLease held) {
+  private void releaseOnePermit(TrackedLease held) {
     if (held.units() > 1) {
       simulation.trace(() -> "releases one unit of " + held);
-      simulation.track(held.releaseOne(), "partial release of " + held);
+      simulation.track(held.releaseOnePermit(), "partial release of " + held);
     }
   }
 
@@ -206,17 +206,17 @@ final class SimulatedClient {
       }
     } else if (kind < 7) {
       simulation.trace(() -> this + " loses its session");
-      simulation.checker().recordForcedLoss(this);
+      simulation.checker().recordInjectedLoss(this);
       for (StoreSession session : network.store().sessions()) {
         simulation.store().endSession(session.id());
       }
     } else if (kind < 9 && simulation.store() instanceof SimulatedStore.Memory) {
-      double fraction = simulation.randomInt(3) / 2.0;
-      simulation.trace(() -> this + " reconnects to a restarted store, lost " + fraction);
-      if (fraction > 0) {
-        simulation.checker().recordForcedLoss(this);
+      double lostFraction = simulation.randomInt(3) / 2.0;
+      simulation.trace(() -> this + " reconnects to a restarted store, lost " + lostFraction);
+      if (lostFraction > 0) {
+        simulation.checker().recordInjectedLoss(this);
       }
-      network.store().loseData(fraction);
+      network.store().loseData(lostFraction);
     } else {
       Duration step = simulation.randomDuration(Duration.ofSeconds(2)).minusSeconds(1);
       simulation.trace(() -> "wall clocks step by " + step);

@@ -54,7 +54,7 @@ final class Simulation {
   private final boolean notificationFaultsOnly;
 
   /** Whether clients also use read locks and a semaphore. */
-  private final boolean sharedResources;
+  private final boolean usesReadLocksAndSemaphore;
 
   /** Changes the semaphore's permits over a fault-free connection; null without a semaphore. */
   private final @Nullable VirtualSession operator;
@@ -62,13 +62,13 @@ final class Simulation {
   private int permits = 2;
   private int permitChanges;
 
-  Simulation(long seed, boolean ordered, boolean verbose) {
+  Simulation(long seed, boolean useEntryServer, boolean verbose) {
     this.verbose = verbose;
     random = new Random(seed);
     time = new VirtualTime(seed);
     String name = "simulation-" + UUID.randomUUID();
     store =
-        ordered
+        useEntryServer
             ? new EntryServer(name, time, seed)
             : new SimulatedStore.Memory("memory://" + name, MemorySpaceView.open(name, time));
     checker = new InvariantChecker(store, time);
@@ -77,14 +77,14 @@ final class Simulation {
     int count = 2 + randomInt(3);
     for (int i = 0; i < count; i++) {
       Faults faults = new Faults(random.nextLong());
-      if (!ordered && withProbability(0.7)) {
+      if (!useEntryServer && withProbability(0.7)) {
         faults.delay(
             randomDuration(
                 Duration.ofMillis(notificationFaultsOnly || withProbability(0.6) ? 20 : 900)));
       }
       if (notificationFaultsOnly) {
         faults.loseOrDuplicateMessages(0.5, 0.2);
-      } else if (!ordered && withProbability(0.5)) {
+      } else if (!useEntryServer && withProbability(0.5)) {
         faults.loseCalls(0.03, 0.03).loseOrDuplicateMessages(0.1, 0.1).arriveLate(0.5);
       }
       SkewedTime clock =
@@ -99,9 +99,9 @@ final class Simulation {
               Duration.ofMillis(notificationFaultsOnly || withProbability(0.5) ? 20 : 600)),
           notificationFaultsOnly || withProbability(0.4) ? 0 : 0.03);
     }
-    sharedResources = withProbability(0.5);
+    usesReadLocksAndSemaphore = withProbability(0.5);
     operator =
-        sharedResources
+        usesReadLocksAndSemaphore
             ? new VirtualSession(
                 time,
                 store.uri(),
@@ -131,11 +131,11 @@ final class Simulation {
   void run() {
     for (Duration at = Duration.ZERO;
         at.compareTo(FAULT_PHASE) < 0;
-        at = at.plus(randomDuration(maxPause()))) {
+        at = at.plus(randomDuration(maxActionInterval()))) {
       SimulatedClient simulated = clients.get(randomInt(clients.size()));
-      boolean fails = !notificationFaultsOnly && withProbability(0.08);
-      schedule(at, fails ? simulated::injectFault : simulated::acquireRandomly);
-      if (sharedResources && withProbability(0.05)) {
+      boolean injectsFault = !notificationFaultsOnly && withProbability(0.08);
+      schedule(at, injectsFault ? simulated::injectFault : simulated::acquireRandomly);
+      if (usesReadLocksAndSemaphore && withProbability(0.05)) {
         schedule(at, this::changePermits);
       }
     }
@@ -176,7 +176,7 @@ final class Simulation {
     }
   }
 
-  private Duration maxPause() {
+  private Duration maxActionInterval() {
     return Duration.ofMillis(300);
   }
 
@@ -264,8 +264,8 @@ final class Simulation {
     return lockCount;
   }
 
-  boolean hasSharedResources() {
-    return sharedResources;
+  boolean usesReadLocksAndSemaphore() {
+    return usesReadLocksAndSemaphore;
   }
 
   VirtualTime time() {

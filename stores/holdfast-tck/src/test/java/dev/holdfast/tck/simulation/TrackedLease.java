@@ -33,10 +33,10 @@ final class TrackedLease {
 
   /** Tracks a lease, or each member of a multi-lock's lease. */
   static List<TrackedLease> of(SimulatedClient client, Lease lease, String description) {
-    List<? extends Lease> parts =
+    List<? extends Lease> lockLeases =
         lease.members().size() == 1 ? List.of(lease) : HandleInternals.memberHandles(lease);
-    return parts.stream()
-        .map(part -> new TrackedLease(client, part, part::isHeld, description))
+    return lockLeases.stream()
+        .map(lockLease -> new TrackedLease(client, lockLease, lockLease::isHeld, description))
         .toList();
   }
 
@@ -75,7 +75,7 @@ final class TrackedLease {
   }
 
   /** Releases one unit asynchronously. */
-  CompletableFuture<ReleaseOutcome> releaseOne() {
+  CompletableFuture<ReleaseOutcome> releaseOnePermit() {
     CompletableFuture<ReleaseOutcome> release = lease.queue().release(lease, 1);
     if (release == null) {
       throw new AssertionError("No units remain in " + this);

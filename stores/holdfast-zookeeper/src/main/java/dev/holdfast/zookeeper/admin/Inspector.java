@@ -38,15 +38,15 @@ public final class Inspector {
   public CompletableFuture<LockView> inspect(ResourceId resource) {
     long deadlineNanos = calls.deadline();
     if (calls.paths().curator() && resource.kind() != ResourceKind.LOCK) {
-      return completedFuture(withoutQueue(resource, 0));
+      return completedFuture(emptyView(resource, 0));
     }
     if (resource.kind() == ResourceKind.LATCH) {
       return LatchRound.read(calls, resource, deadlineNanos)
-          .thenApply(round -> withoutQueue(resource, LatchRound.stateOf(round).count()));
+          .thenApply(round -> emptyView(resource, LatchRound.stateOf(round).count()));
     }
     return new QueueReader(calls, resource, deadlineNanos)
         .readAll()
-        .thenCompose(queue -> readSessions(resource, queue, deadlineNanos));
+        .thenCompose(queue -> readSessionsAndBuildView(resource, queue, deadlineNanos));
   }
 
   /**
@@ -54,13 +54,15 @@ public final class Inspector {
    */
   public CompletableFuture<QueueHead> head(ResourceId resource) {
     if (calls.paths().curator() && resource.kind() != ResourceKind.LOCK) {
-      return completedFuture(QueueHead.of(withoutQueue(resource, 0)));
+      return completedFuture(QueueHead.of(emptyView(resource, 0)));
     }
     long deadlineNanos = calls.deadline();
     return new QueueHeadReader(calls, resource, deadlineNanos)
         .read(QueuePrefix.HEAD_ENTRIES_MAX)
         .thenCompose(
-            head -> readSessions(resource, head.listed(), deadlineNanos).thenApply(head::head));
+            head ->
+                readSessionsAndBuildView(resource, head.withTruncatedHolders(), deadlineNanos)
+                    .thenApply(head::head));
   }
 
   /** Reads a semaphore's permits, computing the available number from its holders. */
@@ -70,7 +72,7 @@ public final class Inspector {
         .thenApply(head -> LockViews.permits(head.queue()));
   }
 
-  private CompletableFuture<LockView> readSessions(
+  private CompletableFuture<LockView> readSessionsAndBuildView(
       ResourceId resource, QueueSnapshot queue, long deadlineNanos) {
     List<String> paths =
         queue.holders().stream()
@@ -79,10 +81,10 @@ public final class Inspector {
             .toList();
     return calls
         .getAll(paths, deadlineNanos)
-        .thenApply(sessions -> view(resource, queue, sessions));
+        .thenApply(sessions -> buildView(resource, queue, sessions));
   }
 
-  private static LockView withoutQueue(ResourceId resource, long capacity) {
+  private static LockView emptyView(ResourceId resource, long capacity) {
     return new LockView(resource.name(), resource.kind().shown(), capacity, List.of(), List.of());
   }
 
@@ -90,12 +92,12 @@ public final class Inspector {
    * Builds the view. ZooKeeper does not reveal when a session expires, so the full session timeout
    * is shown as the remaining time. For another program's session, this client's timeout is shown.
    */
-  private LockView view(ResourceId resource, QueueSnapshot queue, Map<String, Node> sessions) {
+  private LockView buildView(ResourceId resource, QueueSnapshot queue, Map<String, Node> sessions) {
     long now = calls.clock().millis();
     Map<Long, Duration> remaining = new HashMap<>();
     for (QueueEntry holder : queue.holders()) {
       Node session = sessions.get(calls.paths().session(holder.session()));
-      if (holder.owner() != 0 || holder.text().minimum().isEmpty()) {
+      if (holder.owner() != 0 || holder.text().minimumHold().isEmpty()) {
         remaining.put(
             holder.session(),
             session == null

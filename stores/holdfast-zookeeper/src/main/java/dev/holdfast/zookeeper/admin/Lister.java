@@ -8,7 +8,7 @@ import dev.holdfast.spi.ListPage;
 import dev.holdfast.spi.NamePattern;
 import dev.holdfast.spi.ResourceId;
 import dev.holdfast.spi.ResourceKind;
-import dev.holdfast.store.codec.KeyValueText;
+import dev.holdfast.store.codec.KeyValueCodec;
 import dev.holdfast.store.ordered.LockViews;
 import dev.holdfast.store.support.Futures;
 import dev.holdfast.zookeeper.client.CallException;
@@ -68,26 +68,29 @@ public final class Lister {
       visit(
           segments,
           kindOf(segments.get(0))
-              .map(kind -> new ResourceId(kind, KeyValueText.decode(segments.get(2)))));
+              .map(kind -> new ResourceId(kind, KeyValueCodec.decode(segments.get(2)))));
       return completedFuture(null);
     }
     return children(segments)
         .thenCompose(
             names -> {
-              boolean resumes =
+              boolean visitedByEarlierPage =
                   segments.size() <= cursor.size()
                       && cursor.subList(0, segments.size()).equals(segments);
-              if (!resumes) {
+              if (!visitedByEarlierPage) {
                 visit(segments, curatorLock(segments, names));
               }
-              String from =
-                  resumes && segments.size() < cursor.size() ? cursor.get(segments.size()) : "";
+              String firstChildName =
+                  visitedByEarlierPage && segments.size() < cursor.size()
+                      ? cursor.get(segments.size())
+                      : "";
               CompletableFuture<Void> done = completedFuture(null);
               for (String name :
                   names.stream()
                       .filter(
                           child ->
-                              child.compareTo(from) >= 0 && mayContainResources(segments, child))
+                              child.compareTo(firstChildName) >= 0
+                                  && mayContainResources(segments, child))
                       .sorted()
                       .limit(NODES_PER_PAGE + 1)
                       .toList()) {

@@ -5,7 +5,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import dev.holdfast.spi.RevokeAnswer;
-import dev.holdfast.store.codec.RevocationText;
+import dev.holdfast.store.codec.RevocationValue;
 import dev.holdfast.store.ordered.QueueEntry;
 import dev.holdfast.zookeeper.client.CallException;
 import dev.holdfast.zookeeper.client.Node;
@@ -24,12 +24,12 @@ import org.apache.zookeeper.Op;
  */
 public final class Revoker {
   private final SessionCalls calls;
-  private final RevocationText revocation;
+  private final RevocationValue revocation;
   private final long sequence;
   private final long deadlineNanos;
 
   /** Creates a revoker for the grant with the given sequence number. */
-  public Revoker(SessionCalls calls, RevocationText revocation, long sequence) {
+  public Revoker(SessionCalls calls, RevocationValue revocation, long sequence) {
     this.calls = calls;
     this.revocation = revocation;
     this.sequence = sequence;
@@ -50,7 +50,7 @@ public final class Revoker {
   }
 
   private CompletableFuture<RevokeAnswer> revoke(QueueEntry holder) {
-    if (holder.text().minimum().isEmpty()) {
+    if (holder.text().minimumHold().isEmpty()) {
       return calls
           .get(calls.paths().session(holder.session()), deadlineNanos)
           .thenCompose(
@@ -64,7 +64,7 @@ public final class Revoker {
             .delete(holder.key(), SessionCalls.ANY_VERSION, deadlineNanos)
             .thenApply(deleted -> RevokeAnswer.HOLD_ENDED)
         : MinimumHolds.rewrite(
-                calls, holder, holder.text().withMinimum(Optional.empty()), deadlineNanos)
+                calls, holder, holder.text().withMinimumHold(Optional.empty()), deadlineNanos)
             .thenCompose(written -> run());
   }
 

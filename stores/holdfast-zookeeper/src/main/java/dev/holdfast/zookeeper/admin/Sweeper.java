@@ -5,7 +5,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import dev.holdfast.spi.ResourceId;
 import dev.holdfast.spi.ResourceKind;
 import dev.holdfast.spi.Scheduler;
-import dev.holdfast.store.codec.KeyValueText;
+import dev.holdfast.store.codec.KeyValueCodec;
 import dev.holdfast.store.support.Futures;
 import dev.holdfast.zookeeper.client.SessionCalls;
 import dev.holdfast.zookeeper.latch.LatchRound;
@@ -73,7 +73,7 @@ public final class Sweeper {
                         done =
                             done.thenCompose(
                                 previous ->
-                                    sweep(calls, new ResourceId(kind, KeyValueText.decode(name)))
+                                    sweep(calls, new ResourceId(kind, KeyValueCodec.decode(name)))
                                         .exceptionally(failure -> null));
                       }
                       return done;
@@ -82,7 +82,7 @@ public final class Sweeper {
 
   private static CompletableFuture<Void> sweep(SessionCalls calls, ResourceId resource) {
     return resource.kind() == ResourceKind.LOCK
-        ? new QueueReader(calls, resource, calls.deadline()).deleteExpiredHolds()
+        ? new QueueReader(calls, resource, calls.deadline()).deleteExpiredMinimumHolds()
         : LatchRound.read(calls, resource, calls.deadline())
             .thenCompose(
                 round ->

@@ -21,14 +21,14 @@ final class Deadlines {
   private final StoreContext context;
   private final Map<CompletableFuture<?>, Pending> pending = new ConcurrentHashMap<>();
   private final AtomicBoolean scheduled = new AtomicBoolean();
-  private final long silenceNanos;
+  private final long idleTimeoutNanos;
   private volatile long lastActivityNanos;
 
-  /** A request times out after its deadline, once nothing has arrived for {@code silence}. */
-  Deadlines(StoreContext context, Duration silence) {
+  /** A request times out after its deadline, once nothing has arrived for {@code idleTimeout}. */
+  Deadlines(StoreContext context, Duration idleTimeout) {
     this.context = context;
-    this.silenceNanos = silence.toNanos();
-    this.lastActivityNanos = context.time().nanos() - silenceNanos;
+    this.idleTimeoutNanos = idleTimeout.toNanos();
+    this.lastActivityNanos = context.time().nanos() - idleTimeoutNanos;
   }
 
   void recordActivity() {
@@ -54,7 +54,7 @@ final class Deadlines {
   private void check() {
     scheduled.set(false);
     long now = context.time().nanos();
-    if (now - lastActivityNanos >= silenceNanos) {
+    if (now - lastActivityNanos >= idleTimeoutNanos) {
       pending.forEach(
           (reply, call) -> {
             if (now - call.deadlineNanos() >= 0) {

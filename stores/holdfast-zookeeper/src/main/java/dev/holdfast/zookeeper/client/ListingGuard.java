@@ -30,22 +30,24 @@ final class ListingGuard {
 
   <T> CompletableFuture<T> list(
       String path, long deadlineNanos, Supplier<CompletableFuture<T>> request) {
-    ConnectionLosses before = losses.get(path);
-    if (before == null) {
+    ConnectionLosses earlierLosses = losses.get(path);
+    if (earlierLosses == null) {
       return send(path, 0, request);
     }
     return calls
         .countChildren(path, deadlineNanos)
         .thenCompose(
             children -> {
-              boolean repeated =
-                  before.count() >= LOSSES_MAX
-                      && calls.context().time().nanos() - before.lastNanos() < LOSS_RETENTION_NANOS;
-              long bytes = (long) children * (repeated ? LONGEST_NAME_BYTES : TYPICAL_NAME_BYTES);
+              boolean failsRepeatedly =
+                  earlierLosses.count() >= LOSSES_MAX
+                      && calls.context().time().nanos() - earlierLosses.lastNanos()
+                          < LOSS_RETENTION_NANOS;
+              long bytes =
+                  (long) children * (failsRepeatedly ? LONGEST_NAME_BYTES : TYPICAL_NAME_BYTES);
               if (bytes > calls.options().maxBuffer()) {
                 throw calls.tooManyChildren(path, children);
               }
-              return send(path, before.count(), request);
+              return send(path, earlierLosses.count(), request);
             });
   }
 

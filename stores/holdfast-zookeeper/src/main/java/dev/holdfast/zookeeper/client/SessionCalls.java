@@ -162,7 +162,7 @@ public final class SessionCalls {
             zk.getData(
                 path,
                 watcher,
-                (rc, same, ctx, data, stat) ->
+                (rc, unusedPath, ctx, data, stat) ->
                     reply.accept(
                         rc,
                         () -> rc == 0 ? Optional.of(Node.of(path, data, stat)) : Optional.empty()),
@@ -171,7 +171,7 @@ public final class SessionCalls {
 
   /** Watches for the creation of a node. A failure to set the watch is ignored. */
   public void watchCreation(String path, Watcher watcher) {
-    zk.exists(path, watcher, (rc, same, ctx, stat) -> {}, null);
+    zk.exists(path, watcher, (rc, unusedPath, ctx, stat) -> {}, null);
   }
 
   /**
@@ -179,7 +179,7 @@ public final class SessionCalls {
    * session.
    */
   public void unwatchCreation(String path) {
-    zk.removeAllWatches(path, Watcher.WatcherType.Data, true, (rc, same, ctx) -> {}, null);
+    zk.removeAllWatches(path, Watcher.WatcherType.Data, true, (rc, unusedPath, ctx) -> {}, null);
   }
 
   /**
@@ -246,7 +246,7 @@ public final class SessionCalls {
             zk.exists(
                 path,
                 false,
-                (rc, same, ctx, stat) ->
+                (rc, unusedPath, ctx, stat) ->
                     reply.accept(rc, () -> rc == 0 ? stat.getNumChildren() : 0),
                 null));
   }
@@ -261,7 +261,7 @@ public final class SessionCalls {
             zk.getChildren(
                 path,
                 false,
-                (rc, same, ctx, names) ->
+                (rc, unusedPath, ctx, names) ->
                     reply.accept(rc, () -> rc == 0 ? List.copyOf(names) : List.of()),
                 null));
   }
@@ -279,7 +279,7 @@ public final class SessionCalls {
         reply ->
             zk.multi(
                 List.of(Op.getChildren(parent), Op.getData(path)),
-                (rc, same, ctx, results) ->
+                (rc, unusedPath, ctx, results) ->
                     reply.accept(
                         rc,
                         () ->
@@ -344,7 +344,7 @@ public final class SessionCalls {
         deadlineNanos,
         reply -> {
           Create2Callback callback =
-              (rc, same, ctx, path, stat) ->
+              (rc, unusedPath, ctx, path, stat) ->
                   reply.accept(
                       rc,
                       () -> rc == 0 ? Optional.of(new Node(path, text, stat)) : Optional.empty());
@@ -358,7 +358,8 @@ public final class SessionCalls {
         path,
         deadlineNanos,
         reply ->
-            zk.delete(path, version, (rc, same, ctx) -> reply.accept(rc, () -> rc == 0), null));
+            zk.delete(
+                path, version, (rc, unusedPath, ctx) -> reply.accept(rc, () -> rc == 0), null));
   }
 
   /** Runs a transaction. */

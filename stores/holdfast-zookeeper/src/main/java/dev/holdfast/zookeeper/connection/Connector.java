@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 public final class Connector {
 
   /** A short-lived thread per task: only connecting and disconnecting block, and both are rare. */
-  static final Executor BLOCKING =
+  static final Executor BLOCKING_EXECUTOR =
       task -> {
         Thread thread = new Thread(null, task, "holdfast-zookeeper-connect", 0, false);
         thread.setDaemon(true);
@@ -36,7 +36,7 @@ public final class Connector {
   private final StoreContext context;
   private final ZooKeeperErrors errors;
   private final @Nullable Tls tls;
-  private final Set<Runnable> aborts = ConcurrentHashMap.newKeySet();
+  private final Set<Runnable> pendingOpenAborters = ConcurrentHashMap.newKeySet();
   private final Set<SessionHandle> handles = ConcurrentHashMap.newKeySet();
   private volatile boolean closed;
 
@@ -92,9 +92,9 @@ public final class Connector {
       Consumer<ServerProbe.Reply> onFound) {
     CompletableFuture<SessionHandle> result = new CompletableFuture<>();
     Runnable abort = () -> result.completeExceptionally(closedFailure());
-    aborts.add(abort);
+    pendingOpenAborters.add(abort);
     if (closed) {
-      aborts.remove(abort);
+      pendingOpenAborters.remove(abort);
       return CompletableFuture.failedFuture(closedFailure());
     }
     ServerProbe probe = new ServerProbe(options, tls);
@@ -111,7 +111,7 @@ public final class Connector {
             (handle, failure) -> {
               timer.cancel();
               probe.close();
-              aborts.remove(abort);
+              pendingOpenAborters.remove(abort);
             });
     unused =
         search
@@ -122,9 +122,9 @@ public final class Connector {
                   checkServer(reply, servers.size(), errors);
                   ServerRotation rotation =
                       new ServerRotation(servers, reply.address(), connectTimeout);
-                  return create(rotation, errors, ttl, result).establish(stateWatcher);
+                  return createHandle(rotation, errors, ttl, result).establish(stateWatcher);
                 },
-                BLOCKING)
+                BLOCKING_EXECUTOR)
             .whenComplete(
                 (handle, failure) -> {
                   if (failure == null) {
@@ -151,7 +151,7 @@ public final class Connector {
   }
 
   /** Creates a handle that is closed if {@code result} fails or is cancelled. */
-  private SessionHandle create(
+  private SessionHandle createHandle(
       ServerRotation servers,
       ZooKeeperErrors errors,
       Duration ttl,
@@ -178,7 +178,7 @@ public final class Connector {
   /** Stops all clients. Sessions that were not closed are left to expire. */
   public CompletableFuture<Void> close() {
     closed = true;
-    aborts.forEach(Runnable::run);
+    pendingOpenAborters.forEach(Runnable::run);
     return CompletableFuture.allOf(
         handles.stream().map(SessionHandle::abandon).toArray(CompletableFuture<?>[]::new));
   }

@@ -71,14 +71,14 @@ final class ServerProbe implements AutoCloseable {
   Reply query(InetSocketAddress address) throws IOException {
     int timeout = (int) options.connectTimeout().toMillis();
     // Connects directly, like the Apache client, even if the JVM has a SOCKS proxy.
-    try (Socket plain = new Socket(Proxy.NO_PROXY)) {
-      sockets.add(plain);
+    try (Socket tcpSocket = new Socket(Proxy.NO_PROXY)) {
+      sockets.add(tcpSocket);
       if (closed) {
         throw new SocketTimeoutException();
       }
-      plain.connect(address, timeout);
-      plain.setSoTimeout(timeout);
-      Socket socket = secure(plain, address);
+      tcpSocket.connect(address, timeout);
+      tcpSocket.setSoTimeout(timeout);
+      Socket socket = wrapInTls(tcpSocket, address);
       // The newline makes line-based servers, such as Redis, reply instead of waiting.
       socket.getOutputStream().write("srvr\n".getBytes(StandardCharsets.US_ASCII));
       return new Reply(address, read(socket.getInputStream()));
@@ -106,15 +106,15 @@ final class ServerProbe implements AutoCloseable {
     throw new EOFException();
   }
 
-  private Socket secure(Socket plain, InetSocketAddress address) throws IOException {
+  private Socket wrapInTls(Socket tcpSocket, InetSocketAddress address) throws IOException {
     if (tls == null) {
-      return plain;
+      return tcpSocket;
     }
     SSLSocket socket =
         (SSLSocket)
             tls.currentContext()
                 .getSocketFactory()
-                .createSocket(plain, address.getHostString(), address.getPort(), true);
+                .createSocket(tcpSocket, address.getHostString(), address.getPort(), true);
     SSLParameters parameters = socket.getSSLParameters();
     parameters.setEndpointIdentificationAlgorithm("HTTPS");
     socket.setSSLParameters(parameters);

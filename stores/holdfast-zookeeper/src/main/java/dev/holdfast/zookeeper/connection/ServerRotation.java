@@ -27,15 +27,15 @@ final class ServerRotation implements HostProvider {
   // A session is renewed three times per timeout, so its leases outlast one stalled attempt.
   private static final int ATTEMPTS_PER_SESSION_TIMEOUT_MIN = 3;
 
-  private final StaticHostProvider all;
-  private final long attemptMillis;
+  private final StaticHostProvider allServers;
+  private final long attemptTimeoutMillis;
   // Completed by the thread that constructs the client.
-  private final CompletableFuture<IntSupplier> sessionMillis = new CompletableFuture<>();
+  private final CompletableFuture<IntSupplier> sessionTimeoutMillis = new CompletableFuture<>();
   private InetSocketAddress current;
   private boolean started;
 
   ServerRotation(List<Endpoint> endpoints, InetSocketAddress first, Duration attemptTimeout) {
-    all =
+    allServers =
         new StaticHostProvider(
             endpoints.stream()
                 .map(
@@ -43,12 +43,12 @@ final class ServerRotation implements HostProvider {
                         InetSocketAddress.createUnresolved(endpoint.host(), endpoint.port()))
                 .toList());
     current = first;
-    attemptMillis = attemptTimeout.toMillis();
+    attemptTimeoutMillis = attemptTimeout.toMillis();
   }
 
   /** Supplies the session timeout that the server granted, in milliseconds. */
   void useSessionTimeout(IntSupplier millis) {
-    sessionMillis.complete(millis);
+    sessionTimeoutMillis.complete(millis);
   }
 
   /**
@@ -61,10 +61,10 @@ final class ServerRotation implements HostProvider {
   public int size() {
     if (!started) {
       // Connector limits the first connection.
-      return all.size();
+      return allServers.size();
     }
-    long attempts = (grantedMillis() + attemptMillis - 1) / attemptMillis;
-    return (int) Math.max(attempts, Math.max(all.size(), ATTEMPTS_PER_SESSION_TIMEOUT_MIN));
+    long attempts = (grantedMillis() + attemptTimeoutMillis - 1) / attemptTimeoutMillis;
+    return (int) Math.max(attempts, Math.max(allServers.size(), ATTEMPTS_PER_SESSION_TIMEOUT_MIN));
   }
 
   /**
@@ -73,7 +73,7 @@ final class ServerRotation implements HostProvider {
    */
   private int grantedMillis() {
     try {
-      return sessionMillis.get(attemptMillis, TimeUnit.MILLISECONDS).getAsInt();
+      return sessionTimeoutMillis.get(attemptTimeoutMillis, TimeUnit.MILLISECONDS).getAsInt();
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       return 0;
@@ -85,8 +85,8 @@ final class ServerRotation implements HostProvider {
   @Override
   public InetSocketAddress next(long spinDelay) {
     if (started) {
-      InetSocketAddress next = all.next(ROUND_DELAY_MILLIS);
-      current = next.equals(current) ? all.next(0) : next;
+      InetSocketAddress next = allServers.next(ROUND_DELAY_MILLIS);
+      current = next.equals(current) ? allServers.next(0) : next;
     }
     started = true;
     return withFixedName(current);
@@ -111,11 +111,11 @@ final class ServerRotation implements HostProvider {
 
   @Override
   public void onConnected() {
-    all.onConnected();
+    allServers.onConnected();
   }
 
   @Override
   public boolean updateServerList(Collection<InetSocketAddress> servers, InetSocketAddress host) {
-    return all.updateServerList(servers, host);
+    return allServers.updateServerList(servers, host);
   }
 }

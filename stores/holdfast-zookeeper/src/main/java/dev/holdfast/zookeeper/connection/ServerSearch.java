@@ -22,7 +22,7 @@ final class ServerSearch {
 
   private static final long RETRY_NANOS = Duration.ofMillis(200).toNanos();
 
-  private interface Step {
+  private interface BlockingTask {
     void run() throws IOException;
   }
 
@@ -30,7 +30,7 @@ final class ServerSearch {
   private final ZooKeeperErrors errors;
   private final Scheduler scheduler;
   private final CompletableFuture<ServerProbe.Reply> found = new CompletableFuture<>();
-  private int pending;
+  private int pendingTasks;
   private boolean noQuorum;
   private @Nullable HoldfastException failure;
 
@@ -65,38 +65,38 @@ final class ServerSearch {
       // Usually a leader election, which is worth waiting for.
       synchronized (this) {
         noQuorum = true;
-        pending++;
+        pendingTasks++;
       }
       scheduler.schedule(() -> run(() -> query(address)), RETRY_NANOS);
     }
   }
 
-  private synchronized void addPending(int steps) {
-    pending += steps;
+  private synchronized void addPending(int tasks) {
+    pendingTasks += tasks;
   }
 
-  private void run(Step step) {
-    Connector.BLOCKING.execute(
+  private void run(BlockingTask task) {
+    Connector.BLOCKING_EXECUTOR.execute(
         () -> {
           try {
-            step.run();
-            onStepFinished(null);
+            task.run();
+            onTaskFinished(null);
           } catch (IOException e) {
-            onStepFinished(probe.translate(e, errors));
+            onTaskFinished(probe.translate(e, errors));
           } catch (RuntimeException | LinkageError e) {
-            onStepFinished(errors.of(e, ""));
+            onTaskFinished(errors.of(e, ""));
           }
         });
   }
 
-  private void onStepFinished(@Nullable HoldfastException error) {
+  private void onTaskFinished(@Nullable HoldfastException error) {
     HoldfastException result;
     synchronized (this) {
       // A rejected certificate is a more useful error than a server that is down.
       if (error != null && !(failure instanceof StoreRefusedException)) {
         failure = error;
       }
-      result = --pending == 0 ? failure : null;
+      result = --pendingTasks == 0 ? failure : null;
     }
     if (result != null) {
       found.completeExceptionally(result);

@@ -55,7 +55,7 @@ public final class SessionHandle {
   private volatile @Nullable Watcher watcher;
   private volatile Scheduler.@Nullable Timer refreshTimer;
   private volatile Duration sessionTimeout = Duration.ZERO;
-  private volatile boolean refreshRefused;
+  private volatile boolean refreshRefusalLogged;
   private volatile boolean abandoned;
 
   SessionHandle(
@@ -83,7 +83,7 @@ public final class SessionHandle {
           && event.getType() == Watcher.Event.EventType.None
           && abandoned) {
         // A handshake that races with disconnect() revives the client.
-        Connector.BLOCKING.execute(client::disconnect);
+        Connector.BLOCKING_EXECUTOR.execute(client::disconnect);
       }
       return;
     }
@@ -151,10 +151,10 @@ public final class SessionHandle {
         .whenComplete(
             (done, failure) -> {
               if (failure == null) {
-                refreshRefused = false;
-              } else if (!refreshRefused
+                refreshRefusalLogged = false;
+              } else if (!refreshRefusalLogged
                   && errors.of(failure, "") instanceof StoreRefusedException refused) {
-                refreshRefused = true;
+                refreshRefusalLogged = true;
                 LOG.log(System.Logger.Level.WARNING, refused.getMessage());
               }
               scheduleRefresh();
@@ -192,7 +192,7 @@ public final class SessionHandle {
    */
   public void failover() {
     if (options.endpoints().size() > 1 && client.getState().isConnected()) {
-      Connector.BLOCKING.execute(
+      Connector.BLOCKING_EXECUTOR.execute(
           () -> {
             try {
               client.getTestable().closeSocket();
@@ -226,7 +226,7 @@ public final class SessionHandle {
       if (timer != null) {
         timer.cancel();
       }
-      Connector.BLOCKING.execute(
+      Connector.BLOCKING_EXECUTOR.execute(
           () -> {
             try {
               if (!abandon) {

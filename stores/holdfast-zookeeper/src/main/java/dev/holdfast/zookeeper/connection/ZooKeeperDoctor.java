@@ -49,7 +49,7 @@ final class ZooKeeperDoctor {
                 healthy.isEmpty()
                     ? found
                     : Stream.concat(found.stream(), Stream.of(replication(), acl())).toList(),
-            Connector.BLOCKING)
+            Connector.BLOCKING_EXECUTOR)
         .thenCompose(
             found ->
                 CompletableFuture.allOf(
@@ -179,16 +179,16 @@ final class ZooKeeperDoctor {
    * has it.
    */
   private boolean serversShareData() throws KeeperException, InterruptedException {
-    String marker = "/holdfast-doctor-" + UUID.randomUUID();
+    String testNodePath = "/holdfast-doctor-" + UUID.randomUUID();
     SessionHandle first = healthy.get(0);
-    first.zk().create(marker, new byte[0], first.acl(), CreateMode.EPHEMERAL);
+    first.zk().create(testNodePath, new byte[0], first.acl(), CreateMode.EPHEMERAL);
     for (SessionHandle handle : healthy) {
       try {
         // A write, so that a lagging follower cannot miss the node.
-        handle.zk().setData(marker, new byte[0], -1);
+        handle.zk().setData(testNodePath, new byte[0], -1);
       } catch (KeeperException.NoNodeException otherEnsemble) {
         // Throws if the node is gone because its session expired.
-        first.zk().delete(marker, -1);
+        first.zk().delete(testNodePath, -1);
         return false;
       }
     }

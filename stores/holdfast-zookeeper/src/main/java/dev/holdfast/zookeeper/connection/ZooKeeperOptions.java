@@ -12,7 +12,7 @@ import org.apache.zookeeper.common.PathUtils;
 /** A validated ZooKeeper address. */
 public final class ZooKeeperOptions extends StoreOptions {
 
-  private static final List<String> KNOWN =
+  private static final List<String> KNOWN_OPTIONS =
       List.of(
           "ttl",
           "timeout",
@@ -25,7 +25,7 @@ public final class ZooKeeperOptions extends StoreOptions {
           "ca",
           "cert",
           "key");
-  private static final int PORT = 2181;
+  private static final int DEFAULT_PORT = 2181;
   private static final int PREFIX_MAX = 64;
   private static final int BUFFER_MIN = 1 << 10;
   private static final int BUFFER_MAX = 1 << 28;
@@ -39,18 +39,18 @@ public final class ZooKeeperOptions extends StoreOptions {
 
   private final List<Endpoint> endpoints;
   private final String chroot;
-  private final boolean digest;
+  private final boolean usesDigestAuth;
   private final AclMode aclMode;
   private final int maxBuffer;
 
-  private ZooKeeperOptions(StoreAddress address, boolean hasSupplier) {
-    super(address, address.scheme().equals("zookeepers"), "ZooKeeper", KNOWN);
-    endpoints = address.endpoints(PORT);
+  private ZooKeeperOptions(StoreAddress address, boolean hasCredentialsSupplier) {
+    super(address, address.scheme().equals("zookeepers"), "ZooKeeper", KNOWN_OPTIONS);
+    endpoints = address.endpoints(DEFAULT_PORT);
     require(Set.copyOf(endpoints).size() == endpoints.size(), "The address lists a server twice");
     chroot = address.path().isEmpty() ? "" : "/" + address.path();
-    digest = hasSupplier || address.password().isPresent();
+    usesDigestAuth = hasCredentialsSupplier || address.password().isPresent();
     require(
-        hasSupplier || address.user().isEmpty() == address.password().isEmpty(),
+        hasCredentialsSupplier || address.user().isEmpty() == address.password().isEmpty(),
         "Digest authentication needs a user and a password: zookeeper://user:password@host:2181");
     require(
         !sasl().equals(Optional.of("")),
@@ -81,7 +81,7 @@ public final class ZooKeeperOptions extends StoreOptions {
     maxBuffer =
         options
             .text("maxBuffer")
-            .map(ZooKeeperOptions::bytes)
+            .map(ZooKeeperOptions::parseBufferSize)
             .orElseGet(
                 () ->
                     Integer.getInteger(
@@ -94,8 +94,8 @@ public final class ZooKeeperOptions extends StoreOptions {
    *
    * @throws IllegalArgumentException if it is invalid; the message has no secrets
    */
-  public static ZooKeeperOptions of(StoreAddress address, boolean hasSupplier) {
-    return new ZooKeeperOptions(address, hasSupplier);
+  public static ZooKeeperOptions of(StoreAddress address, boolean hasCredentialsSupplier) {
+    return new ZooKeeperOptions(address, hasCredentialsSupplier);
   }
 
   private static void checkPath(String optionName, String path) {
@@ -112,7 +112,7 @@ public final class ZooKeeperOptions extends StoreOptions {
         "/zookeeper is reserved; choose another " + optionName);
   }
 
-  private static int bytes(String text) {
+  private static int parseBufferSize(String text) {
     int bytes = text.matches("[0-9]{1,9}") ? Integer.parseInt(text) : 0;
     require(
         bytes >= BUFFER_MIN && bytes <= BUFFER_MAX,
@@ -160,6 +160,6 @@ public final class ZooKeeperOptions extends StoreOptions {
   }
 
   boolean authenticated() {
-    return digest || sasl().isPresent() || file("cert").isPresent();
+    return usesDigestAuth || sasl().isPresent() || file("cert").isPresent();
   }
 }

@@ -5,7 +5,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import dev.holdfast.spi.LatchAnswer;
 import dev.holdfast.spi.LatchRequest;
 import dev.holdfast.spi.LatchState;
-import dev.holdfast.store.codec.LatchText;
+import dev.holdfast.store.codec.LatchValue;
 import dev.holdfast.store.support.Futures;
 import dev.holdfast.zookeeper.client.Node;
 import dev.holdfast.zookeeper.client.SessionCalls;
@@ -43,40 +43,42 @@ public final class LatchOperation {
         .thenCompose(this::apply);
   }
 
-  private CompletableFuture<LatchAnswer> apply(Optional<LatchRound> last) {
-    LatchState state = LatchRound.stateOf(last);
+  private CompletableFuture<LatchAnswer> apply(Optional<LatchRound> latestRound) {
+    LatchState state = LatchRound.stateOf(latestRound);
     if (request instanceof LatchRequest.SetCount set) {
-      return setCount(set, last, state);
+      return setCount(set, latestRound, state);
     }
     if (request instanceof LatchRequest.CountDown countDown) {
       return state.round() == countDown.round()
-          ? countDown(last.orElseThrow())
+          ? countDown(latestRound.orElseThrow())
           : roundMismatch(state);
     }
     if (request instanceof LatchRequest.Delete delete) {
-      return state.round() == delete.round() ? delete(last.orElseThrow()) : roundMismatch(state);
+      return state.round() == delete.round()
+          ? delete(latestRound.orElseThrow())
+          : roundMismatch(state);
     }
     if (request instanceof LatchRequest.Await) {
       return waiters
-          .await(request.id(), last.filter(LatchRound::isOpen), deadlineNanos)
-          .thenCompose(current -> current ? applied(state) : run());
+          .await(request.id(), latestRound.filter(LatchRound::isOpen), deadlineNanos)
+          .thenCompose(stillCurrent -> stillCurrent ? applied(state) : run());
     }
     return applied(state);
   }
 
   private CompletableFuture<LatchAnswer> setCount(
-      LatchRequest.SetCount set, Optional<LatchRound> last, LatchState state) {
-    if (last.filter(round -> round.text().startedBy().equals(set.id())).isPresent()) {
+      LatchRequest.SetCount set, Optional<LatchRound> latestRound, LatchState state) {
+    if (latestRound.filter(round -> round.text().startedBy().equals(set.id())).isPresent()) {
       return applied(state);
     }
     if (state.round() != set.round() || state.count() > 0) {
       return roundMismatch(state);
     }
-    List<Op> ops = new ArrayList<>(last.map(LatchRound::deleteOps).orElse(List.of()));
+    List<Op> ops = new ArrayList<>(latestRound.map(LatchRound::deleteOps).orElse(List.of()));
     ops.addAll(
         LatchRound.createOps(
-            calls, set.latch(), new LatchText(0, state.unbrokenFrom(), set.count(), set.id())));
-    return (last.isPresent()
+            calls, set.latch(), new LatchValue(0, state.unbrokenFrom(), set.count(), set.id())));
+    return (latestRound.isPresent()
             ? calls.multi(ops, deadlineNanos)
             : calls.multiWithParents(ops, deadlineNanos))
         .thenCompose(
@@ -87,7 +89,7 @@ public final class LatchOperation {
               long round = result.lastStat().getMzxid();
               return applied(
                   new LatchState(
-                      round, last.isPresent() ? state.unbrokenFrom() : round, set.count()));
+                      round, latestRound.isPresent() ? state.unbrokenFrom() : round, set.count()));
             });
   }
 

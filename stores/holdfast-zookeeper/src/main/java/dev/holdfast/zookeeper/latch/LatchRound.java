@@ -5,8 +5,8 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import dev.holdfast.spi.LatchState;
 import dev.holdfast.spi.RequestId;
 import dev.holdfast.spi.ResourceId;
-import dev.holdfast.store.codec.KeyValueText;
-import dev.holdfast.store.codec.LatchText;
+import dev.holdfast.store.codec.KeyValueCodec;
+import dev.holdfast.store.codec.LatchValue;
 import dev.holdfast.store.support.Futures;
 import dev.holdfast.zookeeper.client.Node;
 import dev.holdfast.zookeeper.client.SessionCalls;
@@ -47,7 +47,7 @@ public record LatchRound(Node node) {
    * The operations that begin a round. The result of the last operation carries the zxid, which is
    * the round number.
    */
-  static List<Op> createOps(SessionCalls calls, ResourceId latch, LatchText text) {
+  static List<Op> createOps(SessionCalls calls, ResourceId latch, LatchValue text) {
     String parent = calls.paths().of(latch);
     String marker = UUID.randomUUID().toString();
     return List.of(
@@ -60,12 +60,12 @@ public record LatchRound(Node node) {
     return node.stat().getCzxid();
   }
 
-  LatchText text() {
-    return LatchText.parse(node.text());
+  LatchValue text() {
+    return LatchValue.parse(node.text());
   }
 
   LatchState state() {
-    LatchText text = text();
+    LatchValue text = text();
     return new LatchState(
         number(),
         text.earliestKnownRound() == 0 ? number() : text.earliestKnownRound(),
@@ -81,7 +81,7 @@ public record LatchRound(Node node) {
    */
   String markerPath() {
     return sibling(
-        "round~" + NodePaths.escape(KeyValueText.parse(node.text()).getOrDefault("marker", "")));
+        "round~" + NodePaths.escape(KeyValueCodec.parse(node.text()).getOrDefault("marker", "")));
   }
 
   String waiterPath(RequestId id) {

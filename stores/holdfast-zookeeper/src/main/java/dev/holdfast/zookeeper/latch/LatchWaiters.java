@@ -29,12 +29,12 @@ import org.apache.zookeeper.Watcher.Event.EventType;
  * polling detects the end of the round. Thread-safe.
  */
 public final class LatchWaiters implements Watcher {
-  private record Wait(long round, String statePath, String marker, String path) {}
+  private record Registration(long round, String statePath, String marker, String path) {}
 
   private final SessionCalls calls;
   private final NodeBudget budget;
   private final SessionListener events;
-  private final Map<RequestId, Wait> waits = new ConcurrentHashMap<>();
+  private final Map<RequestId, Registration> registrations = new ConcurrentHashMap<>();
   // The waiting requests, by the path of the marker that they watch. Each set is modified only
   // within a compute call on this map.
   private final Map<String, Set<RequestId>> byMarker = new ConcurrentHashMap<>();
@@ -51,29 +51,29 @@ public final class LatchWaiters implements Watcher {
    * registration. Returns false if that round has ended meanwhile.
    */
   CompletableFuture<Boolean> await(RequestId id, Optional<LatchRound> open, long deadlineNanos) {
-    Wait wait =
+    Registration registration =
         open.map(
                 round ->
-                    new Wait(
+                    new Registration(
                         round.number(),
                         round.node().path(),
                         round.markerPath(),
                         round.waiterPath(id)))
             .orElse(null);
-    Wait before = waits.get(id);
-    if (before != null && !before.equals(wait)) {
+    Registration before = registrations.get(id);
+    if (before != null && !before.equals(registration)) {
       return remove(id, before, deadlineNanos)
           .thenCompose(removed -> await(id, open, deadlineNanos));
     }
-    if (wait == null) {
+    if (registration == null) {
       return completedFuture(true);
     }
-    if (before == null && !budget.reserve(id, wait.path())) {
+    if (before == null && !budget.reserve(id, registration.path())) {
       return CompletableFuture.failedFuture(budget.exhaustedFailure());
     }
-    waits.put(id, wait);
+    registrations.put(id, registration);
     byMarker.compute(
-        wait.marker(),
+        registration.marker(),
         (marker, existingIds) -> {
           Set<RequestId> ids = existingIds == null ? ConcurrentHashMap.newKeySet() : existingIds;
           ids.add(id);
@@ -82,28 +82,29 @@ public final class LatchWaiters implements Watcher {
     // The watch is set before the waiter's node is created, so that a registered waiter cannot miss
     // the end of the round.
     return calls
-        .get(wait.marker(), this, deadlineNanos)
+        .get(registration.marker(), this, deadlineNanos)
         .thenCompose(
             marker ->
                 marker.filter(node -> node.version() == 0).isPresent()
                     ? calls
-                        .get(wait.path(), deadlineNanos)
-                        .thenCompose(node -> claim(wait, node, deadlineNanos))
+                        .get(registration.path(), deadlineNanos)
+                        .thenCompose(node -> claim(registration, node, deadlineNanos))
                     : completedFuture(false));
   }
 
   /** Creates the waiter's node or takes it over, unless the watch has already fired. */
-  private CompletableFuture<Boolean> claim(Wait wait, Optional<Node> existing, long deadlineNanos) {
+  private CompletableFuture<Boolean> claim(
+      Registration registration, Optional<Node> existing, long deadlineNanos) {
     if (isOwn(existing)) {
       return completedFuture(true);
     }
-    Op open = Op.check(wait.marker(), 0);
-    Op create = calls.create(wait.path(), "", CreateMode.EPHEMERAL);
+    Op open = Op.check(registration.marker(), 0);
+    Op create = calls.create(registration.path(), "", CreateMode.EPHEMERAL);
     return calls
         .multi(
             existing.isEmpty()
                 ? List.of(open, create)
-                : List.of(open, Op.delete(wait.path(), SessionCalls.ANY_VERSION), create),
+                : List.of(open, Op.delete(registration.path(), SessionCalls.ANY_VERSION), create),
             deadlineNanos)
         .thenApply(WriteResult::ok);
   }
@@ -115,8 +116,8 @@ public final class LatchWaiters implements Watcher {
   /** Cancels a wait, which an earlier session may have begun; false if there is none. */
   public CompletableFuture<Boolean> cancel(ResourceId latch, RequestId id) {
     long deadlineNanos = calls.deadline();
-    Wait wait = waits.get(id);
-    return (wait == null ? completedFuture(false) : remove(id, wait, deadlineNanos))
+    Registration registration = registrations.get(id);
+    return (registration == null ? completedFuture(false) : remove(id, registration, deadlineNanos))
         .thenCompose(
             removed ->
                 removed
@@ -134,15 +135,17 @@ public final class LatchWaiters implements Watcher {
                                         deadlineNanos)));
   }
 
-  private CompletableFuture<Boolean> remove(RequestId id, Wait wait, long deadlineNanos) {
+  private CompletableFuture<Boolean> remove(
+      RequestId id, Registration registration, long deadlineNanos) {
     return calls
-        .delete(wait.path(), SessionCalls.ANY_VERSION, deadlineNanos)
+        .delete(registration.path(), SessionCalls.ANY_VERSION, deadlineNanos)
         .thenApply(
             deleted -> {
-              if (waits.remove(id, wait)) {
+              if (registrations.remove(id, registration)) {
                 budget.unreserve(id);
                 byMarker.computeIfPresent(
-                    wait.marker(), (marker, ids) -> ids.remove(id) && ids.isEmpty() ? null : ids);
+                    registration.marker(),
+                    (marker, ids) -> ids.remove(id) && ids.isEmpty() ? null : ids);
               }
               return deleted;
             });
@@ -155,12 +158,13 @@ public final class LatchWaiters implements Watcher {
     }
     calls.recordWatchEvent();
     for (RequestId id : byMarker.getOrDefault(event.getPath(), Set.of())) {
-      Wait wait = waits.get(id);
-      if (wait != null && wait.marker().equals(event.getPath())) {
+      Registration registration = registrations.get(id);
+      if (registration != null && registration.marker().equals(event.getPath())) {
         var unused =
             calls.background(
                 deadlineNanos ->
-                    endOf(wait, event, deadlineNanos).thenCompose(end -> deliver(id, wait, end)));
+                    determineOutcome(registration, event, deadlineNanos)
+                        .thenCompose(end -> deliver(id, registration, end)));
       }
     }
   }
@@ -169,27 +173,28 @@ public final class LatchWaiters implements Watcher {
    * Determines how the round ended. After a disconnect, only the marker's deletion may be reported,
    * even if the count reached zero first, so a deletion is checked against the state node.
    */
-  private CompletableFuture<LatchEnd> endOf(Wait wait, WatchedEvent event, long deadlineNanos) {
+  private CompletableFuture<LatchEnd> determineOutcome(
+      Registration registration, WatchedEvent event, long deadlineNanos) {
     return event.getType() == EventType.NodeDataChanged
         ? completedFuture(LatchEnd.COUNTED_DOWN)
         : calls
-            .get(wait.statePath(), deadlineNanos)
+            .get(registration.statePath(), deadlineNanos)
             .thenApply(
                 node ->
-                    LatchRound.stateOf(node.map(LatchRound::new)).standingOf(wait.round())
+                    LatchRound.stateOf(node.map(LatchRound::new)).standingOf(registration.round())
                             == LatchState.Standing.ENDED
                         ? LatchEnd.COUNTED_DOWN
                         : LatchEnd.DELETED);
   }
 
-  private CompletableFuture<Void> deliver(RequestId id, Wait wait, LatchEnd end) {
+  private CompletableFuture<Void> deliver(RequestId id, Registration registration, LatchEnd end) {
     return calls
-        .get(wait.path(), calls.deadline())
+        .get(registration.path(), calls.deadline())
         .thenCompose(
             node ->
                 isOwn(node)
-                    ? remove(id, wait, calls.deadline())
-                        .thenRun(() -> events.onLatchEnded(id, wait.round(), end))
+                    ? remove(id, registration, calls.deadline())
+                        .thenRun(() -> events.onLatchEnded(id, registration.round(), end))
                     : completedFuture(null));
   }
 }

@@ -2,7 +2,7 @@ package dev.holdfast.zookeeper.layout;
 
 import dev.holdfast.spi.Request;
 import dev.holdfast.spi.RequestId;
-import dev.holdfast.store.codec.KeyValueText;
+import dev.holdfast.store.codec.KeyValueCodec;
 import java.util.Optional;
 
 /**
@@ -19,7 +19,7 @@ import java.util.Optional;
  */
 public record EntryName(String name, RequestId id, long session, int units, int counter) {
   private static final String VERSION = "v1~";
-  private static final String HOLD = VERSION + "hold~";
+  private static final String MINIMUM_HOLD_PREFIX = VERSION + "hold~";
   private static final String COUNTER_PREFIX = "lock-";
   private static final int COUNTER_DIGITS = 10;
 
@@ -36,11 +36,11 @@ public record EntryName(String name, RequestId id, long session, int units, int 
   }
 
   /** The path of an entry's minimum hold. It has the same counter, and so the same position. */
-  public static String holdPath(String entryPath) {
+  public static String minimumHoldPath(String entryPath) {
     String name = NodePaths.name(entryPath);
     return NodePaths.parent(entryPath)
         + "/"
-        + HOLD
+        + MINIMUM_HOLD_PREFIX
         + name.substring(name.indexOf('~', VERSION.length()) + 1);
   }
 
@@ -76,12 +76,13 @@ public record EntryName(String name, RequestId id, long session, int units, int 
       return Optional.empty();
     }
     try {
-      long session = name.startsWith(HOLD) ? 0 : Long.parseUnsignedLong(fields[1], 16);
+      long session =
+          name.startsWith(MINIMUM_HOLD_PREFIX) ? 0 : Long.parseUnsignedLong(fields[1], 16);
       int units = fields[2].equals("all") ? Request.ALL : Integer.parseInt(fields[2]);
       return units > 0
           ? Optional.of(
               new EntryName(
-                  name, new RequestId(KeyValueText.decode(fields[3])), session, units, counter))
+                  name, new RequestId(KeyValueCodec.decode(fields[3])), session, units, counter))
           : Optional.empty();
     } catch (NumberFormatException foreign) {
       return Optional.empty();
@@ -89,8 +90,8 @@ public record EntryName(String name, RequestId id, long session, int units, int 
   }
 
   /** Whether this is the persistent node of a minimum hold. */
-  public boolean isHold() {
-    return name.startsWith(HOLD);
+  public boolean isMinimumHold() {
+    return name.startsWith(MINIMUM_HOLD_PREFIX);
   }
 
   /** Whether the counter has overflowed. ZooKeeper then repeats its maximum or negative values. */

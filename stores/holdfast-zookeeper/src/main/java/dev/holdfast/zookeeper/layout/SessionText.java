@@ -2,8 +2,8 @@ package dev.holdfast.zookeeper.layout;
 
 import dev.holdfast.spi.RequestId;
 import dev.holdfast.spi.StoreContext;
-import dev.holdfast.store.codec.EntryText;
-import dev.holdfast.store.codec.KeyValueText;
+import dev.holdfast.store.codec.EntryValue;
+import dev.holdfast.store.codec.KeyValueCodec;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.Collectors;
@@ -28,8 +28,8 @@ public record SessionText(String header, List<Notice> notices) {
 
   /** The data of a new session. */
   public static SessionText of(StoreContext context, Duration timeout) {
-    EntryText client =
-        new EntryText(context.time().wallMillis(), EntryText.partyOf(context, "", ""));
+    EntryValue client =
+        new EntryValue(context.time().wallMillis(), EntryValue.partyOf(context, "", ""));
     return new SessionText(client.format() + " ttl=" + timeout.toMillis(), List.of());
   }
 
@@ -49,7 +49,7 @@ public record SessionText(String header, List<Notice> notices) {
 
   /** The session timeout that the server granted. */
   public Duration timeout() {
-    return Duration.ofMillis(KeyValueText.number(KeyValueText.parse(header), "ttl"));
+    return Duration.ofMillis(KeyValueCodec.numberOrZero(KeyValueCodec.parse(header), "ttl"));
   }
 
   /** Removes a request's notice. */

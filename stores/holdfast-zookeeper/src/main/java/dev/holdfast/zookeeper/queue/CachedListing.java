@@ -1,7 +1,7 @@
 package dev.holdfast.zookeeper.queue;
 
 import dev.holdfast.spi.ResourceKind;
-import dev.holdfast.store.codec.PermitsText;
+import dev.holdfast.store.codec.PermitsValue;
 import dev.holdfast.store.ordered.QueueEntry;
 import dev.holdfast.store.ordered.QueueSnapshot;
 import dev.holdfast.zookeeper.client.Node;
@@ -40,12 +40,12 @@ final class CachedListing {
   private static final int OP_OVERHEAD_BYTES = 20;
 
   private final QueueListing listing;
-  private final Optional<PermitsText> permits;
+  private final Optional<PermitsValue> permits;
   // The remaining entries: their paths by index in the listing, and their indexes by path.
   private final NavigableMap<Integer, String> paths = new TreeMap<>();
   private final Map<String, Integer> indexes = new HashMap<>();
   // Entries that may have been deleted since their last probe.
-  private final Set<String> changed = new LinkedHashSet<>();
+  private final Set<String> possiblyDeleted = new LinkedHashSet<>();
   // How many unwatched entries to probe at the head, and ahead of a changed entry.
   private int probeDepth = PROBE_DEPTH_MIN;
 
@@ -59,7 +59,7 @@ final class CachedListing {
     /** The entries and their minimum holds. */
     List<String> nodes() {
       List<String> nodes = new ArrayList<>(entries);
-      entries.forEach(path -> nodes.add(EntryName.holdPath(path)));
+      entries.forEach(path -> nodes.add(EntryName.minimumHoldPath(path)));
       return nodes;
     }
   }
@@ -69,7 +69,7 @@ final class CachedListing {
     this.permits = listing.permits().map(QueueListing::permitsOf);
     for (int i = 0; i < listing.names().size(); i++) {
       EntryName name = listing.names().get(i);
-      if (!name.isHold()) {
+      if (!name.isMinimumHold()) {
         String path = listing.path(name);
         paths.put(i, path);
         indexes.put(path, i);
@@ -85,7 +85,7 @@ final class CachedListing {
         listing.resource().kind() == ResourceKind.SEMAPHORE && listing.permits().isEmpty();
     return permitsUnset
             || listing.overflowed()
-            || listing.names().stream().anyMatch(listing::isDetachedHold)
+            || listing.names().stream().anyMatch(listing::isOrphanedMinimumHold)
         ? Optional.empty()
         : Optional.of(new CachedListing(listing));
   }
@@ -97,14 +97,14 @@ final class CachedListing {
 
   void markPossiblyDeleted(String path) {
     if (indexes.containsKey(path)) {
-      changed.add(path);
+      possiblyDeleted.add(path);
     }
   }
 
   /** Chooses what to check next, so that the request stays well below {@code maxBytes}. */
   Probe nextProbe(Predicate<String> watched, int maxBytes) {
     Set<String> entries = new LinkedHashSet<>();
-    changed.stream().limit(CHANGES_MAX).forEach(entries::add);
+    possiblyDeleted.stream().limit(CHANGES_MAX).forEach(entries::add);
     int reported = entries.size();
     int last = entries.stream().mapToInt(path -> indexes.getOrDefault(path, 0)).max().orElse(0);
     for (Collection<String> candidates :
@@ -127,7 +127,7 @@ final class CachedListing {
         break;
       }
       fitting.add(path);
-      changed.remove(path);
+      possiblyDeleted.remove(path);
     }
     return new Probe(fitting, Math.min(reported, fitting.size()));
   }
@@ -138,19 +138,19 @@ final class CachedListing {
       return false;
     }
     Set<String> existing = new HashSet<>(found.names());
-    int unreported = 0;
+    int unreportedDeletions = 0;
     for (int i = 0; i < probe.entries().size(); i++) {
       String path = probe.entries().get(i);
       if (!existing.contains(path)) {
-        if (existing.contains(EntryName.holdPath(path))) {
+        if (existing.contains(EntryName.minimumHoldPath(path))) {
           return false;
         }
         paths.remove(indexes.remove(path));
-        changed.remove(path);
-        unreported += i < probe.reported() ? 0 : 1;
+        possiblyDeleted.remove(path);
+        unreportedDeletions += i < probe.reported() ? 0 : 1;
       }
     }
-    probeDepth = Math.max(PROBE_DEPTH_MIN, 2 * unreported);
+    probeDepth = Math.max(PROBE_DEPTH_MIN, 2 * unreportedDeletions);
     return true;
   }
 
@@ -159,8 +159,8 @@ final class CachedListing {
   }
 
   /** Whether another probe is likely to find more deletions. */
-  boolean isBehind() {
-    return probeDepth > PROBE_DEPTH_MIN || !changed.isEmpty();
+  boolean needsAnotherProbe() {
+    return probeDepth > PROBE_DEPTH_MIN || !possiblyDeleted.isEmpty();
   }
 
   /**

@@ -6,7 +6,7 @@ import dev.holdfast.spi.RequestId;
 import dev.holdfast.spi.ResourceId;
 import dev.holdfast.spi.ResourceKind;
 import dev.holdfast.spi.Token;
-import dev.holdfast.store.codec.EntryText;
+import dev.holdfast.store.codec.EntryValue;
 import dev.holdfast.store.ordered.EntryStore.Position;
 import dev.holdfast.store.ordered.QueueEntry;
 import dev.holdfast.store.ordered.QueueSnapshot;
@@ -46,7 +46,7 @@ final class EnqueueOperation {
   private final QueueHistory history;
   private final ResourceId resource;
   private final RequestId id;
-  private final EntryText text;
+  private final EntryValue text;
   private final String data;
   private final String parent;
   private final String prefix;
@@ -59,7 +59,7 @@ final class EnqueueOperation {
       QueueHistory history,
       ResourceId resource,
       RequestId id,
-      EntryText text,
+      EntryValue text,
       boolean needsListing,
       long deadlineNanos) {
     this.calls = calls;
@@ -85,7 +85,7 @@ final class EnqueueOperation {
       return CompletableFuture.failedFuture(budget.exhaustedFailure());
     }
     if (resource.kind() == ResourceKind.SEMAPHORE) {
-      return createPermit();
+      return createSemaphoreEntry();
     }
     if (!needsListing) {
       return createAndCount(null);
@@ -95,8 +95,10 @@ final class EnqueueOperation {
     if (calls.paths().curator() || history.wasContended(resource)) {
       return createAndList();
     }
-    OnlyChild last = history.removeIfDeleted(resource);
-    return last != null && last.repeated() ? createAfter(last) : createAndCount(last);
+    OnlyChild previousNode = history.pollDeletedOnlyChild(resource);
+    return previousNode != null && previousNode.repeated()
+        ? createWithoutTransaction(previousNode)
+        : createAndCount(previousNode);
   }
 
   /** Continues with an existing node of the request. */
@@ -116,10 +118,10 @@ final class EnqueueOperation {
                 (children, queue) -> positionWithoutListing(ownNode, children, queue));
   }
 
-  private Position positionWithoutListing(Node ownNode, int children, QueueSnapshot unread) {
+  private Position positionWithoutListing(Node ownNode, int children, QueueSnapshot capacityOnly) {
     boolean semaphore = resource.kind() == ResourceKind.SEMAPHORE;
     checkLimits(ownNode, semaphore ? children - OTHER_SEMAPHORE_NODES : children);
-    return new Position(Optional.of(entry(ownNode)), unread);
+    return new Position(Optional.of(entry(ownNode)), capacityOnly);
   }
 
   private QueueEntry entry(Node ownNode) {
@@ -130,7 +132,7 @@ final class EnqueueOperation {
    * Acquires a free lock in one round trip: the transaction also touches the parent, which returns
    * the zxid and the number of children.
    */
-  private CompletableFuture<Position> createAndCount(@Nullable OnlyChild last) {
+  private CompletableFuture<Position> createAndCount(@Nullable OnlyChild previousNode) {
     return calls
         .multiWithParents(List.of(createOp(), SessionCalls.touch(parent)), deadlineNanos)
         .thenCompose(
@@ -139,7 +141,8 @@ final class EnqueueOperation {
               int children = result.lastStat().getNumChildren();
               checkLimits(node, children);
               if (children == 1) {
-                return grantAsOnlyChild(node, last != null && last.isFollowedBy(node));
+                return grantAsOnlyChild(
+                    node, previousNode != null && previousNode.isFollowedBy(node));
               }
               return needsListing
                   ? locate(node)
@@ -150,7 +153,7 @@ final class EnqueueOperation {
   }
 
   /** A plain create costs the server less, and suffices while no other client uses the lock. */
-  private CompletableFuture<Position> createAfter(OnlyChild last) {
+  private CompletableFuture<Position> createWithoutTransaction(OnlyChild previousNode) {
     return calls
         .append(prefix, data, deadlineNanos)
         .thenCompose(
@@ -160,7 +163,7 @@ final class EnqueueOperation {
               }
               Node node = created.get();
               checkLimits(node, 1);
-              return last.isFollowedBy(node) ? grantAsOnlyChild(node, true) : locate(node);
+              return previousNode.isFollowedBy(node) ? grantAsOnlyChild(node, true) : locate(node);
             });
   }
 
@@ -188,10 +191,11 @@ final class EnqueueOperation {
    * Creates a semaphore entry. Touching the parent increments its version, so that a concurrent
    * change of permits detects the new entry.
    */
-  private CompletableFuture<Position> createPermit() {
-    Op isSet = Op.check(calls.paths().permits(resource), SessionCalls.ANY_VERSION);
+  private CompletableFuture<Position> createSemaphoreEntry() {
+    Op checkPermitsExist = Op.check(calls.paths().permits(resource), SessionCalls.ANY_VERSION);
     CompletableFuture<WriteResult> written =
-        calls.multi(List.of(createOp(), isSet, SessionCalls.touch(parent)), deadlineNanos);
+        calls.multi(
+            List.of(createOp(), checkPermitsExist, SessionCalls.touch(parent)), deadlineNanos);
     Function<WriteResult, CompletableFuture<Position>> position;
     if (needsListing) {
       CompletableFuture<QueueListing> listing = reader().list();

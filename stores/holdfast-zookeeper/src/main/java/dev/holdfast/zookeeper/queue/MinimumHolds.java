@@ -6,7 +6,7 @@ import dev.holdfast.spi.HoldAnswer;
 import dev.holdfast.spi.RequestId;
 import dev.holdfast.spi.ResourceId;
 import dev.holdfast.spi.Scheduler;
-import dev.holdfast.store.codec.EntryText;
+import dev.holdfast.store.codec.EntryValue;
 import dev.holdfast.store.ordered.QueueEntry;
 import dev.holdfast.zookeeper.client.SessionCalls;
 import dev.holdfast.zookeeper.client.WriteResult;
@@ -31,7 +31,7 @@ public final class MinimumHolds {
   private final SessionCalls calls;
   private final Map<RequestId, Scheduler.Timer> cleanups = new ConcurrentHashMap<>();
   // The end of each hold whose request is not released yet.
-  private final Map<RequestId, Long> ends = new ConcurrentHashMap<>();
+  private final Map<RequestId, Long> endMillisByRequest = new ConcurrentHashMap<>();
 
   /** Manages the holds of one session. */
   public MinimumHolds(SessionCalls calls) {
@@ -47,22 +47,22 @@ public final class MinimumHolds {
     return calls
         .multi(List.of(SessionCalls.touch(NodePaths.parent(entry.key()))), deadlineNanos)
         .thenCompose(
-            now -> {
-              if (!now.ok()) {
+            touchResult -> {
+              if (!touchResult.ok()) {
                 return completedFuture(HoldAnswer.NOT_HOLDING);
               }
-              long end = now.lastStat().getMtime() + minimum.toMillis() + 1;
-              ends.put(entry.id(), end);
+              long end = touchResult.lastStat().getMtime() + minimum.toMillis() + 1;
+              endMillisByRequest.put(entry.id(), end);
               return store(
                   entry,
                   Optional.of(
-                      new EntryText.StoredMinimumHold(entry.sequence(), entry.session(), end)),
+                      new EntryValue.StoredMinimumHold(entry.sequence(), entry.session(), end)),
                   deadlineNanos);
             });
   }
 
   private CompletableFuture<HoldAnswer> store(
-      QueueEntry entry, Optional<EntryText.StoredMinimumHold> minimum, long deadlineNanos) {
+      QueueEntry entry, Optional<EntryValue.StoredMinimumHold> minimum, long deadlineNanos) {
     return calls
         .get(entry.key(), deadlineNanos)
         .thenCompose(
@@ -70,7 +70,7 @@ public final class MinimumHolds {
               if (node.isEmpty()) {
                 return completedFuture(HoldAnswer.NOT_HOLDING);
               }
-              EntryText text = EntryText.parse(node.get().text());
+              EntryValue text = EntryValue.parse(node.get().text());
               QueueEntry current =
                   new QueueEntry(
                       entry.id(),
@@ -79,7 +79,7 @@ public final class MinimumHolds {
                       entry.sequence(),
                       node.get().version(),
                       text);
-              return rewrite(calls, current, text.withMinimum(minimum), deadlineNanos)
+              return rewrite(calls, current, text.withMinimumHold(minimum), deadlineNanos)
                   .thenCompose(
                       written ->
                           written
@@ -92,8 +92,8 @@ public final class MinimumHolds {
    * Replaces a holder's data and updates its hold node to match; false if the entry has changed.
    */
   public static CompletableFuture<Boolean> rewrite(
-      SessionCalls calls, QueueEntry entry, EntryText text, long deadlineNanos) {
-    String holdPath = EntryName.holdPath(entry.key());
+      SessionCalls calls, QueueEntry entry, EntryValue text, long deadlineNanos) {
+    String holdPath = EntryName.minimumHoldPath(entry.key());
     List<Op> ops = new ArrayList<>();
     ops.add(SessionCalls.set(entry.key(), text.format(), (int) entry.version()));
     return calls
@@ -101,7 +101,7 @@ public final class MinimumHolds {
         .thenCompose(
             existing -> {
               existing.ifPresent(node -> ops.add(Op.delete(holdPath, SessionCalls.ANY_VERSION)));
-              text.minimum()
+              text.minimumHold()
                   .ifPresent(
                       hold ->
                           ops.add(
@@ -115,8 +115,8 @@ public final class MinimumHolds {
   }
 
   /** The end time of a hold on the leader's clock; {@code Long.MAX_VALUE} if the data has none. */
-  public static long endMillis(EntryText text) {
-    return text.minimum().map(EntryText.StoredMinimumHold::endsMillis).orElse(Long.MAX_VALUE);
+  public static long endMillis(EntryValue text) {
+    return text.minimumHold().map(EntryValue.StoredMinimumHold::endsMillis).orElse(Long.MAX_VALUE);
   }
 
   /**
@@ -124,7 +124,7 @@ public final class MinimumHolds {
    * again.
    */
   public void onReleased(ResourceId resource, RequestId id) {
-    Long end = ends.remove(id);
+    Long end = endMillisByRequest.remove(id);
     if (end != null) {
       cleanUpAt(resource, id, end);
     }
@@ -145,7 +145,7 @@ public final class MinimumHolds {
                             calls.background(
                                 deadlineNanos ->
                                     new QueueReader(calls, resource, deadlineNanos)
-                                        .deleteExpiredHolds());
+                                        .deleteExpiredMinimumHolds());
                       } else {
                         cleanUpAt(resource, id, end);
                       }

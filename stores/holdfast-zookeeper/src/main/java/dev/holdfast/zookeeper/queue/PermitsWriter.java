@@ -4,7 +4,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import dev.holdfast.spi.PermitsAnswer;
 import dev.holdfast.spi.PermitsChange;
-import dev.holdfast.store.codec.PermitsText;
+import dev.holdfast.store.codec.PermitsValue;
 import dev.holdfast.store.ordered.PermitsUpdate;
 import dev.holdfast.store.ordered.QueueEntry;
 import dev.holdfast.store.ordered.QueueSnapshot;
@@ -79,7 +79,8 @@ public final class PermitsWriter {
     Optional<Node> stored = listing.permits();
     CompletableFuture<WriteResult> written;
     if (stored.isEmpty()) {
-      String marker = listing.parent() + "/" + QueueListing.MARKER + UUID.randomUUID();
+      String marker =
+          listing.parent() + "/" + QueueListing.INSTANCE_MARKER_PREFIX + UUID.randomUUID();
       written =
           calls.multiWithParents(
               List.of(
@@ -96,7 +97,7 @@ public final class PermitsWriter {
           parent
               .filter(node -> conflicts < ATOMIC_ATTEMPTS)
               .map(node -> atomicOps(update, node, version, listing.markers()))
-              .filter(this::fits)
+              .filter(this::fitsInOneRequest)
               .orElseGet(() -> permitsOnlyOps(update, version)));
       written = calls.multi(ops, deadlineNanos);
     }
@@ -118,16 +119,17 @@ public final class PermitsWriter {
     ops.add(Op.check(parent.path(), parent.version()));
     Stream.concat(queue.holders().stream(), queue.waiters().stream().limit(1))
         .forEach(entry -> ops.add(Op.check(entry.key(), (int) entry.version())));
-    List<QueueEntry> refused = update.refused();
+    List<QueueEntry> refused = update.refusedWaiters();
     refused.forEach(entry -> ops.add(Op.delete(entry.key(), SessionCalls.ANY_VERSION)));
     // Without a permits node, every entry would count as a holder. While waiters remain, the node
     // is therefore only marked as deleted.
-    boolean removes = update.newValue().deleted() && refused.size() == queue.waiters().size();
+    boolean deletesPermitsNode =
+        update.newValue().deleted() && refused.size() == queue.waiters().size();
     ops.add(
-        removes
+        deletesPermitsNode
             ? Op.delete(path, version)
             : SessionCalls.set(path, update.newValue().format(), version));
-    if (removes) {
+    if (deletesPermitsNode) {
       markers.forEach(marker -> ops.add(Op.delete(marker, SessionCalls.ANY_VERSION)));
     }
     return ops;
@@ -135,14 +137,14 @@ public final class PermitsWriter {
 
   private List<Op> permitsOnlyOps(PermitsUpdate update, int version) {
     boolean reduces = update.permits() < update.queue().capacity();
-    PermitsText text =
+    PermitsValue text =
         reduces
-            ? update.newValue().withUncertainUpTo(QueueListing.UNSETTLED_UNTIL_WRITTEN)
+            ? update.newValue().withUncertainUpTo(QueueListing.WRITE_ZXID_PLACEHOLDER)
             : update.newValue();
     return List.of(SessionCalls.set(path, text.format(), version));
   }
 
-  private boolean fits(List<Op> ops) {
+  private boolean fitsInOneRequest(List<Op> ops) {
     int overhead = OP_OVERHEAD_BYTES + calls.options().chroot().length();
     return ops.stream().mapToLong(op -> (long) op.getPath().length() + overhead).sum()
         < calls.options().maxBuffer() / 2;

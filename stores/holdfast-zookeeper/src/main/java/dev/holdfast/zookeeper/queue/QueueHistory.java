@@ -74,7 +74,7 @@ final class QueueHistory {
   }
 
   /** Removes the record of a lock's last only child, and returns it if that node is deleted. */
-  @Nullable OnlyChild removeIfDeleted(ResourceId lock) {
+  @Nullable OnlyChild pollDeletedOnlyChild(ResourceId lock) {
     LastNode last = uncontended.remove(lock);
     return last != null && last.deleted() ? last.node() : null;
   }

@@ -3,8 +3,8 @@ package dev.holdfast.zookeeper.queue;
 import dev.holdfast.spi.RequestId;
 import dev.holdfast.spi.ResourceId;
 import dev.holdfast.spi.Token;
-import dev.holdfast.store.codec.EntryText;
-import dev.holdfast.store.codec.PermitsText;
+import dev.holdfast.store.codec.EntryValue;
+import dev.holdfast.store.codec.PermitsValue;
 import dev.holdfast.store.ordered.QueueEntry;
 import dev.holdfast.store.ordered.QueueSnapshot;
 import dev.holdfast.zookeeper.client.Node;
@@ -32,20 +32,20 @@ record QueueListing(
     List<EntryName> names,
     Optional<Node> permits,
     List<String> markers) {
-  static final String MARKER = "instance~";
+  static final String INSTANCE_MARKER_PREFIX = "instance~";
 
   /**
-   * A placeholder for {@link PermitsText#uncertainUpTo} that marks every entry created before this
+   * A placeholder for {@link PermitsValue#uncertainUpTo} that marks every entry created before this
    * write of the permits node. Readers replace it with the zxid of that write.
    */
-  static final long UNSETTLED_UNTIL_WRITTEN = Token.SEQUENCE_MAX;
+  static final long WRITE_ZXID_PLACEHOLDER = Token.SEQUENCE_MAX;
 
   static QueueListing of(
       ResourceId resource, String parent, List<String> children, Optional<Node> permits) {
     List<EntryName> names = new ArrayList<>(children.size());
     List<String> markers = new ArrayList<>();
     for (String child : children) {
-      if (permits.isPresent() && child.startsWith(MARKER)) {
+      if (permits.isPresent() && child.startsWith(INSTANCE_MARKER_PREFIX)) {
         markers.add(parent + "/" + child);
       } else {
         EntryName.parse(child).ifPresent(names::add);
@@ -74,12 +74,12 @@ record QueueListing(
   }
 
   /** Whether a minimum hold has outlived its holder, and so takes its place in the queue. */
-  boolean isDetachedHold(EntryName name) {
-    return name.isHold()
+  boolean isOrphanedMinimumHold(EntryName name) {
+    return name.isMinimumHold()
         && names.stream()
             .noneMatch(
                 other ->
-                    !other.isHold()
+                    !other.isMinimumHold()
                         && other.counter() == name.counter()
                         && other.id().equals(name.id()));
   }
@@ -92,7 +92,7 @@ record QueueListing(
   QueueSnapshot snapshot(Map<String, Node> loaded) {
     List<QueueEntry> entries = new ArrayList<>(names.size());
     for (EntryName name : names) {
-      if (!name.isHold() || isDetachedHold(name)) {
+      if (!name.isMinimumHold() || isOrphanedMinimumHold(name)) {
         String path = path(name);
         entries.add(entry(name, path, loaded.get(path)));
       }
@@ -113,9 +113,9 @@ record QueueListing(
         0);
   }
 
-  static PermitsText permitsOf(Node node) {
-    PermitsText text = PermitsText.parse(node.text());
-    return text.uncertainUpTo() == UNSETTLED_UNTIL_WRITTEN
+  static PermitsValue permitsOf(Node node) {
+    PermitsValue text = PermitsValue.parse(node.text());
+    return text.uncertainUpTo() == WRITE_ZXID_PLACEHOLDER
         ? text.withUncertainUpTo(node.stat().getMzxid())
         : text;
   }
@@ -124,26 +124,28 @@ record QueueListing(
     if (node == null) {
       return QueueEntry.unloaded(name.id(), path, name.session(), name.units());
     }
-    EntryText text = EntryText.parse(node.text());
+    EntryValue text = EntryValue.parse(node.text());
     long czxid = node.stat().getCzxid();
-    if (name.isHold()) {
+    if (name.isMinimumHold()) {
       // A hold has no session. Its czxid serves as the session ID, so that views can find its
       // remaining time.
       return new QueueEntry(
           new RequestId("hold:" + name.id()),
           path,
           czxid,
-          text.minimum().map(EntryText.StoredMinimumHold::sequence).orElse(czxid),
+          text.minimumHold().map(EntryValue.StoredMinimumHold::sequence).orElse(czxid),
           node.version(),
           text);
     }
-    // Servers with an ID above 127 issue negative session IDs, which EntryText parses as having no
+    // Servers with an ID above 127 issue negative session IDs, which EntryValue parses as having no
     // owner, so the owner comes from the node's metadata.
     long owner = node.stat().getEphemeralOwner();
-    Optional<EntryText.StoredMinimumHold> minimum =
-        text.minimum()
+    Optional<EntryValue.StoredMinimumHold> minimum =
+        text.minimumHold()
             .map(
-                hold -> new EntryText.StoredMinimumHold(hold.sequence(), owner, hold.endsMillis()));
-    return new QueueEntry(name.id(), path, owner, czxid, node.version(), text.withMinimum(minimum));
+                hold ->
+                    new EntryValue.StoredMinimumHold(hold.sequence(), owner, hold.endsMillis()));
+    return new QueueEntry(
+        name.id(), path, owner, czxid, node.version(), text.withMinimumHold(minimum));
   }
 }

@@ -6,7 +6,7 @@ import dev.holdfast.spi.Request;
 import dev.holdfast.spi.RequestId;
 import dev.holdfast.spi.ResourceId;
 import dev.holdfast.spi.ResourceKind;
-import dev.holdfast.store.codec.EntryText;
+import dev.holdfast.store.codec.EntryValue;
 import dev.holdfast.store.ordered.QueueEntry;
 import dev.holdfast.store.ordered.QueueSnapshot;
 import dev.holdfast.store.support.Futures;
@@ -30,8 +30,8 @@ import org.jspecify.annotations.Nullable;
  * that it finds.
  */
 public final class QueueReader {
-  private static final int LOOKAHEAD = 8;
-  private static final int VIEW_ATTEMPTS = 5;
+  private static final int WAITERS_TO_LOAD_MAX = 8;
+  private static final int READ_ALL_ATTEMPTS = 5;
 
   private final SessionCalls calls;
   private final ResourceId resource;
@@ -66,7 +66,7 @@ public final class QueueReader {
   }
 
   /** Deletes the minimum holds that have ended. */
-  public CompletableFuture<Void> deleteExpiredHolds() {
+  public CompletableFuture<Void> deleteExpiredMinimumHolds() {
     return list().thenCompose(listing -> resolve(listing, Map.of(), null)).thenAccept(queue -> {});
   }
 
@@ -74,7 +74,7 @@ public final class QueueReader {
    * Loads every entry. The reads are not atomic, so the result must not be used to grant a request.
    */
   public CompletableFuture<QueueSnapshot> readAll() {
-    return readAll(VIEW_ATTEMPTS);
+    return readAll(READ_ALL_ATTEMPTS);
   }
 
   private CompletableFuture<QueueSnapshot> readAll(int attempts) {
@@ -101,7 +101,7 @@ public final class QueueReader {
         .getAll(listing.names().stream().map(listing::path).toList(), deadlineNanos)
         .thenCompose(
             nodes -> {
-              List<Node> expired = expiredHolds(listing, nodes);
+              List<Node> expired = expiredMinimumHolds(listing, nodes);
               expired.forEach(hold -> nodes.remove(hold.path()));
               return delete(expired)
                   .thenApply(done -> listing.retain(nodes::containsKey).snapshot(nodes));
@@ -122,7 +122,7 @@ public final class QueueReader {
   }
 
   private CompletableFuture<QueueSnapshot> resolve(
-      QueueListing first,
+      QueueListing firstListing,
       QueueListing listing,
       Map<String, Node> loadedNodes,
       @Nullable RequestId request) {
@@ -130,7 +130,7 @@ public final class QueueReader {
     Set<String> pathsToLoad = new HashSet<>();
     if (listing.overflowed()) {
       listing.names().stream()
-          .filter(name -> !name.isHold())
+          .filter(name -> !name.isMinimumHold())
           .forEach(name -> pathsToLoad.add(listing.path(name)));
     } else if (request != null) {
       addRelevantPaths(queue, request, pathsToLoad);
@@ -138,15 +138,16 @@ public final class QueueReader {
     if (!pathsToLoad.isEmpty()) {
       // Entries created after the first listing cannot affect the result, and loading them too
       // might never end.
-      pathsToLoad.retainAll(first.names().stream().map(first::path).collect(Collectors.toSet()));
+      pathsToLoad.retainAll(
+          firstListing.names().stream().map(firstListing::path).collect(Collectors.toSet()));
     }
     for (EntryName name : listing.names()) {
-      if (listing.isDetachedHold(name)) {
+      if (listing.isOrphanedMinimumHold(name)) {
         pathsToLoad.add(listing.path(name));
       }
     }
     pathsToLoad.removeAll(loadedNodes.keySet());
-    List<Node> expired = expiredHolds(listing, loadedNodes);
+    List<Node> expired = expiredMinimumHolds(listing, loadedNodes);
     if (pathsToLoad.isEmpty() && expired.isEmpty()) {
       return completedFuture(queue);
     }
@@ -156,7 +157,7 @@ public final class QueueReader {
         .thenCompose(done -> calls.getAll(pathsToLoad, deadlineNanos))
         .thenAccept(loaded::putAll)
         .thenCompose(done -> list())
-        .thenCompose(next -> resolve(first, next, loaded, request));
+        .thenCompose(next -> resolve(firstListing, next, loaded, request));
   }
 
   /**
@@ -174,7 +175,7 @@ public final class QueueReader {
         queue.permits().filter(permits -> permits.grantedUpTo() > 0).isPresent();
     Stream.concat(
             queue.holders().stream(),
-            queue.waiters().stream().limit(permitsChanged ? LOOKAHEAD : 1))
+            queue.waiters().stream().limit(permitsChanged ? WAITERS_TO_LOAD_MAX : 1))
         .filter(entry -> permitsChanged || entry.units() > 1)
         .forEach(entry -> pathsToLoad.add(entry.key()));
   }
@@ -187,12 +188,12 @@ public final class QueueReader {
    * Returns the expired holds whose holder is gone. While the holder exists, it can still extend
    * its hold.
    */
-  private List<Node> expiredHolds(QueueListing listing, Map<String, Node> nodes) {
+  private List<Node> expiredMinimumHolds(QueueListing listing, Map<String, Node> nodes) {
     List<Node> expired = new ArrayList<>();
     for (EntryName name : listing.names()) {
-      Node hold = listing.isDetachedHold(name) ? nodes.get(listing.path(name)) : null;
+      Node hold = listing.isOrphanedMinimumHold(name) ? nodes.get(listing.path(name)) : null;
       if (hold != null
-          && calls.clock().hasPassed(MinimumHolds.endMillis(EntryText.parse(hold.text())))) {
+          && calls.clock().hasPassed(MinimumHolds.endMillis(EntryValue.parse(hold.text())))) {
         expired.add(hold);
       }
     }

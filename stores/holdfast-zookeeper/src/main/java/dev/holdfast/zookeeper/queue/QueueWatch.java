@@ -61,8 +61,8 @@ final class QueueWatch {
   private long listedNanos;
   private boolean readInFlight;
   private boolean updateRequested;
-  private boolean listingDue;
-  private Scheduler.Timer holdTimer = () -> {};
+  private boolean mustRelist;
+  private Scheduler.Timer minimumHoldTimer = () -> {};
   private Scheduler.Timer retryTimer = () -> {};
 
   // Read by any thread. A stale value only changes the cost of a call.
@@ -121,7 +121,7 @@ final class QueueWatch {
     }
     if (waiters.isEmpty()) {
       ended = true;
-      holdTimer.cancel();
+      minimumHoldTimer.cancel();
       retryTimer.cancel();
     } else if (watchedWaiter == null || waiter.sequence() <= watchedWaiter.sequence()) {
       update();
@@ -131,13 +131,13 @@ final class QueueWatch {
 
   void onNodeEvent(String path, EventType type) {
     ReleaseSignal expected = signal;
-    if (type == EventType.NodeCreated && expected != null && expected.marker().equals(path)) {
+    if (type == EventType.NodeCreated && expected != null && expected.markerPath().equals(path)) {
       signal = null;
       watchedReads.remove(expected.predecessor());
       markPossiblyDeleted(expected.predecessor());
       // Reported as not current, because the signal does not prove that the waiter's own node still
       // exists.
-      observer.onQueue(expected.queue(), false);
+      observer.onQueue(expected.queueAfterRelease(), false);
     } else if (watchedReads.remove(path) != null) {
       markPossiblyDeleted(path);
       update();
@@ -161,8 +161,8 @@ final class QueueWatch {
    *
    * @param ordered whether the snapshot has no gaps between its entries
    */
-  private void reportAndWatch(QueueSnapshot queue, boolean current, boolean ordered) {
-    observer.onQueue(queue, current);
+  private void reportAndWatch(QueueSnapshot queue, boolean upToDate, boolean ordered) {
+    observer.onQueue(queue, upToDate);
     watchedWaiter = null;
     int index = 0;
     while (index < queue.waiters().size() && !isOwn(queue.waiters().get(index))) {
@@ -176,7 +176,7 @@ final class QueueWatch {
       if (index > 0 && ordered && own.isSame(listed)) {
         watchReleaseSignal(queue.waiters().get(index - 1), own);
       }
-    } else if (!current && queue.permits().isPresent() && !queue.waiters().isEmpty()) {
+    } else if (!upToDate && queue.permits().isPresent() && !queue.waiters().isEmpty()) {
       // This session's waiters are beyond the loaded head of a semaphore's queue. All waiters of a
       // semaphore have the same blockers, so those of the first are watched.
       watchedWaiter = bySequence.firstEntry().getValue();
@@ -192,7 +192,7 @@ final class QueueWatch {
                 watchNode(
                     calls.paths().permits(resource),
                     node -> QueueListing.permitsOf(node).equals(permits)));
-    scheduleHoldExpiry(queue);
+    scheduleMinimumHoldExpiry(queue);
   }
 
   private boolean isOwn(QueueEntry entry) {
@@ -226,18 +226,18 @@ final class QueueWatch {
         && !next.equals(signal)) {
       cancelSignal();
       signal = next;
-      calls.watchCreation(next.marker(), watcher);
+      calls.watchCreation(next.markerPath(), watcher);
     }
   }
 
   private void cancelSignal() {
     if (signal != null) {
-      calls.unwatchCreation(signal.marker());
+      calls.unwatchCreation(signal.markerPath());
       signal = null;
     }
   }
 
-  private void scheduleHoldExpiry(QueueSnapshot queue) {
+  private void scheduleMinimumHoldExpiry(QueueSnapshot queue) {
     long end = Long.MAX_VALUE;
     for (QueueEntry holder : queue.holders()) {
       if (holder.owner() == 0) {
@@ -245,8 +245,8 @@ final class QueueWatch {
       }
     }
     if (end != Long.MAX_VALUE) {
-      holdTimer.cancel();
-      holdTimer = schedule(this::relist, calls.clock().nanosUntil(end));
+      minimumHoldTimer.cancel();
+      minimumHoldTimer = schedule(this::relist, calls.clock().nanosUntil(end));
     }
   }
 
@@ -290,7 +290,7 @@ final class QueueWatch {
   }
 
   private void relist() {
-    listingDue = true;
+    mustRelist = true;
     update();
   }
 
@@ -311,7 +311,7 @@ final class QueueWatch {
     // probes.
     boolean readsRepeatedly = waiters.size() > 1 || resource.kind() == ResourceKind.SEMAPHORE;
     if (cache != null
-        && !listingDue
+        && !mustRelist
         && readsRepeatedly
         && cache.covers(bySequence.firstEntry().getValue())) {
       probe(cache, known);
@@ -346,7 +346,7 @@ final class QueueWatch {
     } else if (!cached.apply(probe, found)) {
       relist();
     } else if (!ended) {
-      boolean needsUpdate = updateRequested || cached.isBehind();
+      boolean needsUpdate = updateRequested || cached.needsAnotherProbe();
       if (cached.covers(bySequence.firstEntry().getValue())) {
         reportAndWatch(cached.snapshot(known, this::isOwn), false, true);
       } else {
@@ -359,7 +359,7 @@ final class QueueWatch {
   }
 
   private void list(Map<String, Node> known) {
-    listingDue = false;
+    mustRelist = false;
     cache = null;
     List<QueueEntry> expected = List.copyOf(bySequence.values());
     // On a slow link, a long listing may need more than the timeout of a request.
@@ -400,15 +400,15 @@ final class QueueWatch {
     updateIsLong(queue);
     cache = isLong ? CachedListing.of(result.get().listing()).orElse(null) : null;
     reportAndWatch(queue, true, !queue.partial());
-    Set<String> viable = new HashSet<>();
-    queue.holders().forEach(entry -> viable.add(entry.key()));
+    Set<String> stillQueuedPaths = new HashSet<>();
+    queue.holders().forEach(entry -> stillQueuedPaths.add(entry.key()));
     for (QueueEntry entry : queue.waiters()) {
       if (!queue.isUnsatisfiable(entry.units())) {
-        viable.add(entry.key());
+        stillQueuedPaths.add(entry.key());
       }
     }
     for (QueueEntry waiter : expected) {
-      if (!viable.contains(waiter.key())) {
+      if (!stillQueuedPaths.contains(waiter.key())) {
         observer.onDeleted(waiter, queue);
       }
     }

@@ -32,7 +32,7 @@ final class QueueWatches implements Watcher {
     this.calls = calls;
   }
 
-  void add(ResourceId resource, QueueEntry waiter, QueueSnapshot seen, Observer observer) {
+  void add(ResourceId resource, QueueEntry waiter, QueueSnapshot snapshot, Observer observer) {
     serial.run(
         () ->
             byPath
@@ -40,7 +40,7 @@ final class QueueWatches implements Watcher {
                 .computeIfAbsent(
                     resource,
                     same -> new QueueWatch(calls, serial, longListings, this, resource, observer))
-                .add(waiter, seen));
+                .add(waiter, snapshot));
   }
 
   void remove(ResourceId resource, QueueEntry waiter) {

@@ -50,12 +50,12 @@ record ReleaseSignal(String predecessor, QueueEntry waiter) {
                 CallException.isDenied(failure) ? completedFuture(false) : failedFuture(failure));
   }
 
-  String marker() {
+  String markerPath() {
     return predecessor + SUFFIX;
   }
 
   /** The queue after the signal. Its tail is unknown. */
-  QueueSnapshot queue() {
+  QueueSnapshot queueAfterRelease() {
     return new QueueSnapshot(Request.ALL, Optional.empty(), List.of(waiter), List.of(), 0, true, 0);
   }
 }

@@ -8,7 +8,7 @@ import dev.holdfast.spi.ReleaseAnswer;
 import dev.holdfast.spi.ReleaseAnswer.Outcome;
 import dev.holdfast.spi.RequestId;
 import dev.holdfast.spi.ResourceId;
-import dev.holdfast.store.codec.EntryText;
+import dev.holdfast.store.codec.EntryValue;
 import dev.holdfast.store.ordered.EntryStore;
 import dev.holdfast.store.ordered.QueueEntry;
 import dev.holdfast.store.ordered.QueueSnapshot;
@@ -65,7 +65,7 @@ public final class ZooKeeperEntries implements EntryStore {
 
   @Override
   public CompletableFuture<Position> enqueue(
-      ResourceId resource, EntryText text, long condition, long deadlineNanos) {
+      ResourceId resource, EntryValue text, long condition, long deadlineNanos) {
     RequestId id = new RequestId(text.request());
     if (budget.path(id).isEmpty()) {
       signalOnRelease.add(id);
@@ -184,9 +184,9 @@ public final class ZooKeeperEntries implements EntryStore {
   }
 
   @Override
-  public CompletableFuture<Boolean> update(QueueEntry entry, EntryText text, long deadlineNanos) {
+  public CompletableFuture<Boolean> update(QueueEntry entry, EntryValue text, long deadlineNanos) {
     beforeUpdate(entry.id());
-    return entry.text().minimum().isPresent()
+    return entry.text().minimumHold().isPresent()
         ? MinimumHolds.rewrite(calls, entry, text, deadlineNanos)
         : calls
             .multi(
@@ -243,8 +243,9 @@ public final class ZooKeeperEntries implements EntryStore {
   }
 
   @Override
-  public void watch(ResourceId resource, QueueEntry waiter, QueueSnapshot seen, Observer observer) {
-    watches.add(resource, waiter, seen, observer);
+  public void watch(
+      ResourceId resource, QueueEntry waiter, QueueSnapshot snapshot, Observer observer) {
+    watches.add(resource, waiter, snapshot, observer);
   }
 
   @Override

@@ -41,7 +41,7 @@ final class Heartbeat {
     this.connectedNanos = lastSentNanos;
   }
 
-  void watchIdle() {
+  void checkIdle() {
     if (stopped) {
       return;
     }
@@ -49,7 +49,7 @@ final class Heartbeat {
     if (remainingNanos <= 0) {
       onIdle.run();
     } else {
-      idleTimer = calls.context().scheduler().schedule(this::watchIdle, remainingNanos);
+      idleTimer = calls.context().scheduler().schedule(this::checkIdle, remainingNanos);
     }
   }
 
@@ -58,7 +58,7 @@ final class Heartbeat {
     idleTimer.cancel();
   }
 
-  void reconnected() {
+  void onReconnected() {
     connectedNanos = time.nanos();
   }
 

@@ -25,7 +25,7 @@ final class Inbox implements Watcher {
   private final OrderedSession session;
   private final String sessionPath;
   private final Serial serial = new Serial();
-  private final Set<String> unwatched = ConcurrentHashMap.newKeySet();
+  private final Set<String> unwatchedPaths = ConcurrentHashMap.newKeySet();
   private int noticesVersion;
   private int contentionVersion;
 
@@ -33,14 +33,14 @@ final class Inbox implements Watcher {
     this.calls = calls;
     this.session = session;
     this.sessionPath = calls.paths().session(calls.session());
-    unwatched.add(sessionPath);
-    unwatched.add(calls.paths().contention(calls.session()));
+    unwatchedPaths.add(sessionPath);
+    unwatchedPaths.add(calls.paths().contention(calls.session()));
   }
 
   /** Sets any missing watches. */
   void watch() {
-    for (String path : List.copyOf(unwatched)) {
-      if (unwatched.remove(path)) {
+    for (String path : List.copyOf(unwatchedPaths)) {
+      if (unwatchedPaths.remove(path)) {
         read(path);
       }
     }
@@ -60,7 +60,7 @@ final class Inbox implements Watcher {
             .whenComplete(
                 (node, failure) -> {
                   if (failure != null) {
-                    unwatched.add(path);
+                    unwatchedPaths.add(path);
                   } else if (node.isEmpty()) {
                     session.expire();
                   } else if (path.equals(sessionPath)) {

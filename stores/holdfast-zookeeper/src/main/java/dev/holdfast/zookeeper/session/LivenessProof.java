@@ -22,11 +22,11 @@ import java.util.concurrent.TimeUnit;
  * <p>Called on the event thread and the timer thread; the monitor guards all state.
  */
 final class LivenessProof {
-  private record Activity(long sentNanos, long repliedNanos, long repliedWallMillis) {}
+  private record CommittedWrite(long sentNanos, long repliedNanos, long repliedWallMillis) {}
 
   private final TimeSource time;
   private final long timeoutNanos;
-  private final Deque<Activity> unreported = new ArrayDeque<>();
+  private final Deque<CommittedWrite> notYetKnownToLeader = new ArrayDeque<>();
   private long provenNanos;
   private long connectionOpenedAfterNanos;
 
@@ -68,22 +68,22 @@ final class LivenessProof {
       return;
     }
     provenNanos = later(provenNanos, reconnectNanos);
-    Activity now = new Activity(sentNanos, time.nanos(), time.wallMillis());
-    while (!unreported.isEmpty()
-        && sentNanos - unreported.getFirst().repliedNanos() >= timeoutNanos / 4) {
-      Activity reported = unreported.removeFirst();
-      if (!suspendedBetween(reported, now)) {
-        provenNanos = later(provenNanos, reported.sentNanos());
+    CommittedWrite now = new CommittedWrite(sentNanos, time.nanos(), time.wallMillis());
+    while (!notYetKnownToLeader.isEmpty()
+        && sentNanos - notYetKnownToLeader.getFirst().repliedNanos() >= timeoutNanos / 4) {
+      CommittedWrite knownToLeader = notYetKnownToLeader.removeFirst();
+      if (!suspendedBetween(knownToLeader, now)) {
+        provenNanos = later(provenNanos, knownToLeader.sentNanos());
       }
     }
-    unreported.addLast(now);
+    notYetKnownToLeader.addLast(now);
   }
 
   /**
    * Whether the machine was suspended between two writes. The monotonic clock stops during a
    * suspend, so the earlier write would appear more recent than it is.
    */
-  private boolean suspendedBetween(Activity first, Activity second) {
+  private boolean suspendedBetween(CommittedWrite first, CommittedWrite second) {
     long wallNanos =
         TimeUnit.MILLISECONDS.toNanos(second.repliedWallMillis() - first.repliedWallMillis());
     return wallNanos - (second.repliedNanos() - first.repliedNanos()) > timeoutNanos / 20;

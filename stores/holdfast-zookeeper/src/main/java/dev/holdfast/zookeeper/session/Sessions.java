@@ -40,7 +40,7 @@ public final class Sessions {
 
   private final Connector connector;
 
-  private final Function<SessionHandle, SessionCalls> wrap;
+  private final Function<SessionHandle, SessionCalls> createCalls;
   private final Set<ZooKeeperSession> open = ConcurrentHashMap.newKeySet();
   // The number of consecutive sessions that expired at their first write.
   private final AtomicInteger consecutiveExpiries = new AtomicInteger();
@@ -51,7 +51,7 @@ public final class Sessions {
   public Sessions(
       Connector connector, ZooKeeperOptions options, NodePaths paths, StoreContext context) {
     this.connector = connector;
-    this.wrap = handle -> new SessionCalls(handle, options, paths, context);
+    this.createCalls = handle -> new SessionCalls(handle, options, paths, context);
   }
 
   /** Opens a session and creates its nodes. */
@@ -59,7 +59,7 @@ public final class Sessions {
     StateRelay relay = new StateRelay();
     return connector
         .open(ttl, relay)
-        .thenApply(wrap)
+        .thenApply(createCalls)
         .thenCompose(
             calls ->
                 register(calls)
@@ -154,7 +154,7 @@ public final class Sessions {
     if (spare == null
         || (spare.isDone() && (spare.isCompletedExceptionally() || !isAlive(spare.join())))) {
       var unused = closeSpare();
-      spare = connector.open(SPARE_TIMEOUT, event -> {}).thenApply(wrap);
+      spare = connector.open(SPARE_TIMEOUT, event -> {}).thenApply(createCalls);
     }
     spareUsers++;
     return spare;

@@ -56,7 +56,7 @@ public final class ZooKeeperSession extends OrderedSession {
   private final boolean standalone;
   private final Heartbeat heartbeat;
   private final Inbox inbox;
-  private final MinimumHolds holds;
+  private final MinimumHolds minimumHolds;
   private final LatchWaiters latches;
   private final Duration ttl;
   // Set when the locks may be released immediately, without waiting for the timeout.
@@ -78,13 +78,13 @@ public final class ZooKeeperSession extends OrderedSession {
     this.standalone = LivenessProof.isStandalone(zxid);
     this.heartbeat = new Heartbeat(calls, standalone, this::expireIdle);
     this.inbox = new Inbox(calls, this);
-    this.holds = new MinimumHolds(calls);
+    this.minimumHolds = new MinimumHolds(calls);
     this.latches = new LatchWaiters(calls, entries.budget(), events());
   }
 
   void start() {
     inbox.watch();
-    heartbeat.watchIdle();
+    heartbeat.checkIdle();
   }
 
   SessionCalls calls() {
@@ -131,7 +131,7 @@ public final class ZooKeeperSession extends OrderedSession {
       expire();
       return;
     }
-    heartbeat.reconnected();
+    heartbeat.onReconnected();
     inbox.watch();
     events().onAttached(heartbeat.provenNanos(), false, Set.of());
   }
@@ -207,7 +207,7 @@ public final class ZooKeeperSession extends OrderedSession {
                     : failedFuture(failure))
         .thenApply(
             answer -> {
-              holds.onReleased(resource, id);
+              minimumHolds.onReleased(resource, id);
               return answer;
             });
   }
@@ -228,7 +228,7 @@ public final class ZooKeeperSession extends OrderedSession {
             HoldAnswer.NOT_HOLDING,
             () ->
                 held(id)
-                    .map(entry -> holds.set(entry, minimum))
+                    .map(entry -> minimumHolds.set(entry, minimum))
                     .orElseGet(() -> completedFuture(HoldAnswer.NOT_HOLDING)));
   }
 
@@ -303,7 +303,7 @@ public final class ZooKeeperSession extends OrderedSession {
   @Override
   protected void onEnd() {
     heartbeat.stop();
-    holds.close();
+    minimumHolds.close();
     sessions.onEnded(this);
     if (!closing) {
       var unused = calls.handle().abandon();

@@ -114,7 +114,7 @@ class AuthenticationTest {
     return client;
   }
 
-  private static String tls(String host, String chroot) {
+  private static String tlsUri(String host, String chroot) {
     return "zookeepers://%s:%d%s?ca=%s&cert=%s&key=%s"
         .formatted(
             host,
@@ -159,7 +159,7 @@ class AuthenticationTest {
   }
 
   @Test
-  void maskedAcl_isNotCopied() throws Exception {
+  void aclWithHiddenPasswordHashes_isNotInherited() throws Exception {
     createChroot(
         server,
         "/masked",
@@ -199,7 +199,7 @@ class AuthenticationTest {
   }
 
   @Test
-  void sasl_eachClientUsesItsOwnSection_alsoAfterAReconnect() throws Exception {
+  void sasl_eachClientUsesItsOwnJaasSection_evenAfterAReconnect() throws Exception {
     createChroot(server, "/sasl", new ACL(ZooDefs.Perms.ALL, new Id("sasl", "alice")));
 
     try (TcpProxy proxy = TcpProxy.ofBytes("127.0.0.1", server.port());
@@ -215,7 +215,7 @@ class AuthenticationTest {
       alice.lock("other").acquire(WAIT).close();
       assertThat(lease.isHeld()).isTrue();
     }
-    assertCanAcquire(withLongTimeouts(tls("127.0.0.1", "/sasl") + "&sasl=Alice"));
+    assertCanAcquire(withLongTimeouts(tlsUri("127.0.0.1", "/sasl") + "&sasl=Alice"));
   }
 
   @Test
@@ -233,7 +233,7 @@ class AuthenticationTest {
     createChroot(
         server, "/x509", new ACL(ZooDefs.Perms.ALL, new Id("x509", "CN=holdfast-test-client")));
 
-    assertCanAcquire(withLongTimeouts(tls("127.0.0.1", "/x509")));
+    assertCanAcquire(withLongTimeouts(tlsUri("127.0.0.1", "/x509")));
     assertCanAcquire(
         withLongTimeouts("zookeepers://127.0.0.1:" + TLS_PORT + "/x509")
             .tls(certificates.clientKeyManagers(), certificates.trustManagers()));
@@ -245,7 +245,7 @@ class AuthenticationTest {
 
     assertFails(uri, "failed the TLS handshake", "ca=");
     assertFails(uri + "?ca=" + certificates.caCertificate(), "client certificate");
-    assertFails(tls("localhost", ""), "failed the TLS handshake", "localhost");
+    assertFails(tlsUri("localhost", ""), "failed the TLS handshake", "localhost");
     assertFails("zookeeper://127.0.0.1:" + TLS_PORT, "zookeepers://");
   }
 
@@ -253,7 +253,7 @@ class AuthenticationTest {
   @Test
   void apacheClient_verifiesTheHostNameItself() throws Exception {
     ZooKeeperOptions options =
-        ZooKeeperOptions.of(StoreAddress.parse(tls("localhost", "") + "&timeout=30s"), false);
+        ZooKeeperOptions.of(StoreAddress.parse(tlsUri("localhost", "") + "&timeout=30s"), false);
     ClientConfig config = new ClientConfig(options, new Tls(options, Optional.empty()));
 
     try (ZooKeeper client = new ZooKeeper(options.hosts(), 30_000, event -> {}, config)) {

@@ -33,7 +33,7 @@ class ConnectionTest {
   private static final ZooKeeperNode SERVER = ZooKeeperNode.start("maxSessionTimeout=30000");
 
   @Test
-  void missingChroot_isNamed_andLeavesNoSessionOrThread() {
+  void missingChroot_isNamedInTheError_andLeavesNoSessionOrThread() {
     Set<Thread> before = Thread.getAllStackTraces().keySet();
 
     assertFails(SERVER.uri() + "/missing", "chroot /missing does not exist");
@@ -78,7 +78,7 @@ class ConnectionTest {
   }
 
   @Test
-  void doctor_warnsOfAClampedTtlAndAnOpenAcl_andLeavesNoNodes() throws Exception {
+  void diagnose_warnsOfAShortenedTtlAndAnOpenAcl_andLeavesNoNodes() throws Exception {
     ConnectionTestSupport.createChroot(SERVER, "/checked", ZooDefs.Ids.OPEN_ACL_UNSAFE.get(0));
 
     assertThat(diagnose("zookeeper://app:s3cret@" + SERVER.hostAndPort() + "/checked?ttl=1m"))
@@ -97,7 +97,7 @@ class ConnectionTest {
   }
 
   @Test
-  void ensemble_isUsableWithASilentMember_butNotWithoutAQuorum() throws Exception {
+  void ensemble_isUsableWithAPausedServer_butNotWithoutAQuorum() throws Exception {
     try (ZooKeeperEnsemble ensemble = ZooKeeperEnsemble.startPartitionable()) {
       assertThat(diagnose(ensemble.uri())).contains("replication OK", "handoff OK");
       ZooKeeperNode leader = ensemble.leader();

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.spi.Request;
 import dev.holdfast.spi.RequestId;
-import dev.holdfast.store.codec.KeyValueText;
+import dev.holdfast.store.codec.KeyValueCodec;
 import dev.holdfast.zookeeper.layout.SessionText.Notice;
 import java.util.List;
 import java.util.Locale;
@@ -27,10 +27,11 @@ class LayoutPropertiesTest {
       @ForAll("ids") RequestId id,
       @ForAll int counter) {
     String name = EntryName.prefix(session, units, id) + suffix(counter);
-    String hold = NodePaths.name(EntryName.holdPath("/k/" + name));
+    String minimumHoldName = NodePaths.name(EntryName.minimumHoldPath("/k/" + name));
 
     assertThat(EntryName.parse(name)).contains(new EntryName(name, id, session, units, counter));
-    assertThat(EntryName.parse(hold)).contains(new EntryName(hold, id, 0, units, counter));
+    assertThat(EntryName.parse(minimumHoldName))
+        .contains(new EntryName(minimumHoldName, id, 0, units, counter));
   }
 
   @Property(seed = "2")
@@ -51,7 +52,7 @@ class LayoutPropertiesTest {
 
     PathUtils.validatePath("/" + segment);
     assertThat(segment).doesNotContain("/", "~");
-    assertThat(KeyValueText.decode(segment)).isEqualTo(name);
+    assertThat(KeyValueCodec.decode(segment)).isEqualTo(name);
   }
 
   @Property(seed = "4")

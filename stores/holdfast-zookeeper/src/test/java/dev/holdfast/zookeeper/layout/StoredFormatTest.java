@@ -27,7 +27,8 @@ class StoredFormatTest {
     String name = EntryName.prefix(-1, 3, id) + "0000000007";
     assertThat(EntryName.parse(name))
         .contains(new EntryName("v1~ffffffffffffffff~3~lock-a.1~lock-0000000007", id, -1, 3, 7));
-    assertThat(EntryName.holdPath("/k/" + name)).isEqualTo("/k/v1~hold~3~lock-a.1~lock-0000000007");
+    assertThat(EntryName.minimumHoldPath("/k/" + name))
+        .isEqualTo("/k/v1~hold~3~lock-a.1~lock-0000000007");
     assertThat(EntryName.parse(name.replace("v1", "v2")).orElseThrow().units())
         .isEqualTo(Request.ALL);
     assertThat(EntryName.parse("lock-configuration")).isEmpty();

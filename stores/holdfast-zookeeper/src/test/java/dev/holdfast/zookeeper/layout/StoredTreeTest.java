@@ -13,10 +13,10 @@ import org.junit.jupiter.api.Test;
 /** The nodes that each primitive writes in version 1 of the stored format. */
 class StoredTreeTest extends ServerFixture {
   private static final String NAME = "123456789";
-  private static final String PARTY = " client=* host=* pid=# thread=* note=*";
+  private static final String OWNER_FIELDS = " client=* host=* pid=# thread=* note=*";
 
   @Test
-  void everyKindOfNode() throws Exception {
+  void everyKindOfNode_hasTheExpectedPathAndData() throws Exception {
     LockClient client = client();
     client.lock(NAME).atLeast(Duration.ofHours(1)).acquire(WAIT);
     client.semaphore(NAME).trySetPermits(3);
@@ -31,23 +31,25 @@ class StoredTreeTest extends ServerFixture {
     assertLeaves(
         "/hf/lock/26/" + NAME,
         "/v1~*~all~*~lock-0000000000 v=1 request=* units=all since=# hold=# owner=-# until=#"
-            + PARTY,
+            + OWNER_FIELDS,
         "/v1~hold~all~*~lock-0000000000 v=1 request=hold* units=all since=# hold=# owner=0 until=#"
-            + PARTY);
+            + OWNER_FIELDS);
     assertLeaves(
         "/hf/semaphore/26/" + NAME,
         "/instance~* ",
         "/permits v=1 permits=3 granted=0 changes=*",
-        "/v1~*~2~*~lock-0000000002 v=1 request=* units=2 since=#" + PARTY);
+        "/v1~*~2~*~lock-0000000002 v=1 request=* units=2 since=#" + OWNER_FIELDS);
     assertLeaves(
         "/hf/latch/26/" + NAME,
         "/await~#~* ",
         "/round~* ",
         "/state v=1 from=0 count=2 setter=* marker=*",
         "/tally/*/#~* ");
-    assertLeaves("/a", "/v1~*~all~*~lock-0000000000 v=1 request=* units=all since=#" + PARTY);
+    assertLeaves(
+        "/a", "/v1~*~all~*~lock-0000000000 v=1 request=* units=all since=#" + OWNER_FIELDS);
     for (String sessions : new String[] {"/hf/session", "/hf:session"}) {
-      assertLeaves(sessions, "/0x* v=1 units=1 since=#" + PARTY + " ttl=600000", "/0x*~wait ");
+      assertLeaves(
+          sessions, "/0x* v=1 units=1 since=#" + OWNER_FIELDS + " ttl=600000", "/0x*~wait ");
     }
   }
 

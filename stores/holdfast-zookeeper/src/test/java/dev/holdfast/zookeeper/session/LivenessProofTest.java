@@ -25,7 +25,7 @@ class LivenessProofTest implements TimeSource {
     return now / 1_000_000 + suspendedMillis;
   }
 
-  private long renewAt(int second, long zxid) {
+  private long renewAndGetProvenSecond(int second, long zxid) {
     now = second * SECOND + 1;
     proof.recordCommit(second * SECOND, proof.connectionOpenedAfterNanos(), zxid);
     return proof.provenNanos() / SECOND;
@@ -33,12 +33,14 @@ class LivenessProofTest implements TimeSource {
 
   @Test
   void standaloneServer_provesRenewalImmediately() {
-    assertThat(renewAt(3, 7)).isEqualTo(3);
+    assertThat(renewAndGetProvenSecond(3, 7)).isEqualTo(3);
   }
 
   @Test
-  void ensemble_provesOnlyActivityReportedToLeader() {
-    assertThat(Stream.of(1, 2, 3, 4, 5, 11).map(second -> renewAt(second, ENSEMBLE_ZXID)))
+  void ensemble_countsARenewalOnlyOnceTheLeaderMustKnowOfIt() {
+    assertThat(
+            Stream.of(1, 2, 3, 4, 5, 11)
+                .map(second -> renewAndGetProvenSecond(second, ENSEMBLE_ZXID)))
         .containsExactly(0L, 0L, 0L, 1L, 2L, 5L);
   }
 
@@ -46,14 +48,14 @@ class LivenessProofTest implements TimeSource {
   void reconnect_provesLivenessAfterNextCommittedWrite() {
     proof.recordConnectionLoss(4 * SECOND);
     assertThat(proof.provenNanos()).isZero();
-    assertThat(renewAt(5, ENSEMBLE_ZXID)).isEqualTo(4);
+    assertThat(renewAndGetProvenSecond(5, ENSEMBLE_ZXID)).isEqualTo(4);
   }
 
   @Test
-  void activityBeforeSuspend_provesNothing() {
-    renewAt(1, ENSEMBLE_ZXID);
+  void renewalBeforeMachineSuspend_doesNotExtendTheSession() {
+    renewAndGetProvenSecond(1, ENSEMBLE_ZXID);
     suspendedMillis = 5_000;
-    assertThat(renewAt(4, ENSEMBLE_ZXID)).isZero();
-    assertThat(renewAt(7, ENSEMBLE_ZXID)).isEqualTo(4);
+    assertThat(renewAndGetProvenSecond(4, ENSEMBLE_ZXID)).isZero();
+    assertThat(renewAndGetProvenSecond(7, ENSEMBLE_ZXID)).isEqualTo(4);
   }
 }

@@ -100,21 +100,21 @@ public enum ContestantKind {
   public Contestant connect(String uri) {
     return switch (this) {
       case RAW -> new RawContestant(uri);
-      case REDISSON -> RedissonContestant.plain(uri);
+      case REDISSON -> RedissonContestant.nonFair(uri);
       case REDISSON_FAIR -> RedissonContestant.fair(uri);
       case SPRING -> new SpringContestant(uri);
       case CURATOR -> new CuratorContestant(uri);
       case JETCD -> new JetcdContestant(uri);
-      case HOLDFAST -> HoldfastContestant.plain(uri);
+      case HOLDFAST -> HoldfastContestant.nonFair(uri);
       case HOLDFAST_FAIR -> HoldfastContestant.fair(uri);
-      case HOLDFAST_PLAIN -> HoldfastContestant.plain(firstNodeAsPlain(uri));
+      case HOLDFAST_PLAIN -> HoldfastContestant.nonFair(plainFormatUriOfFirstNode(uri));
       case HOLDFAST_SESSIONS -> HoldfastContestant.clientPerLock(uri);
       case HOLDFAST_LEASE -> HoldfastContestant.lease(uri);
     };
   }
 
   /** The {@code redis-plain} address of the first server in the URI. */
-  private static String firstNodeAsPlain(String uri) {
+  private static String plainFormatUriOfFirstNode(String uri) {
     return "redis-plain" + uri.substring(uri.indexOf("://")).split(",", 2)[0];
   }
 

@@ -37,7 +37,7 @@ public final class HoldfastContestant implements Contestant {
     return uri + LONG_CONNECT_TIMEOUT + (uri.startsWith("redlock") ? "&longestTtl=0s" : "");
   }
 
-  static Contestant plain(String uri) {
+  static Contestant nonFair(String uri) {
     return new HoldfastContestant(uri, false, JdkLockAdapter::new);
   }
 

@@ -20,7 +20,7 @@ final class RedissonContestant implements Contestant {
     this.locks = locks;
   }
 
-  static Contestant plain(String uri) {
+  static Contestant nonFair(String uri) {
     return new RedissonContestant(uri, RedissonClient::getLock);
   }
 

@@ -41,7 +41,7 @@ public final class Driver {
 
   private final Map<ContestantKind, Contestant> contestants = new EnumMap<>(ContestantKind.class);
   private final Map<String, SliceRunner> runners = new HashMap<>();
-  private @Nullable HoldingClient holder;
+  private @Nullable HoldingClient holdingClient;
 
   private Driver() {}
 
@@ -86,17 +86,17 @@ public final class Driver {
       case "run", "warm" ->
           runSlice(Objects.requireNonNull(runners.get(args[1]), "not prepared"), args);
       case "connect" -> {
-        holder = new HoldingClient(args[1]);
+        holdingClient = new HoldingClient(args[1]);
         yield "";
       }
-      case "hold" -> Long.toString(holder().hold(args[1], Integer.parseInt(args[2])));
-      case "close" -> Long.toString(holder().close());
+      case "hold" -> Long.toString(holdingClient().hold(args[1], Integer.parseInt(args[2])));
+      case "close" -> Long.toString(holdingClient().close());
       default -> throw new IllegalArgumentException("Unknown command: " + args[0]);
     };
   }
 
-  private HoldingClient holder() {
-    return Objects.requireNonNull(holder, "not connected");
+  private HoldingClient holdingClient() {
+    return Objects.requireNonNull(holdingClient, "not connected");
   }
 
   private SliceRunner prepare(String[] args) {

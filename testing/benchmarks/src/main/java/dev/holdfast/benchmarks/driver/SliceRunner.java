@@ -64,11 +64,11 @@ final class SliceRunner {
     Histogram cycle = Histograms.create();
     long lastEnd = start;
     for (Worker worker : workers) {
-      acquire.add(worker.acquire);
-      release.add(worker.release);
-      cycle.add(worker.cycle);
-      if (worker.lastEnd - lastEnd > 0) {
-        lastEnd = worker.lastEnd;
+      acquire.add(worker.acquireLatencies);
+      release.add(worker.releaseLatencies);
+      cycle.add(worker.cycleDurations);
+      if (worker.lastCycleEndNanos - lastEnd > 0) {
+        lastEnd = worker.lastCycleEndNanos;
       }
     }
     return new SliceResult(cycle.getTotalCount(), lastEnd - start, acquire, release, cycle, usage);

@@ -19,10 +19,10 @@ final class Worker implements Runnable {
   private final long end;
   private final @Nullable HoldLog holds;
 
-  final Histogram acquire = Histograms.create();
-  final Histogram release = Histograms.create();
-  final Histogram cycle = Histograms.create();
-  long lastEnd;
+  final Histogram acquireLatencies = Histograms.create();
+  final Histogram releaseLatencies = Histograms.create();
+  final Histogram cycleDurations = Histograms.create();
+  long lastCycleEndNanos;
   long cpuNanos;
   long allocatedBytes;
   @Nullable Throwable failure;
@@ -33,7 +33,7 @@ final class Worker implements Runnable {
     this.start = start;
     this.end = end;
     this.holds = holds;
-    this.lastEnd = start;
+    this.lastCycleEndNanos = start;
   }
 
   @Nullable HoldLog holds() {
@@ -69,13 +69,13 @@ final class Worker implements Runnable {
       }
       lock.release();
       long releaseEnd = System.nanoTime();
-      acquire.recordValue(acquired - begin);
-      release.recordValue(releaseEnd - releaseBegin);
-      cycle.recordValue(releaseEnd - begin);
+      acquireLatencies.recordValue(acquired - begin);
+      releaseLatencies.recordValue(releaseEnd - releaseBegin);
+      cycleDurations.recordValue(releaseEnd - begin);
       if (holds != null) {
         holds.add(acquired, releaseBegin, releaseEnd);
       }
-      lastEnd = releaseEnd;
+      lastCycleEndNanos = releaseEnd;
       begin = releaseEnd;
       if (workload.pauseNanos() > 0) {
         pauseUntil(releaseEnd + workload.pauseNanos());

@@ -87,11 +87,12 @@ public final class CaseReport {
     table.add(HEADER);
     for (ContestantResult result : succeeded()) {
       Round total = result.total();
-      double sent = result.sentPerCycle().values().stream().mapToDouble(Double::doubleValue).sum();
+      double sent =
+          result.commandsPerCycle().values().stream().mapToDouble(Double::doubleValue).sum();
       List<String> row = new ArrayList<>();
       row.add(result.kind().id());
       row.add(Numbers.format(total.clients().cyclesPerSecond()));
-      row.add(spread(result.rounds()));
+      row.add(formatThroughputRange(result.rounds()));
       addPercentiles(row, total.clients().acquire());
       addPercentiles(row, total.clients().release());
       addPercentiles(row, total.clients().cycle());
@@ -123,7 +124,7 @@ public final class CaseReport {
     return table;
   }
 
-  private static String spread(List<Round> rounds) {
+  private static String formatThroughputRange(List<Round> rounds) {
     DoubleSummaryStatistics rates =
         rounds.stream().mapToDouble(round -> round.clients().cyclesPerSecond()).summaryStatistics();
     return Numbers.format(rates.getMin()) + "-" + Numbers.format(rates.getMax());

@@ -37,7 +37,7 @@ final class CpuBreakdown {
       table.add(
           List.of(
               "  " + name,
-              Numbers.format(result.sentPerCycle().getOrDefault(name, 0.0)),
+              Numbers.format(result.commandsPerCycle().getOrDefault(name, 0.0)),
               Numbers.format(usage.calls() / cycles),
               Numbers.format((double) usage.micros() / usage.calls()),
               Numbers.format(usage.micros() / cycles)));

@@ -65,17 +65,17 @@ public final class Summary {
     Stream<Round> holdfastRounds =
         ContestantResult.validRounds(ContestantKind.HOLDFAST, results).stream();
     if (benchCase.scenario().equals(Scenario.Cycles.keyPerThread(1))) {
-      put(
+      putStoreCell(
           benchCase,
           Column.ACQUIRE,
           medianMicros(holdfastRounds.map(round -> round.clients().acquire())));
     } else if (benchCase.scenario().equals(Scenario.Cycles.LOW_LOAD)) {
-      put(
+      putStoreCell(
           benchCase,
           Column.HANDOFF,
           medianMicros(holdfastRounds.map(round -> round.handoffs().fromReleaseBegin())));
     } else if (benchCase.scenario().equals(Scenario.Cycles.keyPerThread(64))) {
-      put(
+      putStoreCell(
           benchCase,
           Column.THROUGHPUT,
           holdfastRounds.mapToDouble(round -> round.clients().cyclesPerSecond()));
@@ -84,7 +84,8 @@ public final class Summary {
 
   /** Adds a store's recovery times, and returns them as lines for the text report. */
   public List<String> addRecovery(BenchCase benchCase, List<Duration> times) {
-    String cell = put(benchCase, Column.RECOVERY, times.stream().mapToDouble(Numbers::seconds));
+    String cell =
+        putStoreCell(benchCase, Column.RECOVERY, times.stream().mapToDouble(Numbers::seconds));
     return List.of(recoveryTitle() + ": " + cell);
   }
 
@@ -143,7 +144,7 @@ public final class Summary {
     return new RatioChart(ratios).svg();
   }
 
-  private String put(BenchCase benchCase, Column column, DoubleStream rounds) {
+  private String putStoreCell(BenchCase benchCase, Column column, DoubleStream rounds) {
     double[] figures = rounds.toArray();
     String cell = figures.length == 0 ? MISSING : Spread.of(Arrays.stream(figures)).text();
     stores

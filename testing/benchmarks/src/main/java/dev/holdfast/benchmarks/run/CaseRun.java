@@ -34,7 +34,8 @@ public final class CaseRun {
   private final Consumer<String> progress;
   private final List<ContestantRun> runs = new ArrayList<>();
   private final Map<ContestantKind, List<Round>> rounds = new EnumMap<>(ContestantKind.class);
-  private final Map<ContestantKind, Map<String, Double>> sent = new EnumMap<>(ContestantKind.class);
+  private final Map<ContestantKind, Map<String, Double>> commandsPerCycle =
+      new EnumMap<>(ContestantKind.class);
   private final Map<ContestantKind, String> failures = new EnumMap<>(ContestantKind.class);
 
   /**
@@ -83,7 +84,8 @@ public final class CaseRun {
     }
     Duration countPeriod =
         settings.slice().compareTo(COUNT_PERIOD_MAX) < 0 ? settings.slice() : COUNT_PERIOD_MAX;
-    forEachActive(runs, run -> sent.put(run.kind(), run.sentPerCycle(countPeriod)));
+    forEachActive(
+        runs, run -> commandsPerCycle.put(run.kind(), run.countCommandsPerCycle(countPeriod)));
 
     return kinds.stream().map(this::result).toList();
   }
@@ -105,11 +107,11 @@ public final class CaseRun {
     return new ContestantResult(
         kind,
         rounds.getOrDefault(kind, List.of()),
-        sent.getOrDefault(kind, Map.of()),
+        commandsPerCycle.getOrDefault(kind, Map.of()),
         Optional.ofNullable(failures.get(kind)));
   }
 
-  private void forEachActive(List<ContestantRun> order, Step action)
+  private void forEachActive(List<ContestantRun> order, ContestantAction action)
       throws IOException, InterruptedException {
     for (ContestantRun run : order) {
       if (!failures.containsKey(run.kind())) {
@@ -124,7 +126,7 @@ public final class CaseRun {
     }
   }
 
-  private interface Step {
+  private interface ContestantAction {
     void apply(ContestantRun run) throws IOException, InterruptedException;
   }
 }

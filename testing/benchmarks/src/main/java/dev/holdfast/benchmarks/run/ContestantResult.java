@@ -11,19 +11,19 @@ import java.util.Optional;
  *
  * @param kind the contestant
  * @param rounds its measurements; at least one unless it failed
- * @param sentPerCycle the number of client commands per cycle, by name
+ * @param commandsPerCycle the number of client commands per cycle, by name
  * @param failure the error message, if it failed
  */
 public record ContestantResult(
     ContestantKind kind,
     List<Round> rounds,
-    Map<String, Double> sentPerCycle,
+    Map<String, Double> commandsPerCycle,
     Optional<String> failure) {
 
   /** Copies the collections. */
   public ContestantResult {
     rounds = List.copyOf(rounds);
-    sentPerCycle = Map.copyOf(sentPerCycle);
+    commandsPerCycle = Map.copyOf(commandsPerCycle);
   }
 
   /**

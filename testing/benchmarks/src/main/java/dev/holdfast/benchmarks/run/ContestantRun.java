@@ -31,7 +31,7 @@ final class ContestantRun {
   private static final Duration DRAIN_WAIT_MAX = Duration.ofSeconds(45);
 
   private static final Duration START_DELAY = Duration.ofMillis(30);
-  private static final String OWN_KEYS = "-";
+  private static final String KEY_PER_THREAD = "-";
 
   private static final Duration WARM_UP_STEP = Duration.ofSeconds(1);
   private static final int NEW_JVM_STEPS_MAX = 40;
@@ -44,7 +44,7 @@ final class ContestantRun {
   private final Scenario.Cycles cycles;
   private final Path folder;
   private final BenchServer server;
-  private final boolean reused;
+  private final boolean jvmsReused;
   private final List<DriverProcess> drivers;
 
   ContestantRun(ContestantKind kind, BenchCase benchCase, Scenario.Cycles cycles, Testbed testbed) {
@@ -53,7 +53,7 @@ final class ContestantRun {
     this.cycles = cycles;
     this.folder = testbed.folder();
     this.server = testbed.server(benchCase.store());
-    this.reused = testbed.hasDrivers(kind, cycles);
+    this.jvmsReused = testbed.hasDrivers(kind, cycles);
     this.drivers = testbed.drivers(kind, cycles);
   }
 
@@ -63,7 +63,7 @@ final class ContestantRun {
 
   /** Connects the processes, and sets their workload for this case. */
   void prepare() throws InterruptedException {
-    String key = cycles.contended() ? benchCase + ":" + kind : OWN_KEYS;
+    String key = cycles.contended() ? benchCase + ":" + kind : KEY_PER_THREAD;
     long hold = TimeUnit.MILLISECONDS.toNanos(cycles.holdMillis());
     long pause = TimeUnit.MILLISECONDS.toNanos(cycles.pauseMillis());
     for (DriverProcess driver : drivers) {
@@ -85,7 +85,7 @@ final class ContestantRun {
       throws IOException, InterruptedException {
     Duration remaining =
         fixedDuration.orElse(
-            WARM_UP_STEP.multipliedBy(reused ? REUSED_JVM_STEPS_MAX : NEW_JVM_STEPS_MAX));
+            WARM_UP_STEP.multipliedBy(jvmsReused ? REUSED_JVM_STEPS_MAX : NEW_JVM_STEPS_MAX));
     List<SliceResult> steps = new ArrayList<>();
     int idleSteps = 0;
     while (remaining.toNanos() > 0 && (fixedDuration.isPresent() || idleSteps < IDLE_STEPS)) {
@@ -142,7 +142,8 @@ final class ContestantRun {
   }
 
   /** Counts the client commands per cycle by name, in an extra slice that is not timed. */
-  Map<String, Double> sentPerCycle(Duration length) throws IOException, InterruptedException {
+  Map<String, Double> countCommandsPerCycle(Duration length)
+      throws IOException, InterruptedException {
     try (BenchServer.CommandCounter counter = server.countCommands()) {
       Round round = runSlice(length);
       Map<String, Double> perCycle = new TreeMap<>();

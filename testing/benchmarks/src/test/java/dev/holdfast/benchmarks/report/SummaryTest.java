@@ -19,7 +19,7 @@ class SummaryTest {
   private final Summary summary = new Summary(Duration.ofSeconds(5));
 
   @Test
-  void tables_showMediansRangesAndGaps() {
+  void tables_showMediansRangesAndMissingMeasurements() {
     summary.addCycles(
         BenchCase.OWN_KEY_64,
         List.of(
@@ -36,7 +36,7 @@ class SummaryTest {
   }
 
   @Test
-  void overlappingHolds_areNotPublished() {
+  void resultThatViolatesMutualExclusion_isNotPublished() {
     HoldLog holds = new HoldLog();
     holds.add(1, 5, 6);
     Round overlapping = round(1_000, 1);

@@ -13,7 +13,7 @@ import java.util.Optional;
 public record ForcedSessionEnd(String client, long endNanos, long detectionDeadlineNanos) {
 
   /** Whether a lease from before the termination was still reported as held after the deadline. */
-  boolean isDetectedTooLateBy(ObservedLease lease) {
+  boolean wasHeldPastDetectionDeadline(ObservedLease lease) {
     return lease.enterNanos() < endNanos && lease.lastValidNanos() > detectionDeadlineNanos;
   }
 

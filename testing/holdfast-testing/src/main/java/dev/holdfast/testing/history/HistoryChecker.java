@@ -34,10 +34,10 @@ public final class HistoryChecker {
   private final List<Violation> violations = new ArrayList<>();
   private final Map<Outcome, Long> outcomes = new EnumMap<>(Outcome.class);
   private final List<ObservedLease> leases = new ArrayList<>();
-  private final List<ObservedLease> allWork = new ArrayList<>();
+  private final List<ObservedLease> allWorkIntervals = new ArrayList<>();
   private final List<ObservedLease> workWithinValidity = new ArrayList<>();
   private long requests;
-  private long exempt;
+  private long exemptLeaseCount;
 
   private HistoryChecker(
       Set<String> killed, List<ForcedSessionEnd> forcedEnds, List<ClockStepWindow> clockSteps) {
@@ -79,13 +79,13 @@ public final class HistoryChecker {
     leases.stream()
         .filter(ObservedLease::confirmed)
         .forEach(lease -> checked.merge(lease.spec().primitive(), 1L, Long::sum));
-    Map<Primitive, Long> shared = new EnumMap<>(Primitive.class);
+    Map<Primitive, Long> legalOverlaps = new EnumMap<>(Primitive.class);
     for (Overlap overlap : overlaps(leases).toList()) {
       overlap
           .conflict()
           .ifPresentOrElse(
               rule -> report(rule, overlap.toString()),
-              () -> shared.merge(overlap.later().spec().primitive(), 1L, Long::sum));
+              () -> legalOverlaps.merge(overlap.later().spec().primitive(), 1L, Long::sum));
     }
     conflicts(workWithinValidity).forEach(overlap -> report(Rule.WORK_OVERLAP, overlap.toString()));
     byName(leases)
@@ -96,10 +96,10 @@ public final class HistoryChecker {
         requests,
         outcomes,
         checked,
-        shared,
-        exempt,
+        legalOverlaps,
+        exemptLeaseCount,
         workIntervals,
-        conflicts(allWork).count());
+        conflicts(allWorkIntervals).count());
   }
 
   private static Map<String, List<ObservedLease>> byName(List<ObservedLease> intervals) {
@@ -175,7 +175,7 @@ public final class HistoryChecker {
       trace.finish(wasKilled);
       trace.outcome().ifPresent(outcome -> outcomes.merge(outcome, 1L, Long::sum));
       trace.lease().ifPresent(lease -> addLease(client, lease));
-      trace.work().ifPresent(allWork::add);
+      trace.work().ifPresent(allWorkIntervals::add);
       trace
           .workWithinValidity()
           .flatMap(interval -> checkablePartOf(client, interval))
@@ -185,7 +185,7 @@ public final class HistoryChecker {
 
   private void addLease(String client, ObservedLease lease) {
     if (forcedEnds.stream()
-        .anyMatch(end -> end.client().equals(client) && end.isDetectedTooLateBy(lease))) {
+        .anyMatch(end -> end.client().equals(client) && end.wasHeldPastDetectionDeadline(lease))) {
       report(
           Rule.FORCED_END_DETECTED,
           client + ": did not detect the forced session end in time for " + lease);
@@ -193,7 +193,7 @@ public final class HistoryChecker {
     Optional<ObservedLease> checkable = checkablePartOf(client, lease);
     checkable.ifPresent(leases::add);
     if (!checkable.equals(Optional.of(lease))) {
-      exempt++;
+      exemptLeaseCount++;
     }
   }
 

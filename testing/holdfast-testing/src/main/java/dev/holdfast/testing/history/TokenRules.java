@@ -23,7 +23,7 @@ final class TokenRules {
 
   void check() {
     checkUnique();
-    checkIncreasingInEntryOrder();
+    checkIncreasingInAcquisitionOrder();
     checkIncreasingAfterEarlierGrants();
   }
 
@@ -44,10 +44,10 @@ final class TokenRules {
    * Two confirmed leases that do not overlap were granted in the order in which they were entered,
    * so their tokens must increase in that order.
    */
-  private void checkIncreasingInEntryOrder() {
+  private void checkIncreasingInAcquisitionOrder() {
     HighestTokens highest = new HighestTokens();
     for (ObservedLease lease : ObservedLease.confirmedInOrder(withToken)) {
-      highest.requireBelow(lease, "entered later with a lower token");
+      highest.requireHigherToken(lease, "entered later with a lower token");
       highest.add(lease);
     }
   }
@@ -57,18 +57,18 @@ final class TokenRules {
    * was granted later, whether or not the other was still valid.
    */
   private void checkIncreasingAfterEarlierGrants() {
-    List<ObservedLease> byEnter =
+    List<ObservedLease> byAcquireTime =
         withToken.stream().sorted(Comparator.comparingLong(ObservedLease::enterNanos)).toList();
-    List<ObservedLease> byRequest =
+    List<ObservedLease> byRequestTime =
         withToken.stream().sorted(Comparator.comparingLong(ObservedLease::requestNanos)).toList();
     HighestTokens highest = new HighestTokens();
     int next = 0;
-    for (ObservedLease lease : byRequest) {
-      while (byEnter.get(next).enterNanos() < lease.requestNanos()) {
-        highest.add(byEnter.get(next));
+    for (ObservedLease lease : byRequestTime) {
+      while (byAcquireTime.get(next).enterNanos() < lease.requestNanos()) {
+        highest.add(byAcquireTime.get(next));
         next++;
       }
-      highest.requireBelow(lease, "requested later but has a lower token");
+      highest.requireHigherToken(lease, "requested later but has a lower token");
     }
   }
 
@@ -89,7 +89,7 @@ final class TokenRules {
       }
     }
 
-    void requireBelow(ObservedLease lease, String message) {
+    void requireHigherToken(ObservedLease lease, String message) {
       ObservedLease highest = lease.exclusive() ? overall : exclusiveOnly;
       if (highest != null && lease.token() < highest.token()) {
         report(Rule.TOKEN_INCREASING, message, highest, lease);

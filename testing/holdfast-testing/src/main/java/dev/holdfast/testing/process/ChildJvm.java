@@ -46,7 +46,7 @@ public final class ChildJvm {
   private final List<String> options = new ArrayList<>();
   private final Map<String, String> environment = new HashMap<>();
   private Path home = Path.of(System.getProperty("java.home"));
-  private boolean archived;
+  private boolean usesClassArchive;
 
   private ChildJvm(Class<?> main, List<String> arguments) {
     this.main = main;
@@ -72,7 +72,7 @@ public final class ChildJvm {
 
   /** Uses the {@link ClassArchive}, which pays off if a module starts ten children or more. */
   public ChildJvm withClassArchive() {
-    archived = true;
+    usesClassArchive = true;
     return this;
   }
 
@@ -89,7 +89,9 @@ public final class ChildJvm {
     command.addAll(SHORT_LIVED);
     command.addAll(options);
     command.addAll(
-        archived ? ClassArchive.options() : List.of("-cp", System.getProperty("java.class.path")));
+        usesClassArchive
+            ? ClassArchive.options()
+            : List.of("-cp", System.getProperty("java.class.path")));
     command.add(main.getName());
     command.addAll(arguments);
     ProcessBuilder builder = new ProcessBuilder(command);

@@ -32,7 +32,7 @@ public final class ClassArchive {
   /** The numbers of exited children at which the archive is built or rebuilt. */
   private static final List<Integer> BUILD_THRESHOLDS = List.of(1, 8, 30, 75);
 
-  private static final String LIST = "list-pid";
+  private static final String CLASS_LIST_PREFIX = "list-pid";
 
   private final Path folder;
   private final String classPath;
@@ -61,9 +61,9 @@ public final class ClassArchive {
       if (Files.exists(archive())) {
         options.add("-XX:SharedArchiveFile=" + archive());
       }
-      if (!Files.exists(merged(BUILD_THRESHOLDS.size() - 1))) {
+      if (!Files.exists(mergedClassList(BUILD_THRESHOLDS.size() - 1))) {
         options.add("-XX:DumpLoadedClassList=" + folder.resolve("list-%p"));
-        buildIfDue(jars);
+        buildIfThresholdReached(jars);
       }
       options.addAll(List.of("-cp", jars));
       return options;
@@ -77,34 +77,37 @@ public final class ClassArchive {
   }
 
   /** The classes of the current archive. */
-  private Path archivedList() {
+  private Path archivedClassList() {
     return folder.resolve("archived");
   }
 
-  private Path merged(int build) {
+  private Path mergedClassList(int build) {
     return folder.resolve("merged-" + build);
   }
 
-  private void buildIfDue(String jars) throws IOException {
-    List<Path> lists = completeLists();
+  private void buildIfThresholdReached(String jars) throws IOException {
+    List<Path> lists = classListsOfExitedJvms();
     int build =
         (int) BUILD_THRESHOLDS.stream().filter(needed -> needed <= lists.size()).count() - 1;
-    if (build < 0 || !merged(build).toFile().createNewFile()) {
+    if (build < 0 || !mergedClassList(build).toFile().createNewFile()) {
       return;
     }
-    Files.write(merged(build), merge(lists), StandardCharsets.ISO_8859_1);
+    Files.write(mergedClassList(build), merge(lists), StandardCharsets.ISO_8859_1);
     // The archive is rebuilt only if the class list has grown by more than 5%.
-    if (Files.size(merged(build)) > archivedList().toFile().length() * 1.05) {
-      dump(merged(build), jars, folder.resolve("partial-" + build));
+    if (Files.size(mergedClassList(build)) > archivedClassList().toFile().length() * 1.05) {
+      dump(mergedClassList(build), jars, folder.resolve("partial-" + build));
     }
   }
 
-  private List<Path> completeLists() throws IOException {
+  private List<Path> classListsOfExitedJvms() throws IOException {
     try (Stream<Path> files = Files.list(folder)) {
       return files
           .map(file -> folder.relativize(file).toString())
-          .filter(name -> name.startsWith(LIST))
-          .filter(name -> ProcessHandle.of(Long.parseLong(name.substring(LIST.length()))).isEmpty())
+          .filter(name -> name.startsWith(CLASS_LIST_PREFIX))
+          .filter(
+              name ->
+                  ProcessHandle.of(Long.parseLong(name.substring(CLASS_LIST_PREFIX.length())))
+                      .isEmpty())
           .map(folder::resolve)
           .toList();
     }
@@ -144,7 +147,7 @@ public final class ClassArchive {
     try {
       if (dump.exitValue() == 0) {
         Files.move(partial, archive(), StandardCopyOption.ATOMIC_MOVE);
-        Files.copy(merged, archivedList(), StandardCopyOption.REPLACE_EXISTING);
+        Files.copy(merged, archivedClassList(), StandardCopyOption.REPLACE_EXISTING);
       }
     } catch (IOException e) {
       throw new UncheckedIOException(e);

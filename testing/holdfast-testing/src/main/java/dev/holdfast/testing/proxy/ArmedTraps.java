@@ -36,7 +36,7 @@ final class ArmedTraps {
     }
   }
 
-  HeldRequest armHold(MessageMatcher matcher) {
+  HeldRequest armHoldRequestTrap(MessageMatcher matcher) {
     FaultTrap trap = new FaultTrap(FaultTrap.Action.HOLD_REQUEST, matcher, AfterDrop.SILENCE);
     HeldRequest request = new HeldRequest(trap);
     held.put(trap, request);
@@ -44,39 +44,39 @@ final class ArmedTraps {
     return request;
   }
 
-  HeldRequest heldBy(FaultTrap trap) {
+  HeldRequest heldRequestOf(FaultTrap trap) {
     return Objects.requireNonNull(held.get(trap), "the trap has no held request");
   }
 
   Optional<FaultTrap> onRequest(ProxiedRequest request) {
-    return findDue(REQUEST_ACTIONS, request);
+    return selectTrapToTrigger(REQUEST_ACTIONS, request);
   }
 
   Optional<FaultTrap> onReply(ProxiedRequest request) {
-    return findDue(Set.of(FaultTrap.Action.DROP_REPLY), request);
+    return selectTrapToTrigger(Set.of(FaultTrap.Action.DROP_REPLY), request);
   }
 
   Optional<FaultTrap> onPush() {
-    return findDue(Set.of(FaultTrap.Action.DROP_PUSH), null);
+    return selectTrapToTrigger(Set.of(FaultTrap.Action.DROP_PUSH), null);
   }
 
   /**
    * Each trap counts every message that it matches. Only the first trap that is due is triggered.
    */
-  private Optional<FaultTrap> findDue(
+  private Optional<FaultTrap> selectTrapToTrigger(
       Set<FaultTrap.Action> actions, @Nullable ProxiedRequest request) {
     lock.lock();
     try {
-      @Nullable FaultTrap due = null;
+      @Nullable FaultTrap selected = null;
       for (FaultTrap trap : armed) {
-        if (actions.contains(trap.action()) && trap.countMessage(request) && due == null) {
-          due = trap;
+        if (actions.contains(trap.action()) && trap.countMessage(request) && selected == null) {
+          selected = trap;
         }
       }
-      if (due != null) {
-        armed.remove(due);
+      if (selected != null) {
+        armed.remove(selected);
       }
-      return Optional.ofNullable(due);
+      return Optional.ofNullable(selected);
     } finally {
       lock.unlock();
     }

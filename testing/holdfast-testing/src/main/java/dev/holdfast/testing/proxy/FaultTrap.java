@@ -26,25 +26,25 @@ public final class FaultTrap {
 
   private final Action action;
   private final MessageMatcher matcher;
-  private final AfterDrop after;
+  private final AfterDrop afterDrop;
   private final CountDownLatch triggered = new CountDownLatch(1);
 
   /** Guarded by the lock of {@link ArmedTraps}. */
-  private int remaining;
+  private int matchesUntilTrigger;
 
-  FaultTrap(Action action, MessageMatcher matcher, AfterDrop after) {
+  FaultTrap(Action action, MessageMatcher matcher, AfterDrop afterDrop) {
     this.action = action;
     this.matcher = matcher;
-    this.after = after;
-    this.remaining = matcher.nth();
+    this.afterDrop = afterDrop;
+    this.matchesUntilTrigger = matcher.nth();
   }
 
   Action action() {
     return action;
   }
 
-  AfterDrop after() {
-    return after;
+  AfterDrop afterDrop() {
+    return afterDrop;
   }
 
   /**
@@ -57,8 +57,8 @@ public final class FaultTrap {
     }
     // May become negative: if two traps are due on the same message, only the first is triggered,
     // and the other keeps counting.
-    remaining--;
-    return remaining <= 0;
+    matchesUntilTrigger--;
+    return matchesUntilTrigger <= 0;
   }
 
   void markTriggered() {

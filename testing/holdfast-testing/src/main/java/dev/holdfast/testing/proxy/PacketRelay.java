@@ -42,13 +42,14 @@ final class PacketRelay {
   // delay has been reduced in between.
   private long lastDueNanos = System.nanoTime();
   private long lastPushDueNanos = lastDueNanos;
-  private long linkFreeNanos = lastDueNanos;
+  private long transmissionEndNanos = lastDueNanos;
 
-  PacketRelay(Direction direction, ProxyState state, BooleanSupplier bypass) {
+  PacketRelay(Direction direction, ProxyState state, BooleanSupplier ignoreBlackHole) {
     this.direction = direction;
     this.conditions = state.conditions();
     this.traffic = state.traffic();
-    this.queue = new PacketQueue(() -> bypass.getAsBoolean() || conditions.isOpen(direction));
+    this.queue =
+        new PacketQueue(() -> ignoreBlackHole.getAsBoolean() || conditions.isOpen(direction));
   }
 
   /**
@@ -97,10 +98,10 @@ final class PacketRelay {
   }
 
   private long dueNanos(Packet packet) {
-    linkFreeNanos =
-        later(System.nanoTime(), linkFreeNanos)
+    transmissionEndNanos =
+        later(System.nanoTime(), transmissionEndNanos)
             + conditions.transmissionNanos(packet.bytes().length);
-    long due = linkFreeNanos + conditions.delayNanos(direction);
+    long due = transmissionEndNanos + conditions.delayNanos(direction);
     long pushDelay = packet.kind() == Packet.Kind.PUSH ? conditions.pushDelayNanos() : 0;
     if (pushDelay > 0) {
       lastPushDueNanos = later(due + pushDelay, lastPushDueNanos);

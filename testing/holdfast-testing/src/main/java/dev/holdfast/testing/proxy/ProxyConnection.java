@@ -46,12 +46,12 @@ final class ProxyConnection {
   private volatile boolean cut;
 
   /**
-   * The client socket is closed, but the server socket stays open until {@code orphanEnded} is
-   * counted down.
+   * The client socket is closed, but the server socket stays open until {@code serverSideMayClose}
+   * is counted down.
    */
-  private volatile boolean orphaned;
+  private volatile boolean serverSideKeptOpen;
 
-  private final CountDownLatch orphanEnded = new CountDownLatch(1);
+  private final CountDownLatch serverSideMayClose = new CountDownLatch(1);
 
   /** All further traffic is silently discarded, in both directions. */
   private volatile boolean discarding;
@@ -107,8 +107,8 @@ final class ProxyConnection {
 
   private void readClient() throws InterruptedException {
     reportIfCorrupt(toServer.readAll(this::nextRequest));
-    if (orphaned) {
-      orphanEnded.await();
+    if (serverSideKeptOpen) {
+      serverSideMayClose.await();
     }
     toServer.enqueueEndOfStream();
   }
@@ -135,7 +135,7 @@ final class ProxyConnection {
   }
 
   private PacketRelay.Source requestSource(InputStream in) {
-    if (!state.framed()) {
+    if (!state.parsesRedisProtocol()) {
       return chunkSource(in);
     }
     RespFramer framer = new RespFramer(in);
@@ -146,7 +146,7 @@ final class ProxyConnection {
   }
 
   private PacketRelay.Source replySource(InputStream in) {
-    if (!state.framed()) {
+    if (!state.parsesRedisProtocol()) {
       return chunkSource(in);
     }
     RespFramer framer = new RespFramer(in);
@@ -197,7 +197,7 @@ final class ProxyConnection {
    */
   void cut(boolean reset) {
     cut = true;
-    orphanEnded.countDown();
+    serverSideMayClose.countDown();
     if (!holdingRequest) {
       toServer.clear();
     }
@@ -208,7 +208,7 @@ final class ProxyConnection {
 
   /** Closes the client socket and leaves the server socket open. */
   void cutClientSide() {
-    orphaned = true;
+    serverSideKeptOpen = true;
     closeClient(false);
   }
 
@@ -244,7 +244,7 @@ final class ProxyConnection {
 
   /** Closes both sockets and both relays immediately. */
   void close() {
-    orphanEnded.countDown();
+    serverSideMayClose.countDown();
     closeQuietly(client);
     closeQuietly(server);
     toServer.close();

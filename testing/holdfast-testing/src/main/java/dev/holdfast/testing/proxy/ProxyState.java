@@ -8,20 +8,20 @@ import org.jspecify.annotations.Nullable;
 /** The state that all connections of a proxy share. Thread-safe. */
 final class ProxyState {
 
-  private final boolean framed;
+  private final boolean parsesRedisProtocol;
   private final NetworkConditions conditions = new NetworkConditions();
   private final ArmedTraps traps = new ArmedTraps();
   private final TrafficCounters traffic = new TrafficCounters();
   private final AtomicReference<@Nullable IOException> firstError = new AtomicReference<>();
-  private volatile UnaryOperator<byte[]> rewriter = UnaryOperator.identity();
+  private volatile UnaryOperator<byte[]> replyRewriter = UnaryOperator.identity();
   private volatile UnaryOperator<byte[]> chunkRewriter = UnaryOperator.identity();
 
-  ProxyState(boolean framed) {
-    this.framed = framed;
+  ProxyState(boolean parsesRedisProtocol) {
+    this.parsesRedisProtocol = parsesRedisProtocol;
   }
 
   void rewriteReplies(UnaryOperator<byte[]> rewriter) {
-    this.rewriter = rewriter;
+    this.replyRewriter = rewriter;
   }
 
   void rewriteChunks(UnaryOperator<byte[]> rewriter) {
@@ -33,12 +33,12 @@ final class ProxyState {
   }
 
   byte[] rewriteReply(byte[] reply) {
-    return rewriter.apply(reply);
+    return replyRewriter.apply(reply);
   }
 
   /** Whether the proxy parses the Redis protocol or forwards raw bytes. */
-  boolean framed() {
-    return framed;
+  boolean parsesRedisProtocol() {
+    return parsesRedisProtocol;
   }
 
   NetworkConditions conditions() {

@@ -43,7 +43,7 @@ final class ReplySink implements PacketRelay.Sink {
       return;
     }
     dropping = true;
-    if (trap.get().after() == AfterDrop.CUT) {
+    if (trap.get().afterDrop() == AfterDrop.CUT) {
       connection.cut(false);
     }
     trap.get().markTriggered();

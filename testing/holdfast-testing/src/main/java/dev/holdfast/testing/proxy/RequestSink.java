@@ -49,7 +49,7 @@ final class RequestSink implements PacketRelay.Sink {
   private void applyFault(FaultTrap trap, ProxiedRequest request, Packet packet)
       throws InterruptedException {
     switch (trap.action()) {
-      case HOLD_REQUEST -> hold(trap, request, packet);
+      case HOLD_REQUEST -> holdBackRequest(trap, request, packet);
       case CUT_AFTER_REQUEST -> {
         // Discard first, so that even a fast reply is lost; cut last, so that the client notices
         // only after the request was sent.
@@ -60,7 +60,7 @@ final class RequestSink implements PacketRelay.Sink {
       }
       default -> {
         dropping = true;
-        if (trap.after() == AfterDrop.CUT) {
+        if (trap.afterDrop() == AfterDrop.CUT) {
           connection.cut(false);
         }
         trap.markTriggered();
@@ -68,9 +68,9 @@ final class RequestSink implements PacketRelay.Sink {
     }
   }
 
-  private void hold(FaultTrap trap, ProxiedRequest request, Packet packet)
+  private void holdBackRequest(FaultTrap trap, ProxiedRequest request, Packet packet)
       throws InterruptedException {
-    HeldRequest held = state.traps().heldBy(trap);
+    HeldRequest held = state.traps().heldRequestOf(trap);
     connection.setHoldingRequest(true);
     trap.markTriggered();
     if (held.awaitRelease()) {

@@ -37,10 +37,11 @@ public final class TcpProxy implements AutoCloseable {
   private volatile boolean closed;
   private volatile Duration serverStartTimeout = Duration.ZERO;
 
-  private TcpProxy(String serverHost, int serverPort, boolean framed) throws IOException {
+  private TcpProxy(String serverHost, int serverPort, boolean parsesRedisProtocol)
+      throws IOException {
     this.serverHost = serverHost;
     this.serverPort = serverPort;
-    this.state = new ProxyState(framed);
+    this.state = new ProxyState(parsesRedisProtocol);
     this.acceptor = Acceptor.onFreePort(this::connect);
   }
 
@@ -54,9 +55,9 @@ public final class TcpProxy implements AutoCloseable {
     return start(host, port, false);
   }
 
-  private static TcpProxy start(String host, int port, boolean framed) {
+  private static TcpProxy start(String host, int port, boolean parsesRedisProtocol) {
     try {
-      TcpProxy proxy = new TcpProxy(host, port, framed);
+      TcpProxy proxy = new TcpProxy(host, port, parsesRedisProtocol);
       proxy.acceptor.start();
       return proxy;
     } catch (IOException e) {
@@ -123,7 +124,7 @@ public final class TcpProxy implements AutoCloseable {
    * @param rewriter maps one complete reply to another; called by the threads of all connections
    */
   public void rewriteReplies(UnaryOperator<byte[]> rewriter) {
-    requireFramed();
+    requireRedisProtocol();
     state.rewriteReplies(rewriter);
   }
 
@@ -163,7 +164,7 @@ public final class TcpProxy implements AutoCloseable {
    * @param delay added to the direction's delay
    */
   public void delayPushes(Duration delay) {
-    requireFramed();
+    requireRedisProtocol();
     state.conditions().delayPushes(delay);
   }
 
@@ -223,7 +224,7 @@ public final class TcpProxy implements AutoCloseable {
    * @return the number of affected connections
    */
   public int blackHoleSubscribers() {
-    requireFramed();
+    requireRedisProtocol();
     List<ProxyConnection> subscribers =
         connections.stream()
             .filter(ProxyConnection::isOpen)
@@ -283,17 +284,17 @@ public final class TcpProxy implements AutoCloseable {
 
   /** Holds back a request until the test releases or discards it. */
   public HeldRequest hold(MessageMatcher matcher) {
-    requireFramed();
-    return state.traps().armHold(matcher);
+    requireRedisProtocol();
+    return state.traps().armHoldRequestTrap(matcher);
   }
 
   private FaultTrap arm(FaultTrap.Action action, MessageMatcher matcher, AfterDrop after) {
-    requireFramed();
+    requireRedisProtocol();
     return state.traps().arm(new FaultTrap(action, matcher, after));
   }
 
-  private void requireFramed() {
-    if (!state.framed()) {
+  private void requireRedisProtocol() {
+    if (!state.parsesRedisProtocol()) {
       throw new IllegalStateException("This proxy forwards raw bytes and cannot target messages");
     }
   }

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class RespParser {
 
-  private static final int VERBATIM_PREFIX = 4;
+  private static final int VERBATIM_PREFIX_LENGTH = 4;
 
   private final byte[] bytes;
   private int position;
@@ -28,60 +28,60 @@ public final class RespParser {
 
   /** Parses one complete message and returns its value, which may be null. */
   public static @Nullable Object parse(byte[] bytes) {
-    return new RespParser(bytes).element();
+    return new RespParser(bytes).readElement();
   }
 
-  private @Nullable Object element() {
+  private @Nullable Object readElement() {
     char type = (char) bytes[position];
     if ("+-:_#,($=!*~>%|".indexOf(type) < 0) {
-      return List.of((Object[]) line().split("\\s+", -1));
+      return List.of((Object[]) readLine().split("\\s+", -1));
     }
     position++;
     return switch (type) {
-      case '+', '(' -> line();
-      case '-' -> new RespError(line());
-      case ':' -> Long.valueOf(line());
+      case '+', '(' -> readLine();
+      case '-' -> new RespError(readLine());
+      case ':' -> Long.valueOf(readLine());
       case '_' -> {
-        line();
+        readLine();
         yield null;
       }
-      case '#' -> line().equals("t");
-      case ',' -> decimal(line());
-      case '$' -> bulk();
-      case '=' -> String.valueOf(bulk()).substring(VERBATIM_PREFIX);
-      case '!' -> new RespError(String.valueOf(bulk()));
-      case '%' -> map();
+      case '#' -> readLine().equals("t");
+      case ',' -> parseDouble(readLine());
+      case '$' -> readBulkString();
+      case '=' -> String.valueOf(readBulkString()).substring(VERBATIM_PREFIX_LENGTH);
+      case '!' -> new RespError(String.valueOf(readBulkString()));
+      case '%' -> readMap();
       case '|' -> {
-        map();
-        yield element();
+        readMap();
+        yield readElement();
       }
-      default -> list();
+      default -> readList();
     };
   }
 
-  private @Nullable List<@Nullable Object> list() {
-    int count = Integer.parseInt(line());
+  private @Nullable List<@Nullable Object> readList() {
+    int count = Integer.parseInt(readLine());
     if (count < 0) {
       return null;
     }
     List<@Nullable Object> list = new ArrayList<>(count);
     for (int i = 0; i < count; i++) {
-      list.add(element());
+      list.add(readElement());
     }
     return Collections.unmodifiableList(list);
   }
 
-  private Map<@Nullable Object, @Nullable Object> map() {
-    int count = Integer.parseInt(line());
+  private Map<@Nullable Object, @Nullable Object> readMap() {
+    int count = Integer.parseInt(readLine());
     Map<@Nullable Object, @Nullable Object> map = new LinkedHashMap<>();
     for (int i = 0; i < count; i++) {
-      map.put(element(), element());
+      map.put(readElement(), readElement());
     }
     return Collections.unmodifiableMap(map);
   }
 
-  private @Nullable String bulk() {
-    int length = Integer.parseInt(line());
+  private @Nullable String readBulkString() {
+    int length = Integer.parseInt(readLine());
     if (length < 0) {
       return null;
     }
@@ -90,7 +90,7 @@ public final class RespParser {
     return text;
   }
 
-  private String line() {
+  private String readLine() {
     int start = position;
     while (bytes[position] != '\n') {
       position++;
@@ -100,7 +100,7 @@ public final class RespParser {
     return new String(bytes, start, end - start, StandardCharsets.UTF_8);
   }
 
-  private static Double decimal(String text) {
+  private static Double parseDouble(String text) {
     return switch (text) {
       case "inf" -> Double.POSITIVE_INFINITY;
       case "-inf" -> Double.NEGATIVE_INFINITY;

@@ -23,9 +23,9 @@ import java.util.concurrent.ThreadLocalRandom;
  */
 public final class Ports {
 
-  private static final int LOWEST = 10_000;
+  private static final int PORT_MIN = 10_000;
   // A Redis Cluster node also listens on its port plus 10,000.
-  private static final int LIMIT = 20_000;
+  private static final int PORT_LIMIT = 20_000;
   private static final int EPHEMERAL_START_DEFAULT = 32_768;
   private static final int ATTEMPTS_MAX = 200;
 
@@ -39,15 +39,15 @@ public final class Ports {
    * caller does.
    */
   public static int free() {
-    int limit = Math.min(LIMIT, ephemeralRangeStart());
+    int limit = Math.min(PORT_LIMIT, ephemeralRangeStart());
     for (int attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
-      int port = ThreadLocalRandom.current().nextInt(LOWEST, limit);
+      int port = ThreadLocalRandom.current().nextInt(PORT_MIN, limit);
       if (reserve(port) && isFree(port)) {
         return port;
       }
     }
     throw new IllegalStateException(
-        "No free port between %d and %d in %d tries".formatted(LOWEST, limit, ATTEMPTS_MAX));
+        "No free port between %d and %d in %d tries".formatted(PORT_MIN, limit, ATTEMPTS_MAX));
   }
 
   static boolean reserve(int port) {
@@ -72,7 +72,7 @@ public final class Ports {
     try {
       String range = Files.readString(Path.of("/proc/sys/net/ipv4/ip_local_port_range"));
       int lowest = Integer.parseInt(range.strip().split("\\s+", -1)[0]);
-      return lowest > LOWEST + 1_000 ? lowest : EPHEMERAL_START_DEFAULT;
+      return lowest > PORT_MIN + 1_000 ? lowest : EPHEMERAL_START_DEFAULT;
     } catch (IOException | NumberFormatException e) {
       return EPHEMERAL_START_DEFAULT;
     }

@@ -152,10 +152,11 @@ public final class RedisCluster implements AutoCloseable {
 
   /** Whether {@link #awaitHealthy} would return immediately. */
   public boolean isHealthy() {
-    return servers.stream().allMatch(server -> knowsAllNodes(server) && seesReplicas(server));
+    return servers.stream()
+        .allMatch(server -> knowsAllNodes(server) && reportsFullReplication(server));
   }
 
-  private boolean seesReplicas(RedisServer server) {
+  private boolean reportsFullReplication(RedisServer server) {
     try (RawRedis raw = server.raw()) {
       var replication = raw.info("replication");
       boolean synced =

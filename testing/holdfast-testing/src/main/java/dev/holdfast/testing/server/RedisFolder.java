@@ -60,7 +60,7 @@ final class RedisFolder {
     }
     if (!options.users.isEmpty()) {
       Path acl = folder.resolve("users.acl");
-      Files.write(acl, users(options.users, options.password));
+      Files.write(acl, aclLines(options.users, options.password));
       lines.add("aclfile " + acl);
     } else if (options.password != null) {
       lines.add("requirepass " + options.password);
@@ -70,7 +70,7 @@ final class RedisFolder {
   }
 
   /** With an ACL file the password of the default user has to be in that file too. */
-  private static List<String> users(Map<String, String> users, @Nullable String password) {
+  private static List<String> aclLines(Map<String, String> users, @Nullable String password) {
     Map<String, String> all = new LinkedHashMap<>();
     all.put("default", "on ~* &* +@all " + (password == null ? "nopass" : ">" + password));
     all.put(HARNESS_USER, "on ~* &* +@all >" + HARNESS_PASSWORD);

@@ -168,17 +168,22 @@ public final class RedisSentinel implements AutoCloseable {
 
   /** Whether {@link #awaitHealthy} would return immediately. */
   public boolean isHealthy() {
-    List<Map<String, String>> views = sentinels.stream().map(RedisSentinel::primaryInfo).toList();
-    boolean known =
-        views.stream()
+    List<Map<String, String>> primaryInfos =
+        sentinels.stream().map(RedisSentinel::primaryInfo).toList();
+    boolean allDiscovered =
+        primaryInfos.stream()
             .allMatch(
-                view ->
-                    view.getOrDefault("flags", "").equals("master")
-                        && view.getOrDefault("num-other-sentinels", "")
+                primaryInfo ->
+                    primaryInfo.getOrDefault("flags", "").equals("master")
+                        && primaryInfo
+                            .getOrDefault("num-other-sentinels", "")
                             .equals(Integer.toString(SENTINELS - 1))
-                        && view.getOrDefault("num-slaves", "").equals(Integer.toString(REPLICAS)));
-    long ports = views.stream().map(view -> view.get("port")).distinct().count();
-    if (!known || ports != 1) {
+                        && primaryInfo
+                            .getOrDefault("num-slaves", "")
+                            .equals(Integer.toString(REPLICAS)));
+    long distinctPrimaryPorts =
+        primaryInfos.stream().map(primaryInfo -> primaryInfo.get("port")).distinct().count();
+    if (!allDiscovered || distinctPrimaryPorts != 1) {
       return false;
     }
     try (RawRedis raw = primary().raw()) {

@@ -174,10 +174,10 @@ public final class RedisServer implements AutoCloseable {
 
   /** Waits until the given number of replicas are connected and in sync. */
   public void awaitReplicas(int count) {
-    Polling.until(READY_TIMEOUT, () -> replicas() == count, () -> count + " replicas");
+    Polling.until(READY_TIMEOUT, () -> onlineReplicaCount() == count, () -> count + " replicas");
   }
 
-  private long replicas() {
+  private long onlineReplicaCount() {
     try (RawRedis redis = raw()) {
       return redis.info("replication").entrySet().stream()
           .filter(field -> field.getKey().matches("slave\\d+"))

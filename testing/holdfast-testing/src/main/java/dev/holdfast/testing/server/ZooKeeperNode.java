@@ -58,15 +58,15 @@ public final class ZooKeeperNode implements AutoCloseable {
   private ServerProcess process;
 
   ZooKeeperNode(int id, boolean onDisk, List<String> settings) {
-    List<String> all = new ArrayList<>(DEFAULTS);
-    all.addAll(ChildJvm.HUGE_PAGES);
-    all.addAll(settings);
+    List<String> allSettings = new ArrayList<>(DEFAULTS);
+    allSettings.addAll(ChildJvm.HUGE_PAGES);
+    allSettings.addAll(settings);
     try {
       String prefix = "holdfast-zookeeper-";
       folder = onDisk ? Files.createTempDirectory(prefix) : TmpfsFolder.create(prefix);
       List<String> config = new ArrayList<>(List.of("dataDir=" + folder, "clientPort=" + port));
       command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
-      all.forEach(setting -> (setting.startsWith("-") ? command : config).add(setting));
+      allSettings.forEach(setting -> (setting.startsWith("-") ? command : config).add(setting));
       Files.writeString(folder.resolve("myid"), Integer.toString(id));
       command.addAll(
           List.of("-cp", classPath(), "org.apache.zookeeper.server.quorum.QuorumPeerMain"));
@@ -79,13 +79,13 @@ public final class ZooKeeperNode implements AutoCloseable {
 
   /** Starts a standalone server that grants any session timeout from 200 ms to one day. */
   public static ZooKeeperNode start(String... settings) {
-    return ready(new ZooKeeperNode(1, false, List.of(settings)));
+    return awaitReadyOrClose(new ZooKeeperNode(1, false, List.of(settings)));
   }
 
   /** Starts a standalone server with production settings: fsync, both JIT compilers, 2 s ticks. */
   public static ZooKeeperNode startOnDisk() {
     int cores = Runtime.getRuntime().availableProcessors();
-    return ready(
+    return awaitReadyOrClose(
         new ZooKeeperNode(
             1,
             true,
@@ -99,7 +99,7 @@ public final class ZooKeeperNode implements AutoCloseable {
                 "-Dznode.container.checkIntervalMs=60000")));
   }
 
-  private static ZooKeeperNode ready(ZooKeeperNode node) {
+  private static ZooKeeperNode awaitReadyOrClose(ZooKeeperNode node) {
     try {
       node.awaitReady();
       return node;

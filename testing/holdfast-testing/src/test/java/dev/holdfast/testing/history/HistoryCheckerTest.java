@@ -32,28 +32,29 @@ class HistoryCheckerTest {
 
   @TempDir Path folder;
 
-  private void log(String client, String... parts) throws IOException {
+  private void writeLog(String client, String... parts) throws IOException {
     Files.writeString(folder.resolve(client + ".log"), String.join("", parts));
   }
 
-  private HistoryReport check(String... killed) {
-    return HistoryChecker.check(folder, Set.of(killed));
+  private HistoryReport check(String... killedClients) {
+    return HistoryChecker.check(folder, Set.of(killedClients));
   }
 
-  private static String lease(int request, long requested, long entered, long held, long token) {
+  private static String leaseEvents(
+      int request, long requested, long entered, long lastHeld, long token) {
     return """
         %2$d REQUEST t lock %1$d 0 - .
         %3$d OUTCOME t lock %1$d %5$d GRANTED .
         %3$d ENTER t lock %1$d %5$d - .
         %4$d HELD t lock %1$d %5$d - .
         """
-        .formatted(request, requested, entered, held, token);
+        .formatted(request, requested, entered, lastHeld, token);
   }
 
-  private void assertViolates(Rule rule, String... mentioned) {
+  private void assertViolates(Rule rule, String... expectedFragments) {
     HistoryReport report = check();
     assertThat(report.violations()).extracting(Violation::rule).containsOnly(rule);
-    assertThat(report.violations().toString()).contains(mentioned);
+    assertThat(report.violations().toString()).contains(expectedFragments);
     assertThatThrownBy(report::assertClean)
         .isInstanceOf(AssertionError.class)
         .hasMessageContaining(rule.name());
@@ -61,8 +62,8 @@ class HistoryCheckerTest {
 
   @Test
   void sequentialLeases_areClean() throws IOException {
-    log("a", LEASE_OF_A, "160 LEAVE main lock 1 50 RELEASED .\n", END);
-    log("b", lease(1, 90, 161, 170, 51), "175 LOST t lock 1 51 - .\n", END);
+    writeLog("a", LEASE_OF_A, "160 LEAVE main lock 1 50 RELEASED .\n", END);
+    writeLog("b", leaseEvents(1, 90, 161, 170, 51), "175 LOST t lock 1 51 - .\n", END);
 
     HistoryReport report = check().assertClean();
 
@@ -73,11 +74,11 @@ class HistoryCheckerTest {
 
   @Test
   void unknownTokens_areCheckedForExclusionOnly() throws IOException {
-    log("a", LEASE_OF_A, "160 LEAVE main lock 1 50 RELEASED .\n", END);
-    log("b", lease(1, 90, 161, 170, -1), lease(2, 180, 190, 200, -1), END);
+    writeLog("a", LEASE_OF_A, "160 LEAVE main lock 1 50 RELEASED .\n", END);
+    writeLog("b", leaseEvents(1, 90, 161, 170, -1), leaseEvents(2, 180, 190, 200, -1), END);
     check().assertClean();
 
-    log("c", lease(1, 90, 165, 166, -1), END);
+    writeLog("c", leaseEvents(1, 90, 165, 166, -1), END);
 
     assertViolates(Rule.EXCLUSION, "b:3 to b:4", "c:3 to c:4");
   }
@@ -88,8 +89,8 @@ class HistoryCheckerTest {
 
   @Test
   void readers_mayOverlap_withTokensInAnyOrder() throws IOException {
-    log("a", withSpec("READ_LOCK", lease(1, 0, 100, 200, 51)), END);
-    log("b", withSpec("READ_LOCK", lease(1, 110, 120, 130, 50)), END);
+    writeLog("a", withSpec("READ_LOCK", leaseEvents(1, 0, 100, 200, 51)), END);
+    writeLog("b", withSpec("READ_LOCK", leaseEvents(1, 110, 120, 130, 50)), END);
 
     assertThat(check().assertClean().shared()).containsEntry(Primitive.READ_LOCK, 1L);
   }
@@ -104,20 +105,20 @@ class HistoryCheckerTest {
   })
   void conflictsBetweenPrimitives_areFound(
       String first, String second, long entered, long token, Rule rule) throws IOException {
-    log("a", withSpec(first, lease(1, 0, 100, 200, 50)), END);
-    log("b", withSpec(second, lease(1, 0, entered, 300, token)), END);
+    writeLog("a", withSpec(first, leaseEvents(1, 0, 100, 200, 50)), END);
+    writeLog("b", withSpec(second, leaseEvents(1, 0, entered, 300, token)), END);
 
     assertViolates(rule, first, second);
   }
 
   @Test
   void permits_mayReachTheCapacity_butNotExceedIt() throws IOException {
-    log("a", withSpec("SEMAPHORE.2.3", lease(1, 0, 100, 200, -1)), END);
-    log("b", withSpec("SEMAPHORE.1.3", lease(1, 0, 110, 300, -1)), END);
-    log("c", withSpec("SEMAPHORE.2.3", lease(1, 0, 200, 300, -1)), END);
+    writeLog("a", withSpec("SEMAPHORE.2.3", leaseEvents(1, 0, 100, 200, -1)), END);
+    writeLog("b", withSpec("SEMAPHORE.1.3", leaseEvents(1, 0, 110, 300, -1)), END);
+    writeLog("c", withSpec("SEMAPHORE.2.3", leaseEvents(1, 0, 200, 300, -1)), END);
     check().assertClean();
 
-    log("d", withSpec("SEMAPHORE.1.3", lease(1, 0, 120, 130, -1)), END);
+    writeLog("d", withSpec("SEMAPHORE.1.3", leaseEvents(1, 0, 120, 130, -1)), END);
 
     assertViolates(Rule.PERMITS, "a:3", "b:3", "d:3");
   }
@@ -125,28 +126,28 @@ class HistoryCheckerTest {
   @Test
   void work_mayOverlapOnlyAfterItsDeadline_evenIfTheLeaseIsReportedLost() throws IOException {
     String lost = "310 LEAVE main lock 1 50 LOST .\n";
-    log("a", LEASE_OF_A, "300 WORKED main lock 1 50 200 .\n", lost, END);
-    log("b", lease(1, 90, 200, 210, 51), "220 WORKED t lock 1 51 900 .\n", END);
+    writeLog("a", LEASE_OF_A, "300 WORKED main lock 1 50 200 .\n", lost, END);
+    writeLog("b", leaseEvents(1, 90, 200, 210, 51), "220 WORKED t lock 1 51 900 .\n", END);
     assertThat(check().assertClean().workOverlaps()).isEqualTo(1);
 
-    log("a", LEASE_OF_A, "300 WORKED main lock 1 50 201 .\n", lost, END);
+    writeLog("a", LEASE_OF_A, "300 WORKED main lock 1 50 201 .\n", lost, END);
 
     assertViolates(Rule.WORK_OVERLAP, "a:3 to a:5", "b:3 to b:5");
   }
 
   @Test
-  void overlap_isFound_withItsLines() throws IOException {
-    log("a", LEASE_OF_A, END);
-    log("b", lease(1, 90, 149, 200, 51), END);
+  void overlap_isReportedWithLogLineNumbers() throws IOException {
+    writeLog("a", LEASE_OF_A, END);
+    writeLog("b", leaseEvents(1, 90, 149, 200, 51), END);
 
     assertViolates(Rule.EXCLUSION, "a:3 to a:4", "b:3 to b:4");
   }
 
   @Test
   void overlap_withNonAdjacentLease_isFound() throws IOException {
-    log("a", lease(1, 0, 100, 1000, 50), END);
-    log("b", lease(1, 0, 2000, 2100, 52), END);
-    log("c", lease(1, 0, 1500, 1600, 51), lease(2, 0, 999, 1001, 53), END);
+    writeLog("a", leaseEvents(1, 0, 100, 1000, 50), END);
+    writeLog("b", leaseEvents(1, 0, 2000, 2100, 52), END);
+    writeLog("c", leaseEvents(1, 0, 1500, 1600, 51), leaseEvents(2, 0, 999, 1001, 53), END);
 
     HistoryReport report = check();
 
@@ -155,17 +156,17 @@ class HistoryCheckerTest {
   }
 
   @Test
-  void overlap_upToAConfirmedRelease_isFound() throws IOException {
-    log("a", LEASE_OF_A, "160 LEAVE main lock 1 50 RELEASED .\n", END);
-    log("b", lease(1, 90, 155, 200, 51), END);
+  void overlap_betweenLastCheckAndSuccessfulRelease_isFound() throws IOException {
+    writeLog("a", LEASE_OF_A, "160 LEAVE main lock 1 50 RELEASED .\n", END);
+    writeLog("b", leaseEvents(1, 90, 155, 200, 51), END);
 
     assertViolates(Rule.EXCLUSION, "a:3 to a:5");
   }
 
   @Test
   void forcedSessionEnd_exemptsLeases_untilTheDetectionDeadline() throws IOException {
-    log("a", LEASE_OF_A, lease(2, 140, 141, 145, 51), END);
-    log("b", lease(1, 90, 131, 149, 60), END);
+    writeLog("a", LEASE_OF_A, leaseEvents(2, 140, 141, 145, 51), END);
+    writeLog("b", leaseEvents(1, 90, 131, 149, 60), END);
     assertThat(check().violations()).isNotEmpty();
     HistoryChecker.check(folder, Set.of(), List.of(new ForcedSessionEnd("a", 130, 150)), List.of())
         .assertClean();
@@ -180,13 +181,17 @@ class HistoryCheckerTest {
 
   @Test
   void clockStep_allowsOverlaps_butTokensMustIncrease() throws IOException {
-    log("a", LEASE_OF_A, END);
-    log("b", lease(1, 131, 132, 140, 1_024_000), END);
+    writeLog("a", LEASE_OF_A, END);
+    writeLog("b", leaseEvents(1, 131, 132, 140, 1_024_000), END);
     assertThat(check().violations()).isNotEmpty();
     ClockStepWindow clockStep = new ClockStepWindow(130, 200);
     HistoryChecker.check(folder, Set.of(), List.of(), List.of(clockStep)).assertClean();
 
-    log("c", lease(1, 150, 151, 152, 1_023_000 * 1_024L), lease(2, 153, 154, 155, 1_024), END);
+    writeLog(
+        "c",
+        leaseEvents(1, 150, 151, 152, 1_023_000 * 1_024L),
+        leaseEvents(2, 153, 154, 155, 1_024),
+        END);
     assertThat(HistoryChecker.check(folder, Set.of(), List.of(), List.of(clockStep)).violations())
         .extracting(Violation::rule)
         .contains(Rule.TOKEN_INCREASING);
@@ -194,78 +199,79 @@ class HistoryCheckerTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"LOST", "UNKNOWN"})
-  void otherLocks_andTimeAfterTheLastCheck_areNotOverlaps(String releaseOutcome)
+  void grantOfAnotherLock_orAfterTheLastHeldCheck_isNoOverlap(String releaseOutcome)
       throws IOException {
-    log("a", LEASE_OF_A, "300 LEAVE main lock 1 50 " + releaseOutcome + " .\n", END);
-    log("b", lease(1, 90, 155, 200, 51), END);
-    log("c", lease(1, 90, 120, 140, 7).replace("lock", "other"), END);
+    writeLog("a", LEASE_OF_A, "300 LEAVE main lock 1 50 " + releaseOutcome + " .\n", END);
+    writeLog("b", leaseEvents(1, 90, 155, 200, 51), END);
+    writeLog("c", leaseEvents(1, 90, 120, 140, 7).replace("lock", "other"), END);
 
     check().assertClean();
   }
 
   @Test
-  void unconfirmedLease_isNotCheckedForExclusion() throws IOException {
-    log("a", LEASE_OF_A, END);
-    log("b", lease(1, 90, 120, 130, 49).replace("HELD", "LOST"), END);
+  void leaseWithoutHeldEvent_isNotCheckedForExclusion() throws IOException {
+    writeLog("a", LEASE_OF_A, END);
+    writeLog("b", leaseEvents(1, 90, 120, 130, 49).replace("HELD", "LOST"), END);
 
     assertThat(check().assertClean().confirmedLeases()).isEqualTo(1);
   }
 
   @Test
   void decreasingToken_isFound() throws IOException {
-    log("a", LEASE_OF_A, END);
-    log("b", lease(1, 90, 200, 210, 49), END);
+    writeLog("a", LEASE_OF_A, END);
+    writeLog("b", leaseEvents(1, 90, 200, 210, 49), END);
 
     assertViolates(Rule.TOKEN_INCREASING, "entered later with a lower token", "a:3", "b:3");
   }
 
   @Test
-  void laterRequestWithLowerToken_isFound_evenIfUnconfirmed() throws IOException {
-    log("a", lease(1, 0, 10, 20, 50).replace("HELD", "LOST"), END);
-    log("b", lease(1, 30, 40, 50, 49).replace("HELD", "LOST"), END);
+  void laterRequestWithLowerToken_isFound_evenWithoutHeldEvent() throws IOException {
+    writeLog("a", leaseEvents(1, 0, 10, 20, 50).replace("HELD", "LOST"), END);
+    writeLog("b", leaseEvents(1, 30, 40, 50, 49).replace("HELD", "LOST"), END);
 
     assertViolates(Rule.TOKEN_INCREASING, "requested later but has a lower token", "a:3", "b:3");
   }
 
   @Test
   void duplicateToken_isFound() throws IOException {
-    log("a", LEASE_OF_A, END);
-    log("b", lease(1, 90, 200, 210, 50), END);
+    writeLog("a", LEASE_OF_A, END);
+    writeLog("b", leaseEvents(1, 90, 200, 210, 50), END);
 
     assertViolates(Rule.TOKEN_UNIQUE, "a:3", "b:3");
   }
 
   @Test
   void tokenBelowOne_isFound() throws IOException {
-    log("a", lease(1, 90, 200, 210, 0), END);
+    writeLog("a", leaseEvents(1, 90, 200, 210, 0), END);
 
     assertViolates(Rule.TOKEN_UNIQUE, "a:3");
   }
 
   @Test
   void noOutcome_isFound() throws IOException {
-    log("a", "100 REQUEST main lock 1 0 - .\n", END);
+    writeLog("a", "100 REQUEST main lock 1 0 - .\n", END);
 
     assertViolates(Rule.ONE_OUTCOME, "a:1", "no outcome");
   }
 
   @Test
   void twoOutcomes_areFound() throws IOException {
-    log("a", LEASE_OF_A, "160 OUTCOME main lock 1 50 TIMED_OUT .\n", END);
+    writeLog("a", LEASE_OF_A, "160 OUTCOME main lock 1 50 TIMED_OUT .\n", END);
 
     assertViolates(Rule.ONE_OUTCOME, "a:5", "second outcome");
   }
 
   @Test
   void heldAfterLoss_isFound() throws IOException {
-    log("a", LEASE_OF_A, "160 LOST main lock 1 50 - .\n", "170 HELD main lock 1 50 - .\n", END);
+    writeLog(
+        "a", LEASE_OF_A, "160 LOST main lock 1 50 - .\n", "170 HELD main lock 1 50 - .\n", END);
 
     assertViolates(Rule.LOSS_IS_FINAL, "a:5", "a:6");
   }
 
   @Test
   void releasedAfterLoss_isFound() throws IOException {
-    log(
+    writeLog(
         "a",
         LEASE_OF_A,
         "160 LOST main lock 1 50 - .\n",
@@ -277,8 +283,8 @@ class HistoryCheckerTest {
 
   @Test
   void eventsOutOfOrder_areFound() throws IOException {
-    log("a", "100 HELD main lock 1 50 - .\n", END);
-    log("b", "100 REQUEST main lock 1 0 - .\n", "110 OUTCOME main lock 1 50 GRANTED .\n", END);
+    writeLog("a", "100 HELD main lock 1 50 - .\n", END);
+    writeLog("b", "100 REQUEST main lock 1 0 - .\n", "110 OUTCOME main lock 1 50 GRANTED .\n", END);
 
     HistoryReport report = check();
 
@@ -288,15 +294,15 @@ class HistoryCheckerTest {
 
   @Test
   void tokenChangeWithinARequest_isFound() throws IOException {
-    log("a", LEASE_OF_A, "160 HELD main lock 1 51 - .\n", END);
+    writeLog("a", LEASE_OF_A, "160 HELD main lock 1 51 - .\n", END);
 
     assertViolates(Rule.ORDER, "a:5", "token differs");
   }
 
   @Test
   void logWithoutEnd_isFound_unlessKilled() throws IOException {
-    log("a", LEASE_OF_A, "160 REQUEST main lock 2 0 - .\n");
-    log("empty");
+    writeLog("a", LEASE_OF_A, "160 REQUEST main lock 2 0 - .\n");
+    writeLog("empty");
 
     HistoryReport report = check();
     assertThat(report.violations())
@@ -307,16 +313,16 @@ class HistoryCheckerTest {
 
   @Test
   void truncatedLine_isIgnoredOnlyAtTheEnd() throws IOException {
-    log("a", LEASE_OF_A, "160 LEAVE main lo");
+    writeLog("a", LEASE_OF_A, "160 LEAVE main lo");
     check("a").assertClean();
 
-    log("a", LEASE_OF_A, "160 LEAVE main lo\n", END);
+    writeLog("a", LEASE_OF_A, "160 LEAVE main lo\n", END);
     assertViolates(Rule.READABLE, "a:5");
   }
 
   @Test
-  void unknownDetail_isUnreadable() throws IOException {
-    log("a", "100 REQUEST main lock 1 0 - .\n", "110 OUTCOME main lock 1 0 MAYBE .\n", END);
+  void unknownOutcome_isReportedAsUnreadable() throws IOException {
+    writeLog("a", "100 REQUEST main lock 1 0 - .\n", "110 OUTCOME main lock 1 0 MAYBE .\n", END);
 
     assertThat(check().violations()).extracting(Violation::rule).contains(Rule.READABLE);
   }
@@ -330,8 +336,8 @@ class HistoryCheckerTest {
       assertThat(log.isHeld(name, request, 5, () -> true)).isTrue();
       long release = log.now();
       log.released(name, request, 5, release, HistoryEvent.ReleaseStatus.RELEASED);
-      long refused = log.request(name);
-      log.outcome(name, refused, Outcome.TIMED_OUT);
+      long timedOutRequest = log.request(name);
+      log.outcome(name, timedOutRequest, Outcome.TIMED_OUT);
     }
 
     HistoryReport report = check().assertClean();

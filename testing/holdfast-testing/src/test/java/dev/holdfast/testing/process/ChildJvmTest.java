@@ -71,7 +71,7 @@ class ChildJvmTest {
   }
 
   @Test
-  void exitCode_reflectsExitKillAndTerm() {
+  void exitCode_distinguishesNormalExitSigkillAndSigterm() {
     try (LineProcess exiting = ChildJvm.of(EchoMain.class).start();
         LineProcess killed = ChildJvm.of(EchoMain.class).start();
         LineProcess terminated = ChildJvm.of(EchoMain.class).start()) {

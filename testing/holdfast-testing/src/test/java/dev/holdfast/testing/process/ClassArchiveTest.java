@@ -19,7 +19,7 @@ class ClassArchiveTest {
 
   private static final Duration LONG = Duration.ofSeconds(90);
   private static final String CLASS_PATH = System.getProperty("java.class.path");
-  private static final String ARCHIVED = " source: shared objects file";
+  private static final String LOADED_FROM_ARCHIVE = " source: shared objects file";
 
   @TempDir Path folder;
 
@@ -33,17 +33,17 @@ class ClassArchiveTest {
   }
 
   @Test
-  void archive_containsClassesOfEarlierChildren_andIsRebuiltForNewOnes() {
-    assertThat(run()).doesNotContain(Main.class.getName() + ARCHIVED);
+  void archive_containsClassesLoadedByEarlierJvms_andIsRebuiltForNewClasses() {
+    assertThat(runChild()).doesNotContain(Main.class.getName() + LOADED_FROM_ARCHIVE);
     Polling.until(
         LONG, () -> nextOptions().get(0).contains("SharedArchiveFile"), () -> "the archive");
-    assertThat(run("more"))
-        .contains(Main.class.getName() + ARCHIVED)
-        .doesNotContain(Assertions.class.getName() + ARCHIVED);
+    assertThat(runChild("more"))
+        .contains(Main.class.getName() + LOADED_FROM_ARCHIVE)
+        .doesNotContain(Assertions.class.getName() + LOADED_FROM_ARCHIVE);
 
     Polling.until(
         LONG,
-        () -> run("more").contains(Assertions.class.getName() + ARCHIVED),
+        () -> runChild("more").contains(Assertions.class.getName() + LOADED_FROM_ARCHIVE),
         () -> "the second archive");
     assertThat(new ClassArchive(folder, "other").nextOptions())
         .noneMatch(option -> option.contains("SharedArchiveFile"));
@@ -55,7 +55,7 @@ class ClassArchiveTest {
   }
 
   /** Returns the classes that a child loaded, with their sources. */
-  private String run(String... arguments) {
+  private String runChild(String... arguments) {
     List<String> command = new ArrayList<>();
     command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
     command.addAll(ChildJvm.SHORT_LIVED);

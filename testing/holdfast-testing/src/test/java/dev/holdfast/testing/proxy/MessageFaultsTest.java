@@ -25,7 +25,7 @@ class MessageFaultsTest {
   private static RedisServer server;
   private TcpProxy proxy;
   private RawRedis direct;
-  private RawRedis redis;
+  private RawRedis proxied;
 
   @BeforeAll
   static void startServer() {
@@ -42,12 +42,12 @@ class MessageFaultsTest {
     proxy = TcpProxy.to(server.host(), server.port());
     direct = server.raw();
     direct.command("FLUSHALL");
-    redis = connect();
+    proxied = connect();
   }
 
   @AfterEach
   void close() {
-    redis.close();
+    proxied.close();
     direct.close();
     proxy.close();
   }
@@ -57,37 +57,37 @@ class MessageFaultsTest {
   }
 
   @Test
-  void dropRequest_silence_dropsItAndAllLaterRequests() {
+  void dropRequest_withSilence_alsoDropsAllLaterRequests() {
     FaultTrap trap = proxy.dropRequest(MessageMatcher.command("set"), AfterDrop.SILENCE);
-    assertThat(redis.command("PING")).isEqualTo("PONG");
+    assertThat(proxied.command("PING")).isEqualTo("PONG");
 
-    redis.send("SET", "k", "v");
-    redis.send("INCR", "counter");
+    proxied.send("SET", "k", "v");
+    proxied.send("INCR", "counter");
 
     trap.awaitTriggered(LONG);
-    assertThat(redis.awaitPush(SHORT)).isEmpty();
+    assertThat(proxied.awaitPush(SHORT)).isEmpty();
     assertThat(direct.command("EXISTS", "k", "counter")).isEqualTo(0L);
   }
 
   @Test
-  void dropRequest_cut_closesTheConnection() {
+  void dropRequest_withCut_closesTheConnection() {
     proxy.dropRequest(MessageMatcher.command("SET"), AfterDrop.CUT);
 
-    redis.send("SET", "k", "v");
+    proxied.send("SET", "k", "v");
 
-    assertThatThrownBy(redis::receive).isInstanceOf(UncheckedIOException.class);
+    assertThatThrownBy(proxied::receive).isInstanceOf(UncheckedIOException.class);
     assertThat(direct.command("GET", "k")).isNull();
   }
 
   @Test
   void dropReply_requestIsStillExecuted() {
     FaultTrap trap = proxy.dropReply(MessageMatcher.containing("second"), AfterDrop.CUT);
-    redis.send("RPUSH", "list", "first");
-    redis.send("RPUSH", "list", "second");
-    redis.send("PING");
+    proxied.send("RPUSH", "list", "first");
+    proxied.send("RPUSH", "list", "second");
+    proxied.send("PING");
 
-    assertThat(redis.receive()).isEqualTo(1L);
-    assertThatThrownBy(redis::receive).isInstanceOf(UncheckedIOException.class);
+    assertThat(proxied.receive()).isEqualTo(1L);
+    assertThatThrownBy(proxied::receive).isInstanceOf(UncheckedIOException.class);
     trap.awaitTriggered(LONG);
     assertThat(direct.command("LLEN", "list")).isEqualTo(2L);
   }
@@ -96,73 +96,73 @@ class MessageFaultsTest {
   void dropReply_nthWithSilence_dropsLaterRepliesToo() {
     proxy.dropReply(MessageMatcher.next().nth(3), AfterDrop.SILENCE);
 
-    assertThat(redis.command("INCR", "counter")).isEqualTo(1L);
-    assertThat(redis.command("INCR", "counter")).isEqualTo(2L);
-    redis.send("INCR", "counter");
-    redis.send("INCR", "counter");
+    assertThat(proxied.command("INCR", "counter")).isEqualTo(1L);
+    assertThat(proxied.command("INCR", "counter")).isEqualTo(2L);
+    proxied.send("INCR", "counter");
+    proxied.send("INCR", "counter");
 
-    assertThat(redis.awaitPush(SHORT)).isEmpty();
+    assertThat(proxied.awaitPush(SHORT)).isEmpty();
     await().until(() -> "4".equals(direct.command("GET", "counter")));
   }
 
   @Test
   void dropPush_resp3_dropsOnlyThatPush() {
-    redis.command("HELLO", "3");
-    redis.send("SUBSCRIBE", "news");
-    assertThat(redis.awaitPush(LONG)).contains(List.of("subscribe", "news", 1L));
+    proxied.command("HELLO", "3");
+    proxied.send("SUBSCRIBE", "news");
+    assertThat(proxied.awaitPush(LONG)).contains(List.of("subscribe", "news", 1L));
     FaultTrap trap = proxy.dropPush(2);
 
     direct.command("PUBLISH", "news", "a");
     direct.command("PUBLISH", "news", "b");
     direct.command("PUBLISH", "news", "c");
 
-    assertThat(redis.awaitPush(LONG)).contains(List.of("message", "news", "a"));
-    assertThat(redis.awaitPush(LONG)).contains(List.of("message", "news", "c"));
+    assertThat(proxied.awaitPush(LONG)).contains(List.of("message", "news", "a"));
+    assertThat(proxied.awaitPush(LONG)).contains(List.of("message", "news", "c"));
     assertThat(trap.isTriggered()).isTrue();
-    assertThat(redis.command("PING")).isEqualTo("PONG");
+    assertThat(proxied.command("PING")).isEqualTo("PONG");
     assertThat(proxy.pushes()).isEqualTo(3);
   }
 
   @Test
   void dropPush_resp2_recognizesPublishedMessages() {
-    redis.send("SUBSCRIBE", "news", "sport");
-    assertThat(redis.receive()).isEqualTo(List.of("subscribe", "news", 1L));
-    assertThat(redis.receive()).isEqualTo(List.of("subscribe", "sport", 2L));
+    proxied.send("SUBSCRIBE", "news", "sport");
+    assertThat(proxied.receive()).isEqualTo(List.of("subscribe", "news", 1L));
+    assertThat(proxied.receive()).isEqualTo(List.of("subscribe", "sport", 2L));
     proxy.dropPush(1);
 
     direct.command("PUBLISH", "news", "a");
     direct.command("PUBLISH", "sport", "b");
 
-    assertThat(redis.receive()).isEqualTo(List.of("message", "sport", "b"));
+    assertThat(proxied.receive()).isEqualTo(List.of("message", "sport", "b"));
   }
 
   @Test
   void delayPushes_repliesOvertakeThem() {
-    redis.command("HELLO", "3");
-    redis.send("SUBSCRIBE", "news");
-    assertThat(redis.awaitPush(LONG)).isPresent();
+    proxied.command("HELLO", "3");
+    proxied.send("SUBSCRIBE", "news");
+    assertThat(proxied.awaitPush(LONG)).isPresent();
     proxy.delayPushes(Duration.ofSeconds(2));
 
     direct.command("PUBLISH", "news", "a");
     direct.command("PUBLISH", "news", "b");
     long start = System.nanoTime();
-    assertThat(redis.command("PING")).isEqualTo("PONG");
+    assertThat(proxied.command("PING")).isEqualTo("PONG");
     Duration reply = Duration.ofNanos(System.nanoTime() - start);
-    assertThat(redis.awaitPush(LONG)).contains(List.of("message", "news", "a"));
+    assertThat(proxied.awaitPush(LONG)).contains(List.of("message", "news", "a"));
     Duration push = Duration.ofNanos(System.nanoTime() - start);
 
-    assertThat(redis.awaitPush(LONG)).contains(List.of("message", "news", "b"));
+    assertThat(proxied.awaitPush(LONG)).contains(List.of("message", "news", "b"));
     assertThat(push.minus(reply)).isGreaterThan(Duration.ofMillis(200));
   }
 
   @Test
-  void cutAfter_nthRequest_isExecuted() throws IOException {
+  void cutAfter_executesTheMatchingRequest_thenClosesTheConnection() throws IOException {
     FaultTrap trap = proxy.cutAfter(MessageMatcher.command("INCR").nth(2));
 
-    assertThat(redis.command("INCR", "counter")).isEqualTo(1L);
-    redis.send("INCR", "counter");
+    assertThat(proxied.command("INCR", "counter")).isEqualTo(1L);
+    proxied.send("INCR", "counter");
 
-    assertThatThrownBy(redis::receive).isInstanceOf(UncheckedIOException.class);
+    assertThatThrownBy(proxied::receive).isInstanceOf(UncheckedIOException.class);
     trap.awaitTriggered(LONG);
     await().until(() -> "2".equals(direct.command("GET", "counter")));
     try (RawRedis next = connect()) {
@@ -171,29 +171,29 @@ class MessageFaultsTest {
   }
 
   @Test
-  void hold_release_executesInOrder() {
+  void heldRequest_whenReleased_executesBeforeLaterRequests() {
     HeldRequest held = proxy.hold(MessageMatcher.containing("held"));
-    redis.send("RPUSH", "list", "before");
-    redis.send("RPUSH", "list", "held");
-    redis.send("RPUSH", "list", "behind");
+    proxied.send("RPUSH", "list", "before");
+    proxied.send("RPUSH", "list", "held");
+    proxied.send("RPUSH", "list", "behind");
     held.awaitIntercepted(LONG);
-    assertThat(redis.receive()).isEqualTo(1L);
+    assertThat(proxied.receive()).isEqualTo(1L);
     direct.command("RPUSH", "list", "other");
 
     held.release();
 
-    assertThat(redis.receive()).isEqualTo(3L);
-    assertThat(redis.receive()).isEqualTo(4L);
+    assertThat(proxied.receive()).isEqualTo(3L);
+    assertThat(proxied.receive()).isEqualTo(4L);
     assertThat(direct.command("LRANGE", "list", "0", "-1"))
         .isEqualTo(List.of("before", "other", "held", "behind"));
   }
 
   @Test
-  void hold_clientGone_releaseStillExecutes() {
+  void heldRequest_releasedAfterClientClosed_stillExecutes() {
     HeldRequest held = proxy.hold(MessageMatcher.command("SET"));
-    redis.send("SET", "k", "late");
+    proxied.send("SET", "k", "late");
     held.awaitIntercepted(LONG);
-    redis.close();
+    proxied.close();
     assertThat(direct.command("GET", "k")).isNull();
 
     held.release();
@@ -203,12 +203,12 @@ class MessageFaultsTest {
   }
 
   @Test
-  void hold_connectionCut_releaseStillExecutes() throws IOException {
+  void heldRequest_releasedAfterConnectionCut_stillExecutes() throws IOException {
     HeldRequest held = proxy.hold(MessageMatcher.command("SET"));
-    redis.send("SET", "k", "late");
+    proxied.send("SET", "k", "late");
     held.awaitIntercepted(LONG);
     proxy.cut();
-    assertThatThrownBy(redis::receive).isInstanceOf(UncheckedIOException.class);
+    assertThatThrownBy(proxied::receive).isInstanceOf(UncheckedIOException.class);
     try (RawRedis next = connect()) {
       next.command("SET", "k", "new");
 
@@ -219,11 +219,11 @@ class MessageFaultsTest {
   }
 
   @Test
-  void hold_discard_neverExecutes() {
+  void heldRequest_whenDiscarded_neverExecutes() {
     HeldRequest held = proxy.hold(MessageMatcher.command("SET"));
-    redis.send("SET", "k", "late");
+    proxied.send("SET", "k", "late");
     held.awaitIntercepted(LONG);
-    redis.close();
+    proxied.close();
 
     held.discard();
 
@@ -233,8 +233,8 @@ class MessageFaultsTest {
 
   @Test
   void blackHoleSubscribers_affectsOnlyCurrentSubscribers() throws IOException {
-    redis.send("SUBSCRIBE", "news");
-    assertThat(redis.receive()).isEqualTo(List.of("subscribe", "news", 1L));
+    proxied.send("SUBSCRIBE", "news");
+    assertThat(proxied.receive()).isEqualTo(List.of("subscribe", "news", 1L));
     try (RawRedis other = connect()) {
       assertThat(other.command("PING")).isEqualTo("PONG");
 
@@ -242,7 +242,7 @@ class MessageFaultsTest {
 
       assertThat(direct.command("PUBLISH", "news", "a")).as("receivers").isEqualTo(1L);
       await().until(() -> proxy.pushes() == 1);
-      assertThat(redis.awaitPush(SHORT)).isEmpty();
+      assertThat(proxied.awaitPush(SHORT)).isEmpty();
       assertThat(other.command("PING")).isEqualTo("PONG");
     }
     try (RawRedis later = connect()) {
@@ -257,7 +257,7 @@ class MessageFaultsTest {
     proxy.delay(Direction.TO_SERVER, Duration.ofHours(1));
     proxy.restore();
 
-    assertThat(redis.command("SET", "k", "v")).isEqualTo("OK");
+    assertThat(proxied.command("SET", "k", "v")).isEqualTo("OK");
     assertThat(trap.isTriggered()).isFalse();
     assertThatThrownBy(() -> trap.awaitTriggered(Duration.ZERO))
         .isInstanceOf(AssertionError.class)
@@ -268,15 +268,15 @@ class MessageFaultsTest {
   void twoTraps_triggerOnConsecutiveMessages() {
     FaultTrap first = proxy.dropPush(1);
     FaultTrap second = proxy.dropPush(1);
-    redis.command("HELLO", "3");
-    redis.send("SUBSCRIBE", "news");
-    assertThat(redis.awaitPush(LONG)).isPresent();
+    proxied.command("HELLO", "3");
+    proxied.send("SUBSCRIBE", "news");
+    assertThat(proxied.awaitPush(LONG)).isPresent();
 
     direct.command("PUBLISH", "news", "a");
     direct.command("PUBLISH", "news", "b");
     direct.command("PUBLISH", "news", "c");
 
-    assertThat(redis.awaitPush(LONG)).contains(List.of("message", "news", "c"));
+    assertThat(proxied.awaitPush(LONG)).contains(List.of("message", "news", "c"));
     assertThat(first.isTriggered()).isTrue();
     assertThat(second.isTriggered()).isTrue();
   }

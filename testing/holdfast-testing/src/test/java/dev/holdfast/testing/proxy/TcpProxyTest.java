@@ -60,8 +60,8 @@ class TcpProxyTest {
   @Test
   void bandwidthLimit_slowsBothDirections_andBytesAreCounted() throws IOException {
     String value = "x".repeat(20_000);
-    try (TcpProxy unframed = TcpProxy.ofBytes(server.host(), server.port())) {
-      for (TcpProxy limited : List.of(proxy, unframed)) {
+    try (TcpProxy rawByteProxy = TcpProxy.ofBytes(server.host(), server.port())) {
+      for (TcpProxy limited : List.of(proxy, rawByteProxy)) {
         limited.limitBandwidth(200_000);
         try (RawRedis redis = RawRedis.connect(limited.host(), limited.port())) {
           long start = System.nanoTime();
@@ -203,7 +203,7 @@ class TcpProxyTest {
   }
 
   @Test
-  void reset_isSeenAsReset() throws IOException {
+  void reset_clientGetsConnectionResetError() throws IOException {
     try (RawRedis redis = connect()) {
       redis.command("PING");
       proxy.reset();
@@ -229,7 +229,7 @@ class TcpProxyTest {
   }
 
   @Test
-  void cutClientSide_serverKeepsItsConnection_untilCut() throws IOException {
+  void cutClientSide_leavesServerSideOpen_untilBothSidesAreCut() throws IOException {
     try (RawRedis redis = connect()) {
       redis.command("PING");
       proxy.cutClientSide();

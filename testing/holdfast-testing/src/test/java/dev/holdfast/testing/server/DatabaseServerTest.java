@@ -25,7 +25,7 @@ class DatabaseServerTest {
 
   @ParameterizedTest
   @EnumSource
-  void server_startsAndLeavesNothing(DatabaseProgram program) throws Exception {
+  void server_listensOnItsPort_andCloseDeletesItsFolder(DatabaseProgram program) throws Exception {
     assumeTrue(program.isAvailable(), "no MySQL: run dev/test-servers mysql");
     Path folder;
     try (DatabaseServer server = DatabaseServer.start(program)) {
@@ -52,9 +52,10 @@ class DatabaseServerTest {
         await()
             .until(() -> run(standby, "SELECT pg_get_wal_replay_pause_state()"), "paused"::equals);
         run(primary, "UPDATE note SET word = 'second'");
-        String written = run(primary, "SELECT pg_current_wal_insert_lsn()");
-        String received = "SELECT pg_last_wal_receive_lsn() >= '" + written + "'";
-        await().until(() -> run(standby, received), "t"::equals);
+        String primaryWalPosition = run(primary, "SELECT pg_current_wal_insert_lsn()");
+        String hasReceivedQuery =
+            "SELECT pg_last_wal_receive_lsn() >= '" + primaryWalPosition + "'";
+        await().until(() -> run(standby, hasReceivedQuery), "t"::equals);
         assertThat(run(standby, "SELECT word FROM note")).isEqualTo("first");
 
         run(standby, "SELECT pg_wal_replay_resume()");

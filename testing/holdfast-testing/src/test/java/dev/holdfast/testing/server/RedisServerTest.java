@@ -46,7 +46,7 @@ class RedisServerTest {
 
   @ParameterizedTest
   @EnumSource(RedisVersion.class)
-  void aclUsers_areRestricted_andTheHarnessCanStillConnect(RedisVersion version)
+  void aclUsers_areRestricted_butRawConnectionKeepsFullAccess(RedisVersion version)
       throws IOException {
     try (RedisServer server =
             RedisServer.builder()
@@ -65,10 +65,10 @@ class RedisServerTest {
 
   @ParameterizedTest
   @EnumSource(RedisVersion.class)
-  void tls_failsForPlainConnectionsAndUnknownCas(
+  void tls_failsForUnencryptedConnectionsAndUnknownAuthorities(
       RedisVersion version, @TempDir Path folder, @TempDir Path otherFolder) throws IOException {
     TestCertificates certificates = TestCertificates.create(folder);
-    TestCertificates others = TestCertificates.create(otherFolder);
+    TestCertificates otherCertificates = TestCertificates.create(otherFolder);
     try (RedisServer server =
             RedisServer.builder().version(version.assumeAvailable()).tls(certificates).start();
         RawRedis redis = server.raw()) {
@@ -76,15 +76,16 @@ class RedisServerTest {
       assertThat(server.uri()).startsWith("rediss://127.0.0.1:");
       assertThatThrownBy(
               () -> {
-                try (RawRedis plain = RawRedis.connect(server.host(), server.port())) {
-                  plain.command("PING");
+                try (RawRedis unencrypted = RawRedis.connect(server.host(), server.port())) {
+                  unencrypted.command("PING");
                 }
               })
           .isInstanceOf(UncheckedIOException.class);
       assertThatThrownBy(
               () -> {
                 try (RawRedis unauthorized =
-                    RawRedis.connect(server.host(), server.port(), others.clientContext())) {
+                    RawRedis.connect(
+                        server.host(), server.port(), otherCertificates.clientContext())) {
                   unauthorized.command("PING");
                 }
               })
@@ -116,7 +117,7 @@ class RedisServerTest {
   }
 
   @Test
-  void badConfigLine_showsTheLog() {
+  void badConfigLine_failsStartWithTheServerLog() {
     assertThatThrownBy(() -> RedisServer.builder().config("no-such-option 1").start())
         .isInstanceOf(IllegalStateException.class)
         .hasMessageContaining("no-such-option");
@@ -154,10 +155,10 @@ class RedisServerTest {
   void kill_thenRestartWithoutData_isEmptyOnTheSamePort() {
     try (RedisServer server = RedisServer.start()) {
       int port = server.port();
-      String firstRun;
+      String firstRunId;
       try (RawRedis redis = server.raw()) {
         redis.command("SET", "k", "v");
-        firstRun = redis.info("server").get("run_id");
+        firstRunId = redis.info("server").get("run_id");
       }
 
       server.kill();
@@ -167,7 +168,7 @@ class RedisServerTest {
       assertThat(server.port()).isEqualTo(port);
       try (RawRedis redis = server.raw()) {
         assertThat(redis.command("GET", "k")).isNull();
-        assertThat(redis.info("server").get("run_id")).isNotEqualTo(firstRun);
+        assertThat(redis.info("server").get("run_id")).isNotEqualTo(firstRunId);
       }
     }
   }

@@ -109,14 +109,14 @@ final class BankOptions {
 
   /** The upper limits ensure that a correct service stays within the timeouts of the checks. */
   void validate() {
-    require("--ttl", ttl, Duration.ofMillis(500), Duration.ofSeconds(20));
-    require("--pace", pace, Duration.ofMillis(1), Duration.ofSeconds(1));
+    requireInRange("--ttl", ttl, Duration.ofMillis(500), Duration.ofSeconds(20));
+    requireInRange("--pace", pace, Duration.ofMillis(1), Duration.ofSeconds(1));
     if (idleTimeout != null) {
-      require("--idle-timeout", idleTimeout, Duration.ofSeconds(1), Duration.ofSeconds(20));
+      requireInRange("--idle-timeout", idleTimeout, Duration.ofSeconds(1), Duration.ofSeconds(20));
     }
-    require("--processes", processes, 2, 8);
-    require("--threads", threads, 1, 32);
-    require("--stalled", stalled, 1, MAX_STALLED);
+    requireInRange("--processes", processes, 2, 8);
+    requireInRange("--threads", threads, 1, 32);
+    requireInRange("--stalled", stalled, 1, MAX_STALLED);
     if (faults.isEmpty()) {
       throw new IllegalArgumentException("--faults needs at least one fault");
     }
@@ -125,14 +125,14 @@ final class BankOptions {
     }
   }
 
-  private static void require(String option, Duration value, Duration min, Duration max) {
+  private static void requireInRange(String option, Duration value, Duration min, Duration max) {
     if (value.compareTo(min) < 0 || value.compareTo(max) > 0) {
       throw new IllegalArgumentException(
           "%s must be %s to %s".formatted(option, DurationText.of(min), DurationText.of(max)));
     }
   }
 
-  private static void require(String option, int value, int min, int max) {
+  private static void requireInRange(String option, int value, int min, int max) {
     if (value < min || value > max) {
       throw new IllegalArgumentException(option + " must be " + min + " to " + max);
     }

@@ -24,7 +24,7 @@ final class BankRun {
   private final Random random;
   private final BankClient client = new BankClient();
   private final List<Instance> instances = new ArrayList<>();
-  private final Map<Fault, Integer> injected = new EnumMap<>(Fault.class);
+  private final Map<Fault, Integer> injectionCounts = new EnumMap<>(Fault.class);
   private final List<String> violations = new ArrayList<>();
 
   BankRun(BankOptions options, Path logs) {
@@ -78,7 +78,7 @@ final class BankRun {
       }
       Instant startedAt = Instant.now();
       String line = injector.inject(fault);
-      injected.merge(fault, 1, Integer::sum);
+      injectionCounts.merge(fault, 1, Integer::sum);
       System.err.println("[" + (System.nanoTime() - start) / 1_000_000_000 + "s] " + line);
       Files.writeString(
           logs.resolve("faults.txt"),
@@ -106,12 +106,13 @@ final class BankRun {
 
   private void audit(Database database) {
     Map<Long, Outcome> outcomes = client.outcomes();
-    System.out.println("faults: " + injected);
+    System.out.println("faults: " + injectionCounts);
     database.summarize(outcomes).forEach(System.out::println);
     violations.addAll(database.auditBalances());
     violations.addAll(database.auditOutcomes(outcomes));
     boolean fencingExpected =
-        injected.keySet().stream().anyMatch(fault -> fault.breakpoint == Breakpoint.BEFORE_FLUSH);
+        injectionCounts.keySet().stream()
+            .anyMatch(fault -> fault.breakpoint == Breakpoint.BEFORE_FLUSH);
     if (fencingExpected && !options.unfenced && !outcomes.containsValue(Outcome.FENCED)) {
       violations.add("VACUOUS: no transfer ended in " + Outcome.FENCED);
     }

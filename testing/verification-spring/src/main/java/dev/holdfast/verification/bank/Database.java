@@ -26,7 +26,7 @@ final class Database implements AutoCloseable {
    * The pause before each query: MariaDB refreshes its transaction list only if the list has not
    * been read for 100 ms.
    */
-  private static final Duration TRANSACTION_LIST_AGE = Duration.ofMillis(150);
+  private static final Duration TRANSACTION_QUERY_DELAY = Duration.ofMillis(150);
 
   private final Connection connection;
   private final JdbcTemplate jdbc;
@@ -69,8 +69,8 @@ final class Database implements AutoCloseable {
   }
 
   private List<?> openTransactions() {
-    Poll.sleep(TRANSACTION_LIST_AGE);
-    return jdbc.queryForList(options.database.openTransactions, String.class);
+    Poll.sleep(TRANSACTION_QUERY_DELAY);
+    return jdbc.queryForList(options.database.openTransactionsQuery, String.class);
   }
 
   /** Checks the total, and each balance against the transfer rows. */
@@ -99,26 +99,28 @@ final class Database implements AutoCloseable {
 
   /** Checks each response against the transfer rows. */
   List<String> auditOutcomes(Map<Long, Outcome> outcomes) {
-    Map<Long, Long> rows = rowsByTransfer();
+    Map<Long, Long> rowCounts = rowCountsByTransferId();
     List<String> violations = new ArrayList<>();
     report(
         violations,
         "MISSING: acknowledged transfers without a row",
-        select(outcomes, rows, (outcome, count) -> outcome.isAcknowledged() && count == 0));
+        describeViolatingTransfers(
+            outcomes, rowCounts, (outcome, count) -> outcome.isAcknowledged() && count == 0));
     report(
         violations,
         "COMMITTED: rolled-back transfers with a row",
-        select(outcomes, rows, (outcome, count) -> outcome.isRolledBack() && count > 0));
+        describeViolatingTransfers(
+            outcomes, rowCounts, (outcome, count) -> outcome.isRolledBack() && count > 0));
     report(
         violations,
         "DUPLICATE: transfers with several rows",
-        select(outcomes, rows, (outcome, count) -> count > 1));
+        describeViolatingTransfers(outcomes, rowCounts, (outcome, count) -> count > 1));
     return violations;
   }
 
   /** One line per kind of outcome: how often it occurred, and how many of those committed. */
   List<String> summarize(Map<Long, Outcome> outcomes) {
-    Map<Long, Long> rows = rowsByTransfer();
+    Map<Long, Long> rowCounts = rowCountsByTransferId();
     Map<Outcome, List<Long>> ids = new TreeMap<>(Comparator.comparing(Outcome::label));
     outcomes.forEach(
         (id, outcome) -> ids.computeIfAbsent(outcome, key -> new ArrayList<>()).add(id));
@@ -129,21 +131,24 @@ final class Database implements AutoCloseable {
                 "%9s  %9s  %s%s"
                     .formatted(
                         transfers.size(),
-                        transfers.stream().filter(rows::containsKey).count(),
+                        transfers.stream().filter(rowCounts::containsKey).count(),
                         outcome.isAcknowledged() || outcome.isRolledBack() ? "" : "unknown: ",
                         outcome)));
     return lines;
   }
 
-  private Map<Long, Long> rowsByTransfer() {
+  private Map<Long, Long> rowCountsByTransferId() {
     return jdbc.query("SELECT id FROM transfer", (row, number) -> row.getLong(1)).stream()
         .collect(Collectors.groupingBy(id -> id, Collectors.counting()));
   }
 
-  private static List<String> select(
-      Map<Long, Outcome> outcomes, Map<Long, Long> rows, BiPredicate<Outcome, Long> violating) {
+  private static List<String> describeViolatingTransfers(
+      Map<Long, Outcome> outcomes,
+      Map<Long, Long> rowCounts,
+      BiPredicate<Outcome, Long> violating) {
     return outcomes.entrySet().stream()
-        .filter(entry -> violating.test(entry.getValue(), rows.getOrDefault(entry.getKey(), 0L)))
+        .filter(
+            entry -> violating.test(entry.getValue(), rowCounts.getOrDefault(entry.getKey(), 0L)))
         .sorted(Map.Entry.comparingByKey())
         .map(entry -> "id " + entry.getKey() + " (" + entry.getValue() + ")")
         .toList();

@@ -19,11 +19,11 @@ enum Dialect {
   final DatabaseProgram program;
 
   /** Describes the open transactions of other connections. */
-  final String openTransactions;
+  final String openTransactionsQuery;
 
-  Dialect(DatabaseProgram program, String openTransactions) {
+  Dialect(DatabaseProgram program, String openTransactionsQuery) {
     this.program = program;
-    this.openTransactions = openTransactions;
+    this.openTransactionsQuery = openTransactionsQuery;
   }
 
   @Override

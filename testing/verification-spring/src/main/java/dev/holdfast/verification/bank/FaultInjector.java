@@ -66,7 +66,7 @@ final class FaultInjector {
 
     List<Call> stalled = stall(victim, fault.breakpoint, description);
     begin(fault, victim);
-    long before = privateAcknowledged(healthy);
+    long acknowledgedBefore = privateAcknowledgedCount(healthy);
     Poll.sleep(expiryWait);
     List<Call> successors =
         runSuccessors(successorInstance, stalled.size(), expectation(fault), description);
@@ -77,7 +77,7 @@ final class FaultInjector {
           () -> load.privateAcknowledged(instance),
           instance + " did not serve other accounts during the " + description);
     }
-    long served = privateAcknowledged(healthy) - before;
+    long served = privateAcknowledgedCount(healthy) - acknowledgedBefore;
     String successorsDuringFault = successors.toString();
     end(fault, victim);
 
@@ -105,7 +105,7 @@ final class FaultInjector {
     }
   }
 
-  private long privateAcknowledged(List<Instance> selected) {
+  private long privateAcknowledgedCount(List<Instance> selected) {
     return selected.stream().mapToLong(load::privateAcknowledged).sum();
   }
 
@@ -167,7 +167,7 @@ final class FaultInjector {
     for (int i = 0; i < count; i++) {
       calls.add(successor(successorInstance, i));
     }
-    boolean met =
+    boolean expectationMet =
         Poll.within(
             expectation == Expectation.NONE ? Instance.LOCK_WAIT : Poll.TIMEOUT,
             () -> {
@@ -181,7 +181,7 @@ final class FaultInjector {
               }
               return calls.stream().allMatch(Call::isAcknowledged);
             });
-    if (!met && expectation != Expectation.NONE) {
+    if (!expectationMet && expectation != Expectation.NONE) {
       String verb = expectation == Expectation.COMMIT ? "commit" : "end";
       violations.add(
           "BLOCKED: successors did not " + verb + " during the " + description + ": " + calls);
@@ -193,14 +193,14 @@ final class FaultInjector {
     switch (fault) {
       case PAUSE, PAUSE_BEFORE_FLUSH, PAUSE_AFTER_FLUSH, PAUSE_BEFORE_COMMIT -> victim.pause();
       case KILL -> victim.kill();
-      case REDIS_CUT -> victim.redis.blackHole();
+      case REDIS_CUT -> victim.redisProxy.blackHole();
       case DATABASE_CUT -> {
-        victim.database.blackHole();
+        victim.databaseProxy.blackHole();
         victim.resumeTransfersUpTo(client.lastId());
       }
       case LOST_COMMIT_REPLY -> {
-        victim.database.blackHole(Direction.TO_CLIENT);
-        victim.redis.blackHole();
+        victim.databaseProxy.blackHole(Direction.TO_CLIENT);
+        victim.redisProxy.blackHole();
         victim.resumeTransfersUpTo(client.lastId());
       }
     }
@@ -215,12 +215,12 @@ final class FaultInjector {
       case KILL -> victim.restart();
       case REDIS_CUT -> {
         victim.resumeTransfersUpTo(client.lastId());
-        reconnect(victim.redis, random.nextBoolean());
+        reconnect(victim.redisProxy, random.nextBoolean());
       }
-      case DATABASE_CUT -> reconnect(victim.database, random.nextBoolean());
+      case DATABASE_CUT -> reconnect(victim.databaseProxy, random.nextBoolean());
       case LOST_COMMIT_REPLY -> {
-        reconnect(victim.database, true);
-        reconnect(victim.redis, false);
+        reconnect(victim.databaseProxy, true);
+        reconnect(victim.redisProxy, false);
       }
     }
   }

@@ -24,8 +24,8 @@ final class Instance implements AutoCloseable {
   private static final Duration START_TIMEOUT = Duration.ofMinutes(3);
 
   final int index;
-  final TcpProxy redis;
-  final TcpProxy database;
+  final TcpProxy redisProxy;
+  final TcpProxy databaseProxy;
 
   private final ChildJvm jvm;
   private LineProcess process;
@@ -37,8 +37,8 @@ final class Instance implements AutoCloseable {
   Instance(int index, BankOptions options, RedisServer store, String jdbcUrl, Path logs) {
     this.index = index;
     URI server = URI.create(jdbcUrl.substring("jdbc:".length()));
-    redis = TcpProxy.to(store.host(), store.port());
-    database = TcpProxy.ofBytes(server.getHost(), server.getPort());
+    redisProxy = TcpProxy.to(store.host(), store.port());
+    databaseProxy = TcpProxy.ofBytes(server.getHost(), server.getPort());
 
     Map<String, String> properties = new LinkedHashMap<>();
     properties.put("server.address", "127.0.0.1");
@@ -46,9 +46,10 @@ final class Instance implements AutoCloseable {
     properties.put("logging.file.name", logs.resolve("instance-" + index + ".log").toString());
     properties.put("logging.threshold.console", "OFF");
     properties.put(
-        "spring.datasource.url", jdbcUrl.replace(":" + server.getPort(), ":" + database.port()));
+        "spring.datasource.url",
+        jdbcUrl.replace(":" + server.getPort(), ":" + databaseProxy.port()));
     properties.put("spring.datasource.driver-class-name", BreakpointDriver.class.getName());
-    properties.put("holdfast.url", "redis://" + redis.host() + ":" + redis.port());
+    properties.put("holdfast.url", "redis://" + redisProxy.host() + ":" + redisProxy.port());
     properties.put("holdfast.jdbc.initialize-schema", "always");
     properties.put("holdfast.session.ttl", DurationText.of(options.ttl));
     properties.put("holdfast.default-wait", DurationText.of(LOCK_WAIT));
@@ -80,13 +81,13 @@ final class Instance implements AutoCloseable {
         : Optional.of(URI.create("http://127.0.0.1:" + current + path));
   }
 
-  boolean isAtBreakpoint(long transfer) {
-    return process.lines().contains(Breakpoint.reachedLine(transfer));
+  boolean isAtBreakpoint(long transferId) {
+    return process.lines().contains(Breakpoint.reachedLine(transferId));
   }
 
   /** Lets transfers leave their breakpoints. A paused process does so once it continues. */
-  void resumeTransfersUpTo(long transfer) {
-    process.send(Long.toString(transfer));
+  void resumeTransfersUpTo(long transferId) {
+    process.send(Long.toString(transferId));
   }
 
   void pause() {
@@ -109,8 +110,8 @@ final class Instance implements AutoCloseable {
 
   @Override
   public void close() {
-    try (redis;
-        database) {
+    try (redisProxy;
+        databaseProxy) {
       kill();
     }
   }

@@ -13,7 +13,7 @@ import java.util.stream.Stream;
 final class Load implements AutoCloseable {
 
   private final BankClient client;
-  private final Duration pace;
+  private final Duration meanIdleTime;
   private final List<Thread> threads = new ArrayList<>();
   private final AtomicLong sharedAcknowledged = new AtomicLong();
   private final List<AtomicLong> privateAcknowledged;
@@ -23,40 +23,47 @@ final class Load implements AutoCloseable {
 
   Load(BankOptions options, BankClient client, List<Instance> instances, Random seeds) {
     this.client = client;
-    this.pace = options.pace;
+    this.meanIdleTime = options.pace;
     this.privateAcknowledged = Stream.generate(AtomicLong::new).limit(instances.size()).toList();
     for (Instance instance : instances) {
-      AtomicLong counter = privateAcknowledged.get(instance.index);
-      start(instance, Accounts.firstPrivateTo(instance.index), 2, counter, seeds.nextLong());
+      AtomicLong acknowledged = privateAcknowledged.get(instance.index);
+      start(instance, Accounts.firstPrivateTo(instance.index), 2, acknowledged, seeds.nextLong());
       for (int i = 0; i < options.threads; i++) {
         start(instance, 0, Accounts.SHARED_COUNT, sharedAcknowledged, seeds.nextLong());
       }
     }
   }
 
-  private void start(Instance instance, int first, int count, AtomicLong counter, long seed) {
+  private void start(
+      Instance instance, int firstAccount, int accountCount, AtomicLong acknowledged, long seed) {
     Thread thread =
         new Thread(
-            () -> run(instance, first, count, counter, new Random(seed)),
+            () -> run(instance, firstAccount, accountCount, acknowledged, new Random(seed)),
             "client-" + threads.size());
     thread.setDaemon(true);
     threads.add(thread);
     thread.start();
   }
 
-  private void run(Instance instance, int first, int count, AtomicLong counter, Random random) {
+  private void run(
+      Instance instance,
+      int firstAccount,
+      int accountCount,
+      AtomicLong acknowledged,
+      Random random) {
     while (!closed) {
-      Poll.sleep(Duration.ofMillis(random.nextLong(2 * pace.toMillis() + 1)));
-      int payer = random.nextInt(count);
-      int payee = (payer + random.nextInt(1, count)) % count;
+      Poll.sleep(Duration.ofMillis(random.nextLong(2 * meanIdleTime.toMillis() + 1)));
+      int payer = random.nextInt(accountCount);
+      int payee = (payer + random.nextInt(1, accountCount)) % accountCount;
       int amount = random.nextInt(1, 1000);
       // Counted before the flag is read, so that suspend() cannot miss this request.
       inFlight.incrementAndGet();
       if (!suspended && instance.uri("/").isPresent()) {
         BankClient.Call call =
-            client.transfer(instance, first + payer, first + payee, amount, Breakpoint.NONE);
+            client.transfer(
+                instance, firstAccount + payer, firstAccount + payee, amount, Breakpoint.NONE);
         if (call.outcome().join().isAcknowledged()) {
-          counter.incrementAndGet();
+          acknowledged.incrementAndGet();
         }
       }
       inFlight.decrementAndGet();

@@ -103,7 +103,7 @@ public final class Chaos implements Callable<Integer> {
       paramLabel = "N",
       defaultValue = "2",
       description = "Number of locks; multi-locks need two. Default: ${DEFAULT-VALUE}.")
-  private int names;
+  private int lockCount;
 
   @Option(
       names = "--pace",
@@ -165,7 +165,7 @@ public final class Chaos implements Callable<Integer> {
     if (ttl.compareTo(TTL_MIN) < 0 || ttl.compareTo(TTL_MAX) > 0) {
       return usageError("--ttl " + DurationText.of(ttl) + " must be from 500ms to 1m");
     }
-    if (processes < 1 || threads < 1 || names < 1) {
+    if (processes < 1 || threads < 1 || lockCount < 1) {
       return usageError("--processes, --threads and --names must be 1 or more");
     }
     if (pace.compareTo(PACE_MAX) > 0) {
@@ -174,7 +174,7 @@ public final class Chaos implements Callable<Integer> {
     long actualSeed = seed == null ? ThreadLocalRandom.current().nextInt(1_000_000) : seed;
     ChaosOptions options =
         new ChaosOptions(
-            duration, actualSeed, ttl, store, processes, threads, names, plantedBug, pace);
+            duration, actualSeed, ttl, store, processes, threads, lockCount, plantedBug, pace);
     if (options.primitives().isEmpty()) {
       return usageError(
           "--plant " + ChaosReport.label(plantedBug) + " needs another --store or more --names");
@@ -188,7 +188,7 @@ public final class Chaos implements Callable<Integer> {
         store,
         processes,
         threads,
-        names,
+        lockCount,
         DurationText.of(pace));
     Path folder = Files.createTempDirectory("holdfast-chaos-");
     System.err.println("Logging to " + folder);

@@ -15,7 +15,7 @@ import java.util.stream.Stream;
  * @param store the store under test
  * @param processes the number of worker processes
  * @param threads the number of threads per process
- * @param names the number of locks
+ * @param lockCount the number of locks
  * @param plantedBug the deliberate bug, if any
  * @param pace a thread's mean idle time between two requests
  */
@@ -26,7 +26,7 @@ public record ChaosOptions(
     ChaosStore store,
     int processes,
     int threads,
-    int names,
+    int lockCount,
     PlantedBug plantedBug,
     Duration pace) {
 
@@ -38,7 +38,7 @@ public record ChaosOptions(
   private boolean supports(Primitive primitive) {
     return switch (primitive) {
       case LOCK -> true;
-      case MULTI_LOCK -> names > 1;
+      case MULTI_LOCK -> lockCount > 1;
       case WRITE_LOCK, READ_LOCK, SEMAPHORE -> store.hasQueues();
     };
   }

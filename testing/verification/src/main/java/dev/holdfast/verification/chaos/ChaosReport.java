@@ -82,16 +82,16 @@ record ChaosReport(
 
   /** The run's statistics. The last three lines are a Markdown table. */
   List<String> lines() {
-    Map<FaultKind, Long> survived = new EnumMap<>(FaultKind.class);
+    Map<FaultKind, Long> leasesHeldThroughFault = new EnumMap<>(FaultKind.class);
     injected.keySet().stream()
         .filter(kind -> kind == FaultKind.TERM || kind.changesTopology())
-        .forEach(kind -> survived.put(kind, workerStats.get(kind.name())));
+        .forEach(kind -> leasesHeldThroughFault.put(kind, workerStats.get(kind.name())));
     return List.of(
         "duration        %d s".formatted(elapsed.toSeconds()),
         "requests        " + counts(history.outcomes()),
         "leases checked  " + counts(history.checked()),
         "  shared        " + counts(history.shared()),
-        "  held through  " + counts(survived),
+        "  held through  " + counts(leasesHeldThroughFault),
         "  handed off    " + workerStats.get(WorkerStats.HANDED_OFF),
         "leases lost     " + workerStats.get(WorkerStats.LOST),
         "leases exempt   " + history.exempt(),

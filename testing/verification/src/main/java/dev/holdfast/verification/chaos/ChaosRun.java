@@ -88,9 +88,9 @@ final class ChaosRun {
       FaultScheduler scheduler = new FaultScheduler(slots, servers, counter, options);
       long startNanos = System.nanoTime();
       try {
-        inject(scheduler);
+        injectFaults(scheduler);
         progress.accept("Waiting until all faults and requests have ended.");
-        recover(scheduler, servers);
+        awaitRecovery(scheduler, servers);
       } catch (FaultSequence.StepTimeoutException e) {
         // The logs may explain the timeout, so they are still checked.
         problems.add(e.getMessage() + (e.getCause() == null ? "" : ": " + e.getCause()));
@@ -131,39 +131,39 @@ final class ChaosRun {
         servers.uri() + "?connectTimeout=60s&timeout=30s" + servers.addressOptions());
   }
 
-  private void inject(FaultScheduler scheduler) {
+  private void injectFaults(FaultScheduler scheduler) {
     Random random = new Random(options.seed());
     long startNanos = System.nanoTime();
-    long nextNanos = 0;
+    long nextFaultNanos = 0;
     long progressNanos = PROGRESS_NANOS;
     while (true) {
-      long nanos = System.nanoTime() - startNanos;
-      long overtimeNanos = nanos - options.duration().toNanos();
+      long elapsedNanos = System.nanoTime() - startNanos;
+      long overtimeNanos = elapsedNanos - options.duration().toNanos();
       if (overtimeNanos > OVERTIME_MAX.toNanos()
           || (overtimeNanos >= 0
               && scheduler.missingRequired().isEmpty()
-              && allWorkersReachedMinimum())) {
+              && allWorkersCompletedEnoughLeases())) {
         return;
       }
-      if (nanos >= nextNanos) {
+      if (elapsedNanos >= nextFaultNanos) {
         if (overtimeNanos < 0) {
           scheduler.startNext();
-          nextNanos = nanos + faultIntervalNanos(random);
+          nextFaultNanos = elapsedNanos + faultIntervalNanos(random);
         } else {
           scheduler.startMissing();
-          nextNanos = nanos + options.ttl().toNanos() / 10;
+          nextFaultNanos = elapsedNanos + options.ttl().toNanos() / 10;
         }
       }
       scheduler.tick();
-      if (nanos >= progressNanos) {
+      if (elapsedNanos >= progressNanos) {
         progressNanos += PROGRESS_NANOS;
-        reportProgress(scheduler, nanos);
+        reportProgress(scheduler, elapsedNanos);
       }
       LockSupport.parkNanos(TICK_NANOS);
     }
   }
 
-  private boolean allWorkersReachedMinimum() {
+  private boolean allWorkersCompletedEnoughLeases() {
     int min = options.plantedBug() == PlantedBug.NONE ? LEASES_MIN : PLANTED_LEASES_MIN;
     return slots.stream()
         .map(WorkerSlot::stats)
@@ -171,7 +171,7 @@ final class ChaosRun {
             counts -> options.primitives().stream().allMatch(p -> counts.get(p.name()) >= min));
   }
 
-  private void recover(FaultScheduler scheduler, StoreServers servers) {
+  private void awaitRecovery(FaultScheduler scheduler, StoreServers servers) {
     while (!scheduler.isIdle()) {
       LockSupport.parkNanos(TICK_NANOS);
       scheduler.tick();
@@ -198,19 +198,19 @@ final class ChaosRun {
     return options.pace().toNanos() + ttlNanos / 20 + random.nextLong(ttlNanos / 2);
   }
 
-  private void reportProgress(FaultScheduler scheduler, long nanos) {
+  private void reportProgress(FaultScheduler scheduler, long elapsedNanos) {
     Snapshot sum = slots.stream().map(WorkerSlot::stats).reduce(Snapshot.ZERO, Snapshot::plus);
     progress.accept(
         "%3d s: %d leases, %d lost, %d faults"
             .formatted(
-                TimeUnit.NANOSECONDS.toSeconds(nanos),
+                TimeUnit.NANOSECONDS.toSeconds(elapsedNanos),
                 sum.leases(),
                 sum.get(WorkerStats.LOST),
                 scheduler.completed().values().stream().mapToLong(Long::longValue).sum()));
   }
 
   private Writes writes(GuardedCounter counter) {
-    List<String> locks = WorkerOptions.lockNames(options.names());
+    List<String> locks = WorkerOptions.lockNames(options.lockCount());
     long accepted = locks.stream().mapToLong(counter::accepted).sum();
     return new Writes(
         accepted,
@@ -225,7 +225,7 @@ final class ChaosRun {
   private List<String> leftovers(StoreServers servers) {
     Duration timeout = options.ttl().plus(ACQUIRE_TIMEOUT_SLACK);
     try (LockClient client = connect(servers)) {
-      for (String lock : WorkerOptions.lockNames(options.names())) {
+      for (String lock : WorkerOptions.lockNames(options.lockCount())) {
         try (Lease lease = client.lock(lock).acquire(timeout)) {
           progress.accept(lock + " is free again; its token is " + lease.fencingToken());
         }

@@ -33,11 +33,11 @@ public enum ChaosStore {
   /** Five independent Redis 6.2 servers. */
   REDLOCK("redlock", 2);
 
-  private final String flag;
+  private final String optionValue;
   private final Duration ttl;
 
-  ChaosStore(String flag, int ttlSeconds) {
-    this.flag = flag;
+  ChaosStore(String optionValue, int ttlSeconds) {
+    this.optionValue = optionValue;
     this.ttl = Duration.ofSeconds(ttlSeconds);
   }
 
@@ -69,6 +69,6 @@ public enum ChaosStore {
 
   @Override
   public String toString() {
-    return flag;
+    return optionValue;
   }
 }

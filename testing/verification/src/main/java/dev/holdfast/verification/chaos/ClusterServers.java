@@ -61,18 +61,21 @@ final class ClusterServers implements StoreServers {
   @Override
   public boolean isHealthy() {
     return cluster.isHealthy()
-        && cluster.servers().stream().map(server -> command(server, "SLOTS")).distinct().count()
+        && cluster.servers().stream()
+                .map(server -> clusterCommand(server, "SLOTS"))
+                .distinct()
+                .count()
             == 1;
   }
 
-  private static String command(RedisServer server, String subcommand) {
+  private static String clusterCommand(RedisServer server, String subcommand) {
     try (RawRedis raw = server.raw()) {
       return String.valueOf(raw.command("CLUSTER", subcommand));
     }
   }
 
   @Override
-  public void plan(FaultParameters params, FaultSequence fault) {
+  public void addFaultSteps(FaultParameters params, FaultSequence fault) {
     ShardKeys shard =
         ShardKeys.inCluster("hf", ShardKeys.shardOf(params.lock(), ShardKeys.shardCount(true)));
     RedisServer primary = cluster.primaryOf(shard.sessions()).orElseThrow();
@@ -83,18 +86,18 @@ final class ClusterServers implements StoreServers {
           RedisServers.failOver(params, fault, primary, promoted);
       case MANUAL_FAILOVER ->
           fault
-              .run(() -> command(replica, "FAILOVER"))
+              .run(() -> clusterCommand(replica, "FAILOVER"))
               .awaitOrSkip(MANUAL_FAILOVER_TIMEOUT, promoted);
       case SLOT_MOVE -> {
         RedisServer target =
             params.pick(cluster.primaries().stream().filter(other -> other != primary).toList());
         SlotMigration migration = cluster.slotMigration(shard.sessions(), primary, target);
-        String record = shard.lock(new ResourceId(ResourceKind.LOCK, params.lock())).record();
-        String first = params.pick(List.of(shard.sessions(), record));
+        String lockKey = shard.lock(new ResourceId(ResourceKind.LOCK, params.lock())).record();
+        String firstMigratedKey = params.pick(List.of(shard.sessions(), lockKey));
         // Sometimes longer than a TTL, so that leases depend on renewals during the migration.
         fault.applyFor(
             params.duration().multipliedBy(3),
-            () -> migration.begin().migrateKeys(first),
+            () -> migration.begin().migrateKeys(firstMigratedKey),
             migration::complete);
       }
       default -> throw params.unsupported();

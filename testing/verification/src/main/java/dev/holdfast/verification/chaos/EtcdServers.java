@@ -17,7 +17,7 @@ final class EtcdServers implements StoreServers {
   private static final String SESSIONS = "hf/session/";
 
   private final EtcdCluster cluster = EtcdCluster.start();
-  private final List<ForcedSessionEnd> forcedEnds = new ArrayList<>();
+  private final List<ForcedSessionEnd> forcedSessionEnds = new ArrayList<>();
   private final long ttlNanos;
 
   /** The leader at the last health check. */
@@ -55,7 +55,7 @@ final class EtcdServers implements StoreServers {
   }
 
   @Override
-  public void plan(FaultParameters params, FaultSequence fault) {
+  public void addFaultSteps(FaultParameters params, FaultSequence fault) {
     EtcdServer member = params.random().nextInt(3) > 0 ? leader : params.pick(cluster.members());
     switch (params.kind()) {
       case SERVER_PAUSE -> fault.applyFor(params.duration(), member::pause, member::resume);
@@ -88,7 +88,7 @@ final class EtcdServers implements StoreServers {
           raw.revoke(session.lease());
         } finally {
           // A revocation that timed out may still have been applied.
-          forcedEnds.add(new ForcedSessionEnd(client, before, System.nanoTime() + ttlNanos));
+          forcedSessionEnds.add(new ForcedSessionEnd(client, before, System.nanoTime() + ttlNanos));
         }
         return true;
       }
@@ -98,7 +98,7 @@ final class EtcdServers implements StoreServers {
 
   @Override
   public List<ForcedSessionEnd> forcedSessionEnds() {
-    return List.copyOf(forcedEnds);
+    return List.copyOf(forcedSessionEnds);
   }
 
   @Override

@@ -89,7 +89,7 @@ enum FaultKind {
     return all;
   }
 
-  /** Whether {@link StoreServers#plan} implements this fault. */
+  /** Whether {@link StoreServers#addFaultSteps} implements this fault. */
   boolean isServerFault() {
     return compareTo(SERVER_PAUSE) >= 0;
   }

@@ -52,7 +52,7 @@ final class FaultScheduler {
     this.servers = servers;
     this.counter = counter;
     this.ttl = options.ttl();
-    this.locks = WorkerOptions.lockNames(options.names());
+    this.locks = WorkerOptions.lockNames(options.lockCount());
     this.random = new Random(options.seed());
     applicable.addAll(servers.faults());
     applicable.removeIf(kind -> !options.injects(kind));
@@ -108,7 +108,7 @@ final class FaultScheduler {
 
   /** Starts the first fault in the shuffled pending list that is currently possible. */
   void startNext() {
-    startFirstPossible(pending).ifPresentOrElse(pending::remove, this::refillIfStuck);
+    startFirstPossible(pending).ifPresentOrElse(pending::remove, this::refillIfOnlyPostponedRemain);
   }
 
   /** Starts a required fault that is neither completed nor in progress. */
@@ -118,7 +118,7 @@ final class FaultScheduler {
     startFirstPossible(candidates);
   }
 
-  private void refillIfStuck() {
+  private void refillIfOnlyPostponedRemain() {
     if (pending.stream().allMatch(kind -> kind.isRequired() || kind.isServerFault())) {
       refill();
     }
@@ -221,7 +221,7 @@ final class FaultScheduler {
       case SHORT_PAUSE -> fault.applyFor(params.duration(), slot::pause, slot::resume);
       default -> {
         if (kind.isServerFault()) {
-          servers.plan(params, fault);
+          servers.addFaultSteps(params, fault);
           // The holder keeps working while the other workers reach the new primary.
           fault.delay(usesBreakpoint ? ttl.dividedBy(2) : Duration.ZERO);
         } else {

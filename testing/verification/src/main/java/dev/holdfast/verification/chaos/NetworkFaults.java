@@ -12,7 +12,7 @@ import java.util.function.Consumer;
 /** Injects faults into one worker's connections, or into individual Redis messages on them. */
 final class NetworkFaults {
 
-  private static final int TARGET_WINDOW_MESSAGES = 8;
+  private static final int TARGET_REQUEST_INDEX_MAX = 8;
   private static final Duration TRAP_TIMEOUT = Duration.ofSeconds(2);
 
   private NetworkFaults() {}
@@ -57,17 +57,18 @@ final class NetworkFaults {
 
   private static void startOnProxy(TcpProxy proxy, FaultParameters params, FaultSequence fault) {
     Random random = params.random();
-    MessageMatcher upcoming =
-        MessageMatcher.command("EVALSHA").nth(1 + random.nextInt(TARGET_WINDOW_MESSAGES));
-    Consumer<FaultTrap> await = trap -> fault.awaitOrSkip(TRAP_TIMEOUT, trap::isTriggered);
+    MessageMatcher targetRequest =
+        MessageMatcher.command("EVALSHA").nth(1 + random.nextInt(TARGET_REQUEST_INDEX_MAX));
+    Consumer<FaultTrap> awaitTriggered = trap -> fault.awaitOrSkip(TRAP_TIMEOUT, trap::isTriggered);
     switch (params.kind()) {
       case ONE_SERVER_UNREACHABLE -> proxy.blackHole();
       case LATE_PUSHES -> proxy.delayPushes(Duration.ofMillis(random.nextInt(300)));
-      case DROP_REQUEST -> await.accept(proxy.dropRequest(upcoming, AfterDrop.CUT));
-      case DROP_REPLY -> await.accept(proxy.dropReply(upcoming, AfterDrop.CUT));
-      case DROP_REPLY_AND_HANG -> await.accept(proxy.dropReply(upcoming, AfterDrop.SILENCE));
+      case DROP_REQUEST -> awaitTriggered.accept(proxy.dropRequest(targetRequest, AfterDrop.CUT));
+      case DROP_REPLY -> awaitTriggered.accept(proxy.dropReply(targetRequest, AfterDrop.CUT));
+      case DROP_REPLY_AND_HANG ->
+          awaitTriggered.accept(proxy.dropReply(targetRequest, AfterDrop.SILENCE));
       case DROP_PUSH -> {
-        await.accept(proxy.dropPush(1 + random.nextInt(3)));
+        awaitTriggered.accept(proxy.dropPush(1 + random.nextInt(3)));
         fault.cleanup(proxy::cut);
       }
       default -> throw params.unsupported();

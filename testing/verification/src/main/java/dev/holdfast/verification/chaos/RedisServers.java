@@ -35,7 +35,7 @@ final class RedisServers implements StoreServers {
   }
 
   @Override
-  public void plan(FaultParameters params, FaultSequence fault) {
+  public void addFaultSteps(FaultParameters params, FaultSequence fault) {
     switch (params.kind()) {
       case SERVER_PAUSE -> fault.applyFor(params.duration(), server::pause, server::resume);
       case SERVER_RESTART -> fault.run(server::restartWithData);

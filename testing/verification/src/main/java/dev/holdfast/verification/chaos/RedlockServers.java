@@ -76,7 +76,7 @@ final class RedlockServers implements StoreServers {
   }
 
   @Override
-  public void plan(FaultParameters params, FaultSequence fault) {
+  public void addFaultSteps(FaultParameters params, FaultSequence fault) {
     RedisServer node = params.pick(nodes);
     switch (params.kind()) {
       case SERVER_PAUSE -> fault.applyFor(params.duration(), node::pause, node::resume);

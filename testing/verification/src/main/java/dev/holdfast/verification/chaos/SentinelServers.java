@@ -42,7 +42,7 @@ final class SentinelServers implements StoreServers {
   }
 
   @Override
-  public void plan(FaultParameters params, FaultSequence fault) {
+  public void addFaultSteps(FaultParameters params, FaultSequence fault) {
     RedisServer primary = group.primary();
     List<RedisServer> replicas = group.replicas();
     if (params.kind() == FaultKind.SERVER_PAUSE) {
@@ -54,13 +54,13 @@ final class SentinelServers implements StoreServers {
     }
     // minReplicas=1 does not protect against a former primary that still has a replica.
     String port = Integer.toString(primary.port());
-    Predicate<RedisServer> follows =
+    Predicate<RedisServer> replicatesFormerPrimary =
         replica -> RedisServers.replication(replica, "master_port").equals(port);
     RedisServers.failOver(
         params,
         fault,
         primary,
-        () -> group.primary() != primary && replicas.stream().noneMatch(follows));
+        () -> group.primary() != primary && replicas.stream().noneMatch(replicatesFormerPrimary));
   }
 
   @Override

@@ -23,7 +23,7 @@ interface StoreServers extends AutoCloseable {
   Set<FaultKind> faults();
 
   /** Adds the steps of a server fault. It is called only while {@link #isHealthy}. */
-  void plan(FaultParameters params, FaultSequence fault);
+  void addFaultSteps(FaultParameters params, FaultSequence fault);
 
   /** Whether the servers have recovered from the last fault. */
   default boolean isHealthy() {

@@ -32,21 +32,22 @@ final class WorkerSlot implements AutoCloseable {
   private final int number;
   private final ChaosOptions options;
   private final Path folder;
-  private final int guardPort;
+  private final int counterServerPort;
   private final StoreServers servers;
   private final ProxyNetwork network;
   private final List<String> problems = new ArrayList<>();
   private Snapshot exitedStats = Snapshot.ZERO;
   private int generation;
-  private int breakpoints;
+  private int lastBreakpointId;
   private LineProcess worker;
   private boolean paused;
 
-  WorkerSlot(int number, ChaosOptions options, Path folder, StoreServers servers, int guardPort) {
+  WorkerSlot(
+      int number, ChaosOptions options, Path folder, StoreServers servers, int counterServerPort) {
     this.number = number;
     this.options = options;
     this.folder = folder;
-    this.guardPort = guardPort;
+    this.counterServerPort = counterServerPort;
     this.servers = servers;
     this.network = servers.createNetwork();
     this.worker = launch();
@@ -67,10 +68,10 @@ final class WorkerSlot implements AutoCloseable {
             folder,
             name(),
             uri,
-            guardPort,
+            counterServerPort,
             options.ttl(),
             options.threads(),
-            options.names(),
+            options.lockCount(),
             options.seed() * 1_000 + number * 100L + generation,
             options.plantedBug(),
             options.pace(),
@@ -107,7 +108,7 @@ final class WorkerSlot implements AutoCloseable {
 
   /** Sets a breakpoint; the returned supplier reports whether a thread has reached it. */
   BooleanSupplier setBreakpoint(Breakpoint.Location location, String lock, FaultKind kind) {
-    int id = ++breakpoints;
+    int id = ++lastBreakpointId;
     worker.send("break " + id + " " + location + " " + lock + " " + kind);
     return () -> hasPrinted("reached " + id);
   }

@@ -53,20 +53,22 @@ final class ZooKeeperServers implements StoreServers {
   }
 
   @Override
-  public void plan(FaultParameters params, FaultSequence fault) {
+  public void addFaultSteps(FaultParameters params, FaultSequence fault) {
     ZooKeeperNode member = params.kind().isFailover() ? leader : params.pick(ensemble.members());
     switch (params.kind()) {
       case SERVER_PAUSE, PAUSE_FAILOVER ->
-          outage(params, fault.run(member::pause), member).run(member::resume);
+          awaitOutageEnd(params, fault.run(member::pause), member).run(member::resume);
       case SERVER_RESTART, CRASH_FAILOVER ->
-          outage(params, fault.run(member::kill), member).run(member::restart);
+          awaitOutageEnd(params, fault.run(member::kill), member).run(member::restart);
       case SERVER_PARTITION, PARTITION_FAILOVER ->
-          outage(params, fault.run(() -> ensemble.isolate(member)), member).run(ensemble::heal);
+          awaitOutageEnd(params, fault.run(() -> ensemble.isolate(member)), member)
+              .run(ensemble::heal);
       default -> throw params.unsupported();
     }
   }
 
-  private FaultSequence outage(FaultParameters params, FaultSequence fault, ZooKeeperNode down) {
+  private FaultSequence awaitOutageEnd(
+      FaultParameters params, FaultSequence fault, ZooKeeperNode down) {
     return params.kind().isFailover()
         ? fault.await(
             "a new leader",
@@ -79,11 +81,11 @@ final class ZooKeeperServers implements StoreServers {
   @Override
   public List<String> leftovers() {
     try (ZooKeeper client = ensemble.leader().client()) {
-      List<String> entries = new ArrayList<>();
-      ZKUtil.visitSubTreeDFS(client, "/", false, (code, path, unused, name) -> entries.add(path));
+      List<String> paths = new ArrayList<>();
+      ZKUtil.visitSubTreeDFS(client, "/", false, (code, path, unused, name) -> paths.add(path));
       // Parents remain until the server reaps them.
-      entries.removeIf(path -> !path.matches("/hf/(lock|semaphore)/.+~lock--?\\d+"));
-      return entries;
+      paths.removeIf(path -> !path.matches("/hf/(lock|semaphore)/.+~lock--?\\d+"));
+      return paths;
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new IllegalStateException("Interrupted while listing nodes", e);

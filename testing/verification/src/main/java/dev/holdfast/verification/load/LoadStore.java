@@ -37,19 +37,19 @@ public enum LoadStore {
 
   private final String options;
   private final Features features;
-  private final int burst;
+  private final int burstSize;
   private final int slowKilobytesPerSecond;
 
   LoadStore(
       Supplier<Deployment> servers,
       String options,
       Features features,
-      int burst,
+      int burstSize,
       int slowKilobytesPerSecond) {
     this.servers = servers;
     this.options = options;
     this.features = features;
-    this.burst = burst;
+    this.burstSize = burstSize;
     this.slowKilobytesPerSecond = slowKilobytesPerSecond;
   }
 
@@ -73,8 +73,8 @@ public enum LoadStore {
   }
 
   /** The number of requests in the larger run of each overload test. */
-  public int burst() {
-    return burst;
+  public int burstSize() {
+    return burstSize;
   }
 
   /** A bandwidth at which a burst takes several command timeouts to send. */

@@ -47,8 +47,8 @@ public final class MeasuredJvm implements AutoCloseable {
    */
   public record Threads(long live, long peak) {}
 
-  private static final String REPLY = "= ";
-  private static final String BYTES = "total-bytes";
+  private static final String REPLY_PREFIX = "= ";
+  private static final String TOTAL_BYTES_KEY = "total-bytes";
   private static final Duration REPLY_TIMEOUT = Duration.ofMinutes(3);
   private static final int INSTANCES_MIN = 10;
   private static final Pattern HISTOGRAM_ROW =
@@ -74,13 +74,14 @@ public final class MeasuredJvm implements AutoCloseable {
   /** Sends a command and waits for its reply. */
   public Counts call(Object... args) {
     process.send(String.join(" ", List.of(args).stream().map(String::valueOf).toList()));
-    return Counts.parse(process.await(REPLY, REPLY_TIMEOUT).substring(REPLY.length()));
+    return Counts.parse(
+        process.await(REPLY_PREFIX, REPLY_TIMEOUT).substring(REPLY_PREFIX.length()));
   }
 
   /** Runs a full collection in the child and measures what remains. */
   public Heap heap() {
     Counts reply = call("heap");
-    return new Heap(reply.get(BYTES), reply.without(BYTES));
+    return new Heap(reply.get(TOTAL_BYTES_KEY), reply.without(TOTAL_BYTES_KEY));
   }
 
   /** Counts the child's threads and resets their peak. */
@@ -110,7 +111,7 @@ public final class MeasuredJvm implements AutoCloseable {
             case "threads" -> countThreads();
             default -> handler.execute(List.of(line.split(" ", -1)));
           };
-      System.out.println(REPLY + reply);
+      System.out.println(REPLY_PREFIX + reply);
     }
   }
 
@@ -125,7 +126,7 @@ public final class MeasuredJvm implements AutoCloseable {
     Map<String, Long> values = new HashMap<>();
     Matcher row = HISTOGRAM_ROW.matcher(histogram.toString());
     while (row.find()) {
-      values.merge(BYTES, Long.valueOf(row.group(2)), Long::sum);
+      values.merge(TOTAL_BYTES_KEY, Long.valueOf(row.group(2)), Long::sum);
       values.merge(row.group(3), Long.valueOf(row.group(1)), Long::sum);
     }
     if (values.isEmpty()) {

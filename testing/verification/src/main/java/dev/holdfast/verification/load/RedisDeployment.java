@@ -20,10 +20,10 @@ final class RedisDeployment implements Deployment {
   /** Long enough that a busy machine causes no failover. */
   private static final Duration FAILURE_TIMEOUT = Duration.ofMinutes(1);
 
-  private static final Pattern SHARD_KEY = Pattern.compile("\\{hf:[\\d.]+}:[sivr]");
+  private static final Pattern SHARD_BOOKKEEPING_KEY = Pattern.compile("\\{hf:[\\d.]+}:[sivr]");
 
   /** Plain locks and Redlock keep the token counter of a name for a day. */
-  private static final String TOKEN_COUNTER = "holdfast:fence:";
+  private static final String TOKEN_COUNTER_PREFIX = "holdfast:fence:";
 
   private final String uri;
   private final List<RedisServer> primaries;
@@ -99,9 +99,10 @@ final class RedisDeployment implements Deployment {
         for (String key : strings(raw, "KEYS", "*")) {
           // A minimum hold's key has the prefix twice. It is removed with its lock, so it counts as
           // a lock key.
-          if (key.startsWith(TOKEN_COUNTER) && !key.startsWith(TOKEN_COUNTER.repeat(2))) {
+          if (key.startsWith(TOKEN_COUNTER_PREFIX)
+              && !key.startsWith(TOKEN_COUNTER_PREFIX.repeat(2))) {
             expiring++;
-          } else if (!SHARD_KEY.matcher(key).matches()) {
+          } else if (!SHARD_BOOKKEEPING_KEY.matcher(key).matches()) {
             locks.add(key);
           } else if (key.endsWith(":s") || key.endsWith(":i")) {
             // These hashes are permanent, so a leak would be in their fields.

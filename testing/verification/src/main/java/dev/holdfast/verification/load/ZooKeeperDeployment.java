@@ -18,7 +18,7 @@ final class ZooKeeperDeployment implements Deployment {
       ZooKeeperNode.start("-Dznode.container.maxPerMinute=1000000");
 
   /** The number of requests sent by {@link #keys}, which {@link #commands} excludes. */
-  private long listings;
+  private long listingRequests;
 
   @Override
   public String uri() {
@@ -34,7 +34,7 @@ final class ZooKeeperDeployment implements Deployment {
   public long commands() {
     String line =
         server.command("srvr").lines().filter(l -> l.startsWith(RECEIVED)).findAny().orElseThrow();
-    return Long.parseLong(line.substring(RECEIVED.length())) - listings;
+    return Long.parseLong(line.substring(RECEIVED.length())) - listingRequests;
   }
 
   @Override
@@ -58,7 +58,7 @@ final class ZooKeeperDeployment implements Deployment {
       throws InterruptedException, KeeperException {
     List<String> children;
     try {
-      listings++;
+      listingRequests++;
       children = client.getChildren(path, false);
     } catch (KeeperException.NoNodeException removed) {
       return List.of();

@@ -40,7 +40,7 @@ enum Operation {
     @Override
     boolean run(OperationContext context) throws InterruptedException {
       try (Lease lease = context.client().lock("shared").acquire(WAIT)) {
-        TimeUnit.MILLISECONDS.sleep(BRIEF.toMillis());
+        TimeUnit.MILLISECONDS.sleep(PAUSE.toMillis());
         return lease.isHeld();
       }
     }
@@ -69,14 +69,19 @@ enum Operation {
   EXPIRY(Features.LOCKS) {
     @Override
     boolean run(OperationContext context) throws InterruptedException {
-      return context.client().lock(context.name()).leaseTime(SHORT).acquire(WAIT).isHeld();
+      return context
+          .client()
+          .lock(context.name())
+          .leaseTime(SHORT_HOLD_TIME)
+          .acquire(WAIT)
+          .isHeld();
     }
   },
 
   MINIMUM_HOLD(Features.LOCKS) {
     @Override
     boolean run(OperationContext context) throws InterruptedException {
-      context.client().lock(context.name()).atLeast(SHORT).acquire(WAIT).close();
+      context.client().lock(context.name()).atLeast(SHORT_HOLD_TIME).acquire(WAIT).close();
       return true;
     }
   },
@@ -84,8 +89,8 @@ enum Operation {
   TIMEOUT(Features.LOCKS) {
     @Override
     boolean run(OperationContext context) throws InterruptedException {
-      try (Lease held = context.rival().lock(context.name()).acquire(WAIT)) {
-        context.client().lock(held.name()).acquire(BRIEF).close();
+      try (Lease held = context.otherClient().lock(context.name()).acquire(WAIT)) {
+        context.client().lock(held.name()).acquire(PAUSE).close();
         return false;
       } catch (LockNotAcquiredException expected) {
         return true;
@@ -96,9 +101,9 @@ enum Operation {
   CANCELLATION(Features.LOCKS) {
     @Override
     boolean run(OperationContext context) throws InterruptedException, ExecutionException {
-      try (Lease held = context.rival().lock(context.name()).acquire(WAIT)) {
+      try (Lease held = context.otherClient().lock(context.name()).acquire(WAIT)) {
         CompletableFuture<Lease> waiter = context.client().lock(held.name()).acquireAsync(LONG);
-        TimeUnit.MILLISECONDS.sleep(BRIEF.toMillis());
+        TimeUnit.MILLISECONDS.sleep(PAUSE.toMillis());
         if (waiter.cancel(false)) {
           return true;
         }
@@ -111,7 +116,8 @@ enum Operation {
   HANDOFF(Features.LOCKS) {
     @Override
     boolean run(OperationContext context) throws InterruptedException, ExecutionException {
-      return handOff(context.rival().lock(context.name()), context.client().lock(context.name()));
+      return handOff(
+          context.otherClient().lock(context.name()), context.client().lock(context.name()));
     }
   },
 
@@ -140,7 +146,8 @@ enum Operation {
     @Override
     boolean run(OperationContext context) throws InterruptedException, ExecutionException {
       return handOff(
-          context.rival().fairLock(context.name()), context.client().fairLock(context.name()));
+          context.otherClient().fairLock(context.name()),
+          context.client().fairLock(context.name()));
     }
   },
 
@@ -148,7 +155,8 @@ enum Operation {
     @Override
     boolean run(OperationContext context) throws InterruptedException, ExecutionException {
       DistributedReadWriteLock writer = context.client().readWriteLock(context.name());
-      return handOff(context.rival().readWriteLock(context.name()).readLock(), writer.writeLock());
+      return handOff(
+          context.otherClient().readWriteLock(context.name()).readLock(), writer.writeLock());
     }
   },
 
@@ -159,7 +167,7 @@ enum Operation {
       context.cleanup().add(semaphore::delete);
       semaphore.trySetPermits(3);
       CompletableFuture<Void> waiter;
-      try (Permits held = context.rival().semaphore(context.name()).acquire(2, WAIT)) {
+      try (Permits held = context.otherClient().semaphore(context.name()).acquire(2, WAIT)) {
         waiter = semaphore.acquireAsync(held.count(), WAIT).thenCompose(Permits::closeAsync);
       }
       waiter.get();
@@ -174,15 +182,15 @@ enum Operation {
       context.cleanup().add(latch::delete);
       latch.trySetCount(2);
       CompletableFuture<Boolean> waiter =
-          context.rival().countDownLatch(context.name()).awaitAsync(WAIT);
+          context.otherClient().countDownLatch(context.name()).awaitAsync(WAIT);
       latch.countDown();
       latch.countDownAsync().get();
       return waiter.get();
     }
   };
 
-  private static final Duration BRIEF = Duration.ofMillis(50);
-  private static final Duration SHORT = Duration.ofMillis(500);
+  private static final Duration PAUSE = Duration.ofMillis(50);
+  private static final Duration SHORT_HOLD_TIME = Duration.ofMillis(500);
   private static final Duration WAIT = Duration.ofSeconds(3);
 
   /** Longer than any run, so that anything retained until this timeout is reported as growth. */
@@ -218,7 +226,7 @@ enum Operation {
     Lease held = from.acquire(WAIT);
     try (held) {
       waiter = to.acquireAsync(WAIT).thenAccept(Lease::close);
-      TimeUnit.MILLISECONDS.sleep(BRIEF.toMillis());
+      TimeUnit.MILLISECONDS.sleep(PAUSE.toMillis());
     }
     waiter.get();
     return true;

@@ -7,9 +7,9 @@ import java.util.Queue;
  * The inputs of one {@link Operation}.
  *
  * @param client the client that performs the operation
- * @param rival another client, for contention
+ * @param otherClient another client, for contention
  * @param name an unused name
  * @param cleanup collects deletions, which the worker retries until the store confirms them
  */
 record OperationContext(
-    LockClient client, LockClient rival, String name, Queue<Runnable> cleanup) {}
+    LockClient client, LockClient otherClient, String name, Queue<Runnable> cleanup) {}

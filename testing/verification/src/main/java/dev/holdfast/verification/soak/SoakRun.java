@@ -21,13 +21,13 @@ final class SoakRun {
   /** Short, so that sessions expire during a run. */
   static final Duration SESSION_TTL = Duration.ofSeconds(6);
 
-  private static final Duration QUIET_MIN = Duration.ofSeconds(5);
+  private static final Duration HEALTHY_PERIOD_MIN = Duration.ofSeconds(5);
 
   /**
    * After each outage, the network stays healthy for at least this multiple of the outage's
    * duration, so that most operations complete.
    */
-  private static final int QUIET_FACTOR = 3;
+  private static final int HEALTHY_PERIOD_FACTOR = 3;
 
   private static final List<Outage> OUTAGES = List.of(Outage.values());
   private static final int SHOWN_MAX = 10;
@@ -72,7 +72,12 @@ final class SoakRun {
           network.forEach(outage.inject);
           TimeUnit.NANOSECONDS.sleep(outage.duration.toNanos());
           network.forEach(TcpProxy::restore);
-          untilOutageNanos = outage.duration.multipliedBy(QUIET_FACTOR).plus(QUIET_MIN).toNanos();
+          untilOutageNanos =
+              outage
+                  .duration
+                  .multipliedBy(HEALTHY_PERIOD_FACTOR)
+                  .plus(HEALTHY_PERIOD_MIN)
+                  .toNanos();
           // Delays the next sample until the clients have had time to recover.
           untilSampleNanos =
               Math.max(untilSampleNanos - outage.duration.toNanos(), outage.duration.toNanos());

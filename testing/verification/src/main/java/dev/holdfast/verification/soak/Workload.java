@@ -38,7 +38,7 @@ final class Workload {
   private final Duration pace;
   private final boolean plantLeak;
   private final EventCounters counters = new EventCounters();
-  private final AtomicLong names = new AtomicLong();
+  private final AtomicLong nameCounter = new AtomicLong();
   private final Queue<Object> leaked = new ConcurrentLinkedQueue<>();
 
   /** A worker holds one permit during an operation; the main thread holds all during a pause. */
@@ -90,7 +90,7 @@ final class Workload {
       running.acquireUninterruptibly();
       try {
         int first = random.nextInt(2);
-        long number = names.incrementAndGet();
+        long number = nameCounter.incrementAndGet();
         OperationContext context =
             new OperationContext(clients.get(first), clients.get(1 - first), "n" + number, cleanup);
         perform(operations.get(random.nextInt(operations.size())), context);

@@ -34,7 +34,7 @@ class AbortedAcquireTest {
   private static final Set<String> PERMANENT_KEYS =
       Set.of("{hf:0}:s", "{hf:0}:i", "{hf:0}:v", "{hf:0}:m:free", "{hf:0}:m:held");
 
-  private static final int CALLS = 4;
+  private static final int MAX_SCRIPT_CALLS = 4;
 
   enum Kind {
     LOCK {
@@ -84,10 +84,10 @@ class AbortedAcquireTest {
     try (RedisFixture fixture = RedisFixture.create()) {
       LockClient holder = fixture.client(Duration.ofSeconds(60));
       holder.lock("held").lock();
-      holder.semaphore("free").trySetPermits(CALLS + 1);
+      holder.semaphore("free").trySetPermits(MAX_SCRIPT_CALLS + 1);
       holder.semaphore("held").trySetPermits(1);
       assertThat(holder.semaphore("held").tryAcquire()).isPresent();
-      for (int n = 1; n <= CALLS; n++) {
+      for (int n = 1; n <= MAX_SCRIPT_CALLS; n++) {
         TcpProxy network = fixture.network();
         LockClient client = fixture.client(network, TTL);
         network.cutAfter(MessageMatcher.command("EVALSHA").nth(n));
@@ -117,9 +117,9 @@ class AbortedAcquireTest {
       assertThat(keys).isNotEmpty();
       for (Object key : keys) {
         if (!PERMANENT_KEYS.contains(key.toString())) {
-          String record =
+          String indexedKey =
               key.toString().replaceFirst(":[qwh]:", ":l:").replaceFirst(":m[qwh]:", ":m:");
-          assertThat((List<?>) snapshot.get(1)).map(String::valueOf).contains(record);
+          assertThat((List<?>) snapshot.get(1)).map(String::valueOf).contains(indexedKey);
         }
       }
     }

@@ -20,16 +20,16 @@ import org.junit.jupiter.api.Test;
 class CloseDuringRenewalTest {
 
   private static final int CLIENTS = 40;
-  private static final int BATCH_SIZE = 8;
+  private static final int CONCURRENT_CLIENTS = 8;
 
   @Test
   void closeAtAnyPointOfARenewal_returns() throws Exception {
-    List<String> baseline = LiveThreads.named("holdfast-");
+    List<String> threadsBefore = LiveThreads.named("holdfast-");
     try (RedisFixture fixture = RedisFixture.create()) {
       String uri = fixture.server().uri();
-      for (int i = 0; i < CLIENTS; i += BATCH_SIZE) {
+      for (int i = 0; i < CLIENTS; i += CONCURRENT_CLIENTS) {
         List<BackgroundTask<Boolean>> closing = new ArrayList<>();
-        for (int j = 0; j < BATCH_SIZE; j++) {
+        for (int j = 0; j < CONCURRENT_CLIENTS; j++) {
           String name = "k" + (i + j);
           LockClient client = LockClient.builder(uri).sessionTtl(Duration.ofSeconds(1)).connect();
           client.lock(name).acquire(TestTimeouts.LONG);
@@ -43,7 +43,7 @@ class CloseDuringRenewalTest {
     }
     await()
         .atMost(TestTimeouts.LONG)
-        .untilAsserted(() -> assertThat(LiveThreads.named("holdfast-")).isSubsetOf(baseline));
+        .untilAsserted(() -> assertThat(LiveThreads.named("holdfast-")).isSubsetOf(threadsBefore));
   }
 
   private static boolean closeAfter(Duration time, LockClient client) {

@@ -33,19 +33,19 @@ class ConcurrentFirstRequestsTest {
           for (CompletableFuture<Lease> pending : all) {
             pending.get(TestTimeouts.LONG.toSeconds(), TimeUnit.SECONDS);
           }
-          assertThat(sessions(raw)).isEqualTo(1);
+          assertThat(sessionCount(raw)).isEqualTo(1);
           for (CompletableFuture<Lease> pending : all) {
             pending.join().close();
           }
         }
-        assertThat(sessions(raw)).isZero();
+        assertThat(sessionCount(raw)).isZero();
         assertThat(fixture.lockKeys()).isEmpty();
       }
     }
   }
 
   /** Counts the sessions. Each session has one entry in the hash of client descriptions. */
-  private static long sessions(RawRedis raw) {
+  private static long sessionCount(RawRedis raw) {
     return (Long) raw.command("HLEN", "{hf:0}:i");
   }
 }

@@ -26,7 +26,7 @@ class DeletedRecordTest {
   private static final Duration RENEWAL_PERIOD = TTL.dividedBy(3);
 
   @Test
-  void deletedRecord_isDetectedAtTheNextRenewal_andTheNextHolderIsUnaffected() throws Exception {
+  void deletedLockKey_isDetectedAtTheNextRenewal_andTheNextHolderIsUnaffected() throws Exception {
     try (RedisFixture fixture = RedisFixture.create()) {
       LockClient a = fixture.client(TTL);
       LockClient b = fixture.client(TestTimeouts.LONG);

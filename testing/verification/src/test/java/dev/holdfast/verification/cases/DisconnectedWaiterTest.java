@@ -39,7 +39,7 @@ class DisconnectedWaiterTest {
   }
 
   @Test
-  void plainLock_nextWaiterAcquiresImmediately() throws Exception {
+  void nonFairLock_nextWaiterAcquiresImmediately() throws Exception {
     try (RedisFixture fixture = RedisFixture.create()) {
       DistributedLock a = fixture.client(LONG_TTL).lock("k");
       LockClient clientC = fixture.client(LONG_TTL);

@@ -26,7 +26,7 @@ class InterruptedUnlockTest {
   private static final Duration TTL = Duration.ofSeconds(30);
 
   @Test
-  void unlockWhileInterrupted_theNextOwnerIsExclusive() throws Exception {
+  void unlockWhileInterrupted_nextThreadStillExcludesOtherClients() throws Exception {
     try (RedisFixture fixture = RedisFixture.create()) {
       TcpProxy network = fixture.network();
       LockClient a = fixture.client(network, TTL);

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
 class ManyFairWaitersTest {
 
   private static final int CLIENTS = 3;
-  private static final int THREADS = 100;
+  private static final int THREADS_PER_CLIENT = 100;
   private static final Duration TTL = Duration.ofMinutes(2);
 
   @Test
@@ -37,14 +37,14 @@ class ManyFairWaitersTest {
         clients.add(fixture.client(TTL));
       }
       holder.lock();
-      List<Integer> served = new CopyOnWriteArrayList<>();
-      List<Integer> arrived = new ArrayList<>();
+      List<Integer> acquisitionOrder = new CopyOnWriteArrayList<>();
+      List<Integer> arrivalOrder = new ArrayList<>();
       List<BackgroundTask<Boolean>> waiters = new ArrayList<>();
-      for (int i = 0; i < CLIENTS * THREADS; i++) {
+      for (int i = 0; i < CLIENTS * THREADS_PER_CLIENT; i++) {
         int number = i;
         DistributedLock lock = clients.get(i % CLIENTS).fairLock("k");
-        waiters.add(fixture.start(() -> lockAndRecord(lock, number, served)));
-        arrived.add(number);
+        waiters.add(fixture.start(() -> lockAndRecord(lock, number, acquisitionOrder)));
+        arrivalOrder.add(number);
         await()
             .atMost(TestTimeouts.LONG)
             .pollInterval(Duration.ofMillis(1))
@@ -56,14 +56,15 @@ class ManyFairWaitersTest {
         waiter.result(Duration.ofSeconds(60));
       }
 
-      assertThat(served).isEqualTo(arrived);
+      assertThat(acquisitionOrder).isEqualTo(arrivalOrder);
       assertThat(fixture.lockKeys()).isEmpty();
     }
   }
 
-  private static boolean lockAndRecord(DistributedLock lock, int number, List<Integer> served) {
+  private static boolean lockAndRecord(
+      DistributedLock lock, int number, List<Integer> acquisitionOrder) {
     lock.lock();
-    served.add(number);
+    acquisitionOrder.add(number);
     LockSupport.parkNanos(5_000_000);
     lock.unlock();
     return true;

@@ -15,28 +15,30 @@ import org.junit.jupiter.api.Test;
 @Tag("slow")
 class NewClientAfterExpiryTest {
 
-  private static final Duration LEASE = Duration.ofSeconds(3);
+  private static final Duration LEASE_TIME = Duration.ofSeconds(3);
 
   @Test
   void deadHolder_newClientAcquiresRightAfterTheLeaseTime() throws Exception {
     try (RedisFixture fixture = RedisFixture.create()) {
       RemoteClient a = fixture.process(Duration.ofHours(1));
-      LockClient early = fixture.client(Duration.ofSeconds(60));
+      LockClient existingClient = fixture.client(Duration.ofSeconds(60));
       assertThat(a.call("t1", "tryLockLease", "unexpired 0 3600000").get(0)).isEqualTo("true");
       long startNanos = System.nanoTime();
-      assertThat(a.call("t1", "tryLockLease", "k 0 " + LEASE.toMillis()).get(0)).isEqualTo("true");
+      assertThat(a.call("t1", "tryLockLease", "k 0 " + LEASE_TIME.toMillis()).get(0))
+          .isEqualTo("true");
       a.process().kill();
-      assertThat(early.lock("unexpired").tryLock()).isFalse();
+      assertThat(existingClient.lock("unexpired").tryLock()).isFalse();
       // On a stalled machine the short lease may have expired by now, but never early.
-      if (early.lock("k").tryLock()) {
-        assertThat(Duration.ofNanos(System.nanoTime() - startNanos)).isGreaterThanOrEqualTo(LEASE);
-        early.lock("k").unlock();
+      if (existingClient.lock("k").tryLock()) {
+        assertThat(Duration.ofNanos(System.nanoTime() - startNanos))
+            .isGreaterThanOrEqualTo(LEASE_TIME);
+        existingClient.lock("k").unlock();
       }
 
-      RedisFixture.sleep(LEASE);
+      RedisFixture.sleep(LEASE_TIME);
 
-      try (LockClient newcomer = LockClient.connect(fixture.server().uri())) {
-        assertThat(newcomer.lock("k").tryLock()).isTrue();
+      try (LockClient newClient = LockClient.connect(fixture.server().uri())) {
+        assertThat(newClient.lock("k").tryLock()).isTrue();
       }
     }
   }
@@ -48,20 +50,20 @@ class NewClientAfterExpiryTest {
       LockClient a = fixture.client(network, Duration.ofSeconds(60));
       a.semaphore("s").trySetPermits(1);
       DistributedLock both = a.multiLock(a.lock("m1"), a.lock("m2"));
-      assertThat(a.readWriteLock("r").readLock().leaseTime(LEASE).tryLock()).isTrue();
-      assertThat(a.readWriteLock("w").writeLock().leaseTime(LEASE).tryLock()).isTrue();
-      assertThat(a.semaphore("s").leaseTime(LEASE).tryAcquire()).isPresent();
-      assertThat(both.leaseTime(LEASE).tryLock()).isTrue();
+      assertThat(a.readWriteLock("r").readLock().leaseTime(LEASE_TIME).tryLock()).isTrue();
+      assertThat(a.readWriteLock("w").writeLock().leaseTime(LEASE_TIME).tryLock()).isTrue();
+      assertThat(a.semaphore("s").leaseTime(LEASE_TIME).tryAcquire()).isPresent();
+      assertThat(both.leaseTime(LEASE_TIME).tryLock()).isTrue();
       network.refuse();
       network.reset();
-      RedisFixture.sleep(LEASE);
+      RedisFixture.sleep(LEASE_TIME);
 
-      try (LockClient newcomer = LockClient.connect(fixture.server().uri())) {
-        assertThat(newcomer.readWriteLock("r").writeLock().tryLock()).isTrue();
-        assertThat(newcomer.readWriteLock("w").readLock().tryLock()).isTrue();
-        assertThat(newcomer.semaphore("s").tryAcquire()).isPresent();
-        assertThat(newcomer.lock("m1").tryLock()).isTrue();
-        assertThat(newcomer.lock("m2").tryLock()).isTrue();
+      try (LockClient newClient = LockClient.connect(fixture.server().uri())) {
+        assertThat(newClient.readWriteLock("r").writeLock().tryLock()).isTrue();
+        assertThat(newClient.readWriteLock("w").readLock().tryLock()).isTrue();
+        assertThat(newClient.semaphore("s").tryAcquire()).isPresent();
+        assertThat(newClient.lock("m1").tryLock()).isTrue();
+        assertThat(newClient.lock("m2").tryLock()).isTrue();
       }
       network.restore();
     }

@@ -25,7 +25,7 @@ class OverwrittenRecordTest {
 
   private static final Duration TTL = Duration.ofSeconds(5);
   private static final Duration RENEWAL_PERIOD = TTL.dividedBy(3);
-  private static final String RECORD = "{hf:0}:l:k";
+  private static final String LOCK_KEY = "{hf:0}:l:k";
 
   @Test
   void overwrittenRecord_isDetectedAtTheNextRenewal_andLeftIntact() throws Exception {
@@ -40,18 +40,18 @@ class OverwrittenRecordTest {
       lease.onLost(notifications::incrementAndGet);
 
       String foreignRecord = String.valueOf(raw.command("GET", "{hf:0}:l:something"));
-      raw.command("SET", RECORD, foreignRecord);
+      raw.command("SET", LOCK_KEY, foreignRecord);
 
       NextRenewal.assertDetectsLoss(a, lease);
       // Two more renewals must not reclaim the lock.
       RedisFixture.sleep(RENEWAL_PERIOD.multipliedBy(2));
       assertThat(notifications).hasValue(1);
-      assertThat(raw.command("GET", RECORD)).isEqualTo(foreignRecord);
+      assertThat(raw.command("GET", LOCK_KEY)).isEqualTo(foreignRecord);
       assertThatThrownBy(lease::close)
           .isInstanceOfSatisfying(
               LockLostException.class,
               lost -> assertThat(lost.reason()).isEqualTo(LossReason.TAKEN));
-      assertThat(raw.command("GET", RECORD)).isEqualTo(foreignRecord);
+      assertThat(raw.command("GET", LOCK_KEY)).isEqualTo(foreignRecord);
       assertThat(a.lock("k").tryLock()).isFalse();
     }
   }

@@ -86,7 +86,7 @@ class PartlyMigratedSlotTest {
       assertThat(maxHolders).hasValue(1);
       clients.get(0).lock(name).acquire(TestTimeouts.LONG).close();
       clients.forEach(LockClient::close);
-      assertThat(leftovers(cluster)).isEmpty();
+      assertThat(leftoverLockKeys(cluster)).isEmpty();
     } finally {
       stop.set(true);
       threads.shutdownNow();
@@ -137,7 +137,7 @@ class PartlyMigratedSlotTest {
     migration.complete();
   }
 
-  private static List<String> leftovers(RedisCluster cluster) {
+  private static List<String> leftoverLockKeys(RedisCluster cluster) {
     List<String> keys = new ArrayList<>();
     for (RedisServer server : cluster.primaries()) {
       try (RawRedis raw = server.raw()) {

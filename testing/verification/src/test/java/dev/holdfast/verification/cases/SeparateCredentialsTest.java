@@ -53,10 +53,12 @@ class SeparateCredentialsTest {
     return group.start();
   }
 
-  private String options(String sentinelPassword, boolean tls) {
-    String login = sentinelPassword.isEmpty() ? "" : "&sentinelPassword=" + sentinelPassword;
-    String files = "&ca=%1$s/ca.crt&cert=%1$s/client.crt&key=%1$s/client.key".formatted(folder);
-    return "?timeout=10s&connectTimeout=20s" + login + (tls ? files : "");
+  private String uriOptions(String sentinelPassword, boolean tls) {
+    String passwordOption =
+        sentinelPassword.isEmpty() ? "" : "&sentinelPassword=" + sentinelPassword;
+    String tlsOptions =
+        "&ca=%1$s/ca.crt&cert=%1$s/client.crt&key=%1$s/client.key".formatted(folder);
+    return "?timeout=10s&connectTimeout=20s" + passwordOption + (tls ? tlsOptions : "");
   }
 
   private static boolean acquireAndRelease(LockClient client) throws Exception {
@@ -77,7 +79,7 @@ class SeparateCredentialsTest {
     RedisVersion.DISTRIBUTION.assumeAvailable();
     try (RedisSentinel group = startSentinelGroup(sentinelPassword, dataPassword, tls);
         LockClient client =
-            LockClient.builder(group.uri() + options(sentinelPassword, tls))
+            LockClient.builder(group.uri() + uriOptions(sentinelPassword, tls))
                 .sessionTtl(TTL)
                 .connect()) {
       Lease held = client.lock("k").acquire(TestTimeouts.LONG);
@@ -107,13 +109,16 @@ class SeparateCredentialsTest {
   void wrongPassword_failsOnConnect_andAPasswordChangeEndsTheLease() throws Exception {
     RedisVersion.DISTRIBUTION.assumeAvailable();
     try (RedisSentinel group = startSentinelGroup("another", "secret", false)) {
-      String wrong = group.uri().replace(":secret@", ":guessed@") + options("another", false);
-      assertThatThrownBy(() -> LockClient.connect(wrong).close())
+      String wrongPasswordUri =
+          group.uri().replace(":secret@", ":guessed@") + uriOptions("another", false);
+      assertThatThrownBy(() -> LockClient.connect(wrongPasswordUri).close())
           .isInstanceOf(StoreRefusedException.class)
           .hasMessageContaining("check the user and password in the address")
           .hasMessageNotContaining("guessed");
       try (LockClient client =
-          LockClient.builder(group.uri() + options("another", false)).sessionTtl(TTL).connect()) {
+          LockClient.builder(group.uri() + uriOptions("another", false))
+              .sessionTtl(TTL)
+              .connect()) {
         Lease held = client.lock("k").acquire(TestTimeouts.LONG);
         for (RedisServer server : group.servers()) {
           try (RawRedis raw = server.raw()) {
@@ -147,7 +152,7 @@ class SeparateCredentialsTest {
                 .announceHostnames()
                 .start();
         LockClient client =
-            LockClient.builder(cluster.uri() + options("", true)).sessionTtl(ttl).connect()) {
+            LockClient.builder(cluster.uri() + uriOptions("", true)).sessionTtl(ttl).connect()) {
       Lease held = client.lock(name).acquire(TestTimeouts.LONG);
       RedisServer primary = cluster.primaryOf(Shards.key(0)).orElseThrow();
       try (RawRedis raw = primary.raw()) {

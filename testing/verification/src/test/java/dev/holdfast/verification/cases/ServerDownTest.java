@@ -44,16 +44,16 @@ class ServerDownTest {
     assertCallsFail(RedisServer::pause, RedisServer::resume);
   }
 
-  private static void assertCallsFail(Consumer<RedisServer> stop, Consumer<RedisServer> undo)
+  private static void assertCallsFail(Consumer<RedisServer> stop, Consumer<RedisServer> restore)
       throws Exception {
     try (RedisFixture fixture = RedisFixture.create()) {
       LockClient client = fixture.client(TTL);
       DistributedLock held = client.lock("held");
       held.lock();
-      List<AutoCloseable> others = acquireOtherPrimitives(client);
+      List<AutoCloseable> otherLeases = acquireOtherPrimitives(client);
       stop.accept(fixture.server());
       List<BackgroundTask<Boolean>> calls = new ArrayList<>();
-      for (FailingCall call : failingCalls(client, others)) {
+      for (FailingCall call : failingCalls(client, otherLeases)) {
         calls.add(fixture.start(() -> call.assertThrows()));
       }
 
@@ -62,7 +62,7 @@ class ServerDownTest {
       for (BackgroundTask<Boolean> call : calls) {
         assertThat(call.result()).isTrue();
       }
-      undo.accept(fixture.server());
+      restore.accept(fixture.server());
     }
   }
 
@@ -100,20 +100,20 @@ class ServerDownTest {
     List<FailingCall> calls =
         new ArrayList<>(
             List.of(
-                unavailable("tryLock()", lock::tryLock),
-                unavailable("tryLock(1 s)", () -> lock.tryLock(SECOND)),
-                unavailable("isLocked()", lock::isLocked),
-                unavailable("readLock.tryLock()", rw.readLock()::tryLock),
-                unavailable("writeLock.tryLock()", rw.writeLock()::tryLock),
-                unavailable("readLock.tryLock(1 s)", () -> rw.readLock().tryLock(SECOND)),
-                unavailable("writeLock.isLocked()", rw.writeLock()::isLocked),
-                unavailable("tryAcquire()", semaphore::tryAcquire),
-                unavailable("tryAcquire(1 s)", () -> semaphore.tryAcquire(1, SECOND)),
-                unavailable("availablePermits()", semaphore::availablePermits),
-                unavailable("latch.await(1 s)", () -> latch.await(SECOND)),
-                unavailable("getCount()", latch::getCount),
-                unavailable("multiLock.tryLock()", both::tryLock),
-                unavailable("multiLock.tryLock(1 s)", () -> both.tryLock(SECOND))));
+                expectUnavailable("tryLock()", lock::tryLock),
+                expectUnavailable("tryLock(1 s)", () -> lock.tryLock(SECOND)),
+                expectUnavailable("isLocked()", lock::isLocked),
+                expectUnavailable("readLock.tryLock()", rw.readLock()::tryLock),
+                expectUnavailable("writeLock.tryLock()", rw.writeLock()::tryLock),
+                expectUnavailable("readLock.tryLock(1 s)", () -> rw.readLock().tryLock(SECOND)),
+                expectUnavailable("writeLock.isLocked()", rw.writeLock()::isLocked),
+                expectUnavailable("tryAcquire()", semaphore::tryAcquire),
+                expectUnavailable("tryAcquire(1 s)", () -> semaphore.tryAcquire(1, SECOND)),
+                expectUnavailable("availablePermits()", semaphore::availablePermits),
+                expectUnavailable("latch.await(1 s)", () -> latch.await(SECOND)),
+                expectUnavailable("getCount()", latch::getCount),
+                expectUnavailable("multiLock.tryLock()", both::tryLock),
+                expectUnavailable("multiLock.tryLock(1 s)", () -> both.tryLock(SECOND))));
     for (AutoCloseable each : held) {
       String description = "close() of " + each.getClass().getSimpleName();
       calls.add(new FailingCall(description, ReleaseUnknownException.class, each::close));
@@ -121,7 +121,7 @@ class ServerDownTest {
     return calls;
   }
 
-  private static FailingCall unavailable(String description, ThrowingCallable run) {
+  private static FailingCall expectUnavailable(String description, ThrowingCallable run) {
     return new FailingCall(description, StoreUnavailableException.class, run);
   }
 }

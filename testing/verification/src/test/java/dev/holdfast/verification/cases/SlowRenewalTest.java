@@ -40,7 +40,7 @@ class SlowRenewalTest {
 
   private static final Duration SAMPLING_INTERVAL = Duration.ofMillis(100);
 
-  private static final String RENEWAL_DIGEST =
+  private static final String RENEWAL_SCRIPT_SHA =
       Script.ALL.stream()
           .filter(script -> script.file().startsWith("extend-session"))
           .findAny()
@@ -48,7 +48,7 @@ class SlowRenewalTest {
           .digest();
 
   private final AtomicBoolean stop = new AtomicBoolean();
-  private final AtomicInteger cycles = new AtomicInteger();
+  private final AtomicInteger otherAcquisitions = new AtomicInteger();
 
   @Test
   void oneDelayedRenewalPerPeriod_keepsTheLock() throws Exception {
@@ -57,28 +57,32 @@ class SlowRenewalTest {
       LockClient a = fixture.client(network, TTL);
       LockClient observer = fixture.client(Duration.ofSeconds(30));
       try (Lease held = a.lock("long").acquire(Duration.ofSeconds(10))) {
-        BackgroundTask<Duration> shortest =
+        BackgroundTask<Duration> minimumRemainingTask =
             fixture.start(() -> minimumRemaining(observer.lock("long"), held));
-        BackgroundTask<Boolean> others = fixture.start(() -> cycleOtherLocks(a));
+        BackgroundTask<Boolean> otherLocksTask = fixture.start(() -> cycleOtherLocks(a));
         for (Duration delay : DELAYS) {
-          int before = cycles.get();
+          int before = otherAcquisitions.get();
           HeldRequest renewal =
               network.hold(new MessageMatcher(1, SlowRenewalTest::isRenewal, "renewal"));
           renewal.awaitIntercepted(TTL);
           RedisFixture.sleep(delay);
           renewal.release();
           assertThat(held.isHeld()).isTrue();
-          await("another lock to be acquired").atMost(TTL).until(() -> cycles.get() > before);
+          await("another lock to be acquired")
+              .atMost(TTL)
+              .until(() -> otherAcquisitions.get() > before);
         }
         stop.set(true);
-        assertThat(others.result()).isTrue();
-        assertThat(shortest.result()).as("minimum remaining time in the store").isPositive();
+        assertThat(otherLocksTask.result()).isTrue();
+        assertThat(minimumRemainingTask.result())
+            .as("minimum remaining time in the store")
+            .isPositive();
       }
     }
   }
 
   private static boolean isRenewal(ProxiedRequest request) {
-    return request.name().equals("EVALSHA") && request.args().get(1).equals(RENEWAL_DIGEST);
+    return request.name().equals("EVALSHA") && request.args().get(1).equals(RENEWAL_SCRIPT_SHA);
   }
 
   /** Samples the holder's remaining time in the store until the test stops. */
@@ -99,7 +103,9 @@ class SlowRenewalTest {
   private boolean cycleOtherLocks(LockClient client) throws InterruptedException {
     for (int i = 0; !stop.get(); i = (i + 1) % 50) {
       try {
-        client.lock("short-" + i).run(Duration.ofSeconds(5), lease -> cycles.incrementAndGet());
+        client
+            .lock("short-" + i)
+            .run(Duration.ofSeconds(5), lease -> otherAcquisitions.incrementAndGet());
       } catch (HoldfastException | IllegalMonitorStateException expected) {
         // The delayed renewal blocks the connection, so these calls can fail.
       }

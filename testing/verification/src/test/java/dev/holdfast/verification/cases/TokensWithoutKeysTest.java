@@ -30,8 +30,9 @@ class TokensWithoutKeysTest {
       for (int round = 0; round < 2; round++) {
         for (int i = 0; i < NAMES; i++) {
           try (Lease lease = client.lock("name-" + i).acquire(Duration.ofSeconds(10))) {
-            Long before = tokens.put(i, lease.fencingToken());
-            assertThat(lease.fencingToken()).isGreaterThan(before == null ? 0 : before);
+            Long previousToken = tokens.put(i, lease.fencingToken());
+            assertThat(lease.fencingToken())
+                .isGreaterThan(previousToken == null ? 0 : previousToken);
           }
         }
         assertThat(raw.command("DBSIZE")).isEqualTo(PERMANENT_KEY_COUNT);

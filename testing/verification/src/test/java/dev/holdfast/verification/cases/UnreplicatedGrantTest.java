@@ -17,7 +17,7 @@ class UnreplicatedGrantTest {
   private static final int ATTEMPTS = 5;
 
   @Test
-  void attemptsThatFailed_holdNothing() throws Exception {
+  void attemptsWhileTheReplicaIsPaused_fail_andLeaveTheLockFree() throws Exception {
     try (RedisServer primary = RedisServer.start();
         RedisServer replica = RedisServer.builder().replicaOf(primary).start()) {
       primary.awaitReplicas(1);

@@ -16,7 +16,7 @@ final class VirtualThreadsMain {
 
   private static final int NAMES = 20;
   private static final int THREADS = 1_000;
-  private static final int NEWCOMERS = 10_000;
+  private static final int LATER_THREADS = 10_000;
 
   private final LockClient client;
   private final AtomicInteger failures = new AtomicInteger();
@@ -30,12 +30,12 @@ final class VirtualThreadsMain {
     try (LockClient client = LockClient.connect(arguments[0])) {
       VirtualThreadsMain main = new VirtualThreadsMain(client);
       main.lockAndUnlock();
-      main.checkNoInheritance();
+      main.checkOwnershipIsNotInherited();
       System.out.println("failures " + main.failures.get());
     }
   }
 
-  private static Thread start(Runnable task) throws ReflectiveOperationException {
+  private static Thread startVirtualThread(Runnable task) throws ReflectiveOperationException {
     Method method = Thread.class.getMethod("startVirtualThread", Runnable.class);
     return (Thread) method.invoke(null, task);
   }
@@ -44,7 +44,7 @@ final class VirtualThreadsMain {
     List<Thread> threads = new ArrayList<>();
     for (int i = 0; i < THREADS; i++) {
       int name = i % NAMES;
-      threads.add(start(() -> work(name)));
+      threads.add(startVirtualThread(() -> work(name)));
     }
     for (Thread thread : threads) {
       thread.join();
@@ -70,12 +70,12 @@ final class VirtualThreadsMain {
   }
 
   /** No other thread inherits the hold of a thread that ended without unlocking. */
-  private void checkNoInheritance() throws Exception {
-    start(() -> client.lock("left").lock()).join();
+  private void checkOwnershipIsNotInherited() throws Exception {
+    startVirtualThread(() -> client.lock("left").lock()).join();
     List<Thread> threads = new ArrayList<>();
-    for (int i = 0; i < NEWCOMERS; i++) {
+    for (int i = 0; i < LATER_THREADS; i++) {
       threads.add(
-          start(
+          startVirtualThread(
               () -> {
                 DistributedLock lock = client.lock("left");
                 if (lock.isHeldByCurrentThread() || lock.tryLock()) {

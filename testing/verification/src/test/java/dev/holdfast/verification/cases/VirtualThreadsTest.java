@@ -21,15 +21,16 @@ import org.junit.jupiter.api.Test;
 @Tag("slow")
 class VirtualThreadsTest {
 
-  private static final Path JVMS = Path.of("/usr/lib/jvm");
+  private static final Path JVM_DIRECTORY = Path.of("/usr/lib/jvm");
   private static final int VIRTUAL_THREADS_SINCE = 21;
-  private static final Pattern FEATURE = Pattern.compile("JAVA_VERSION=\"(\\d+)");
+  private static final Pattern MAJOR_VERSION_PATTERN = Pattern.compile("JAVA_VERSION=\"(\\d+)");
 
   @Test
   void virtualThreads_ownTheirLocks() {
     Optional<Path> home = jvmWithVirtualThreads();
     Assumptions.assumeTrue(
-        home.isPresent(), "skipped: no JVM of version 21 or later in " + JVMS + ", nor this one");
+        home.isPresent(),
+        "skipped: no JVM of version 21 or later in " + JVM_DIRECTORY + ", nor this one");
     try (RedisServer server = RedisServer.start();
         LineProcess child =
             ChildJvm.of(VirtualThreadsMain.class, server.uri()).home(home.orElseThrow()).start()) {
@@ -42,16 +43,16 @@ class VirtualThreadsTest {
     if (Runtime.version().feature() >= VIRTUAL_THREADS_SINCE) {
       return Optional.of(Path.of(System.getProperty("java.home")));
     }
-    try (Stream<Path> homes = Files.list(JVMS)) {
-      return homes.filter(home -> feature(home) >= VIRTUAL_THREADS_SINCE).findFirst();
+    try (Stream<Path> homes = Files.list(JVM_DIRECTORY)) {
+      return homes.filter(home -> majorVersion(home) >= VIRTUAL_THREADS_SINCE).findFirst();
     } catch (IOException e) {
       return Optional.empty();
     }
   }
 
-  private static int feature(Path home) {
+  private static int majorVersion(Path home) {
     try {
-      Matcher version = FEATURE.matcher(Files.readString(home.resolve("release")));
+      Matcher version = MAJOR_VERSION_PATTERN.matcher(Files.readString(home.resolve("release")));
       return version.find() ? Integer.parseInt(version.group(1)) : 0;
     } catch (IOException e) {
       return 0;

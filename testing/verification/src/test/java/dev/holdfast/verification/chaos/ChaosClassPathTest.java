@@ -17,15 +17,15 @@ import org.junit.jupiter.api.Test;
 class ChaosClassPathTest {
 
   @Test
-  void runnerAndFixtures_findAllTheirClasses() throws Exception {
+  void chaosClassPath_hasNoMissingDependencies() throws Exception {
     String classPath = Files.readString(Path.of("target/class-path.txt")).strip();
-    String fixtures =
+    String testingModule =
         Stream.of(classPath.split(File.pathSeparator, -1))
             .filter(entry -> entry.contains("holdfast-testing"))
             .findFirst()
             .orElseThrow();
     String[] arguments = {
-      "--multi-release", "17", "--missing-deps", "-cp", classPath, "target/classes", fixtures
+      "--multi-release", "17", "--missing-deps", "-cp", classPath, "target/classes", testingModule
     };
     StringWriter report = new StringWriter();
     PrintWriter out = new PrintWriter(report, true);

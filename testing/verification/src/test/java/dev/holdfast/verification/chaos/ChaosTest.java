@@ -98,23 +98,23 @@ class ChaosTest {
   @TestFactory
   List<DynamicTest> plantedBugs_areFound() {
     return List.of(
-        planted(PlantedBug.CLOSE_ON_TERM, reports("WORK_OVERLAP")),
-        planted(
+        withPlantedBug(PlantedBug.CLOSE_ON_TERM, reportsFailure("WORK_OVERLAP")),
+        withPlantedBug(
             PlantedBug.UNFENCED,
-            reports("LOST_UPDATE").andThen(reports("VACUOUS: no stale write"))),
-        planted(PlantedBug.SPLIT, reports("EXCLUSION")),
-        planted(PlantedBug.UNLOCKED_READ, reports("READ_WRITE")),
-        planted(PlantedBug.EXTRA_PERMIT, reports("PERMITS")),
-        planted(PlantedBug.PARTIAL_MULTI, reports("EXCLUSION")),
-        planted(PlantedBug.FORGED_TOKEN, reports("LOST_UPDATE")),
-        planted(
+            reportsFailure("LOST_UPDATE").andThen(reportsFailure("VACUOUS: no stale write"))),
+        withPlantedBug(PlantedBug.SPLIT, reportsFailure("EXCLUSION")),
+        withPlantedBug(PlantedBug.UNLOCKED_READ, reportsFailure("READ_WRITE")),
+        withPlantedBug(PlantedBug.EXTRA_PERMIT, reportsFailure("PERMITS")),
+        withPlantedBug(PlantedBug.PARTIAL_MULTI, reportsFailure("EXCLUSION")),
+        withPlantedBug(PlantedBug.FORGED_TOKEN, reportsFailure("LOST_UPDATE")),
+        withPlantedBug(
             PlantedBug.DEAF,
-            reports("EXCLUSION")
+            reportsFailure("EXCLUSION")
                 .andThen(report -> assertThat(report.writes().rejected()).isPositive())
                 .andThen(report -> assertThat(report.writes().lost()).isZero())));
   }
 
-  private DynamicTest planted(PlantedBug plantedBug, Consumer<ChaosReport> check) {
+  private DynamicTest withPlantedBug(PlantedBug plantedBug, Consumer<ChaosReport> check) {
     // After SIGTERM, the holder works for at least a quarter of the TTL. The next holder must
     // acquire the lock within that time.
     Duration ttl = Duration.ofSeconds(plantedBug == PlantedBug.CLOSE_ON_TERM ? 10 : 3);
@@ -133,7 +133,7 @@ class ChaosTest {
         check);
   }
 
-  private static Consumer<ChaosReport> reports(String prefix) {
+  private static Consumer<ChaosReport> reportsFailure(String prefix) {
     return report -> assertThat(report.failures()).anyMatch(found -> found.startsWith(prefix));
   }
 

@@ -49,9 +49,9 @@ final class ClassPath {
 
   /** The directory of this module's test classes. */
   static Path tests() {
-    String self = ClassPath.class.getName().replace('.', '/') + ".class";
+    String ownClassFile = ClassPath.class.getName().replace('.', '/') + ".class";
     return entries().stream()
-        .filter(entry -> Files.exists(entry.resolve(self)))
+        .filter(entry -> Files.exists(entry.resolve(ownClassFile)))
         .findFirst()
         .orElseThrow();
   }

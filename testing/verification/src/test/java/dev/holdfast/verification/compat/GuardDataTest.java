@@ -29,7 +29,7 @@ class GuardDataTest {
   private static final long TOKEN = (1L << 60) + 1;
 
   private interface Write {
-    String with(GuardedWrites guards, long token) throws Exception;
+    String perform(GuardedWrites guards, long token) throws Exception;
   }
 
   @Parameter(0)
@@ -43,46 +43,48 @@ class GuardDataTest {
   }
 
   @Test
-  void file(@TempDir Path folder) throws Exception {
-    alternate((guards, token) -> guards.file(folder.resolve("report"), token));
+  void fileGuard_isCompatible(@TempDir Path folder) throws Exception {
+    assertVersionsAlternate((guards, token) -> guards.file(folder.resolve("report"), token));
   }
 
   @Test
-  void jdbc() throws Exception {
+  void jdbcGuard_isCompatible() throws Exception {
     try (Connection connection = DriverManager.getConnection("jdbc:h2:mem:")) {
-      alternate((guards, token) -> guards.jdbc(connection, token));
+      assertVersionsAlternate((guards, token) -> guards.jdbc(connection, token));
     }
   }
 
   @Test
-  void fencedRow() throws Exception {
+  void fencedTable_isCompatible() throws Exception {
     try (Connection connection = DriverManager.getConnection("jdbc:h2:mem:");
         Statement statement = connection.createStatement()) {
       statement.execute("CREATE TABLE report (id INT PRIMARY KEY, body BIGINT, fence BIGINT)");
       statement.execute("INSERT INTO report VALUES (1, 0, 0)");
-      alternate((guards, token) -> guards.fencedRow(connection, token));
+      assertVersionsAlternate((guards, token) -> guards.fencedRow(connection, token));
     }
   }
 
   @Test
-  void redis() throws Exception {
+  void redisGuard_isCompatible() throws Exception {
     try (RedisServer server = RedisServer.start();
         RawRedis redis = server.raw()) {
-      alternate((guards, token) -> guards.redis(redis::command, token));
+      assertVersionsAlternate((guards, token) -> guards.redis(redis::command, token));
     }
   }
 
-  private void alternate(Write write) throws Exception {
-    assertThat(write.with(creator.guards(), TOKEN)).isEqualTo("0");
-    takeOver(other, write, TOKEN);
-    takeOver(creator, write, TOKEN + 1);
+  private void assertVersionsAlternate(Write write) throws Exception {
+    assertThat(write.perform(creator.guards(), TOKEN)).isEqualTo("0");
+    assertOnlyNewerTokenIsAccepted(other, write, TOKEN);
+    assertOnlyNewerTokenIsAccepted(creator, write, TOKEN + 1);
   }
 
-  private static void takeOver(Version version, Write write, long accepted) throws Exception {
+  private static void assertOnlyNewerTokenIsAccepted(
+      Version version, Write write, long lastAcceptedToken) throws Exception {
     GuardedWrites guards = version.guards();
-    assertThatThrownBy(() -> write.with(guards, accepted - 1))
+    assertThatThrownBy(() -> write.perform(guards, lastAcceptedToken - 1))
         .isInstanceOf(version.load(StaleTokenException.class))
-        .hasMessageContaining(Long.toString(accepted));
-    assertThat(write.with(guards, accepted + 1)).isEqualTo(Long.toString(accepted));
+        .hasMessageContaining(Long.toString(lastAcceptedToken));
+    assertThat(write.perform(guards, lastAcceptedToken + 1))
+        .isEqualTo(Long.toString(lastAcceptedToken));
   }
 }

@@ -7,7 +7,7 @@ import java.time.Duration;
 public final class JobProcess {
 
   static final Duration TTL = Duration.ofSeconds(5);
-  static final String SHORT_HOLD_SUFFIX = "-short";
+  static final String SHORT_MINIMUM_HOLD_SUFFIX = "-short";
 
   private JobProcess() {}
 
@@ -18,7 +18,7 @@ public final class JobProcess {
    */
   public static void main(String[] arguments) throws Exception {
     LockClient client = Version.valueOf(arguments[2]).connect(arguments[0]);
-    client.lock(arguments[1] + SHORT_HOLD_SUFFIX).atLeast(Duration.ofMillis(1)).lock();
+    client.lock(arguments[1] + SHORT_MINIMUM_HOLD_SUFFIX).atLeast(Duration.ofMillis(1)).lock();
     client.lock(arguments[1]).atLeast(Duration.ofDays(400)).lock();
     System.out.println("ready");
     Thread.currentThread().join();

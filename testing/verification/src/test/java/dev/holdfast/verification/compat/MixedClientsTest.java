@@ -53,10 +53,10 @@ class MixedClientsTest {
     ZOOKEEPER(Version.V0_2),
     CURATOR_LAYOUT(Version.V0_2);
 
-    private final Version since;
+    private final Version firstSupportedIn;
 
-    Store(Version since) {
-      this.since = since;
+    Store(Version firstSupportedIn) {
+      this.firstSupportedIn = firstSupportedIn;
     }
   }
 
@@ -120,13 +120,13 @@ class MixedClientsTest {
     return Stream.of(stores)
         .flatMap(
             store ->
-                Version.pairsSince(store.since)
+                Version.pairsSince(store.firstSupportedIn)
                     .map(pair -> Arguments.of(store, pair.get(0), pair.get(1))));
   }
 
   @ParameterizedTest
   @EnumSource(names = "CURRENT", mode = EnumSource.Mode.EXCLUDE)
-  void clientOfARelease_seesOnlyItsOwnClassesAndScripts(Version version) throws Exception {
+  void clientOfAnOlderVersion_seesOnlyItsOwnClassesAndScripts(Version version) throws Exception {
     ClassLoader loader = version.load(LockClient.class).getClassLoader();
     for (String file :
         List.of("dev/holdfast/LockClient.class", "dev/holdfast/redis/script/take-plain-2.lua")) {
@@ -187,12 +187,12 @@ class MixedClientsTest {
   @MethodSource("storesWithEveryPrimitive")
   void readersShare_andWritersExclude(Store store, Version first, Version second) throws Exception {
     connect(store, first, second);
-    DistributedReadWriteLock ofA = a.readWriteLock(name);
-    DistributedReadWriteLock ofB = b.readWriteLock(name);
-    Lease reader = ofA.readLock().acquire(WAIT);
-    ofB.readLock().acquire(ZERO).close();
-    Lease writer = handOff(store, reader, ofB.writeLock());
-    handOff(store, writer, ofA.readLock()).close();
+    DistributedReadWriteLock viaA = a.readWriteLock(name);
+    DistributedReadWriteLock viaB = b.readWriteLock(name);
+    Lease reader = viaA.readLock().acquire(WAIT);
+    viaB.readLock().acquire(ZERO).close();
+    Lease writer = handOff(store, reader, viaB.writeLock());
+    handOff(store, writer, viaA.readLock()).close();
   }
 
   @ParameterizedTest
@@ -200,34 +200,34 @@ class MixedClientsTest {
   void semaphore_sharesPermits_whileTheirNumberChanges(Store store, Version first, Version second)
       throws Exception {
     connect(store, first, second);
-    DistributedSemaphore ofA = a.semaphore(name);
-    DistributedSemaphore ofB = b.semaphore(name);
-    assertThat(ofA.trySetPermits(3)).isTrue();
-    assertThat(ofB.trySetPermits(9)).isFalse();
-    Permits heldByA = ofA.acquire(2, WAIT);
-    assertThat(ofB.availablePermits()).isEqualTo(1);
-    assertThat(ofB.tryAcquire(2)).isEmpty();
+    DistributedSemaphore viaA = a.semaphore(name);
+    DistributedSemaphore viaB = b.semaphore(name);
+    assertThat(viaA.trySetPermits(3)).isTrue();
+    assertThat(viaB.trySetPermits(9)).isFalse();
+    Permits heldByA = viaA.acquire(2, WAIT);
+    assertThat(viaB.availablePermits()).isEqualTo(1);
+    assertThat(viaB.tryAcquire(2)).isEmpty();
 
-    Future<Permits> waiting = ofB.acquireAsync(2);
+    Future<Permits> waiting = viaB.acquireAsync(2);
     awaitWaiters(store, 1);
-    assertThat(ofA.addPermits(1)).isEqualTo(4);
+    assertThat(viaA.addPermits(1)).isEqualTo(4);
     Permits heldByB = get(waiting);
 
-    assertThat(ofA.addPermits(-2)).isEqualTo(2);
+    assertThat(viaA.addPermits(-2)).isEqualTo(2);
     heldByA.release();
     assertThat(heldByB.isHeld()).isTrue();
-    assertThat(ofA.tryAcquire()).isEmpty();
-    assertThat(ofB.tryAcquire()).isEmpty();
+    assertThat(viaA.tryAcquire()).isEmpty();
+    assertThat(viaB.tryAcquire()).isEmpty();
 
-    waiting = ofA.acquireAsync(1);
+    waiting = viaA.acquireAsync(1);
     awaitWaiters(store, 1);
     heldByB.release(1);
     get(waiting).release();
     heldByB.release();
-    assertThat(ofB.addPermits(3)).isEqualTo(5);
-    assertThat(ofA.availablePermits()).isEqualTo(5);
-    assertThat(ofB.delete()).isTrue();
-    assertThat(ofA.trySetPermits(1)).isTrue();
+    assertThat(viaB.addPermits(3)).isEqualTo(5);
+    assertThat(viaA.availablePermits()).isEqualTo(5);
+    assertThat(viaB.delete()).isTrue();
+    assertThat(viaA.trySetPermits(1)).isTrue();
   }
 
   @ParameterizedTest
@@ -235,18 +235,18 @@ class MixedClientsTest {
   void latch_isCountedDownByBoth_andWakesTheOther(Store store, Version first, Version second)
       throws Exception {
     connect(store, first, second);
-    DistributedCountDownLatch ofA = a.countDownLatch(name);
-    DistributedCountDownLatch ofB = b.countDownLatch(name);
-    assertThat(ofA.trySetCount(2)).isTrue();
-    assertThat(ofB.trySetCount(9)).isFalse();
-    Future<Void> waiting = ofB.awaitAsync();
-    ofB.countDown();
-    assertThat(ofA.getCount()).isEqualTo(1);
+    DistributedCountDownLatch viaA = a.countDownLatch(name);
+    DistributedCountDownLatch viaB = b.countDownLatch(name);
+    assertThat(viaA.trySetCount(2)).isTrue();
+    assertThat(viaB.trySetCount(9)).isFalse();
+    Future<Void> waiting = viaB.awaitAsync();
+    viaB.countDown();
+    assertThat(viaA.getCount()).isEqualTo(1);
     assertThat(waiting).isNotDone();
-    ofA.countDown();
+    viaA.countDown();
     get(waiting);
-    assertThat(ofB.trySetCount(4)).isTrue();
-    assertThat(ofA.getCount()).isEqualTo(4);
+    assertThat(viaB.trySetCount(4)).isTrue();
+    assertThat(viaA.getCount()).isEqualTo(4);
   }
 
   @ParameterizedTest
@@ -306,17 +306,17 @@ class MixedClientsTest {
       job.kill();
     }
     // Succeeds once the killed process's session has expired.
-    a.lock(name + JobProcess.SHORT_HOLD_SUFFIX).acquire(WAIT).close();
+    a.lock(name + JobProcess.SHORT_MINIMUM_HOLD_SUFFIX).acquire(WAIT).close();
     assertThat(a.lock(name).tryAcquire(ZERO)).isEmpty();
     assertThat(a.lock(name).remaining()).isGreaterThan(Duration.ofDays(399));
     assertThat(waiting).isNotDone();
 
-    Holder hold = current.lock(name).inspect().holders().get(0);
-    assertThat(hold.minimumHoldOnly()).isTrue();
-    assertThat(current.revoke(name, hold.fencingToken(), RevokeMode.LEASE, ZERO))
+    Holder minimumHold = current.lock(name).inspect().holders().get(0);
+    assertThat(minimumHold.minimumHoldOnly()).isTrue();
+    assertThat(current.revoke(name, minimumHold.fencingToken(), RevokeMode.LEASE, ZERO))
         .isEqualTo(RevokeOutcome.RELEASED);
     try (Lease next = get(waiting)) {
-      assertThat(next.fencingToken()).isGreaterThan(hold.fencingToken());
+      assertThat(next.fencingToken()).isGreaterThan(minimumHold.fencingToken());
     }
   }
 

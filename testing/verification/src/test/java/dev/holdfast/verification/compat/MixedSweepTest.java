@@ -35,12 +35,12 @@ class MixedSweepTest {
       first.close();
       // Closing the lease throws if its record was removed.
       try (Lease held = waiting.get(30, TimeUnit.SECONDS)) {
-        Object indexed = indexEntry(redis);
-        assertThat(indexed).isNotNull();
+        Object entryBeforeSweep = sweepIndexEntry(redis);
+        assertThat(entryBeforeSweep).isNotNull();
         server.stepClock(Duration.ofMinutes(2));
         try (LockClient sweeper = sweeping.connect(uri(server))) {
           sweeper.lock("opens-a-session").acquire(ZERO).close();
-          await().until(() -> !indexed.equals(indexEntry(redis)));
+          await().until(() -> !entryBeforeSweep.equals(sweepIndexEntry(redis)));
           assertThat(sweeper.lock("k").tryAcquire(ZERO)).isEmpty();
         }
       }
@@ -49,9 +49,10 @@ class MixedSweepTest {
 
   @ParameterizedTest
   @EnumSource(names = "CURRENT", mode = EnumSource.Mode.EXCLUDE)
-  void closeWithManyLocks_grantsToWaitersOfARelease(Version release) throws Exception {
+  void closingAClientWithManyLocks_grantsThemToWaitersOfAnOlderVersion(Version olderVersion)
+      throws Exception {
     try (RedisServer server = RedisServer.start();
-        LockClient older = release.connect(uri(server));
+        LockClient older = olderVersion.connect(uri(server));
         LockClient current = LockClient.connect(uri(server))) {
       for (int i = 0; i < 1100; i++) {
         var unused = current.lock("k" + i).acquire(ZERO);
@@ -71,7 +72,7 @@ class MixedSweepTest {
     return server.uri() + "?ttl=10m&timeout=30s&connectTimeout=1m";
   }
 
-  private static Object indexEntry(RawRedis redis) {
+  private static Object sweepIndexEntry(RawRedis redis) {
     return redis.command("HGET", "{hf:0}:s", "{hf:0}:l:k");
   }
 }

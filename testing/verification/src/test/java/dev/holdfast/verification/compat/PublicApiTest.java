@@ -63,7 +63,7 @@ class PublicApiTest {
         .filteredOn(type -> type.getChangeStatus() != JApiChangeStatus.NEW)
         .extracting(PublicApiTest::packageOf)
         .containsAll(PACKAGES);
-    assertThat(breaks(api)).isEmpty();
+    assertThat(incompatibilities(api)).isEmpty();
   }
 
   @ParameterizedTest
@@ -78,23 +78,26 @@ class PublicApiTest {
         "interface Api { void a(); record R(int x) {} }"
       })
   void breakingChange_isDetected(String changed) throws IOException {
-    assertThat(breaksOfSample(changed)).contains("dev.holdfast.Api");
+    assertThat(incompatibilitiesWithSample(changed)).contains("dev.holdfast.Api");
   }
 
   @Test
   void newDefaultMethod_isAccepted() throws IOException {
-    assertThat(breaksOfSample(SAMPLE.replace("a();", "a(); default void b() {}"))).isEmpty();
+    assertThat(incompatibilitiesWithSample(SAMPLE.replace("a();", "a(); default void b() {}")))
+        .isEmpty();
   }
 
   @Test
   void newAnnotationElement_needsADefault() throws IOException {
     Path changed = compile("public @interface Api { int optional() default 0; int required(); }");
-    assertThat(breaks(compare(compile("public @interface Api {}"), List.of(changed), List.of())))
+    assertThat(
+            incompatibilities(
+                compare(compile("public @interface Api {}"), List.of(changed), List.of())))
         .contains("required()");
   }
 
-  private String breaksOfSample(String changed) throws IOException {
-    return breaks(compare(compile(SAMPLE), List.of(compile(changed)), List.of()));
+  private String incompatibilitiesWithSample(String changed) throws IOException {
+    return incompatibilities(compare(compile(SAMPLE), List.of(compile(changed)), List.of()));
   }
 
   private Path compile(String source) throws IOException {
@@ -138,7 +141,7 @@ class PublicApiTest {
   }
 
   /** japicmp's report on the incompatible classes; empty if there are none. */
-  private static String breaks(List<JApiClass> api) {
+  private static String incompatibilities(List<JApiClass> api) {
     // japicmp takes a new annotation element for an abstract method, even if it has a default.
     api.stream()
         .flatMap(type -> type.getMethods().stream())

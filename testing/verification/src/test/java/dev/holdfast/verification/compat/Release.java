@@ -49,11 +49,11 @@ enum Release {
   private final String commit;
 
   @SuppressWarnings("ImmutableEnumChecker") // Unmodifiable.
-  private final List<String> laterSources;
+  private final List<String> additionalSources;
 
-  Release(String commit, String... laterSources) {
+  Release(String commit, String... additionalSources) {
     this.commit = commit;
-    this.laterSources = List.of(laterSources);
+    this.additionalSources = List.of(additionalSources);
   }
 
   /** The directory of its classes and resources. Skips the calling test without git history. */
@@ -66,7 +66,7 @@ enum Release {
 
   private Path buildIfAbsent() throws IOException, InterruptedException {
     Path classes =
-        CACHE.resolve(commit + "-" + Integer.toHexString(Objects.hash(SOURCES, laterSources)));
+        CACHE.resolve(commit + "-" + Integer.toHexString(Objects.hash(SOURCES, additionalSources)));
     Files.createDirectories(CACHE);
     // Test classes run in several JVMs at once.
     try (FileChannel channel = FileChannel.open(CACHE.resolve("lock"), CREATE, WRITE);
@@ -93,7 +93,7 @@ enum Release {
     Path archive = CACHE.resolve("sources.zip");
     List<String> command = new ArrayList<>(List.of("archive", "-o", archive.toString(), commit));
     command.addAll(SOURCES);
-    command.addAll(laterSources);
+    command.addAll(additionalSources);
     assertThat(git(command)).as(Files.readString(CACHE.resolve("git.log"))).isTrue();
     try (FileSystem zip = FileSystems.newFileSystem(archive);
         Stream<Path> files = Files.walk(zip.getPath("/"))) {

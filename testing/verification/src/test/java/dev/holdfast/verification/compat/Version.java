@@ -32,7 +32,7 @@ enum Version {
   V0_2,
   CURRENT;
 
-  private static final List<Class<?>> ADAPTED =
+  private static final List<Class<?>> PROXIED_TYPES =
       List.of(
           DistributedCountDownLatch.class,
           DistributedLock.class,
@@ -61,18 +61,19 @@ enum Version {
   LockClient connect(String uri) throws Exception {
     Class<?> api = load(LockClient.class);
     Thread thread = Thread.currentThread();
-    ClassLoader before = thread.getContextClassLoader();
+    ClassLoader originalLoader = thread.getContextClassLoader();
     // The Redis driver loads classes through the context class loader, which its threads inherit.
     thread.setContextClassLoader(api.getClassLoader());
     try {
-      return (LockClient) adapt(api.getMethod("connect", String.class).invoke(null, uri));
+      return (LockClient) proxyIfNeeded(api.getMethod("connect", String.class).invoke(null, uri));
     } finally {
-      thread.setContextClassLoader(before);
+      thread.setContextClassLoader(originalLoader);
     }
   }
 
   GuardedWrites guards() throws Exception {
-    return (GuardedWrites) adapt(load(GuardedWrites.Linked.class).getConstructor().newInstance());
+    return (GuardedWrites)
+        proxyIfNeeded(load(GuardedWrites.Linked.class).getConstructor().newInstance());
   }
 
   /** This version's class of the same name. */
@@ -102,17 +103,17 @@ enum Version {
   }
 
   @SuppressWarnings("FutureReturnValueIgnored") // The proxy's caller gets the future.
-  private Object adapt(Object value) {
+  private Object proxyIfNeeded(Object value) {
     if (this == CURRENT || value == null) {
       return value;
     }
     if (value instanceof Optional<?> optional) {
-      return optional.map(this::adapt);
+      return optional.map(this::proxyIfNeeded);
     }
     if (value instanceof CompletableFuture<?> future) {
-      return future.thenApply(this::adapt);
+      return future.thenApply(this::proxyIfNeeded);
     }
-    for (Class<?> type : ADAPTED) {
+    for (Class<?> type : PROXIED_TYPES) {
       Class<?> counterpart = load(type);
       if (counterpart.isInstance(value)) {
         return Proxy.newProxyInstance(
@@ -126,7 +127,7 @@ enum Version {
     return (proxy, method, arguments) -> {
       Class<?> owner = method.getDeclaringClass() == Object.class ? Object.class : type;
       try {
-        return adapt(
+        return proxyIfNeeded(
             owner
                 .getMethod(method.getName(), method.getParameterTypes())
                 .invoke(target, arguments));

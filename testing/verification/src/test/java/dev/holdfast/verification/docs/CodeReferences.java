@@ -66,12 +66,12 @@ final class CodeReferences {
     String text = String.join("\n", page.lines());
     return Stream.of(MAVEN_COORDINATES, GRADLE_COORDINATES)
         .flatMap(pattern -> pattern.matcher(text).results())
-        .filter(coordinates -> !isBuilt(coordinates.group(1), coordinates.group(2)))
+        .filter(coordinates -> !isProducedByBuild(coordinates.group(1), coordinates.group(2)))
         .map(coordinates -> page.name() + ": the build does not produce " + coordinates.group())
         .toList();
   }
 
-  private static boolean isBuilt(String artifact, String version) {
+  private static boolean isProducedByBuild(String artifact, String version) {
     String pom = "/" + artifact + "/pom.xml";
     return version.equals(projectVersion())
         && !Repository.files(name -> ("/" + name).endsWith(pom)).isEmpty();

@@ -25,7 +25,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 class CodeReferencesTest {
 
-  private static final String ERRORS = "docs/reference/errors.md";
+  private static final String ERRORS_PAGE = "docs/reference/errors.md";
 
   @Test
   void everyClassAndMethodThatAPageNames_exists() {
@@ -54,7 +54,7 @@ class CodeReferencesTest {
             .map(name -> name.replaceAll(".*/(\\w+).java", "$1"))
             .toList();
     List<String> headings =
-        Repository.page(ERRORS).headings().stream().map(CodeBlock.Line::text).toList();
+        Repository.page(ERRORS_PAGE).headings().stream().map(CodeBlock.Line::text).toList();
 
     assertThat(exceptions).isNotEmpty();
     assertThat(headings).containsAll(exceptions);
@@ -64,7 +64,7 @@ class CodeReferencesTest {
 
   @Test
   void everyLossReason_isDocumented() {
-    assertThat(codeSpans(ERRORS))
+    assertThat(codeSpans(ERRORS_PAGE))
         .containsAll(Arrays.stream(LossReason.values()).map(Enum::name).toList());
   }
 
@@ -80,7 +80,7 @@ class CodeReferencesTest {
             .map(text -> text.replaceAll("\"\\s*\\+\\s*\"", "").replace("''", "'"))
             .collect(Collectors.joining("\n"));
 
-    List<String> quoted = QuotedMessages.fragmentsOf(Repository.page(ERRORS));
+    List<String> quoted = QuotedMessages.fragmentsOf(Repository.page(ERRORS_PAGE));
     assertThat(quoted).isNotEmpty();
     assertThat(quoted.stream().filter(fragment -> !sources.contains(fragment))).isEmpty();
   }
@@ -106,11 +106,11 @@ class CodeReferencesTest {
   void everyAddressOption_isInTheReference(String options) {
     String source = Repository.read(options);
     // The list of all options starts with "ttl".
-    Matcher known = Pattern.compile("List\\.of\\(\\s*(\"ttl\"[^)]*)\\)").matcher(source);
+    Matcher optionList = Pattern.compile("List\\.of\\(\\s*(\"ttl\"[^)]*)\\)").matcher(source);
 
-    assertThat(known.find()).isTrue();
+    assertThat(optionList.find()).isTrue();
     assertThat(codeSpans("docs/reference/configuration.md"))
-        .containsAll(List.of(known.group(1).replaceAll("[\\s\"]", "").split(",", -1)));
+        .containsAll(List.of(optionList.group(1).replaceAll("[\\s\"]", "").split(",", -1)));
   }
 
   @Test
@@ -141,8 +141,8 @@ class CodeReferencesTest {
     String page = Repository.read("docs/guarantees.md");
     for (String part : page.split("\n## ", -1)) {
       if (part.matches("(?s)[SL]\\d: .*")) {
-        String checked = part.substring(part.indexOf("**Checked by**"));
-        assertThat(checked)
+        String checkedBySection = part.substring(part.indexOf("**Checked by**"));
+        assertThat(checkedBySection)
             .as(part.lines().findFirst().orElse(""))
             .containsPattern("(Test|Contract)`");
       }
@@ -151,9 +151,10 @@ class CodeReferencesTest {
 
   @Test
   void everyRegressionCase_namesATest() {
-    String covered = Repository.read("testing/verification/cases.md").split("## Not covered", 2)[0];
+    String coveredCases =
+        Repository.read("testing/verification/cases.md").split("## Not covered", 2)[0];
 
-    assertThat(covered.lines().filter(row -> row.matches("\\| C\\d.*")))
+    assertThat(coveredCases.lines().filter(row -> row.matches("\\| C\\d.*")))
         .isNotEmpty()
         .allMatch(row -> row.matches(".*(Test|Contract)(#\\w+)?`[^|]*\\|"));
   }

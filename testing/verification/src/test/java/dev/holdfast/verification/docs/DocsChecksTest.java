@@ -49,7 +49,7 @@ class DocsChecksTest {
   }
 
   @Test
-  void continuedBlocks_formOneProgram() {
+  void blocksJoinedByContinuesDirective_formOneProgram() {
     MarkdownPage page =
         page(
             "```java",
@@ -84,8 +84,8 @@ class DocsChecksTest {
 
     assertThat(runner.run("false; true").exitCode()).isEqualTo(1);
     assertThat(runner.run("echo $UNKNOWN_VARIABLE").exitCode()).isEqualTo(1);
-    assertThat(runner.parse("if true; echo").printed()).contains("syntax error");
-    assertThat(runner.run("echo out; echo err >&2").printed()).isEqualTo("out\nerr\n");
+    assertThat(runner.checkSyntax("if true; echo").output()).contains("syntax error");
+    assertThat(runner.run("echo out; echo err >&2").output()).isEqualTo("out\nerr\n");
   }
 
   @Test

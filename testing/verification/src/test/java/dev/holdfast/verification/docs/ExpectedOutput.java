@@ -8,7 +8,7 @@ import java.util.stream.Stream;
 /** Compares a snippet's output with the output that its page documents. */
 final class ExpectedOutput {
 
-  private static final String ANY = "…";
+  private static final String WILDCARD = "…";
 
   private ExpectedOutput() {}
 
@@ -21,16 +21,18 @@ final class ExpectedOutput {
   }
 
   /** Whether the printed lines match the expected block. */
-  static boolean matches(CodeBlock expected, String printed) {
+  static boolean matches(CodeBlock expected, String output) {
     String pattern =
         expected.lines().stream()
             .map(line -> line.text().stripTrailing())
             .map(ExpectedOutput::pattern)
             .collect(Collectors.joining("\n"));
-    return Pattern.compile(pattern, Pattern.DOTALL).matcher(printed.stripTrailing()).matches();
+    return Pattern.compile(pattern, Pattern.DOTALL).matcher(output.stripTrailing()).matches();
   }
 
   private static String pattern(String line) {
-    return Stream.of(line.split(ANY, -1)).map(Pattern::quote).collect(Collectors.joining(".*"));
+    return Stream.of(line.split(WILDCARD, -1))
+        .map(Pattern::quote)
+        .collect(Collectors.joining(".*"));
   }
 }

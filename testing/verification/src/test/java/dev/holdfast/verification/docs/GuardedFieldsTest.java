@@ -30,17 +30,17 @@ class GuardedFieldsTest {
     return MUTABLE
         .matcher(source)
         .results()
-        .filter(field -> !FIELD_POLICY.matcher(groupAbove(source, field.start())).find())
+        .filter(field -> !FIELD_POLICY.matcher(textSinceBlankLine(source, field.start())).find())
         .map(field -> field.group(field.group(1) == null ? 2 : 1))
         .toList();
   }
 
-  private static String groupAbove(String source, int field) {
+  private static String textSinceBlankLine(String source, int field) {
     return source.substring(source.lastIndexOf("\n\n", field) + 1, field);
   }
 
   @Test
-  void everyMutableField_documentsItsGuard() {
+  void everyMutableField_documentsItsThreadSafety() {
     assertThat(Repository.files(name -> name.startsWith(ENGINE)))
         .isNotEmpty()
         .allSatisfy(file -> assertThat(undocumented(Repository.read(file))).isEmpty());

@@ -48,8 +48,9 @@ record JavaProgram(String location, String className, List<Line> lines, boolean 
    * {@code check}. A client is declared if the page's prose names it.
    */
   static List<JavaProgram> visibleOf(MarkdownPage page) {
-    boolean introduced = page.codeSpans().stream().anyMatch(span -> span.text().equals(CLIENT));
-    String members = introduced ? "static LockClient " + CLIENT + ";" : "";
+    boolean proseMentionsClient =
+        page.codeSpans().stream().anyMatch(span -> span.text().equals(CLIENT));
+    String members = proseMentionsClient ? "static LockClient " + CLIENT + ";" : "";
     return groups(page).stream()
         .map(blocks -> assemble(blocks, CodeBlock::lines, members))
         .toList();

@@ -72,11 +72,11 @@ final class JavaRunner {
    * @throws AssertionError if it fails or times out
    */
   String run(JavaProgram program) {
-    ByteArrayOutputStream printed = new ByteArrayOutputStream();
+    ByteArrayOutputStream output = new ByteArrayOutputStream();
     PrintStream originalOut = System.out;
     try (URLClassLoader loader =
             new URLClassLoader(new URL[] {folder.toUri().toURL()}, getClass().getClassLoader());
-        PrintStream out = new PrintStream(printed, true, StandardCharsets.UTF_8)) {
+        PrintStream out = new PrintStream(output, true, StandardCharsets.UTF_8)) {
       System.setOut(out);
       Method main = loader.loadClass(program.className()).getDeclaredMethod("main", String[].class);
       main.setAccessible(true);
@@ -92,7 +92,7 @@ final class JavaRunner {
       thread.setContextClassLoader(loader);
       thread.start();
       Object unused = task.get(RUN_TIMEOUT_SECONDS, TimeUnit.SECONDS);
-      return printed.toString(StandardCharsets.UTF_8);
+      return output.toString(StandardCharsets.UTF_8);
     } catch (ExecutionException failure) {
       Throwable cause = failure.getCause();
       boolean wrapped = cause instanceof InvocationTargetException;

@@ -33,19 +33,21 @@ class JavaSnippetsTest {
   }
 
   private void check(MarkdownPage page, JavaProgram program) {
-    try (SnippetServers store = SnippetServers.neededBy(program.source())) {
+    try (SnippetServers servers = SnippetServers.neededBy(program.source())) {
       JavaRunner runner = new JavaRunner(folder);
-      assertThat(runner.compile(program, store.replaceAddresses(program.source()))).isEmpty();
+      assertThat(runner.compile(program, servers.replaceAddresses(program.source()))).isEmpty();
       if (!program.run()) {
         return;
       }
-      String printed = runner.run(program);
+      String output = runner.run(program);
       for (CodeBlock expected : ExpectedOutput.blockAfter(page, lastBlock(page, program))) {
-        assertThat(ExpectedOutput.matches(expected, printed))
-            .as("%sprinted: %s", expected.location(), printed)
+        assertThat(ExpectedOutput.matches(expected, output))
+            .as("%sprinted: %s", expected.location(), output)
             .isTrue();
       }
-      await("no thread is left").atMost(Duration.ofSeconds(20)).until(() -> threads().isEmpty());
+      await("no thread is left")
+          .atMost(Duration.ofSeconds(20))
+          .until(() -> holdfastThreads().isEmpty());
     }
   }
 
@@ -57,7 +59,7 @@ class JavaSnippetsTest {
         .orElseThrow();
   }
 
-  private static List<String> threads() {
+  private static List<String> holdfastThreads() {
     return Thread.getAllStackTraces().keySet().stream()
         .map(Thread::getName)
         .filter(name -> name.startsWith("holdfast-"))

@@ -76,21 +76,21 @@ record MarkdownPage(String name, List<String> lines, List<CodeBlock> blocks, Lis
 
   /** The targets of its links. */
   List<Line> links() {
-    return matches(LINK);
+    return findInProse(LINK);
   }
 
   /** The inline code spans in its prose. */
   List<Line> codeSpans() {
-    return matches(CODE);
+    return findInProse(CODE);
   }
 
   /** Finds matches in the prose, including those that span lines. */
-  private List<Line> matches(Pattern pattern) {
+  private List<Line> findInProse(Pattern pattern) {
     String text = String.join("\n", prose.stream().map(Line::text).toList());
     List<Line> found = new ArrayList<>();
     for (MatchResult match : pattern.matcher(text).results().toList()) {
-      long before = text.chars().limit(match.start()).filter(c -> c == '\n').count();
-      Line line = prose.get((int) before);
+      long precedingLines = text.chars().limit(match.start()).filter(c -> c == '\n').count();
+      Line line = prose.get((int) precedingLines);
       found.add(new Line(line.number(), match.group(1).replace('\n', ' ')));
     }
     return found;
@@ -113,9 +113,9 @@ record MarkdownPage(String name, List<String> lines, List<CodeBlock> blocks, Lis
         String text = page.lines.get(next);
         Matcher fence = FENCE.matcher(text);
         if (fence.matches()) {
-          block(fence.group(1));
+          parseBlock(fence.group(1));
         } else if (text.startsWith(COMMENT_BEGIN)) {
-          comment();
+          parseComment();
         } else {
           if (!text.isBlank()) {
             directives = List.of();
@@ -127,7 +127,7 @@ record MarkdownPage(String name, List<String> lines, List<CodeBlock> blocks, Lis
       }
     }
 
-    private void block(String language) {
+    private void parseBlock(String language) {
       int opening = next + 1;
       List<Line> lines = new ArrayList<>();
       next++;
@@ -144,7 +144,7 @@ record MarkdownPage(String name, List<String> lines, List<CodeBlock> blocks, Lis
       hidden = List.of();
     }
 
-    private void comment() {
+    private void parseComment() {
       int opening = next + 1;
       List<Line> lines = new ArrayList<>();
       boolean ended = false;

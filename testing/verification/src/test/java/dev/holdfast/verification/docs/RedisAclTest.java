@@ -165,9 +165,9 @@ class RedisAclTest {
           raw.command("PING");
           raw.command("WAIT", "2", "10000");
         }
-        RedisServer former = group.primary();
+        RedisServer formerPrimary = group.primary();
         group.failOver();
-        awaitClientsDisconnected(former);
+        awaitClientsDisconnected(formerPrimary);
         // An acquisition with a short timeout would be refused until the session has been verified.
         secondClient.lock("a").acquire().close();
         assertThat(secondClient.lock("b").isLocked()).isTrue();
@@ -181,12 +181,12 @@ class RedisAclTest {
    * A lock acquired on the former primary, by a client that has not detected the failover, would be
    * lost.
    */
-  private static void awaitClientsDisconnected(RedisServer former) {
+  private static void awaitClientsDisconnected(RedisServer formerPrimary) {
     await()
         .atMost(Duration.ofSeconds(20))
         .untilAsserted(
             () -> {
-              try (RawRedis raw = former.raw()) {
+              try (RawRedis raw = formerPrimary.raw()) {
                 assertThat(String.valueOf(raw.command("CLIENT", "LIST")))
                     .doesNotContain("user=holdfast");
               }
@@ -232,7 +232,8 @@ class RedisAclTest {
 
   @ParameterizedTest
   @EnumSource(RedisVersion.class)
-  void missingPermission_errorPointsToTheDocs(RedisVersion version) throws InterruptedException {
+  void missingPermission_errorMessageNamesTheDocsPage(RedisVersion version)
+      throws InterruptedException {
     List<String> withoutZadd =
         documentedAcl().stream().filter(permission -> !permission.equals("+zadd")).toList();
     try (RedisServer server = RedisServer.start(version.assumeAvailable())) {

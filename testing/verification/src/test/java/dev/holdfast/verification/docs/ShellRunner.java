@@ -20,7 +20,7 @@ final class ShellRunner {
   private final Path folder;
 
   /** A script's exit code and combined output. */
-  record Result(int exitCode, String printed) {}
+  record Result(int exitCode, String output) {}
 
   /** Works in an empty folder. */
   ShellRunner(Path folder) {
@@ -36,7 +36,7 @@ final class ShellRunner {
   }
 
   /** Checks the syntax without running the script. */
-  Result parse(String script) {
+  Result checkSyntax(String script) {
     return bash(List.of("-n", "-c", script));
   }
 
@@ -47,14 +47,14 @@ final class ShellRunner {
 
   private Result bash(List<String> arguments) {
     try {
-      Path output = Files.createTempFile(folder, "output", ".txt");
+      Path outputFile = Files.createTempFile(folder, "output", ".txt");
       List<String> command = new ArrayList<>(List.of("setsid", "/bin/bash"));
       command.addAll(arguments);
       ProcessBuilder builder =
           new ProcessBuilder(command)
               .directory(folder.toFile())
               .redirectErrorStream(true)
-              .redirectOutput(output.toFile())
+              .redirectOutput(outputFile.toFile())
               .redirectInput(ProcessBuilder.Redirect.from(new File("/dev/null")));
       builder.environment().put("HOLDFAST_STATE_DIR", folder.resolve("state").toString());
       builder.environment().remove("HOLDFAST_URL");
@@ -63,12 +63,12 @@ final class ShellRunner {
         if (!process.waitFor(TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
           process.descendants().forEach(ProcessHandle::destroyForcibly);
           throw new AssertionError(
-              "The script timed out; output so far: " + Files.readString(output));
+              "The script timed out; output so far: " + Files.readString(outputFile));
         }
       } finally {
         killGroup(process);
       }
-      return new Result(process.exitValue(), Files.readString(output));
+      return new Result(process.exitValue(), Files.readString(outputFile));
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     } catch (InterruptedException e) {

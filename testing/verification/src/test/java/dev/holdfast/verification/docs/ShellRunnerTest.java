@@ -10,11 +10,11 @@ import org.junit.jupiter.api.io.TempDir;
 class ShellRunnerTest {
 
   @Test
-  void backgroundJobThatSurvivesTerm_endsWithTheScript(@TempDir Path folder) {
+  void backgroundJobIgnoringSigterm_isKilledWhenTheScriptEnds(@TempDir Path folder) {
     var result = new ShellRunner(folder).run("trap '' TERM; sleep 60 & echo $!; kill $!; exit 3");
 
     assertThat(result.exitCode()).isEqualTo(3);
-    long job = Long.parseLong(result.printed().strip());
+    long job = Long.parseLong(result.output().strip());
     // A zombie has no command.
     await().until(() -> ProcessHandle.of(job).flatMap(it -> it.info().command()).isEmpty());
   }

@@ -24,18 +24,18 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("slow")
 class ShellSnippetsTest {
 
-  @TempDir static Path tree;
+  @TempDir static Path sourceCopy;
 
   @TempDir Path folder;
 
   @BeforeAll
   @Timeout(value = 10, unit = TimeUnit.MINUTES)
   static void build() throws IOException, InterruptedException {
-    Repository.copyTo(tree);
-    LauncherBuild.installInto(tree);
-    Path log = tree.resolve("build.txt");
+    Repository.copyTo(sourceCopy);
+    LauncherBuild.installInto(sourceCopy);
+    Path log = sourceCopy.resolve("build.txt");
     Process launcher =
-        new ProcessBuilder(tree.resolve("holdfast").toString(), "--version")
+        new ProcessBuilder(sourceCopy.resolve("holdfast").toString(), "--version")
             .redirectErrorStream(true)
             .redirectOutput(log.toFile())
             .start();
@@ -54,17 +54,17 @@ class ShellSnippetsTest {
   }
 
   private void check(MarkdownPage page, ShellScript script) throws IOException {
-    ShellRunner runner = new ShellRunner(folder).withLauncherOf(tree);
+    ShellRunner runner = new ShellRunner(folder).withLauncherOf(sourceCopy);
     if (!script.run()) {
-      assertThat(runner.parse(script.text()).printed()).isEmpty();
+      assertThat(runner.checkSyntax(script.text()).output()).isEmpty();
       return;
     }
-    try (SnippetServers store = SnippetServers.neededBy(script.text())) {
-      ShellRunner.Result result = runner.run(store.replaceAddresses(script.text()));
-      assertThat(result.exitCode()).as(result.printed()).isEqualTo(script.exitCode());
+    try (SnippetServers servers = SnippetServers.neededBy(script.text())) {
+      ShellRunner.Result result = runner.run(servers.replaceAddresses(script.text()));
+      assertThat(result.exitCode()).as(result.output()).isEqualTo(script.exitCode());
       for (CodeBlock expected : ExpectedOutput.blockAfter(page, script.last())) {
-        assertThat(ExpectedOutput.matches(expected, result.printed()))
-            .as("%sprinted: %s", expected.location(), result.printed())
+        assertThat(ExpectedOutput.matches(expected, result.output()))
+            .as("%sprinted: %s", expected.location(), result.output())
             .isTrue();
       }
     } finally {

@@ -18,7 +18,7 @@ class VisibleSnippetsTest {
   }
 
   @Test
-  void callOfTheHarness_isFound() {
+  void visibleCallOfTestOnlyCheckMethod_failsToCompile() {
     assertThat(problems("```java", "check(true);", "```"))
         .singleElement()
         .asString()
@@ -26,7 +26,7 @@ class VisibleSnippetsTest {
   }
 
   @Test
-  void variableOfHiddenLines_isFound() {
+  void useOfVariableDeclaredInHiddenLines_failsToCompile() {
     assertThat(problems("<!-- test:", "int rounds = 2;", "-->", "```java", "rounds--;", "```"))
         .singleElement()
         .asString()
@@ -34,7 +34,7 @@ class VisibleSnippetsTest {
   }
 
   @Test
-  void sharedClient_mustBeIntroduced() {
+  void undeclaredLocksVariable_compilesOnlyIfTheProseMentionsIt() {
     assertThat(problems("```java", "locks.close();", "```")).hasSize(1);
     assertThat(problems("`locks` is a client.", "```java", "locks.close();", "```")).isEmpty();
   }

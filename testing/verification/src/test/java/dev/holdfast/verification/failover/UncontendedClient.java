@@ -26,18 +26,18 @@ final class UncontendedClient implements AutoCloseable {
 
   private final LockClient client;
   private final DistributedLock lock;
-  private final Lease held;
+  private final Lease longHeldLease;
   private final Thread requester = new Thread(this::requestFreeLocks, "steady");
   private final AtomicInteger acquired = new AtomicInteger();
   private final AtomicInteger failures = new AtomicInteger();
-  private final AtomicInteger refusals = new AtomicInteger();
+  private final AtomicInteger reportedBusy = new AtomicInteger();
   private volatile boolean stopped;
 
   /** Connects, acquires the long-held lock and starts the requests. */
   UncontendedClient(String uri, String name) throws InterruptedException {
     this.client = LockClient.builder(uri).clientName("steady").connect();
     this.lock = client.lock(name);
-    this.held = lock.acquire(CONNECT_TIMEOUT);
+    this.longHeldLease = lock.acquire(CONNECT_TIMEOUT);
     requester.start();
   }
 
@@ -49,7 +49,7 @@ final class UncontendedClient implements AutoCloseable {
           acquired.incrementAndGet();
           freeLock.unlock();
         } else {
-          refusals.incrementAndGet();
+          reportedBusy.incrementAndGet();
         }
       } catch (RuntimeException failure) {
         if (!(failure instanceof LockFailure)) {
@@ -70,18 +70,18 @@ final class UncontendedClient implements AutoCloseable {
     requester.join();
     System.out.printf(
         "uncontended: %d acquired, %d failed, %d refused; held all the time: %s%n",
-        acquired.get(), failures.get(), refusals.get(), held.isHeld());
-    assertThat(refusals).hasValue(0);
+        acquired.get(), failures.get(), reportedBusy.get(), longHeldLease.isHeld());
+    assertThat(reportedBusy).hasValue(0);
     assertThat(acquired.get()).isPositive();
-    if (held.isHeld()) {
+    if (longHeldLease.isHeld()) {
       await()
           .atMost(CONNECT_TIMEOUT)
           .until(() -> client.status().sessions().stream().allMatch(session -> session.attached()));
       List<LockView.Holder> holders = lock.inspect().holders();
       assertThat(holders).hasSize(1);
-      assertThat(holders.get(0).fencingToken()).isEqualTo(held.fencingToken());
+      assertThat(holders.get(0).fencingToken()).isEqualTo(longHeldLease.fencingToken());
     } else {
-      assertThat(held.lossReason()).isPresent();
+      assertThat(longHeldLease.lossReason()).isPresent();
     }
   }
 

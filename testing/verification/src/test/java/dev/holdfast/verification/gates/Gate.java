@@ -73,11 +73,11 @@ enum Gate {
       """);
 
   private final String message;
-  private final String members;
+  private final String violatingCode;
 
-  Gate(String message, String members) {
+  Gate(String message, String violatingCode) {
     this.message = message;
-    this.members = members;
+    this.violatingCode = violatingCode;
   }
 
   /** The message that the build prints when the check fails. */
@@ -86,8 +86,8 @@ enum Gate {
   }
 
   /** The class members that the check rejects. */
-  String members() {
-    return members;
+  String violatingCode() {
+    return violatingCode;
   }
 
   /** The name of the generated module that violates this check. */

@@ -36,7 +36,7 @@ final class GateTestProject {
       boolean dependencies = gate == Gate.ONE_VERSION_OF_EACH_LIBRARY;
       project.addModule(
           gate.module(),
-          gate.members().indent(2),
+          gate.violatingCode().indent(2),
           dependencies
               ? dependency("io.lettuce", "lettuce-core") + dependency("org.redisson", "redisson")
               : "");
@@ -93,7 +93,7 @@ final class GateTestProject {
         REPOSITORY_ROOT.resolve("holdfast-bom/pom.xml"), root.resolve("holdfast-bom/pom.xml"));
   }
 
-  private void addModule(String module, String members, String dependencies) throws IOException {
+  private void addModule(String module, String classBody, String dependencies) throws IOException {
     String packageName = "dev.holdfast.trial";
     Path sources = root.resolve(module).resolve("src/main/java/dev/holdfast/trial");
     Files.createDirectories(sources);
@@ -117,7 +117,7 @@ final class GateTestProject {
 
         %s}
         """
-            .formatted(packageName, members));
+            .formatted(packageName, classBody));
     Files.writeString(
         root.resolve(module).resolve("pom.xml"),
         """

@@ -36,7 +36,7 @@ class GatesTest {
 
   @ParameterizedTest
   @EnumSource
-  void faultyModule_failsWithTheMessageOfItsGate(Gate gate) {
+  void faultyModule_failsWithTheMessageOfTheViolatedCheck(Gate gate) {
     assumeTrue(isEnforced(gate), "Not enforced on the compiling JDK; see the root pom.xml.");
 
     assertThat(summaryOf(gate.module())).contains("FAILURE");

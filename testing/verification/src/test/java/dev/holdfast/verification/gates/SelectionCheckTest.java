@@ -37,8 +37,8 @@ class SelectionCheckTest {
         "%regex[.*k{1,2}Test.*]"
       })
   void patternThatMatched_passes(String pattern) throws IOException {
-    report("core", "dev.x.LockTest", PASSED);
-    report("examples/shop", "com.example.ShopTest$Nested", PASSED);
+    writeSurefireReport("core", "dev.x.LockTest", PASSED);
+    writeSurefireReport("examples/shop", "com.example.ShopTest$Nested", PASSED);
     try (LineProcess check = check("-Dtest=" + pattern)) {
       assertThat(check.awaitExit(WAIT)).isZero();
     }
@@ -46,8 +46,8 @@ class SelectionCheckTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"LokTest", "ockTest", "Lock", "dev.y.LockTest", "Fair*#a"})
-  void nameWithoutAReport_fails_evenIfOtherTestsRan(String name) throws IOException {
-    report("core", "dev.x.LockTest", PASSED);
+  void nameThatMatchesNoTest_fails_evenIfOtherTestsRan(String name) throws IOException {
+    writeSurefireReport("core", "dev.x.LockTest", PASSED);
     assertFails("-Dtest=LockTest," + name, "no test matches '" + name + "'");
   }
 
@@ -55,12 +55,12 @@ class SelectionCheckTest {
   @ValueSource(strings = {"-Dtest=#b", "-Dgroups=slwo", "-Dtck.only=Nope"})
   void selectionThatRanNothing_fails(String argument) throws IOException {
     assertFails(argument, "no selected test ran");
-    report("core", "dev.x.LockTest", SKIPPED);
+    writeSurefireReport("core", "dev.x.LockTest", SKIPPED);
     assertFails(argument, "no selected test ran");
   }
 
   @Test
-  void withoutASelection_noTestIsRequired() {
+  void withoutTestFilter_passesEvenIfNoTestRan() {
     try (LineProcess check = check("-DskipTests")) {
       assertThat(check.awaitExit(WAIT)).isZero();
     }
@@ -73,7 +73,8 @@ class SelectionCheckTest {
     }
   }
 
-  private void report(String module, String testClass, String cases) throws IOException {
+  private void writeSurefireReport(String module, String testClass, String cases)
+      throws IOException {
     Path reports = Files.createDirectories(folder.resolve(module + "/target/surefire-reports"));
     Files.writeString(reports.resolve("TEST-" + testClass + ".xml"), cases);
   }

@@ -40,15 +40,16 @@ class LinkageTest {
   @AutoClose private final ZooKeeperNode zookeeper = ZooKeeperNode.start();
 
   @Test
-  void redis_worksWithoutTheModuleJdkNet() throws Exception {
+  void redis_worksWithoutJdkNetModule() throws Exception {
     assertThat(new Loader("jdk.net.", files -> files).run(address("redis"))).isEqualTo(ACQUIRED);
   }
 
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  void everyStore_worksWhenServiceFilesOverwroteEachOther(boolean firstWins) throws Exception {
+  void everyStore_worksWhenServiceFilesOverwroteEachOther(boolean keepFirstFile) throws Exception {
     Loader loader =
-        new Loader(NO_HIDDEN_CLASS, files -> List.of(files.get(firstWins ? 0 : files.size() - 1)));
+        new Loader(
+            NO_HIDDEN_CLASS, files -> List.of(files.get(keepFirstFile ? 0 : files.size() - 1)));
     for (String uri :
         List.of(
             "memory:",
@@ -77,7 +78,7 @@ class LinkageTest {
     "zookeeper, org.apache.jute.",
     "zookeeper, org.slf4j.",
   })
-  void aMissingClass_isNamedAndNotReportedAsAnOutage(String scheme, String hidden)
+  void missingClass_isNamedInTheError_andNotReportedAsAnOutage(String scheme, String hidden)
       throws Exception {
     assertThat(new Loader(hidden, files -> files).run(address(scheme)).replace('/', '.'))
         .contains("missing or incompatible", hidden)
@@ -113,12 +114,12 @@ class LinkageTest {
   private static final class Loader extends URLClassLoader {
 
     private final String hiddenPrefix;
-    private final UnaryOperator<List<URL>> merge;
+    private final UnaryOperator<List<URL>> resourceFilter;
 
-    Loader(String hiddenPrefix, UnaryOperator<List<URL>> merge) throws IOException {
+    Loader(String hiddenPrefix, UnaryOperator<List<URL>> resourceFilter) throws IOException {
       super(new URL[0], getPlatformClassLoader());
       this.hiddenPrefix = hiddenPrefix;
-      this.merge = merge;
+      this.resourceFilter = resourceFilter;
       for (String entry : System.getProperty("java.class.path").split(File.pathSeparator, -1)) {
         addURL(Path.of(entry).toUri().toURL());
       }
@@ -147,7 +148,7 @@ class LinkageTest {
     @Override
     public Enumeration<URL> findResources(String name) throws IOException {
       List<URL> files = Collections.list(super.findResources(name));
-      return Collections.enumeration(files.isEmpty() ? files : merge.apply(files));
+      return Collections.enumeration(files.isEmpty() ? files : resourceFilter.apply(files));
     }
   }
 }

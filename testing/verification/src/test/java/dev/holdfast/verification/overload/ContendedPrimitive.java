@@ -42,7 +42,7 @@ enum ContendedPrimitive {
   }
 
   /** Acquires the lock or all permits, and returns the action that releases them. */
-  Runnable block(LockClient client, Duration wait) throws InterruptedException {
+  Runnable acquireAll(LockClient client, Duration wait) throws InterruptedException {
     if (this == SEMAPHORE) {
       Permits permits = client.semaphore(NAME).acquire(PERMITS, wait);
       return permits::close;

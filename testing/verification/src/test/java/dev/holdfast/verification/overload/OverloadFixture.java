@@ -35,18 +35,18 @@ final class OverloadFixture implements AutoCloseable {
    */
   static final Duration TIMEOUT = Duration.ofMinutes(3);
 
-  private static final long RIVAL_INTERVAL_NANOS = Duration.ofSeconds(1).toNanos();
+  private static final long EXCLUSION_CHECK_INTERVAL_NANOS = Duration.ofSeconds(1).toNanos();
   private static final int SHOWN_MAX = 20;
 
   private final Deque<Runnable> cleanup = new ArrayDeque<>();
   private final Deployment servers;
   private final ProxyNetwork network;
-  private final LockClient rival;
+  private final LockClient otherClient;
   private final MeasuredJvm application;
   private final Set<String> idleKeys;
   private final long idleThreads;
   private Counts status = new Counts(Map.of());
-  private long rivalTriedNanos = System.nanoTime();
+  private long lastExclusionCheckNanos = System.nanoTime();
 
   OverloadFixture(LoadStore store) {
     try {
@@ -55,9 +55,10 @@ final class OverloadFixture implements AutoCloseable {
       network = servers.createNetwork();
       cleanup.push(network::close);
       // The rival only observes, so a busy machine must not make it fail.
-      rival = LockClient.connect(store.address(servers.uri(), "timeout=60s", "connectTimeout=60s"));
-      cleanup.push(rival::close);
-      ContendedPrimitive.prepare(store, rival);
+      otherClient =
+          LockClient.connect(store.address(servers.uri(), "timeout=60s", "connectTimeout=60s"));
+      cleanup.push(otherClient::close);
+      ContendedPrimitive.prepare(store, otherClient);
       application =
           new MeasuredJvm(
               OverloadedApplication.class, network.translate(store.address(servers.uri())));
@@ -96,8 +97,8 @@ final class OverloadFixture implements AutoCloseable {
   }
 
   /** Lets the rival acquire a primitive, and returns the action that releases it. */
-  Runnable block(ContendedPrimitive primitive) throws InterruptedException {
-    return primitive.block(rival, TIMEOUT);
+  Runnable holdWithOtherClient(ContendedPrimitive primitive) throws InterruptedException {
+    return primitive.acquireAll(otherClient, TIMEOUT);
   }
 
   /** Returns the application's counts after the command. */
@@ -112,17 +113,17 @@ final class OverloadFixture implements AutoCloseable {
     assertThat(status.get(OverloadedApplication.UNEXPECTED))
         .as(() -> "unexpected exceptions; " + describe())
         .isZero();
-    if (System.nanoTime() - rivalTriedNanos > RIVAL_INTERVAL_NANOS) {
-      assertRivalIsExcluded();
+    if (System.nanoTime() - lastExclusionCheckNanos > EXCLUSION_CHECK_INTERVAL_NANOS) {
+      assertOtherClientIsExcluded();
     }
     return status;
   }
 
-  void assertRivalIsExcluded() {
-    assertThat(rival.lock(OverloadedApplication.BYSTANDER).tryLock())
+  void assertOtherClientIsExcluded() {
+    assertThat(otherClient.lock(OverloadedApplication.BYSTANDER).tryLock())
         .as(() -> "the rival acquired the bystander's lock; " + describe())
         .isFalse();
-    rivalTriedNanos = System.nanoTime();
+    lastExclusionCheckNanos = System.nanoTime();
   }
 
   void await(String description, Predicate<Counts> condition) {
@@ -163,7 +164,7 @@ final class OverloadFixture implements AutoCloseable {
   }
 
   /** Waits until the bystander lease has enough validity to outlast an outage. */
-  void awaitValidity(Duration validity) {
+  void awaitBystanderValidity(Duration validity) {
     await(
         "a renewal",
         counts -> counts.get(OverloadedApplication.BYSTANDER_MILLIS) >= validity.toMillis());

@@ -129,8 +129,8 @@ class OverloadTest {
     try {
       OverloadFixture current = fixtureFor(store);
       long connections = current.traffic(TcpProxy::connectionsOpen);
-      Cost small = run(current, store, scenario, store.burst() / SIZE_RATIO, null);
-      Cost large = run(current, store, scenario, store.burst(), small.heap);
+      Cost small = run(current, store, scenario, store.burstSize() / SIZE_RATIO, null);
+      Cost large = run(current, store, scenario, store.burstSize(), small.heap);
       compare(store, scenario, small, large, connections);
     } catch (Exception | AssertionError e) {
       closeFixture();
@@ -168,7 +168,7 @@ class OverloadTest {
     fixture.awaitNewAcquisition();
     fixture.awaitOutcomes();
     fixture.awaitEmptyStore();
-    fixture.assertRivalIsExcluded();
+    fixture.assertOtherClientIsExcluded();
 
     long commands = fixture.commands() - commandsBefore;
     long bytes = fixture.traffic(TcpProxy::bytes) - bytesBefore;

@@ -58,7 +58,7 @@ final class OverloadedApplication {
   private static final Duration LONG = Duration.ofHours(1);
 
   private static final int WORKERS = 16;
-  private static final int GRADUAL_REQUESTS_MAX = 50;
+  private static final int HOLD_REQUESTS_IN_FLIGHT_MAX = 50;
 
   enum Command {
     STATUS,
@@ -93,7 +93,7 @@ final class OverloadedApplication {
   private final Deque<CompletableFuture<?>> waiters = new ArrayDeque<>();
   private final ThreadPoolExecutor workers =
       new ThreadPoolExecutor(WORKERS, WORKERS, 0, TimeUnit.SECONDS, new LinkedBlockingQueue<>());
-  private long names;
+  private long nameCounter;
 
   private OverloadedApplication(LockClient client) throws InterruptedException {
     this.client = client;
@@ -126,9 +126,9 @@ final class OverloadedApplication {
       case HOLD -> hold(count);
       case RELEASE -> release();
       case TRY -> tryLocks(count);
-      case WAIT -> repeat(count, () -> waiters.push(await(args.get(2), LONG)));
+      case WAIT -> repeat(count, () -> waiters.push(requestContended(args.get(2), LONG)));
       case WAIT_BRIEFLY ->
-          repeat(count, () -> waiters.push(await(args.get(2), Duration.ofSeconds(2))));
+          repeat(count, () -> waiters.push(requestContended(args.get(2), Duration.ofSeconds(2))));
       case CANCEL -> waiters.forEach(waiter -> waiter.cancel(false));
       case PROBE -> probe();
     }
@@ -144,10 +144,10 @@ final class OverloadedApplication {
   }
 
   private DistributedLock newLock() {
-    return client.lock("name-" + names++);
+    return client.lock("name-" + nameCounter++);
   }
 
-  private CompletableFuture<?> await(String primitive, Duration wait) {
+  private CompletableFuture<?> requestContended(String primitive, Duration wait) {
     CompletableFuture<? extends AutoCloseable> request =
         ContendedPrimitive.valueOf(primitive).request(client, wait);
     track(request, this::closeLater);
@@ -155,11 +155,11 @@ final class OverloadedApplication {
   }
 
   private void hold(int count) {
-    String prefix = "held-" + names++ + "-";
+    String prefix = "held-" + nameCounter++ + "-";
     counters.add(PENDING);
     workers.execute(
         () -> {
-          Semaphore slots = new Semaphore(GRADUAL_REQUESTS_MAX);
+          Semaphore slots = new Semaphore(HOLD_REQUESTS_IN_FLIGHT_MAX);
           for (int i = 0; i < count; i++) {
             slots.acquireUninterruptibly();
             CompletableFuture<Lease> request = client.lock(prefix + i).acquireAsync(LONG);

@@ -47,7 +47,7 @@ enum Scenario {
     void run(OverloadFixture fixture, LoadStore store, int size) {
       fixture.send(Command.HOLD, size);
       fixture.awaitOutcomes();
-      fixture.awaitValidity(Duration.ofSeconds(20));
+      fixture.awaitBystanderValidity(Duration.ofSeconds(20));
       fixture.applyToProxies(TcpProxy::blackHole);
       fixture.send(Command.REQUEST, size / 4);
       fixture.waitFor(STALL_TIME);
@@ -63,7 +63,7 @@ enum Scenario {
     @Override
     void run(OverloadFixture fixture, LoadStore store, int size) throws InterruptedException {
       ContendedPrimitive primitive = ContendedPrimitive.heaviestOn(store);
-      Runnable unblock = fixture.block(primitive);
+      Runnable unblock = fixture.holdWithOtherClient(primitive);
       fixture.applyToProxies(proxy -> proxy.limitBandwidth(store.slowBytesPerSecond()));
       fixture.send(Command.WAIT, size / 2, primitive);
       fixture.send(Command.REQUEST, size / 2);
@@ -77,7 +77,7 @@ enum Scenario {
   OUTAGE {
     @Override
     void run(OverloadFixture fixture, LoadStore store, int size) {
-      fixture.awaitValidity(Duration.ofSeconds(27));
+      fixture.awaitBystanderValidity(Duration.ofSeconds(27));
       fixture.applyToProxies(TcpProxy::refuse);
       fixture.applyToProxies(TcpProxy::cut);
       for (int wave = 1; wave <= 8; wave++) {
@@ -195,7 +195,7 @@ enum Scenario {
   private static Runnable enqueueWaiters(
       OverloadFixture fixture, ContendedPrimitive primitive, int waiters)
       throws InterruptedException {
-    Runnable unblock = fixture.block(primitive);
+    Runnable unblock = fixture.holdWithOtherClient(primitive);
     fixture.send(Command.WAIT, waiters, primitive);
     fixture.awaitNewAcquisition();
     return unblock;

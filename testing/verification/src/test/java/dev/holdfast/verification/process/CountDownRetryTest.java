@@ -59,10 +59,10 @@ class CountDownRetryTest {
   void abortedCountDown_isRetriedOnce_andCountsOnce(Fault fault) throws Exception {
     try (RedisFixture fixture = RedisFixture.create()) {
       RawRedis raw = fixture.raw();
-      DistributedCountDownLatch direct = fixture.client(TTL).countDownLatch("n");
+      DistributedCountDownLatch directLatch = fixture.client(TTL).countDownLatch("n");
       TcpProxy network = fixture.network();
       DistributedCountDownLatch latch = fixture.client(network, TTL).countDownLatch("n");
-      direct.trySetCount(3);
+      directLatch.trySetCount(3);
       raw.resetStats();
 
       FaultTrap trap = fault.inject(network);
@@ -74,17 +74,17 @@ class CountDownRetryTest {
       // applied.
       assertThat(raw.commandStats().get("sismember")).isEqualTo(fault.executedBeforeRetry + 1);
       assertThat(raw.commandStats().get("sadd")).isEqualTo(1);
-      assertThat(direct.getCount()).isEqualTo(2);
+      assertThat(directLatch.getCount()).isEqualTo(2);
     }
   }
 
   @Test
   void abortedLastCountDown_opensTheLatch_andDoesNotAffectTheNextRound() throws Exception {
     try (RedisFixture fixture = RedisFixture.create()) {
-      DistributedCountDownLatch direct = fixture.client(TTL).countDownLatch("n");
+      DistributedCountDownLatch directLatch = fixture.client(TTL).countDownLatch("n");
       TcpProxy network = fixture.network();
       DistributedCountDownLatch latch = fixture.client(network, TTL).countDownLatch("n");
-      direct.trySetCount(1);
+      directLatch.trySetCount(1);
 
       FaultTrap trap = network.cutAfter(COUNT_DOWN);
       network.refuse();
@@ -95,12 +95,12 @@ class CountDownRetryTest {
                 return true;
               });
       trap.awaitTriggered(TestTimeouts.LONG);
-      assertThat(direct.await(TestTimeouts.LONG)).isTrue();
-      assertThat(direct.trySetCount(1)).isTrue();
+      assertThat(directLatch.await(TestTimeouts.LONG)).isTrue();
+      assertThat(directLatch.trySetCount(1)).isTrue();
       network.restore();
 
       assertThat(counting.result()).isTrue();
-      assertThat(direct.getCount()).isEqualTo(1);
+      assertThat(directLatch.getCount()).isEqualTo(1);
     }
   }
 }

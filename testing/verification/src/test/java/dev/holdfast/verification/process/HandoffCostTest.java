@@ -20,7 +20,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class HandoffCostTest {
 
   private static final int PROCESSES = 4;
-  private static final int THREADS = 10;
+  private static final int THREADS_PER_PROCESS = 10;
 
   /** Long enough that no renewal or poll occurs during the test. */
   private static final Duration TTL = Duration.ofMinutes(3);
@@ -33,20 +33,20 @@ class HandoffCostTest {
       lock.lock();
       List<RemoteClient> processes = fixture.processes(PROCESSES, TTL);
       for (RemoteClient process : processes) {
-        for (int i = 0; i < THREADS; i++) {
+        for (int i = 0; i < THREADS_PER_PROCESS; i++) {
           process.send("t" + i + " serve " + (fair ? "k!fair" : "k") + " 1");
         }
       }
-      RedisFixture.awaitQueue(lock, fair ? PROCESSES * THREADS : PROCESSES);
+      RedisFixture.awaitQueue(lock, fair ? PROCESSES * THREADS_PER_PROCESS : PROCESSES);
       RawRedis raw = fixture.raw();
       raw.resetStats();
 
       lock.unlock();
       for (RemoteClient process : processes) {
-        process.awaitAll("serve", THREADS, TestTimeouts.LONG);
+        process.awaitAll("serve", THREADS_PER_PROCESS, TestTimeouts.LONG);
       }
 
-      int handoffs = PROCESSES * THREADS;
+      int handoffs = PROCESSES * THREADS_PER_PROCESS;
       long commands = RedisFixture.scriptCalls(raw);
       System.out.printf(
           "%s: %d commands for %d handoffs%n", fair ? "fair" : "not fair", commands, handoffs);

@@ -12,17 +12,17 @@ import java.util.concurrent.atomic.AtomicLong;
 final class HoldIntervals {
 
   /** An instant at which units are acquired (positive) or released (negative). */
-  private record Edge(long nanos, int units) {}
+  private record UnitChange(long nanos, int units) {}
 
-  private final List<Edge> edges = new ArrayList<>();
+  private final List<UnitChange> changes = new ArrayList<>();
   private int count;
 
   /** Adds intervals in the format {@code FROM-TO}, each of which held the given number of units. */
   void add(List<String> intervals, int units) {
     for (String interval : intervals) {
       int dash = interval.indexOf('-');
-      edges.add(new Edge(Long.parseLong(interval.substring(0, dash)), units));
-      edges.add(new Edge(Long.parseLong(interval.substring(dash + 1)), -units));
+      changes.add(new UnitChange(Long.parseLong(interval.substring(0, dash)), units));
+      changes.add(new UnitChange(Long.parseLong(interval.substring(dash + 1)), -units));
       count++;
     }
   }
@@ -34,9 +34,9 @@ final class HoldIntervals {
   /** Returns the highest number of units that were held at the same time. */
   long maxConcurrentUnits() {
     AtomicLong held = new AtomicLong();
-    return edges.stream()
-        .sorted(Comparator.comparingLong(Edge::nanos).thenComparingInt(Edge::units))
-        .mapToLong(edge -> held.addAndGet(edge.units()))
+    return changes.stream()
+        .sorted(Comparator.comparingLong(UnitChange::nanos).thenComparingInt(UnitChange::units))
+        .mapToLong(change -> held.addAndGet(change.units()))
         .max()
         .orElse(0);
   }

@@ -31,7 +31,7 @@ class KilledWaitersTest {
   }
 
   @Test
-  void plainLock_nextWaiterAcquiresImmediately() throws Exception {
+  void nonFairLock_nextWaiterAcquiresImmediately() throws Exception {
     assertNextAcquires("k", 1, LONG_TTL);
   }
 
@@ -63,7 +63,8 @@ class KilledWaitersTest {
    * Kills a process with waiting threads, and asserts that the next waiter acquires. All waiters of
    * a non-fair lock in one client share one queue entry.
    */
-  private static void assertNextAcquires(String name, int entries, Duration ttl) throws Exception {
+  private static void assertNextAcquires(String name, int queueLength, Duration ttl)
+      throws Exception {
     try (RedisFixture fixture = RedisFixture.create()) {
       RemoteClient b = fixture.process(ttl);
       LockClient a = fixture.clientThatNeverPolls();
@@ -73,7 +74,7 @@ class KilledWaitersTest {
       for (int i = 0; i < WAITERS; i++) {
         b.send("t" + i + " lock " + name);
       }
-      RedisFixture.awaitQueue(lock, entries);
+      RedisFixture.awaitQueue(lock, queueLength);
       b.process().kill();
       DistributedLock last = name.endsWith("!fair") ? c.fairLock("k") : c.lock("k");
       var waiter =
@@ -82,7 +83,7 @@ class KilledWaitersTest {
                 last.lock();
                 return last.isHeldByCurrentThread();
               });
-      RedisFixture.awaitQueue(lock, entries + 1);
+      RedisFixture.awaitQueue(lock, queueLength + 1);
 
       lock.unlock();
 

@@ -35,17 +35,17 @@ class LatchProcessTest {
   void processKilledBeforeCountingDown_keepsTheLatchClosed_untilAnotherCountsDown()
       throws Exception {
     try (RedisFixture fixture = RedisFixture.create()) {
-      List<RemoteClient> all = fixture.processes(4, TTL);
-      RemoteClient awaiting = all.get(0);
+      List<RemoteClient> processes = fixture.processes(4, TTL);
+      RemoteClient awaiting = processes.get(0);
       DistributedCountDownLatch latch = fixture.client(TTL).countDownLatch("n");
       latch.trySetCount(3);
       awaiting.send("t1 latchAwait n 100000");
       awaiting.send("t2 latchAwait n 100000");
       awaitLatchWaiters(fixture, 1);
 
-      all.get(1).call("t1", "countDown", "n");
-      all.get(2).process().kill();
-      all.get(3).call("t1", "countDown", "n");
+      processes.get(1).call("t1", "countDown", "n");
+      processes.get(2).process().kill();
+      processes.get(3).call("t1", "countDown", "n");
 
       assertThat(latch.getCount()).isEqualTo(1);
       assertThat(awaiting.call("t3", "latchAwait", "n 1000").get(0)).isEqualTo("false");
@@ -57,33 +57,35 @@ class LatchProcessTest {
   @Test
   void processKilledAfterCountingDown_stillCounts() throws Exception {
     try (RedisFixture fixture = RedisFixture.create()) {
-      List<RemoteClient> all = fixture.processes(2, TTL);
+      List<RemoteClient> processes = fixture.processes(2, TTL);
       DistributedCountDownLatch latch = fixture.client(TTL).countDownLatch("n");
       latch.trySetCount(2);
-      all.get(0).send("t1 latchAwait n 100000");
+      processes.get(0).send("t1 latchAwait n 100000");
       awaitLatchWaiters(fixture, 1);
 
-      all.get(1).call("t1", "countDown", "n");
-      all.get(1).process().kill();
+      processes.get(1).call("t1", "countDown", "n");
+      processes.get(1).process().kill();
       latch.countDown();
 
-      assertThat(all.get(0).await("t1", "latchAwait", TestTimeouts.LONG).get(0)).isEqualTo("true");
+      assertThat(processes.get(0).await("t1", "latchAwait", TestTimeouts.LONG).get(0))
+          .isEqualTo("true");
     }
   }
 
   @Test
   void processKilledWhileAwaiting_doesNotBlockOtherWaiters_andIsUnregistered() throws Exception {
     try (RedisFixture fixture = RedisFixture.create()) {
-      List<RemoteClient> all = fixture.processes(2, TTL);
+      List<RemoteClient> processes = fixture.processes(2, TTL);
       DistributedCountDownLatch latch = fixture.client(TTL).countDownLatch("n");
       latch.trySetCount(1);
-      all.forEach(process -> process.send("t1 latchAwait n 100000"));
+      processes.forEach(process -> process.send("t1 latchAwait n 100000"));
       awaitLatchWaiters(fixture, 2);
 
-      all.get(0).process().kill();
+      processes.get(0).process().kill();
       latch.countDown();
 
-      assertThat(all.get(1).await("t1", "latchAwait", TestTimeouts.LONG).get(0)).isEqualTo("true");
+      assertThat(processes.get(1).await("t1", "latchAwait", TestTimeouts.LONG).get(0))
+          .isEqualTo("true");
       awaitLatchWaiters(fixture, 0);
     }
   }
@@ -91,7 +93,7 @@ class LatchProcessTest {
   @Test
   void restartWithoutData_failsWaitersWithLatchLostException() throws Exception {
     try (RedisFixture fixture = RedisFixture.create()) {
-      assertLost(fixture, () -> fixture.server().restartWithoutData());
+      assertWaitersFailAfterDataLoss(fixture, () -> fixture.server().restartWithoutData());
     }
   }
 
@@ -99,11 +101,12 @@ class LatchProcessTest {
   void flushAll_failsWaitersWithLatchLostException() throws Exception {
     try (RedisFixture fixture = RedisFixture.create()) {
       RawRedis raw = fixture.raw();
-      assertLost(fixture, () -> raw.command("FLUSHALL"));
+      assertWaitersFailAfterDataLoss(fixture, () -> raw.command("FLUSHALL"));
     }
   }
 
-  private static void assertLost(RedisFixture fixture, Runnable loseData) throws Exception {
+  private static void assertWaitersFailAfterDataLoss(RedisFixture fixture, Runnable loseData)
+      throws Exception {
     List<RemoteClient> awaiting = fixture.processes(2, TTL);
     DistributedCountDownLatch latch = fixture.client(TTL).countDownLatch("n");
     latch.trySetCount(2);

@@ -37,7 +37,7 @@ class PausedSharedHolderTest {
       a.process().pause();
       lock.writeLock().lock();
       fixture.client(TestTimeouts.LONG).lock("k2").lock();
-      try (Permits both = semaphore.acquire(2, TTL.plus(TestTimeouts.LONG))) {
+      try (Permits bothPermits = semaphore.acquire(2, TTL.plus(TestTimeouts.LONG))) {
         network.blackHole();
         a.process().resume();
 
@@ -49,7 +49,7 @@ class PausedSharedHolderTest {
         assertThat(a.call("t1", "unread", "k")).startsWith("failed", "LockLostException");
         assertThat(a.call("t2", "unread", "k2")).startsWith("failed", "LockLostException");
         assertThat(a.call("t1", "releasePermits", "s")).startsWith("failed", "LockLostException");
-        assertThat(both.isHeld()).isTrue();
+        assertThat(bothPermits.isHeld()).isTrue();
         assertThat(semaphore.availablePermits()).isZero();
         assertThat(lock.writeLock().isHeldByCurrentThread()).isTrue();
       }

@@ -25,13 +25,13 @@ class SharedByProcessesTest {
 
   private static final int PROCESSES = 3;
   private static final int ROUNDS = 40;
-  private static final int ENDLESS = 1_000_000;
+  private static final int ENDLESS_ROUNDS = 1_000_000;
 
   /**
    * The weight of a writer in the overlap check. It exceeds that of all readers together, so any
    * overlap with a writer is detected.
    */
-  private static final int WRITER_UNITS = 1_000;
+  private static final int WRITER_WEIGHT = 1_000;
 
   private static final int PERMITS = 4;
 
@@ -54,11 +54,11 @@ class SharedByProcessesTest {
                   if (thread.startsWith("r")) {
                     reads.add(intervals, 1);
                   }
-                  all.add(intervals, thread.startsWith("r") ? 1 : WRITER_UNITS);
+                  all.add(intervals, thread.startsWith("r") ? 1 : WRITER_WEIGHT);
                 });
       }
       assertThat(all.count()).isEqualTo(3 * PROCESSES * ROUNDS);
-      assertThat(all.maxConcurrentUnits()).isEqualTo(WRITER_UNITS);
+      assertThat(all.maxConcurrentUnits()).isEqualTo(WRITER_WEIGHT);
       assertThat(reads.maxConcurrentUnits()).isBetween(2L, 2L * PROCESSES);
       assertThat(fixture.lockKeys()).isEmpty();
     }
@@ -97,10 +97,10 @@ class SharedByProcessesTest {
       DistributedSemaphore semaphore = fixture.client(TestTimeouts.LONG).semaphore("s");
       semaphore.trySetPermits(PERMITS);
       for (RemoteClient process : processes) {
-        process.send("r cycleLock k read " + ENDLESS);
-        process.send("w cycleLock k write " + ENDLESS);
-        process.send("u1 cyclePermits s " + ENDLESS + " 1");
-        process.send("u4 cyclePermits s " + ENDLESS + " " + PERMITS);
+        process.send("r cycleLock k read " + ENDLESS_ROUNDS);
+        process.send("w cycleLock k write " + ENDLESS_ROUNDS);
+        process.send("u1 cyclePermits s " + ENDLESS_ROUNDS + " 1");
+        process.send("u4 cyclePermits s " + ENDLESS_ROUNDS + " " + PERMITS);
       }
       for (RemoteClient process : processes) {
         // Kill it only after the workload has run for a while.

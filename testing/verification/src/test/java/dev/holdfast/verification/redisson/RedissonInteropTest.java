@@ -61,7 +61,7 @@ class RedissonInteropTest {
   private static final Duration WAIT = InstanceProcess.WAIT;
 
   /** Lock names and their channels. */
-  private static final Map<String, String> NAMES =
+  private static final Map<String, String> CHANNEL_SUFFIXES =
       Map.of("orders", "{orders}", "a:{7}:b", "a:{7}:b", "größe 1", "{größe 1}");
 
   @AutoClose private static final RedisServer SINGLE = RedisServer.start();
@@ -76,26 +76,27 @@ class RedissonInteropTest {
   @ValueSource(ints = {3, 4})
   void librariesExcludeAndWakeEachOther(int major) throws Exception {
     try (InstanceProcess redisson = InstanceProcess.withRedisson(major)) {
-      assertLocksAreShared(redisson, CLUSTER.uri(), name -> CLUSTER.primaryOf(name).orElseThrow());
+      assertLibrariesExcludeEachOther(
+          redisson, CLUSTER.uri(), name -> CLUSTER.primaryOf(name).orElseThrow());
       if (major == 4) {
         // Redisson 3.27 has no sharding setting, and unpredictably uses either sharded or ordinary
         // pub/sub.
         redisson.call("shutdown client");
         redisson.call("sharding OFF");
-        assertLocksAreShared(
+        assertLibrariesExcludeEachOther(
             redisson, CLUSTER.uri(), name -> CLUSTER.primaryOf(name).orElseThrow());
       }
       redisson.call("shutdown client");
-      assertLocksAreShared(redisson, SENTINEL.uri(), name -> SENTINEL.primary());
+      assertLibrariesExcludeEachOther(redisson, SENTINEL.uri(), name -> SENTINEL.primary());
       redisson.call("shutdown client");
-      assertLocksAreShared(redisson, SINGLE.uri(), name -> SINGLE);
+      assertLibrariesExcludeEachOther(redisson, SINGLE.uri(), name -> SINGLE);
       assertCliShowsRedissonHolder(redisson);
       assertForceUnlockLosesLease(redisson);
       assertCrashedHolderExpires(redisson);
     }
   }
 
-  private static void assertLocksAreShared(
+  private static void assertLibrariesExcludeEachOther(
       InstanceProcess redisson, String uri, Function<String, RedisServer> primaryOf)
       throws Exception {
     redisson.call("redisson " + uri);
@@ -109,9 +110,9 @@ class RedissonInteropTest {
                   StoreAddress.parse(uri + InstanceProcess.REDISSON_LAYOUT),
                   new StoreContext("new", "host", 1, new SystemTime(), noPolling));
       try {
-        for (String name : NAMES.keySet()) {
+        for (String name : CHANNEL_SUFFIXES.keySet()) {
           try (RawRedis raw = primaryOf.apply(name).raw()) {
-            String channel = "redisson_lock__channel:" + NAMES.get(name);
+            String channel = "redisson_lock__channel:" + CHANNEL_SUFFIXES.get(name);
             assertHandoffsBothWays(
                 redisson,
                 store,
@@ -119,8 +120,10 @@ class RedissonInteropTest {
                 name,
                 () ->
                     Math.max(
-                        count(raw, "NUMSUB", channel),
-                        uri.equals(CLUSTER.uri()) ? count(raw, "SHARDNUMSUB", channel) : 0));
+                        subscriberCount(raw, "NUMSUB", channel),
+                        uri.equals(CLUSTER.uri())
+                            ? subscriberCount(raw, "SHARDNUMSUB", channel)
+                            : 0));
           }
         }
       } finally {
@@ -129,7 +132,7 @@ class RedissonInteropTest {
     }
   }
 
-  private static long count(RawRedis raw, String kind, String channel) {
+  private static long subscriberCount(RawRedis raw, String kind, String channel) {
     return (Long) ((List<?>) raw.command("PUBSUB", kind, channel)).get(1);
   }
 

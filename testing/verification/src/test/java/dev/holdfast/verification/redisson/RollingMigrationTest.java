@@ -32,7 +32,7 @@ class RollingMigrationTest {
 
   @Test
   @Timeout(300)
-  void redissonToNative_losesNoUpdate_andTokensIncrease() throws Exception {
+  void migrationFromRedissonToDefaultLayout_losesNoUpdate_andTokensIncrease() throws Exception {
     Files.write(folder.resolve("counter"), new byte[Long.BYTES]);
     try (RedisServer redis = RedisServer.start()) {
       List<InstanceProcess> running = new ArrayList<>();
@@ -69,9 +69,9 @@ class RollingMigrationTest {
         .doesNotHaveDuplicates();
   }
 
-  private InstanceProcess startCounting(InstanceProcess instance, String connect) {
+  private InstanceProcess startCounting(InstanceProcess instance, String connectCommand) {
     started.add(instance);
-    instance.call(connect);
+    instance.call(connectCommand);
     instance.process().send("count " + folder);
     return instance;
   }

@@ -184,7 +184,7 @@ class CommandCountTest {
   }
 
   @Test
-  void tenThousandHeld_areRenewedByOneCommand() throws Exception {
+  void tenThousandHeldLocks_areRenewedByOneCommand() throws Exception {
     Duration ttl = Duration.ofSeconds(9);
     try (LockClient client = connect(ttl)) {
       List<CompletableFuture<Lease>> pending = new ArrayList<>();
@@ -202,10 +202,10 @@ class CommandCountTest {
           .until(() -> leases.get(0).isHeld() && leases.get(9_999).isHeld());
       // Read this counter first, because another renewal may occur before the second counter is
       // read.
-      long recordReads = raw.commandStats().get("get");
+      long lockKeyReads = raw.commandStats().get("get");
       long renewals = scriptCalls();
       assertThat(renewals).as("renewals in one TTL").isBetween(2L, 4L);
-      assertThat(recordReads).as("records read by the renewals").isBetween(1L, 100 * renewals);
+      assertThat(lockKeyReads).as("records read by the renewals").isBetween(1L, 100 * renewals);
       assertThat(leases).allMatch(Lease::isHeld);
     }
     await().untilAsserted(() -> assertThat(LeftoverKeys.of(raw)).isEmpty());

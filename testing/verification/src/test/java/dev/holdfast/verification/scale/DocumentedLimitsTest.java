@@ -30,7 +30,7 @@ class DocumentedLimitsTest {
   private static final String MEMORY = "memory://documented-limits";
 
   @Test
-  void clientName() {
+  void clientName_isLimitedTo128Characters() {
     LockClientBuilder builder = LockClient.builder(MEMORY);
     try (LockClient client = builder.clientName("c".repeat(128)).connect()) {
       assertThat(client.name()).hasSize(128);
@@ -39,7 +39,7 @@ class DocumentedLimitsTest {
   }
 
   @Test
-  void sessionTtl() {
+  void sessionTtl_isBetween500MillisAndOneHour() {
     for (Duration ttl : new Duration[] {Duration.ofMillis(500), Duration.ofHours(1)}) {
       try (LockClient client = LockClient.builder(MEMORY).sessionTtl(ttl).connect()) {
         assertThat(client.sessionTtl()).isEqualTo(ttl);
@@ -52,7 +52,7 @@ class DocumentedLimitsTest {
   }
 
   @Test
-  void pollingInterval() {
+  void leaderPollingInterval_isAtLeast10Millis() {
     try (LockClient client = LockClient.connect(MEMORY)) {
       client.election("e").observe(Duration.ofMillis(10), leader -> {}).close();
       assertThatIllegalArgumentException()
@@ -63,7 +63,7 @@ class DocumentedLimitsTest {
   @ParameterizedTest
   @ValueSource(strings = {"redis", "etcd", "zookeeper"})
   void prefix(String scheme) throws IOException {
-    assertBound(scheme, "prefix", "p".repeat(64), "p".repeat(65));
+    assertOptionLimit(scheme, "prefix", "p".repeat(64), "p".repeat(65));
   }
 
   @ParameterizedTest
@@ -74,16 +74,22 @@ class DocumentedLimitsTest {
     "zookeeper, maxBuffer, 1024, 1023",
     "zookeeper, maxBuffer, 268435456, 268435457"
   })
-  void addressOption(String scheme, String option, String boundaryValue, String invalidValue)
-      throws IOException {
-    assertBound(scheme, option, boundaryValue, invalidValue);
+  void addressOption_isRejectedBeyondItsLimit(
+      String scheme, String option, String boundaryValue, String invalidValue) throws IOException {
+    assertOptionLimit(scheme, option, boundaryValue, invalidValue);
   }
 
-  private static void assertBound(
+  private static void assertOptionLimit(
       String scheme, String option, String boundaryValue, String invalidValue) throws IOException {
-    try (ServerSocket silent = new ServerSocket(0, 50, InetAddress.getLoopbackAddress())) {
+    try (ServerSocket unresponsiveServer =
+        new ServerSocket(0, 50, InetAddress.getLoopbackAddress())) {
       String uri =
-          scheme + "://127.0.0.1:" + silent.getLocalPort() + "?timeout=100ms&" + option + "=";
+          scheme
+              + "://127.0.0.1:"
+              + unresponsiveServer.getLocalPort()
+              + "?timeout=100ms&"
+              + option
+              + "=";
 
       LockClient.builder(uri + boundaryValue).lazyConnect(true).connect().close();
       assertThatIllegalArgumentException()
@@ -94,7 +100,7 @@ class DocumentedLimitsTest {
   }
 
   @Test
-  void guardedResourceName() throws SQLException {
+  void guardedResourceName_isLimitedTo1024Characters() throws SQLException {
     JdbcGuard guard = JdbcGuard.create();
     try (Connection connection = DriverManager.getConnection("jdbc:h2:mem:")) {
       guard.createTable(connection);
@@ -107,7 +113,7 @@ class DocumentedLimitsTest {
   }
 
   @Test
-  void holdersCountedByList() throws InterruptedException {
+  void list_countsAtMost500Holders() throws InterruptedException {
     try (LockClient client = LockClient.connect(MEMORY)) {
       DistributedSemaphore semaphore = client.semaphore("counted");
       semaphore.trySetPermits(501);
@@ -123,7 +129,7 @@ class DocumentedLimitsTest {
   }
 
   @Test
-  void threadName() throws InterruptedException {
+  void storedThreadName_isTruncatedTo1000Characters() throws InterruptedException {
     String original = Thread.currentThread().getName();
     try (RedisServer server = RedisServer.start();
         LockClient client = LockClient.connect(server.uri())) {
@@ -138,7 +144,7 @@ class DocumentedLimitsTest {
   }
 
   @Test
-  void waitersReadByInspect() throws InterruptedException {
+  void inspect_returnsAtMost100000Waiters() throws InterruptedException {
     try (RedisServer server = RedisServer.start();
         RawRedis raw = server.raw();
         LockClient client = LockClient.connect(server.uri() + "?timeout=1m")) {

@@ -47,9 +47,9 @@ class ManyNamesTest {
         RawRedis raw = server.raw();
         LockClient client = LockClient.connect(server.uri());
         LockClient holder = LockClient.connect(server.uri())) {
-      cycle(client, holder, "warm-up-", 20_000);
+      useNames(client, holder, "warm-up-", 20_000);
       long before = usedHeap();
-      cycle(client, holder, "name-", NAMES);
+      useNames(client, holder, "name-", NAMES);
       await("the end of the last lease times")
           .atMost(LONG)
           .untilAsserted(() -> assertThat(LeftoverKeys.of(raw)).isEmpty());
@@ -57,7 +57,7 @@ class ManyNamesTest {
     }
   }
 
-  private static void cycle(LockClient client, LockClient holder, String prefix, int count)
+  private static void useNames(LockClient client, LockClient holder, String prefix, int count)
       throws Exception {
     Semaphore inFlight = new Semaphore(MAX_IN_FLIGHT);
     Queue<Throwable> failures = new ConcurrentLinkedQueue<>();

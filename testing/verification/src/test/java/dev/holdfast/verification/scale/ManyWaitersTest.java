@@ -31,7 +31,7 @@ class ManyWaitersTest {
   private RedisServer server;
   private RawRedis raw;
   private final Queue<Throwable> failures = new ConcurrentLinkedQueue<>();
-  private final AtomicInteger served = new AtomicInteger();
+  private final AtomicInteger acquisitions = new AtomicInteger();
 
   @BeforeEach
   void start() {
@@ -49,7 +49,7 @@ class ManyWaitersTest {
   void tenThousandThreads_onTenThousandContendedNames_areAllServed() throws Exception {
     int count = 10_000;
     try (LockClient holder = LockClient.connect(server.uri());
-        LockClient waiters = LockClient.connect(server.uri())) {
+        LockClient waitingClient = LockClient.connect(server.uri())) {
       List<CompletableFuture<Lease>> held = new ArrayList<>();
       for (int i = 0; i < count; i++) {
         held.add(holder.lock("name-" + i).acquireAsync(Duration.ofSeconds(60)));
@@ -57,18 +57,21 @@ class ManyWaitersTest {
       CompletableFuture.allOf(held.toArray(CompletableFuture[]::new)).get();
       List<Thread> threads = new ArrayList<>();
       for (int i = 0; i < count; i++) {
-        threads.add(startWaiter(waiters.lock("name-" + i)));
+        threads.add(startWaiter(waitingClient.lock("name-" + i)));
       }
       await()
           .atMost(Duration.ofMinutes(2))
-          .until(() -> waitersInStore(waiters, count - 1) == 1 && waitersInStore(waiters, 0) == 1);
+          .until(
+              () ->
+                  waitersInStore(waitingClient, count - 1) == 1
+                      && waitersInStore(waitingClient, 0) == 1);
       for (CompletableFuture<Lease> lease : held) {
         lease.get().close();
       }
       join(threads);
     }
     assertThat(failures).isEmpty();
-    assertThat(served).hasValue(count);
+    assertThat(acquisitions).hasValue(count);
     await().untilAsserted(() -> assertThat(LeftoverKeys.of(raw)).isEmpty());
   }
 
@@ -87,7 +90,7 @@ class ManyWaitersTest {
       join(threads);
     }
     assertThat(failures).isEmpty();
-    assertThat(served).hasValue(count);
+    assertThat(acquisitions).hasValue(count);
     await().untilAsserted(() -> assertThat(LeftoverKeys.of(raw)).isEmpty());
   }
 
@@ -97,7 +100,7 @@ class ManyWaitersTest {
           try {
             lock.lock();
             try {
-              served.incrementAndGet();
+              acquisitions.incrementAndGet();
             } finally {
               lock.unlock();
             }

@@ -38,14 +38,14 @@ class TimeoutCostTest {
   void redis_runsTheSameCommands() throws InterruptedException {
     try (RedisServer server = RedisServer.start();
         RawRedis raw = server.raw()) {
-      assertConstant(server.uri(), () -> commands(raw));
+      assertCostIsIndependentOfQueueLength(server.uri(), () -> commands(raw));
     }
   }
 
   @Test
   void etcd_sendsTheSameBytes() throws InterruptedException {
     try (EtcdServer server = EtcdServer.start()) {
-      assertConstant(
+      assertCostIsIndependentOfQueueLength(
           server.uri(), () -> server.raw().metric("etcd_network_client_grpc_sent_bytes_total"));
     }
   }
@@ -53,7 +53,7 @@ class TimeoutCostTest {
   @Test
   void zooKeeper_receivesTheSameRequests() throws InterruptedException {
     try (ZooKeeperNode server = ZooKeeperNode.start()) {
-      assertConstant(
+      assertCostIsIndependentOfQueueLength(
           server.uri(),
           () ->
               Long.parseLong(server.command("srvr").replaceAll("(?s).*Received: (\\d+).*", "$1")));
@@ -69,17 +69,17 @@ class TimeoutCostTest {
         var unused = holder.lock("name-" + i).acquire();
       }
       long startNanos = System.nanoTime();
-      int detailed = 0;
+      int failuresWithDetails = 0;
       for (int i = 0; i < names; i++) {
         String name = "name-" + i;
-        detailed +=
+        failuresWithDetails +=
             expectNotAcquired(() -> caller.lock(name).acquireAsync(Duration.ZERO)).view().isEmpty()
                 ? 0
                 : 1;
       }
-      long windows = 1 + Duration.ofNanos(System.nanoTime() - startNanos).toMillis() / 250;
+      long rateLimitWindows = 1 + Duration.ofNanos(System.nanoTime() - startNanos).toMillis() / 250;
 
-      assertThat((long) detailed).isBetween(64L, 64 * windows);
+      assertThat((long) failuresWithDetails).isBetween(64L, 64 * rateLimitWindows);
     }
   }
 
@@ -103,7 +103,7 @@ class TimeoutCostTest {
   }
 
   @Test
-  void liveReaderBehindManyDeadOnes_isStillReported() throws InterruptedException {
+  void liveReaderListedAfterManyDeadReaders_isStillReported() throws InterruptedException {
     try (RedisServer server = RedisServer.start();
         RawRedis raw = server.raw();
         LockClient reader = connect(server.uri());
@@ -134,7 +134,8 @@ class TimeoutCostTest {
     return (LockNotAcquiredException) Objects.requireNonNull(failure.getCause());
   }
 
-  private static void assertConstant(String uri, LongSupplier counter) throws InterruptedException {
+  private static void assertCostIsIndependentOfQueueLength(String uri, LongSupplier counter)
+      throws InterruptedException {
     Map<String, Long> shortQueueCosts = costs(uri, SHORT_QUEUE, counter);
     Map<String, Long> longQueueCosts = costs(uri, LONG_QUEUE, counter);
 

@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class RemoteMain {
 
-  private static final String FAIR = "!fair";
+  private static final String FAIR_SUFFIX = "!fair";
 
   private final LockClient client;
   private final Map<String, ExecutorService> threads = new ConcurrentHashMap<>();
@@ -135,9 +135,9 @@ public final class RemoteMain {
         DistributedLock lock = lock(fields);
         lock.lock();
         try {
-          String since = now();
+          String acquiredAt = now();
           LockSupport.parkNanos(millis(fields, 1).toNanos());
-          yield since;
+          yield acquiredAt;
         } finally {
           lock.unlock();
         }
@@ -165,8 +165,8 @@ public final class RemoteMain {
 
   private DistributedLock lock(List<String> fields) {
     String name = fields.get(0);
-    return name.endsWith(FAIR)
-        ? client.fairLock(name.substring(0, name.length() - FAIR.length()))
+    return name.endsWith(FAIR_SUFFIX)
+        ? client.fairLock(name.substring(0, name.length() - FAIR_SUFFIX.length()))
         : client.lock(name);
   }
 

@@ -15,7 +15,7 @@ import java.util.concurrent.locks.LockSupport;
 /** The commands of {@link RemoteMain} for read-write locks and semaphores. */
 final class RemoteSharedCommands {
 
-  private static final Duration LONG = Duration.ofMinutes(2);
+  private static final Duration ACQUIRE_TIMEOUT = Duration.ofMinutes(2);
   private static final long MAX_HOLD_NANOS = Duration.ofMillis(4).toNanos();
 
   private final LockClient client;
@@ -44,7 +44,7 @@ final class RemoteSharedCommands {
       }
       case "isReading" -> lock(name).readLock().isHeldByCurrentThread() + " " + now();
       case "permits" -> {
-        Permits acquired = client.semaphore(name).acquire(count(fields), LONG);
+        Permits acquired = client.semaphore(name).acquire(count(fields), ACQUIRE_TIMEOUT);
         permits.put(name, acquired);
         yield acquired.count() + " " + now();
       }
@@ -54,11 +54,11 @@ final class RemoteSharedCommands {
         yield now();
       }
       case "cycleLock" ->
-          cycle(
+          acquireRepeatedly(
               fields.get(1).equals("read") ? lock(name).readLock() : lock(name).writeLock(),
               Integer.parseInt(fields.get(2)));
       case "cyclePermits" ->
-          cycle(client.semaphore(name), count(fields), Integer.parseInt(fields.get(2)));
+          acquireRepeatedly(client.semaphore(name), count(fields), Integer.parseInt(fields.get(2)));
       default -> throw new IllegalArgumentException("Unknown command " + command);
     };
   }
@@ -72,7 +72,7 @@ final class RemoteSharedCommands {
   }
 
   /** Locks and unlocks repeatedly. Returns each hold as {@code FROM-TO} on the monotonic clock. */
-  private static String cycle(Lock lock, int rounds) {
+  private static String acquireRepeatedly(Lock lock, int rounds) {
     StringBuilder intervals = new StringBuilder();
     for (int i = 0; i < rounds; i++) {
       lock.lock();
@@ -85,11 +85,11 @@ final class RemoteSharedCommands {
     return intervals.toString().trim();
   }
 
-  private static String cycle(DistributedSemaphore semaphore, int rounds, int permits)
+  private static String acquireRepeatedly(DistributedSemaphore semaphore, int rounds, int permits)
       throws InterruptedException {
     StringBuilder intervals = new StringBuilder();
     for (int i = 0; i < rounds; i++) {
-      try (Permits acquired = semaphore.acquire(permits, LONG)) {
+      try (Permits acquired = semaphore.acquire(permits, ACQUIRE_TIMEOUT)) {
         intervals.append(acquired.isHeld() ? holdBriefly() : "");
       }
     }

@@ -24,7 +24,7 @@ class SoakTest {
   @Test
   @Tag("slow")
   @Timeout(300)
-  void plantedLeak_isReported() throws InterruptedException {
+  void deliberateLeak_isReported() throws InterruptedException {
     SoakReport report =
         new SoakRun(
                 LoadStore.REDIS,
@@ -42,7 +42,7 @@ class SoakTest {
   }
 
   @Test
-  void steadyRise_isGrowth_inEveryMetric() {
+  void steadyRise_isReportedAsGrowthInEveryMetric() {
     assertThat(problems(RISING, RISING))
         .containsExactly(
             "GROWTH: heap bytes 500000, 1000000, 1500000",
@@ -52,14 +52,14 @@ class SoakTest {
   }
 
   @Test
-  void warmUpSpikesAndASingleStep_areNotGrowth() {
+  void warmUpOrSpikesOrOneTimeIncrease_areNotReportedAsGrowth() {
     assertThat(problems(sample -> Math.min(sample, 5), RISING)).isEmpty();
     assertThat(problems(sample -> sample % 2 * sample, RISING)).isEmpty();
     assertThat(problems(sample -> sample < 10 ? 0 : 100, RISING)).isEmpty();
   }
 
   @Test
-  void stalledWorkload_isReportedAsVacuous() {
+  void workloadThatStopsCompletingOperations_failsTheRun() {
     assertThat(problems(sample -> 0, sample -> Math.min(sample, 9)))
         .contains("VACUOUS: no LATCH operation completed in the second half")
         .allMatch(problem -> problem.startsWith("VACUOUS"));
@@ -73,20 +73,27 @@ class SoakTest {
     assertThat(Soak.run("--pace", "0")).isEqualTo(64);
   }
 
-  private static List<String> problems(IntUnaryOperator level, IntUnaryOperator work) {
+  private static List<String> problems(
+      IntUnaryOperator resourceUsage, IntUnaryOperator completedOperations) {
     List<Sample> samples =
         IntStream.range(0, SoakReport.SAMPLES)
-            .mapToObj(i -> sample(i, level.applyAsInt(i), work.applyAsInt(i)))
+            .mapToObj(
+                i -> sample(i, resourceUsage.applyAsInt(i), completedOperations.applyAsInt(i)))
             .toList();
     return new SoakReport(LoadStore.REDIS, Duration.ofMinutes(5), 1, samples).problems();
   }
 
-  private static Sample sample(int index, int level, long work) {
-    Map<String, Long> counts = new HashMap<>(Map.of(Workload.COMPLETED, work, Workload.FAILED, 1L));
-    Operation.supportedBy(LoadStore.REDIS).forEach(operation -> counts.put(operation.name(), work));
-    Heap heap = new Heap(100_000L * level, new Counts(Map.of("Leak", 100L * level)));
+  private static Sample sample(int index, int resourceUsage, long completedOperations) {
+    Map<String, Long> counts =
+        new HashMap<>(Map.of(Workload.COMPLETED, completedOperations, Workload.FAILED, 1L));
+    Operation.supportedBy(LoadStore.REDIS)
+        .forEach(operation -> counts.put(operation.name(), completedOperations));
+    Heap heap =
+        new Heap(100_000L * resourceUsage, new Counts(Map.of("Leak", 100L * resourceUsage)));
     Set<String> keys =
-        IntStream.range(0, 10 * level).mapToObj(key -> "key-" + key).collect(Collectors.toSet());
-    return new Sample(index, new Counts(counts), heap, level, keys, 0);
+        IntStream.range(0, 10 * resourceUsage)
+            .mapToObj(key -> "key-" + key)
+            .collect(Collectors.toSet());
+    return new Sample(index, new Counts(counts), heap, resourceUsage, keys, 0);
   }
 }

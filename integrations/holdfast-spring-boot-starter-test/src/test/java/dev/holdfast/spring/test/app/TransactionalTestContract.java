@@ -72,7 +72,7 @@ public abstract class TransactionalTestContract {
 
   @Test
   @Transactional(propagation = Propagation.NOT_SUPPORTED)
-  void fencedMethod_inACallersTransactionThatNoTestManages_isRefused() {
+  void fencedMethod_insideAnApplicationTransaction_isRefused() {
     assertRefusedInACallersTransaction();
   }
 

@@ -205,12 +205,12 @@ final class Bank implements AutoCloseable {
         builder.afterPropertiesSet();
         factory = builder.getObject();
       }
-      PlatformTransactionManager own =
+      PlatformTransactionManager bean =
           factory == null ? new JdbcTransactionManager(source) : new JpaTransactionManager(factory);
-      app.registerBean("transactionManager", PlatformTransactionManager.class, () -> own);
+      app.registerBean("transactionManager", PlatformTransactionManager.class, () -> bean);
     } else if (setup.wrapper != null) {
-      DataSource own = source;
-      app.registerBean("dataSource", DataSource.class, () -> own);
+      DataSource bean = source;
+      app.registerBean("dataSource", DataSource.class, () -> bean);
     } else {
       app.getBeanFactory()
           .addBeanPostProcessor(

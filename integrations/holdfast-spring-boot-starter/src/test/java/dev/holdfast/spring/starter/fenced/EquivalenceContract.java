@@ -98,18 +98,18 @@ abstract class EquivalenceContract {
     final String audit = bank.openAccount();
     final List<Integer> reads = new ArrayList<>();
     final Service service;
-    final boolean inView;
+    final boolean openInViewEnabled;
     SpyDataSource.Listener listener = SpyDataSource.NONE;
     Connection lastUsed;
     int connections;
     boolean dropsConnection;
 
-    Run(boolean fenced, boolean inView) {
+    Run(boolean fenced, boolean openInViewEnabled) {
       this.service =
           fenced
               ? bank.context.getBean(Service.Fenced.class)
               : bank.context.getBean(Service.Plain.class);
-      this.inView = inView;
+      this.openInViewEnabled = openInViewEnabled;
     }
 
     void read() {
@@ -147,7 +147,8 @@ abstract class EquivalenceContract {
               bank.spy.listener = SpyDataSource.NONE;
             }
           };
-      Throwable thrown = catchThrowable(inView ? () -> bank.withOpenInView(id, call) : call::run);
+      Throwable thrown =
+          catchThrowable(openInViewEnabled ? () -> bank.withOpenInView(id, call) : call::run);
       bank.assertNothingLeaks();
       // NOWAIT fails if a row is still locked. After a dropped connection, wait for the server to
       // notice it.
@@ -227,19 +228,20 @@ abstract class EquivalenceContract {
     return bodies;
   }
 
-  private Outcome assertSameOutcome(boolean inView, Method method, Consumer<Run> body) {
-    Outcome plain = new Run(false, inView).call(method, body);
-    Outcome fenced = new Run(true, inView).call(method, body);
-    assertThat(fenced).usingRecursiveComparison().ignoringFields("connections").isEqualTo(plain);
+  private Outcome assertSameOutcome(boolean openInViewEnabled, Method method, Consumer<Run> body) {
+    Outcome unfenced = new Run(false, openInViewEnabled).call(method, body);
+    Outcome fenced = new Run(true, openInViewEnabled).call(method, body);
+    assertThat(fenced).usingRecursiveComparison().ignoringFields("connections").isEqualTo(unfenced);
     // With manual wiring or open-in-view, fencing may use one connection even if the method needs
     // none.
     assertThat(fenced.connections())
-        .isLessThanOrEqualTo(Math.max(plain.connections(), manuallyWired || inView ? 1 : 0));
+        .isLessThanOrEqualTo(
+            Math.max(unfenced.connections(), manuallyWired || openInViewEnabled ? 1 : 0));
     return fenced;
   }
 
-  private static String title(boolean inView, Object... parts) {
-    return (inView ? "open in view: " : "") + List.of(parts);
+  private static String title(boolean openInViewEnabled, Object... parts) {
+    return (openInViewEnabled ? "open in view: " : "") + List.of(parts);
   }
 
   @TestFactory
@@ -247,12 +249,12 @@ abstract class EquivalenceContract {
     List<DynamicTest> tests = new ArrayList<>();
     openInView()
         .forEach(
-            inView ->
+            openInViewEnabled ->
                 METHODS.forEach(
-                    (declared, method) ->
+                    (transactionMode, method) ->
                         tests.add(
                             dynamicTest(
-                                title(inView, declared),
+                                title(openInViewEnabled, transactionMode),
                                 () ->
                                     bodies()
                                         .forEach(
@@ -261,7 +263,7 @@ abstract class EquivalenceContract {
                                                     name,
                                                     () ->
                                                         assertSameOutcome(
-                                                            inView, method, body)))))));
+                                                            openInViewEnabled, method, body)))))));
     return tests.stream();
   }
 
@@ -278,11 +280,13 @@ abstract class EquivalenceContract {
     Method method = (service, id, work) -> bank.transaction(() -> service.requiresNew(id, work));
     return openInView()
         .map(
-            inView ->
+            openInViewEnabled ->
                 dynamicTest(
-                    title(inView),
+                    title(openInViewEnabled),
                     () ->
-                        assertThat(assertSameOutcome(inView, method, Run::deposit).balance())
+                        assertThat(
+                                assertSameOutcome(openInViewEnabled, method, Run::deposit)
+                                    .balance())
                             .isOne()));
   }
 
@@ -324,16 +328,16 @@ abstract class EquivalenceContract {
   Stream<DynamicTest> poolOfTwo_servesTwoCalls() {
     return openInView()
         .flatMap(
-            inView ->
+            openInViewEnabled ->
                 Stream.of("REQUIRED", "read-only", "no transaction")
                     .map(
-                        declared ->
+                        transactionMode ->
                             dynamicTest(
-                                title(inView, declared),
-                                () -> callTwice(inView, METHODS.get(declared)))));
+                                title(openInViewEnabled, transactionMode),
+                                () -> callTwice(openInViewEnabled, METHODS.get(transactionMode)))));
   }
 
-  private void callTwice(boolean inView, Method method) {
+  private void callTwice(boolean openInViewEnabled, Method method) {
     CyclicBarrier barrier = new CyclicBarrier(2);
     Runnable awaitOther =
         () -> assertThat(catchThrowable(() -> barrier.await(20, TimeUnit.SECONDS))).isNull();
@@ -353,7 +357,7 @@ abstract class EquivalenceContract {
           };
       calls.add(
           CompletableFuture.runAsync(
-              inView ? () -> bank.withOpenInView(id, call) : call,
+              openInViewEnabled ? () -> bank.withOpenInView(id, call) : call,
               task -> new Thread(task).start()));
     }
     calls.forEach(call -> assertThat(call).succeedsWithin(Duration.ofSeconds(25)));
@@ -385,26 +389,26 @@ abstract class EquivalenceContract {
             "a listener's write",
             deposit.andThen(run -> Bank.afterCommit(() -> bank.add(run.audit, 1))));
     List<DynamicTest> tests = new ArrayList<>();
-    for (boolean inView : openInView().toList()) {
+    for (boolean openInViewEnabled : openInView().toList()) {
       for (Fault fault : Fault.values()) {
         scenarios.forEach(
             (scenario, body) ->
                 tests.add(
                     dynamicTest(
-                        title(inView, fault, scenario),
-                        () -> injectAtEachStep(inView, fault, body))));
+                        title(openInViewEnabled, fault, scenario),
+                        () -> injectAtEachStep(openInViewEnabled, fault, body))));
       }
     }
     return tests.stream();
   }
 
-  private void injectAtEachStep(boolean inView, Fault fault, Consumer<Run> body) {
-    Outcome faultFree = new Run(true, inView).call(Service::required, body);
+  private void injectAtEachStep(boolean openInViewEnabled, Fault fault, Consumer<Run> body) {
+    Outcome faultFree = new Run(true, openInViewEnabled).call(Service::required, body);
     assertThat(faultFree.thrown()).isNull();
     assertThat(faultFree.balance()).isOne();
-    int rejected = 0;
+    int failedCalls = 0;
     for (int index = 0; ; index++) {
-      Run run = new Run(true, inView);
+      Run run = new Run(true, openInViewEnabled);
       List<String> steps = new ArrayList<>();
       int faultIndex = index;
       run.dropsConnection = fault == Fault.CONNECTION_DROPPED;
@@ -428,9 +432,9 @@ abstract class EquivalenceContract {
           () ->
               assertAccurateOutcome(
                   fault, outcome, faultFree, steps.subList(faultIndex, steps.size())));
-      rejected += outcome.thrown() == null ? 0 : 1;
+      failedCalls += outcome.thrown() == null ? 0 : 1;
     }
-    assertThat(rejected).isGreaterThanOrEqualTo(5);
+    assertThat(failedCalls).isGreaterThanOrEqualTo(5);
   }
 
   private void inject(Fault fault, Connection connection) throws SQLException {
@@ -446,7 +450,7 @@ abstract class EquivalenceContract {
   }
 
   private static void assertAccurateOutcome(
-      Fault fault, Outcome outcome, Outcome faultFree, List<String> fromFault) {
+      Fault fault, Outcome outcome, Outcome faultFree, List<String> stepsFromFault) {
     int written = outcome.balance() + outcome.audit();
     if (outcome.thrown() == null) {
       assertThat(written).isEqualTo(faultFree.balance() + faultFree.audit());
@@ -461,8 +465,8 @@ abstract class EquivalenceContract {
       assertThat(outcome.thrown())
           .isIn(null, FencedRollbackException.class, PartialCommitException.class);
       // Only a commit that had passed its check may follow the loss.
-      if (!fromFault.get(0).equals("commit") && fromFault.contains("after commit")) {
-        assertThat(fromFault.get(0)).isEqualTo("after commit");
+      if (!stepsFromFault.get(0).equals("commit") && stepsFromFault.contains("after commit")) {
+        assertThat(stepsFromFault.get(0)).isEqualTo("after commit");
       }
     }
   }

@@ -169,7 +169,7 @@ abstract class FencingContract {
   }
 
   @Test
-  void staleToken_readsNothing() {
+  void staleToken_isRejectedBeforeTheFirstQuery() {
     recordHigherToken();
     Runnable body = this::readAndFail;
     assertRolledBack(() -> calls.transactional(id, body));
@@ -238,9 +238,9 @@ abstract class FencingContract {
    */
   @Test
   void guardRowLockedByAnotherTransaction_timesOutWithARetryableException() throws SQLException {
-    try (Connection paused = bank.externalJdbc.getDataSource().getConnection()) {
-      paused.setAutoCommit(false);
-      JdbcGuard.create().check(paused, id, 1);
+    try (Connection blockingConnection = bank.externalJdbc.getDataSource().getConnection()) {
+      blockingConnection.setAutoCommit(false);
+      JdbcGuard.create().check(blockingConnection, id, 1);
       for (Runnable call :
           List.<Runnable>of(
               () -> calls.transactional(id, this::deposit), () -> calls.shared(id, this::read))) {
@@ -249,7 +249,7 @@ abstract class FencingContract {
             .hasMessageContainingAll("within 1s", "idle-timeout");
         bank.assertNothingLeaks();
       }
-      paused.commit();
+      blockingConnection.commit();
     }
     calls.transactional(id, this::deposit);
     assertThat(bank.committedBalance(id)).isOne();
@@ -261,13 +261,13 @@ abstract class FencingContract {
         id,
         () -> {
           read();
-          long earlier = Bank.lease().fencingToken() - 1;
+          long lowerToken = Bank.lease().fencingToken() - 1;
           assertThatThrownBy(
                   () ->
                       bank.externalJdbc.execute(
                           (Connection connection) -> {
                             connection.setAutoCommit(false);
-                            JdbcGuard.create().check(connection, id, earlier);
+                            JdbcGuard.create().check(connection, id, lowerToken);
                             return true;
                           }))
               .isInstanceOf(StaleTokenException.class);
@@ -347,7 +347,7 @@ abstract class FencingContract {
   }
 
   @Test
-  void reader_doesNotRaiseTheToken() {
+  void readLockHolder_doesNotRecordItsFencingToken() {
     calls.shared(id, this::deposit);
     assertThat(bank.committedBalance(id)).isOne();
     assertThat(acceptedToken()).isZero();
@@ -435,7 +435,7 @@ abstract class FencingContract {
   }
 
   @Test
-  void rollbackToASavepoint_keepsTheCheck() {
+  void rollbackToASavepoint_keepsTheRecordedToken() {
     TransactionTemplate nested =
         new TransactionTemplate(access == Access.JPA ? sameDatabaseManager : bank.manager);
     nested.setPropagationBehavior(TransactionDefinition.PROPAGATION_NESTED);
@@ -613,7 +613,7 @@ abstract class FencingContract {
   }
 
   @Test
-  void commitInSql_isChecked() {
+  void commitIssuedAsSql_isFenced() {
     for (String commit : commitsInSql()) {
       id = bank.openAccount();
       assertRolledBack(
@@ -646,18 +646,18 @@ abstract class FencingContract {
 
   @Test
   void methodCalledByAListener_commitsBeforeItReturns() {
-    List<Integer> seen = new ArrayList<>();
+    List<Integer> committedBalances = new ArrayList<>();
     bank.transaction(
         () ->
             Bank.afterCompletion(
                 () -> {
                   bank.add(bank.openAccount(), 1);
                   calls.requiresNew(id, this::deposit);
-                  seen.add(bank.committedBalance(id));
+                  committedBalances.add(bank.committedBalance(id));
                   calls.programmatic(id, () -> bank.add(id, 10));
-                  seen.add(bank.committedBalance(id));
+                  committedBalances.add(bank.committedBalance(id));
                 }));
-    assertThat(seen).containsExactly(1, 11);
+    assertThat(committedBalances).containsExactly(1, 11);
   }
 
   @Test
@@ -681,7 +681,7 @@ abstract class FencingContract {
   }
 
   @Test
-  void secondLockBusy_afterACommit_isAPartialCommit() throws InterruptedException {
+  void innerLockBusyAfterACommit_throwsPartialCommitException() throws InterruptedException {
     try (Lease busy = bank.context.getBean(LockClient.class).lock("busy").acquire(TIMEOUT)) {
       Runnable inner = () -> calls.withoutWaiting(busy.name());
       assertThatThrownBy(() -> calls.transactional(id, inner))
@@ -746,7 +746,7 @@ abstract class FencingContract {
   }
 
   @Test
-  void documentedCleanUp_deletesOnlyIdleRows() throws IOException {
+  void documentedCleanupSql_deletesOnlyUnusedGuardRows() throws IOException {
     List<String> steps =
         Pattern.compile("(?m)^(CREATE|DELETE|DROP) [^;`]*holdfast_guard_old[^;]*")
             .matcher(Files.readString(Path.of("../../docs/guards.md")))

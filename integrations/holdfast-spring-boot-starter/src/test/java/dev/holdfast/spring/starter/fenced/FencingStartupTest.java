@@ -156,7 +156,8 @@ class FencingStartupTest {
 
   @ParameterizedTest
   @CsvSource({"true, , true", "true, never, false", "false, , false", "false, always, true"})
-  void table_followsInitializeSchema(boolean embedded, @Nullable String mode, boolean created) {
+  void guardTable_isCreatedAccordingToInitializeSchema(
+      boolean embedded, @Nullable String mode, boolean created) {
     JdbcTemplate database = embedded ? jdbc : Database.jdbc(Database.H2.create());
     ApplicationContextRunner runner = runner(database, Transactions.class, Calls.class);
     (mode == null ? runner : runner.withPropertyValues("holdfast.jdbc.initialize-schema=" + mode))
@@ -177,7 +178,7 @@ class FencingStartupTest {
   }
 
   @Test
-  void guardBean_namesTheTable() {
+  void customJdbcGuardBean_setsTheGuardTableName() {
     runner(jdbc, Transactions.class, Calls.class)
         .withBean(JdbcGuard.class, () -> JdbcGuard.inTable("fences"))
         .run(context -> context.getBean(Calls.class).transactional("k", () -> tables(jdbc)));
@@ -227,7 +228,7 @@ class FencingStartupTest {
   }
 
   @Test
-  void otherKindOfManager_isRefusedOnlyInsideFencedMethods() {
+  void nonSqlTransactionManager_isRejectedOnlyInsideFencedMethods() {
     runner(jdbc, Calls.class, OtherManager.class)
         .run(
             context -> {

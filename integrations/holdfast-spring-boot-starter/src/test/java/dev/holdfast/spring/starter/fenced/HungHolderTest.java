@@ -46,11 +46,11 @@ class HungHolderTest {
             .with("holdfast.fencing.idle-timeout=3s", "logging.level.root=off");
     try (Bank bank = setup.start()) {
       String id = bank.openAccount();
-      String setting =
+      String timeoutQuery =
           database == Database.POSTGRESQL
               ? "SHOW idle_in_transaction_session_timeout"
               : "SELECT CONCAT(@@wait_timeout, ' ', @@innodb_lock_wait_timeout)";
-      String before = bank.jdbc.queryForObject(setting, String.class);
+      String timeoutsBefore = bank.jdbc.queryForObject(timeoutQuery, String.class);
       CompletableFuture<Void> holder =
           startHolder(
               bank,
@@ -62,7 +62,7 @@ class HungHolderTest {
               });
       try {
         bank.calls.transactional(id, () -> bank.deposit(id, 10));
-        assertThat(bank.jdbc.queryForObject(setting, String.class)).isEqualTo(before);
+        assertThat(bank.jdbc.queryForObject(timeoutQuery, String.class)).isEqualTo(timeoutsBefore);
       } finally {
         resumed.complete(true);
       }
@@ -77,7 +77,7 @@ class HungHolderTest {
 
   @ParameterizedTest
   @EnumSource(names = {"POSTGRESQL", "MARIADB"})
-  void callWhoseSessionWasEnded_canBeRetriedInTheSameRequest(Database database) {
+  void callWhoseDatabaseSessionWasKilled_canBeRetriedInTheSameRequest(Database database) {
     String url = database.create();
     try (Bank bank = new Bank.Setup(url, Access.JPA).with("logging.level.root=off").start()) {
       String id = bank.openAccount();

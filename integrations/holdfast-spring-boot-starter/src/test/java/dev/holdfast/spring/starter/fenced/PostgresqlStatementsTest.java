@@ -81,7 +81,7 @@ class PostgresqlStatementsTest {
   }
 
   @Test
-  void driversOwnInterface_outsideATransaction_countsAsACommit() {
+  void unwrappingPgConnectionOutsideATransaction_countsAsACommit() {
     Runnable work =
         () -> {
           bank.jdbc.execute((Connection connection) -> connection.unwrap(PGConnection.class));
@@ -113,7 +113,7 @@ class PostgresqlStatementsTest {
   }
 
   @Test
-  void maintenance_runsOutsideATransaction() {
+  void vacuumAndConcurrentIndexCreation_runOutsideATransaction() {
     bank.calls.programmatic(
         id,
         () -> {

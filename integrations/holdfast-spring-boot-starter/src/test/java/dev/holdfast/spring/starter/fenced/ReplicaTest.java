@@ -87,7 +87,7 @@ class ReplicaTest {
     "ROUTER_BY_READ_ONLY_FLAG, JPA",
     "SEPARATE_BEAN, JDBC"
   })
-  void laggingReplica_isAwaited_orEndsInARetryableException(Routing routing, Access access) {
+  void laggingReplica_callWaitsForIt_orThrowsARetryableException(Routing routing, Access access) {
     Bank.Setup setup =
         new Bank.Setup(primary.jdbcUrl(), access)
             .with("holdfast.fencing.max-wait=3s", "spring.datasource.hikari.maximum-pool-size=1");
@@ -151,15 +151,17 @@ class ReplicaTest {
   /** A write to a replica that does not enforce read-only mode would break its replication. */
   @Test
   void writableReplica_isNeverWritten() {
-    JdbcTemplate copy = Database.jdbc(Database.MARIADB.create());
+    JdbcTemplate writableReplica = Database.jdbc(Database.MARIADB.create());
     Bank.Setup setup =
         new Bank.Setup(Database.MARIADB.create(), Access.JDBC)
             .with("holdfast.fencing.max-wait=100ms")
-            .wrapped(pool -> route(Routing.READ_ONLY_DATA_SOURCE, pool, copy.getDataSource()));
+            .wrapped(
+                pool ->
+                    route(Routing.READ_ONLY_DATA_SOURCE, pool, writableReplica.getDataSource()));
     try (Bank bank = setup.start()) {
       assertThatThrownBy(() -> bank.calls.readOnly("a", () -> bank.balance("a")))
           .isInstanceOf(LockNotAcquiredException.class);
-      assertThat(copy.queryForList("SHOW TABLES")).isEmpty();
+      assertThat(writableReplica.queryForList("SHOW TABLES")).isEmpty();
     }
   }
 

@@ -33,7 +33,7 @@ class RoutingTest {
       "CREATE TABLE holdfast_guard (resource TEXT PRIMARY KEY, token BIGINT, checks BIGINT)";
 
   private final String firstUrl = Database.POSTGRESQL.create();
-  private final JdbcTemplate second = Database.jdbc(Database.POSTGRESQL.create());
+  private final JdbcTemplate secondDatabase = Database.jdbc(Database.POSTGRESQL.create());
 
   static class Router extends AbstractRoutingDataSource {
     Router(DataSource first, DataSource second) {
@@ -54,15 +54,17 @@ class RoutingTest {
   }
 
   private Bank.Setup lazyRouter(Access access) {
-    second.execute(Bank.TABLE);
-    second.update("INSERT INTO account VALUES ('a', 0)");
+    secondDatabase.execute(Bank.TABLE);
+    secondDatabase.update("INSERT INTO account VALUES ('a', 0)");
     return new Bank.Setup(firstUrl, access)
         .wrapped(
-            pool -> new LazyConnectionDataSourceProxy(new Router(pool, second.getDataSource())));
+            pool ->
+                new LazyConnectionDataSourceProxy(
+                    new Router(pool, secondDatabase.getDataSource())));
   }
 
   private int secondBalance() {
-    return second.queryForObject("SELECT balance FROM account", Integer.class);
+    return secondDatabase.queryForObject("SELECT balance FROM account", Integer.class);
   }
 
   @ParameterizedTest
@@ -79,11 +81,11 @@ class RoutingTest {
           };
       bank.calls.transactional("a", deposit);
       assertThat(secondBalance()).isOne();
-      assertThat(Bank.acceptedToken(second, "a")).isPositive();
+      assertThat(Bank.acceptedToken(secondDatabase, "a")).isPositive();
       assertThat(bank.committedBalance("a")).isZero();
       assertThat(Bank.acceptedToken(bank.externalJdbc, "a")).isZero();
 
-      second.update("UPDATE holdfast_guard SET token = ?", Long.MAX_VALUE);
+      secondDatabase.update("UPDATE holdfast_guard SET token = ?", Long.MAX_VALUE);
       assertThatThrownBy(() -> bank.calls.transactional("a", deposit))
           .isInstanceOf(FencedRollbackException.class);
       assertThat(secondBalance()).isOne();
@@ -122,7 +124,7 @@ class RoutingTest {
         lazyRouter(Access.JDBC)
             .wrapped(
                 pool -> {
-                  Router router = new Router(pool, second.getDataSource());
+                  Router router = new Router(pool, secondDatabase.getDataSource());
                   router.setLenientFallback(false);
                   TENANT.set("unknown");
                   return router;
@@ -146,7 +148,7 @@ class RoutingTest {
             bank.transaction(
                 Propagation.REQUIRES_NEW, true, () -> assertThat(bank.balance("a")).isZero());
           });
-      assertThat(Bank.acceptedToken(second, "a")).isPositive();
+      assertThat(Bank.acceptedToken(secondDatabase, "a")).isPositive();
       assertThat(bank.committedBalance("a")).isOne();
     }
   }
@@ -219,7 +221,7 @@ class RoutingTest {
   @ParameterizedTest
   @EnumSource
   void schemaPerTenant_isFencedInTheTenantsSchema(SchemaSwitch when) {
-    String schema = second.queryForObject("SELECT current_schema()", String.class);
+    String schema = secondDatabase.queryForObject("SELECT current_schema()", String.class);
     Bank.Setup setup =
         lazyRouter(Access.JDBC)
             .wrapped(
@@ -239,7 +241,7 @@ class RoutingTest {
       if (when == SchemaSwitch.ON_CHECKOUT) {
         TENANT.set("second");
       } else {
-        second.execute(GUARD_TABLE);
+        secondDatabase.execute(GUARD_TABLE);
         deposit =
             () -> {
               bank.jdbc.execute("SET LOCAL search_path = " + schema);
@@ -248,7 +250,7 @@ class RoutingTest {
       }
       bank.calls.transactional("a", deposit);
       assertThat(secondBalance()).isOne();
-      assertThat(Bank.acceptedToken(second, "a")).isPositive();
+      assertThat(Bank.acceptedToken(secondDatabase, "a")).isPositive();
       assertThat(Bank.acceptedToken(bank.externalJdbc, "a")).isZero();
     }
   }

@@ -34,12 +34,12 @@ final class SpyDataSource extends DriverManagerDataSource {
     return getConnection();
   }
 
-  private Object spy(Object target, Class<?> type, Connection real, String prepared) {
+  private Object spy(Object target, Class<?> type, Connection real, String preparedSql) {
     return Proxy.newProxyInstance(
         getClass().getClassLoader(),
         new Class<?>[] {type},
         (proxy, method, args) -> {
-          String sql = args != null && args[0] instanceof String text ? text : prepared;
+          String sql = args != null && args[0] instanceof String text ? text : preparedSql;
           if (method.getName().equals("equals")) {
             return proxy == args[0];
           } else if (method.getName().equals("commit")) {

@@ -50,7 +50,7 @@ class CollectionRefreshTest extends ShopFixture {
   }
 
   @Test
-  void everyKindOfCollection_isCurrentAndNotWrittenBack() {
+  void everyKindOfCollection_isRefreshedAndNotWrittenBack() {
     Wallet wallet = loadedWallet();
     shop.execute(
         ADD_LINE,
@@ -229,7 +229,7 @@ class CollectionRefreshTest extends ShopFixture {
   }
 
   @Test
-  void collectionsOfAVersionedEntity_areCurrentWithoutANewVersion() {
+  void collectionsOfAVersionedEntity_areRefreshedWithoutIncrementingItsVersion() {
     shop.execute("UPDATE ledger SET email = 'a@example.org'");
     Ledger ledger = ledger();
     Hibernate.initialize(ledger.notes);

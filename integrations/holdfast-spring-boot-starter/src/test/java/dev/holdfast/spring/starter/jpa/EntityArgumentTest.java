@@ -27,7 +27,7 @@ class EntityArgumentTest extends ShopFixture {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void retryAfterARollback_appliesItsChangeOnce_toTheCurrentRow(boolean saves) {
+  void retryAfterARollback_appliesItsChangeOnce_toTheCurrentRow(boolean callsMerge) {
     Wallet wallet = wallet();
     depositAndFail(wallet);
     depositAndFail(wallet);
@@ -36,7 +36,7 @@ class EntityArgumentTest extends ShopFixture {
         wallet,
         it -> {
           it.balance += 100;
-          if (saves) {
+          if (callsMerge) {
             entities.merge(it);
           }
         });
@@ -45,9 +45,9 @@ class EntityArgumentTest extends ShopFixture {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void retry_isRefusedIfItWouldDropTheCallersChange(boolean beforeTheFailure) {
+  void retry_isRefusedIfItWouldDropTheCallersChange(boolean changedBeforeTheFailure) {
     Wallet wallet = wallet();
-    if (beforeTheFailure) {
+    if (changedBeforeTheFailure) {
       wallet.name = "mine";
     }
     depositAndFail(wallet);

@@ -30,7 +30,7 @@ import org.springframework.dao.OptimisticLockingFailureException;
 class EntityRefreshTest extends ShopFixture {
 
   @Test
-  void entityLoadedBeforeTheLock_isCurrentInTheMethod() {
+  void entityLoadedBeforeTheLock_isRefreshedForTheMethod() {
     Wallet wallet = wallet();
     shop.execute("UPDATE wallet SET balance = 20");
     service.locked(() -> wallet().balance++);
@@ -140,7 +140,7 @@ class EntityRefreshTest extends ShopFixture {
   }
 
   @Test
-  void optimisticLockOfTheCaller_isNotDefeated() {
+  void optimisticallyLockedEntity_isRefusedIfItsVersionHasChanged() {
     shop.transaction(
         () -> {
           entities.find(Ledger.class, 1, LockModeType.OPTIMISTIC);
@@ -180,7 +180,7 @@ class EntityRefreshTest extends ShopFixture {
   }
 
   @Test
-  void proxies_areCurrentAndNotInitializedNeedlessly() {
+  void initializedProxy_isRefreshed_andUninitializedProxyStaysLazy() {
     Wallet initialized = entities.getReference(Wallet.class, 1);
     Hibernate.initialize(initialized);
     Owner untouched = entities.getReference(Owner.class, 2);
@@ -213,7 +213,7 @@ class EntityRefreshTest extends ShopFixture {
   }
 
   @Test
-  void readOnlyEntity_isCurrentAndStaysReadOnly() {
+  void readOnlyEntity_isRefreshedAndStaysReadOnly() {
     Ledger ledger = ledger();
     entities.unwrap(Session.class).setReadOnly(ledger, true);
     shop.execute("UPDATE ledger SET total = 20, version = 1");
@@ -222,7 +222,7 @@ class EntityRefreshTest extends ShopFixture {
   }
 
   @Test
-  void compositeIdsAndSubclasses_areCurrent() {
+  void compositeIdsAndSubclasses_areRefreshed() {
     shop.execute(
         "INSERT INTO seat (hall, place, sold) VALUES (1, 2, 0), (2, 1, 0)",
         "INSERT INTO slot (room, period, booked) VALUES (1, 2, 0), (2, 1, 0)",

@@ -118,7 +118,7 @@ class OpenInViewTest {
   }
 
   private static ConfigurableApplicationContext start(
-      RedisServer redis, DatabaseServer database, String schema) {
+      RedisServer redis, DatabaseServer database, String ddlAuto) {
     return new SpringApplicationBuilder(Application.class)
         .bannerMode(Banner.Mode.OFF)
         .run(
@@ -129,7 +129,7 @@ class OpenInViewTest {
             "--spring.data.redis.host=" + redis.host(),
             "--spring.data.redis.port=" + redis.port(),
             "--spring.datasource.url=" + database.jdbcUrl(),
-            "--spring.jpa.hibernate.ddl-auto=" + schema);
+            "--spring.jpa.hibernate.ddl-auto=" + ddlAuto);
   }
 
   private static HttpRequest deposit(ConfigurableApplicationContext instance) {

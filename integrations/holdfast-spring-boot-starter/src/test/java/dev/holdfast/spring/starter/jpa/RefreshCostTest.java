@@ -96,7 +96,7 @@ class RefreshCostTest extends ShopFixture {
   }
 
   @Test
-  void requiresNewWithoutATransaction_usesTheViewsContext_whichIsRefreshed() {
+  void requiresNewWithoutOuterTransaction_refreshesTheOpenInViewContext() {
     wallet();
     shop.execute("UPDATE wallet SET balance = 20");
     service.requiresNew(() -> wallet().balance++);

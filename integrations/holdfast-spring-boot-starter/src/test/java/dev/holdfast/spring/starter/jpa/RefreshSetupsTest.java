@@ -47,7 +47,7 @@ class RefreshSetupsTest {
   }
 
   @Test
-  void entitiesOfATenant_areCurrent() {
+  void multiTenantEntities_areRefreshed() {
     Map<String, Object> tenants = Map.of("hibernate.tenant_identifier_resolver", new OneTenant());
     try (Shop shop = new Shop(Shop.inMemoryUrl(), true, tenants, List.of(Stock.class))) {
       shop.execute("INSERT INTO stock (id, tenant, items) VALUES (1, 'acme', 0), (2, 'acme', 0)");
@@ -81,7 +81,7 @@ class RefreshSetupsTest {
   }
 
   @Test
-  void sessionThatDoesNotHoldItsConnection_releasesIt() {
+  void sessionConfiguredToReleaseConnections_releasesAfterTheRefresh() {
     Map<String, Object> release =
         Map.of(
             "hibernate.connection.handling_mode",
@@ -116,7 +116,7 @@ class RefreshSetupsTest {
 
   @Test
   void otherJpaProvider_logsOneWarning() {
-    Object foreign =
+    Object nonHibernateEntityManager =
         Proxy.newProxyInstance(
             getClass().getClassLoader(),
             new Class<?>[] {EntityManager.class},
@@ -126,7 +126,7 @@ class RefreshSetupsTest {
     try (Shop shop = Shop.inMemory()) {
       logger.setFilter(record -> !events.add(record.getLevel().getName()));
       TransactionSynchronizationManager.bindResource(
-          this, new EntityManagerHolder((EntityManager) foreign));
+          this, new EntityManagerHolder((EntityManager) nonHibernateEntityManager));
       shop.service.locked(() -> events.add("ran"));
       shop.service.locked(() -> events.add("ran"));
     } finally {
@@ -153,7 +153,7 @@ class RefreshSetupsTest {
 
   @Test
   @Tag("slow")
-  void snapshotOfAPoolWithoutAutoCommit_isEndedFirst() {
+  void poolWithoutAutoCommit_refreshDoesNotReadAnOldSnapshot() {
     try (DatabaseServer mariadb = DatabaseServer.start(DatabaseProgram.MARIADB);
         Shop shop = new Shop(mariadb.jdbcUrl(), false, Map.of())) {
       shop.execute("INSERT INTO owner (id, name) VALUES (1, 'a')");

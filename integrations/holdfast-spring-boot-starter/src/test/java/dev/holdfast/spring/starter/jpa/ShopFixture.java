@@ -58,14 +58,14 @@ abstract class ShopFixture {
     return entities.find(Ledger.class, 1);
   }
 
-  void assertRefused(String... parts) {
+  void assertRefused(String... messageParts) {
     List<String> sent =
         shop.statementsOf(
             () ->
                 assertThatThrownBy(() -> service.locked(() -> fail("the method ran")))
                     .isInstanceOf(OptimisticLockingFailureException.class)
                     .hasMessageContaining("Service.locked(Runnable) was not run")
-                    .hasMessageContainingAll(parts));
+                    .hasMessageContainingAll(messageParts));
     assertThat(sent).allMatch(sql -> sql.startsWith("select"));
   }
 

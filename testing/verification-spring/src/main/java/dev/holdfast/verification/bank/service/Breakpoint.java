@@ -12,7 +12,7 @@ public enum Breakpoint {
   BEFORE_COMMIT;
 
   /** The line that an instance prints when a transfer starts to wait. */
-  public static String reachedLine(long transfer) {
-    return "breakpoint " + transfer;
+  public static String reachedLine(long transferId) {
+    return "breakpoint " + transferId;
   }
 }

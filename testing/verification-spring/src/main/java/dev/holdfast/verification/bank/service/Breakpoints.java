@@ -12,16 +12,16 @@ class Breakpoints {
 
   private long resumedUpTo = -1;
 
-  synchronized void await(long transfer) {
-    System.out.println(Breakpoint.reachedLine(transfer));
+  synchronized void await(long transferId) {
+    System.out.println(Breakpoint.reachedLine(transferId));
     long deadline = System.nanoTime() + MAX_WAIT.toNanos();
     try {
-      while (transfer > resumedUpTo) {
-        long left = deadline - System.nanoTime();
-        if (left <= 0) {
-          throw new IllegalStateException("Transfer " + transfer + " was never resumed");
+      while (transferId > resumedUpTo) {
+        long remainingNanos = deadline - System.nanoTime();
+        if (remainingNanos <= 0) {
+          throw new IllegalStateException("Transfer " + transferId + " was never resumed");
         }
-        TimeUnit.NANOSECONDS.timedWait(this, left);
+        TimeUnit.NANOSECONDS.timedWait(this, remainingNanos);
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
@@ -29,8 +29,8 @@ class Breakpoints {
     }
   }
 
-  synchronized void resumeUpTo(long transfer) {
-    resumedUpTo = transfer;
+  synchronized void resumeUpTo(long transferId) {
+    resumedUpTo = transferId;
     notifyAll();
   }
 }

@@ -16,8 +16,8 @@ import java.util.concurrent.locks.LockSupport;
  */
 final class CriticalSection {
 
-  private static final long HANDOFF_MASK = 1_023;
-  private static final long UNCHECKED_WORK_NANOS = TimeUnit.MILLISECONDS.toNanos(60);
+  private static final long TOKEN_HANDOFF_BITS = 1_023;
+  private static final long WORK_PAST_EXPIRY_NANOS = TimeUnit.MILLISECONDS.toNanos(60);
   private static final long LONG_WORK_NANOS = TimeUnit.MILLISECONDS.toNanos(300);
   private static final long SHORT_WORK_NANOS = TimeUnit.MICROSECONDS.toNanos(500);
   private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
@@ -47,14 +47,14 @@ final class CriticalSection {
 
   void run() {
     request.logGrant(held);
-    if (held.tokens().values().stream().anyMatch(token -> (token & HANDOFF_MASK) != 0)) {
+    if (held.tokens().values().stream().anyMatch(token -> (token & TOKEN_HANDOFF_BITS) != 0)) {
       worker.stats().count(WorkerStats.HANDED_OFF);
     }
     // A lease with a short lease time would expire before the fault is injected, so it skips the
     // breakpoint.
-    long shortMillis =
+    long shortLeaseMillis =
         Math.min(AcquireStyle.LEASE_MILLIS_MAX, worker.options().ttl().toMillis() / 2);
-    boolean longLived = held.remaining().get().toMillis() > shortMillis;
+    boolean longLived = held.remaining().get().toMillis() > shortLeaseMillis;
     Optional<Breakpoint> claimed =
         longLived ? worker.tryClaimBreakpoint(Location.WORKING, request.names()) : Optional.empty();
     boolean valid = true;
@@ -115,7 +115,8 @@ final class CriticalSection {
   private void simulateWork() {
     long usualNanos = SHORT_WORK_NANOS + worker.options().pace().toNanos() / STEPS_PER_PACE;
     long bound = random.nextInt(400) == 0 ? LONG_WORK_NANOS : usualNanos;
-    LockSupport.parkNanos(plantedBug.ignoresLoss() ? UNCHECKED_WORK_NANOS : random.nextLong(bound));
+    LockSupport.parkNanos(
+        plantedBug.ignoresLoss() ? WORK_PAST_EXPIRY_NANOS : random.nextLong(bound));
   }
 
   private static void waitAt(Breakpoint breakpoint, long timeoutNanos) {

@@ -15,12 +15,12 @@ import java.util.function.BooleanSupplier;
  */
 final class LoggedRequest {
 
-  private record Member(String name, long number) {}
+  private record PerLockRequest(String name, long requestNumber) {}
 
   private final HistoryLog log;
   private final RequestSpec spec;
   private final List<String> names;
-  private final List<Member> members = new ArrayList<>();
+  private final List<PerLockRequest> perLockRequests = new ArrayList<>();
 
   /** Logs that the acquisition begins. */
   LoggedRequest(HistoryLog log, RequestSpec spec, List<String> names) {
@@ -29,8 +29,8 @@ final class LoggedRequest {
     this.names = names;
     for (String name : names) {
       // A semaphore is independent of the lock of the same name.
-      String logged = spec.primitive() == Primitive.SEMAPHORE ? "semaphore." + name : name;
-      members.add(new Member(logged, log.request(logged, spec)));
+      String loggedName = spec.primitive() == Primitive.SEMAPHORE ? "semaphore." + name : name;
+      perLockRequests.add(new PerLockRequest(loggedName, log.request(loggedName, spec)));
     }
   }
 
@@ -43,24 +43,26 @@ final class LoggedRequest {
   }
 
   void logFailure(Outcome outcome) {
-    members.forEach(m -> log.outcome(m.name(), m.number(), outcome));
+    perLockRequests.forEach(m -> log.outcome(m.name(), m.requestNumber(), outcome));
   }
 
   void logGrant(HeldLease held) {
-    members.forEach(m -> log.granted(m.name(), m.number(), held.token(m.name())));
+    perLockRequests.forEach(m -> log.granted(m.name(), m.requestNumber(), held.token(m.name())));
   }
 
   boolean checkAndLogHeld(HeldLease held, BooleanSupplier isHeld) {
-    return members.stream()
-        .allMatch(m -> log.isHeld(m.name(), m.number(), held.token(m.name()), isHeld));
+    return perLockRequests.stream()
+        .allMatch(m -> log.isHeld(m.name(), m.requestNumber(), held.token(m.name()), isHeld));
   }
 
   void logWork(HeldLease held, long deadlineNanos) {
-    members.forEach(m -> log.worked(m.name(), m.number(), held.token(m.name()), deadlineNanos));
+    perLockRequests.forEach(
+        m -> log.worked(m.name(), m.requestNumber(), held.token(m.name()), deadlineNanos));
   }
 
   void logRelease(HeldLease held, long releaseNanos, ReleaseStatus outcome) {
-    members.forEach(
-        m -> log.released(m.name(), m.number(), held.token(m.name()), releaseNanos, outcome));
+    perLockRequests.forEach(
+        m ->
+            log.released(m.name(), m.requestNumber(), held.token(m.name()), releaseNanos, outcome));
   }
 }

@@ -166,7 +166,7 @@ public final class Worker {
     Random seeds = new Random(options.seed());
     List<Thread> threads = new ArrayList<>();
     for (int i = 1; i <= options.threads(); i++) {
-      GuardedCounter counter = new GuardedCounter("127.0.0.1", options.guardPort());
+      GuardedCounter counter = new GuardedCounter("127.0.0.1", options.counterServerPort());
       WorkerThread task = new WorkerThread(this, counter, seeds.nextLong());
       Thread thread = new Thread(task, options.client() + "-" + i);
       thread.setUncaughtExceptionHandler(
@@ -182,7 +182,7 @@ public final class Worker {
    */
   private boolean joinAll(List<Thread> threads) {
     long deadlineNanos = System.nanoTime() + STOP_TIMEOUT.toNanos();
-    boolean ended = true;
+    boolean allTerminated = true;
     for (Thread thread : threads) {
       try {
         thread.join(Math.max(1, (deadlineNanos - System.nanoTime()) / 1_000_000));
@@ -190,14 +190,14 @@ public final class Worker {
         throw new IllegalStateException("The main thread was interrupted unexpectedly", e);
       }
       if (thread.isAlive()) {
-        ended = false;
+        allTerminated = false;
         IllegalStateException stackTrace =
             new IllegalStateException(thread.getName() + " is still running");
         stackTrace.setStackTrace(thread.getStackTrace());
         reportProblem("A request did not complete within " + STOP_TIMEOUT, stackTrace);
       }
     }
-    return ended;
+    return allTerminated;
   }
 
   private void printStats() {

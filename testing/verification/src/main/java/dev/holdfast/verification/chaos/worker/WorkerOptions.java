@@ -14,10 +14,10 @@ import java.util.stream.Stream;
  * @param folder the run's log folder
  * @param client the process name, unique within the run
  * @param uri the store address, through this process's proxies
- * @param guardPort the port of the Redis server with the guarded counters
+ * @param counterServerPort the port of the Redis server with the guarded counters
  * @param ttl the session TTL
  * @param threads the number of threads
- * @param names the number of locks
+ * @param lockCount the number of locks
  * @param seed seeds the threads' operations
  * @param plantedBug the deliberate bug, if any
  * @param pace a thread's mean idle time between two requests
@@ -28,10 +28,10 @@ public record WorkerOptions(
     Path folder,
     String client,
     String uri,
-    int guardPort,
+    int counterServerPort,
     Duration ttl,
     int threads,
-    int names,
+    int lockCount,
     long seed,
     PlantedBug plantedBug,
     Duration pace,
@@ -71,10 +71,10 @@ public record WorkerOptions(
       folder.toString(),
       client,
       uri,
-      Integer.toString(guardPort),
+      Integer.toString(counterServerPort),
       Long.toString(ttl.toMillis()),
       Integer.toString(threads),
-      Integer.toString(names),
+      Integer.toString(lockCount),
       Long.toString(seed),
       plantedBug.name(),
       pace.toString(),
@@ -84,9 +84,9 @@ public record WorkerOptions(
   }
 
   /** Returns the given number of lock names. */
-  public static List<String> lockNames(int names) {
+  public static List<String> lockNames(int lockCount) {
     List<String> all = new ArrayList<>();
-    for (int i = 1; i <= names; i++) {
+    for (int i = 1; i <= lockCount; i++) {
       all.add("chaos-" + i);
     }
     return all;

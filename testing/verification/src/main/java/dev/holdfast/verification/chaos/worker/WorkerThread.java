@@ -24,9 +24,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class WorkerThread implements Runnable {
 
-  private static final Duration UNCHECKED_LEASE_TIME = Duration.ofMillis(30);
+  private static final Duration IGNORED_EXPIRY_LEASE_TIME = Duration.ofMillis(30);
   private static final long BACKOFF_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
-  private static final int MEMBERS_MAX = 3;
+  private static final int MULTI_LOCK_SIZE_MAX = 3;
 
   private final Worker worker;
   private final WorkerOptions options;
@@ -42,15 +42,15 @@ final class WorkerThread implements Runnable {
     this.client = worker.client();
     this.counter = counter;
     this.random = new Random(seed);
-    this.names = WorkerOptions.lockNames(options.names());
+    this.names = WorkerOptions.lockNames(options.lockCount());
   }
 
   @Override
   public void run() {
     while (!worker.isStopping() && !shutDown) {
-      boolean interrupted = random.nextInt(6) == 0;
+      boolean shouldInterrupt = random.nextInt(6) == 0;
       @Nullable ScheduledFuture<?> interrupt =
-          interrupted ? worker.interrupter().interruptAfter(random.nextInt(50_000)) : null;
+          shouldInterrupt ? worker.interrupter().interruptAfter(random.nextInt(50_000)) : null;
       try {
         LoggedRequest request = randomRequest();
         acquire(request)
@@ -70,12 +70,12 @@ final class WorkerThread implements Runnable {
       RequestSpec spec = new RequestSpec(primitive, 1 + random.nextInt(2), WorkerOptions.PERMITS);
       return new LoggedRequest(worker.log(), spec, List.of(WorkerOptions.SEMAPHORE));
     }
-    int members =
+    int lockCount =
         primitive == Primitive.MULTI_LOCK
-            ? random.nextInt(2, Math.min(MEMBERS_MAX, names.size()) + 1)
+            ? random.nextInt(2, Math.min(MULTI_LOCK_SIZE_MAX, names.size()) + 1)
             : 1;
     List<String> chosen =
-        random.ints(0, names.size()).distinct().limit(members).mapToObj(names::get).toList();
+        random.ints(0, names.size()).distinct().limit(lockCount).mapToObj(names::get).toList();
     return new LoggedRequest(worker.log(), RequestSpec.of(primitive), chosen);
   }
 
@@ -144,7 +144,7 @@ final class WorkerThread implements Runnable {
 
   private Optional<HeldLease> tryAcquire(DistributedLock lock) throws InterruptedException {
     if (options.plantedBug().ignoresLoss()) {
-      return lock.leaseTime(UNCHECKED_LEASE_TIME)
+      return lock.leaseTime(IGNORED_EXPIRY_LEASE_TIME)
           .tryAcquire(Duration.ofSeconds(1))
           .map(HeldLease::ofHandle);
     }

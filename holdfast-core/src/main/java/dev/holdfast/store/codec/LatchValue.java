@@ -13,27 +13,27 @@ import java.util.Map;
  * @param count the initial count
  * @param startedBy the request that started the round
  */
-public record LatchText(long round, long earliestKnownRound, long count, RequestId startedBy) {
+public record LatchValue(long round, long earliestKnownRound, long count, RequestId startedBy) {
 
   /** The text to store. */
   public String format() {
     StringBuilder text = new StringBuilder("v=1");
     if (round > 0) {
-      KeyValueText.append(text, "round", Long.toString(round));
+      KeyValueCodec.append(text, "round", Long.toString(round));
     }
-    KeyValueText.append(text, "from", Long.toString(earliestKnownRound));
-    KeyValueText.append(text, "count", Long.toString(count));
-    KeyValueText.append(text, "setter", startedBy.value());
+    KeyValueCodec.append(text, "from", Long.toString(earliestKnownRound));
+    KeyValueCodec.append(text, "count", Long.toString(count));
+    KeyValueCodec.append(text, "setter", startedBy.value());
     return text.toString();
   }
 
   /** Parses a value. */
-  public static LatchText parse(String text) {
-    Map<String, String> fields = KeyValueText.parse(text);
-    return new LatchText(
-        KeyValueText.number(fields, "round"),
-        KeyValueText.number(fields, "from"),
-        KeyValueText.number(fields, "count"),
+  public static LatchValue parse(String text) {
+    Map<String, String> fields = KeyValueCodec.parse(text);
+    return new LatchValue(
+        KeyValueCodec.numberOrZero(fields, "round"),
+        KeyValueCodec.numberOrZero(fields, "from"),
+        KeyValueCodec.numberOrZero(fields, "count"),
         new RequestId(fields.getOrDefault("setter", "")));
   }
 }

@@ -6,4 +6,4 @@ package dev.holdfast.redis.script;
  * @param session the session id
  * @param epoch the number of the session's current connection
  */
-public record Caller(String session, String epoch) {}
+public record SessionIdentity(String session, String epoch) {}

@@ -8,12 +8,12 @@ import java.util.List;
  * Builds Redis glob patterns. Redis matches bytes, and one character may be several bytes, so these
  * patterns match a superset of the intended names.
  */
-public final class GlobText {
+public final class RedisGlob {
 
   private static final int STARS_MAX = 2;
   private static final String SPECIAL_CHARACTERS = "*?[]^-\\";
 
-  private GlobText() {}
+  private RedisGlob() {}
 
   /** Escapes a text so that it matches only itself. */
   public static String literal(String text) {

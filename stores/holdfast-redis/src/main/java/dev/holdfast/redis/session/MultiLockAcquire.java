@@ -15,22 +15,22 @@ import java.util.concurrent.CompletionStage;
  * holder. It stops at a lock in any other state; that lock is requested individually, and the
  * script continues with the rest.
  */
-final class BatchAcquire {
+final class MultiLockAcquire {
 
   private final ShardContext shard;
   private final RedisSession session;
 
-  BatchAcquire(ShardContext shard, RedisSession session) {
+  MultiLockAcquire(ShardContext shard, RedisSession session) {
     this.shard = shard;
     this.session = session;
   }
 
   CompletionStage<List<RequestAnswer>> acquire(List<Request> requests, boolean allOrNone) {
-    return new Batch(requests, allOrNone).acquireRemaining();
+    return new Acquisition(requests, allOrNone).acquireRemaining();
   }
 
   /** The progress of one call. Its steps run sequentially. */
-  private final class Batch {
+  private final class Acquisition {
 
     private final List<Request> requests;
     private final boolean allOrNone;
@@ -39,7 +39,7 @@ final class BatchAcquire {
     private final List<RequestAnswer> results;
     private final List<Integer> pendingIndexes = new ArrayList<>();
 
-    Batch(List<Request> requests, boolean allOrNone) {
+    Acquisition(List<Request> requests, boolean allOrNone) {
       this.requests = requests;
       this.allOrNone = allOrNone;
       this.results =
@@ -55,10 +55,10 @@ final class BatchAcquire {
       }
       List<Request> pending = pendingIndexes.stream().map(requests::get).toList();
       String name = pending.get(0).resource().name();
-      List<RequestAnswer> gone = List.of(new RequestAnswer.Gone());
+      List<RequestAnswer> sessionGone = List.of(new RequestAnswer.Gone());
       return session.call(
           name,
-          gone,
+          sessionGone,
           state ->
               LockScripts.requestMany(
                       state.connection(), shard.keys, state.caller(), pending, allOrNone)
@@ -67,7 +67,7 @@ final class BatchAcquire {
                           session.resolve(
                               state,
                               name,
-                              CompletableFuture.completedFuture(gone),
+                              CompletableFuture.completedFuture(sessionGone),
                               result.map(this::onReply))));
     }
 

@@ -18,25 +18,25 @@ import java.util.OptionalLong;
  * @param force whether the resource is freed without waiting for the holder
  * @param by the operator
  */
-public record RevocationText(ResourceId resource, OptionalLong token, boolean force, Party by) {
+public record RevocationValue(ResourceId resource, OptionalLong token, boolean force, Party by) {
 
   /** The text to store. */
   public String format() {
     StringBuilder text = new StringBuilder(160);
-    KeyValueText.append(text, "v", "1");
-    KeyValueText.append(text, "kind", resource.kind().name().toLowerCase(Locale.ROOT));
-    KeyValueText.append(text, "name", resource.name());
-    token.ifPresent(number -> KeyValueText.append(text, "token", Long.toString(number)));
-    KeyValueText.append(text, "force", Boolean.toString(force));
-    KeyValueText.append(text, "client", by.client());
-    KeyValueText.append(text, "host", by.host());
-    KeyValueText.append(text, "pid", Long.toString(by.pid()));
+    KeyValueCodec.append(text, "v", "1");
+    KeyValueCodec.append(text, "kind", resource.kind().name().toLowerCase(Locale.ROOT));
+    KeyValueCodec.append(text, "name", resource.name());
+    token.ifPresent(number -> KeyValueCodec.append(text, "token", Long.toString(number)));
+    KeyValueCodec.append(text, "force", Boolean.toString(force));
+    KeyValueCodec.append(text, "client", by.client());
+    KeyValueCodec.append(text, "host", by.host());
+    KeyValueCodec.append(text, "pid", Long.toString(by.pid()));
     return text.toString();
   }
 
   /** Parses a value; empty if it names no resource. */
-  public static Optional<RevocationText> parse(String text) {
-    Map<String, String> fields = KeyValueText.parse(text);
+  public static Optional<RevocationValue> parse(String text) {
+    Map<String, String> fields = KeyValueCodec.parse(text);
     String name = fields.get("name");
     if (name == null) {
       return Optional.empty();
@@ -46,16 +46,16 @@ public record RevocationText(ResourceId resource, OptionalLong token, boolean fo
             ? ResourceKind.SEMAPHORE
             : ResourceKind.LOCK;
     return Optional.of(
-        new RevocationText(
+        new RevocationValue(
             new ResourceId(kind, name),
             fields.containsKey("token")
-                ? OptionalLong.of(KeyValueText.number(fields, "token"))
+                ? OptionalLong.of(KeyValueCodec.numberOrZero(fields, "token"))
                 : OptionalLong.empty(),
             fields.getOrDefault("force", "").equals("true"),
             new Party(
                 fields.getOrDefault("client", ""),
                 fields.getOrDefault("host", ""),
-                KeyValueText.number(fields, "pid"),
+                KeyValueCodec.numberOrZero(fields, "pid"),
                 "",
                 "")));
   }

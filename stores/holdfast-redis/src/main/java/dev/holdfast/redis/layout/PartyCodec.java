@@ -8,12 +8,12 @@ import java.util.regex.Pattern;
  * The human-readable descriptions that are stored in Redis and parsed only for inspection: {@code
  * PID HOST NAME} for a client, and thread and note, separated by a tab, for a request.
  */
-public final class PartyText {
+public final class PartyCodec {
 
   private static final int TEXT_MAX = 1_000;
-  private static final Pattern CONTROLS = Pattern.compile("[\\x00-\\x1f\\x7f-\\x9f]");
+  private static final Pattern CONTROL_CHARACTERS = Pattern.compile("[\\x00-\\x1f\\x7f-\\x9f]");
 
-  private PartyText() {}
+  private PartyCodec() {}
 
   /** Describes a client. */
   public static String ofClient(long pid, String host, String client) {
@@ -46,7 +46,7 @@ public final class PartyText {
     for (int i = 0; i < text.length(); i++) {
       hasControls |= Character.isISOControl(text.charAt(i));
     }
-    String line = hasControls ? CONTROLS.matcher(text).replaceAll(" ") : text;
+    String line = hasControls ? CONTROL_CHARACTERS.matcher(text).replaceAll(" ") : text;
     return line.length() <= TEXT_MAX ? line : truncate(line);
   }
 

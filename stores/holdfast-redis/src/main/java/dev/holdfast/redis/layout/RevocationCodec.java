@@ -15,28 +15,28 @@ import java.util.regex.Pattern;
  * {@code %} in the last two fields are percent-escaped, because spaces separate the fields and line
  * feeds separate the revocations of a session.
  */
-public final class RevocationText {
+public final class RevocationCodec {
 
   private static final int FIELDS = 4;
-  private static final String ANY = "*";
-  private static final String ANY_BY_FORCE = "!";
+  private static final String ANY_TOKEN = "*";
+  private static final String ANY_TOKEN_FORCED = "!";
   private static final Pattern TOKEN = Pattern.compile("[*!]|[0-9]{1,19}");
   private static final Pattern ESCAPED = Pattern.compile("%([0-9A-F]{4})");
 
-  private RevocationText() {}
+  private RevocationCodec() {}
 
   /**
    * Formats a revocation.
    *
    * @param force whether the lock is released at once, whatever its current token
-   * @param record the key of the resource's record
+   * @param recordKey the key of the resource's record
    * @param revoker the description of the operator's client
    */
   public static String of(
-      String request, OptionalLong token, boolean force, String record, String revoker) {
-    String any = force ? ANY_BY_FORCE : ANY;
-    String tokenField = token.isPresent() && !force ? Long.toString(token.getAsLong()) : any;
-    return request + " " + tokenField + " " + escape(record) + " " + escape(revoker);
+      String request, OptionalLong token, boolean force, String recordKey, String revoker) {
+    String wildcard = force ? ANY_TOKEN_FORCED : ANY_TOKEN;
+    String tokenField = token.isPresent() && !force ? Long.toString(token.getAsLong()) : wildcard;
+    return request + " " + tokenField + " " + escape(recordKey) + " " + escape(revoker);
   }
 
   /** Parses a revocation; returns empty if it is malformed. */
@@ -45,15 +45,16 @@ public final class RevocationText {
     if (fields.length != FIELDS || !TOKEN.matcher(fields[1]).matches()) {
       return Optional.empty();
     }
-    boolean force = fields[1].equals(ANY_BY_FORCE);
+    boolean force = fields[1].equals(ANY_TOKEN_FORCED);
     OptionalLong token =
-        fields[1].equals(ANY) || force
+        fields[1].equals(ANY_TOKEN) || force
             ? OptionalLong.empty()
             : OptionalLong.of(Long.parseUnsignedLong(fields[1]));
     Optional<ResourceId> resource = keys.resourceOf(unescape(fields[2]));
-    Party revoker = PartyText.parse(unescape(fields[3]), "");
+    Party revoker = PartyCodec.parse(unescape(fields[3]), "");
     return resource.map(
-        held -> new Revocation(new RequestId(fields[0]), held, token, force, revoker));
+        revokedResource ->
+            new Revocation(new RequestId(fields[0]), revokedResource, token, force, revoker));
   }
 
   private static String escape(String text) {

@@ -17,16 +17,16 @@ import java.util.Optional;
  * @param leaseTime the lease time, if there is one
  * @param endsMillis the end of the lease time on the client's wall clock; for display only
  * @param party the requester
- * @param minimum the minimum hold, if there is one
+ * @param minimumHold the minimum hold, if there is one
  */
-public record EntryText(
+public record EntryValue(
     String request,
     int units,
     long sinceMillis,
     Optional<Duration> leaseTime,
     long endsMillis,
     Party party,
-    Optional<StoredMinimumHold> minimum) {
+    Optional<StoredMinimumHold> minimumHold) {
 
   /**
    * A minimum hold.
@@ -40,16 +40,16 @@ public record EntryText(
 
   private static final String VERSION = "1";
 
-  private static final int TEXT_MAX = 1_000;
+  private static final int TEXT_LENGTH_MAX = 1_000;
   private static final String ALL = "all";
 
   /** A session record. */
-  public EntryText(long sinceMillis, Party party) {
+  public EntryValue(long sinceMillis, Party party) {
     this("", 1, sinceMillis, Optional.empty(), 0, party, Optional.empty());
   }
 
   /** A new request. */
-  public EntryText(RequestId request, int units, long sinceMillis, Party party) {
+  public EntryValue(RequestId request, int units, long sinceMillis, Party party) {
     this(request.value(), units, sinceMillis, Optional.empty(), 0, party, Optional.empty());
   }
 
@@ -60,21 +60,23 @@ public record EntryText(
   }
 
   /** A copy with fewer units. */
-  public EntryText withUnits(int newUnits) {
-    return new EntryText(request, newUnits, sinceMillis, leaseTime, endsMillis, party, minimum);
+  public EntryValue withUnits(int newUnits) {
+    return new EntryValue(
+        request, newUnits, sinceMillis, leaseTime, endsMillis, party, minimumHold);
   }
 
   /** A copy with another minimum hold, or none. */
-  public EntryText withMinimum(Optional<StoredMinimumHold> newMinimum) {
-    return new EntryText(request, units, sinceMillis, leaseTime, endsMillis, party, newMinimum);
+  public EntryValue withMinimumHold(Optional<StoredMinimumHold> newMinimumHold) {
+    return new EntryValue(
+        request, units, sinceMillis, leaseTime, endsMillis, party, newMinimumHold);
   }
 
   /**
    * Returns an entry that represents only the minimum hold. It has a different ID, so that a
    * retried release does not delete it.
    */
-  public EntryText minimumHoldOnly(long sequence, long untilMillis) {
-    return new EntryText(
+  public EntryValue minimumHoldOnly(long sequence, long untilMillis) {
+    return new EntryValue(
         "hold:" + request,
         units,
         sinceMillis,
@@ -85,20 +87,20 @@ public record EntryText(
   }
 
   /** A copy with a lease time that starts now. */
-  public EntryText withLeaseTime(Duration leaseTime, long nowMillis) {
-    long millis = millis(leaseTime);
-    return new EntryText(
+  public EntryValue withLeaseTime(Duration leaseTime, long nowMillis) {
+    long millis = roundUpToMillis(leaseTime);
+    return new EntryValue(
         request,
         units,
         sinceMillis,
         Optional.of(Duration.ofMillis(millis)),
         nowMillis + millis,
         party,
-        minimum);
+        minimumHold);
   }
 
   /** Rounds up, and caps at a thousand years. */
-  private static long millis(Duration leaseTime) {
+  private static long roundUpToMillis(Duration leaseTime) {
     Duration max = Duration.ofDays(365_000);
     return leaseTime.compareTo(max) > 0
         ? max.toMillis()
@@ -108,55 +110,55 @@ public record EntryText(
   /** The text to store. */
   public String format() {
     StringBuilder text = new StringBuilder(160);
-    KeyValueText.append(text, "v", VERSION);
+    KeyValueCodec.append(text, "v", VERSION);
     if (!request.isEmpty()) {
-      KeyValueText.append(text, "request", request);
+      KeyValueCodec.append(text, "request", request);
     }
-    KeyValueText.append(text, "units", units == Request.ALL ? ALL : Integer.toString(units));
-    KeyValueText.append(text, "since", Long.toString(sinceMillis));
+    KeyValueCodec.append(text, "units", units == Request.ALL ? ALL : Integer.toString(units));
+    KeyValueCodec.append(text, "since", Long.toString(sinceMillis));
     leaseTime.ifPresent(
         time -> {
-          KeyValueText.append(text, "lease", Long.toString(time.toMillis()));
-          KeyValueText.append(text, "ends", Long.toString(endsMillis));
+          KeyValueCodec.append(text, "lease", Long.toString(time.toMillis()));
+          KeyValueCodec.append(text, "ends", Long.toString(endsMillis));
         });
-    minimum.ifPresent(
-        hold -> {
-          KeyValueText.append(text, "hold", Long.toString(hold.sequence()));
-          KeyValueText.append(text, "owner", Long.toString(hold.owner()));
-          KeyValueText.append(text, "until", Long.toString(hold.endsMillis()));
+    minimumHold.ifPresent(
+        storedMinimumHold -> {
+          KeyValueCodec.append(text, "hold", Long.toString(storedMinimumHold.sequence()));
+          KeyValueCodec.append(text, "owner", Long.toString(storedMinimumHold.owner()));
+          KeyValueCodec.append(text, "until", Long.toString(storedMinimumHold.endsMillis()));
         });
-    KeyValueText.append(text, "client", party.client());
-    KeyValueText.append(text, "host", party.host());
-    KeyValueText.append(text, "pid", Long.toString(party.pid()));
-    KeyValueText.append(text, "thread", party.thread());
-    KeyValueText.append(text, "note", party.note());
+    KeyValueCodec.append(text, "client", party.client());
+    KeyValueCodec.append(text, "host", party.host());
+    KeyValueCodec.append(text, "pid", Long.toString(party.pid()));
+    KeyValueCodec.append(text, "thread", party.thread());
+    KeyValueCodec.append(text, "note", party.note());
     return text.toString();
   }
 
   /** Parses a value, ignoring malformed fields. */
-  public static EntryText parse(String text) {
-    Map<String, String> fields = isHoldfastFormat(text) ? KeyValueText.parse(text) : Map.of();
-    long units = KeyValueText.number(fields, "units");
-    long lease = KeyValueText.number(fields, "lease");
-    return new EntryText(
+  public static EntryValue parse(String text) {
+    Map<String, String> fields = isHoldfastFormat(text) ? KeyValueCodec.parse(text) : Map.of();
+    long units = KeyValueCodec.numberOrZero(fields, "units");
+    long lease = KeyValueCodec.numberOrZero(fields, "lease");
+    return new EntryValue(
         fields.getOrDefault("request", ""),
         units > 0 && units < Request.ALL ? (int) units : Request.ALL,
-        KeyValueText.number(fields, "since"),
+        KeyValueCodec.numberOrZero(fields, "since"),
         lease > 0 ? Optional.of(Duration.ofMillis(lease)) : Optional.empty(),
-        KeyValueText.number(fields, "ends"),
+        KeyValueCodec.numberOrZero(fields, "ends"),
         new Party(
             fields.getOrDefault("client", ""),
             fields.getOrDefault("host", ""),
-            KeyValueText.number(fields, "pid"),
+            KeyValueCodec.numberOrZero(fields, "pid"),
             fields.getOrDefault("thread", ""),
             // A foreign value, such as that of a Go election candidate, is shown as the note.
             fields.getOrDefault("note", isHoldfastFormat(text) ? "" : truncate(text))),
         fields.containsKey("hold")
             ? Optional.of(
                 new StoredMinimumHold(
-                    KeyValueText.number(fields, "hold"),
-                    KeyValueText.number(fields, "owner"),
-                    KeyValueText.number(fields, "until")))
+                    KeyValueCodec.numberOrZero(fields, "hold"),
+                    KeyValueCodec.numberOrZero(fields, "owner"),
+                    KeyValueCodec.numberOrZero(fields, "until")))
             : Optional.empty());
   }
 
@@ -167,10 +169,13 @@ public record EntryText(
 
   /** Truncates a long string without splitting a surrogate pair. */
   public static String truncate(String text) {
-    if (text.length() <= TEXT_MAX) {
+    if (text.length() <= TEXT_LENGTH_MAX) {
       return text;
     }
-    int end = Character.isHighSurrogate(text.charAt(TEXT_MAX - 1)) ? TEXT_MAX - 1 : TEXT_MAX;
+    int end =
+        Character.isHighSurrogate(text.charAt(TEXT_LENGTH_MAX - 1))
+            ? TEXT_LENGTH_MAX - 1
+            : TEXT_LENGTH_MAX;
     return text.substring(0, end);
   }
 }

@@ -13,7 +13,7 @@ import dev.holdfast.spi.ListPage;
 import dev.holdfast.spi.NamePattern;
 import dev.holdfast.spi.ResourceId;
 import dev.holdfast.spi.ResourceKind;
-import dev.holdfast.store.codec.LatchText;
+import dev.holdfast.store.codec.LatchValue;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -22,7 +22,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /** Inspects and lists open latches. */
-public final class LatchViews {
+public final class LatchInspector {
 
   /** Each key may be a latch, and a transaction has at most 128 operations by default. */
   private static final int KEYS_PER_PAGE = 100;
@@ -30,7 +30,7 @@ public final class LatchViews {
   private final Cluster cluster;
   private final long deadlineNanos;
 
-  public LatchViews(Cluster cluster) {
+  public LatchInspector(Cluster cluster) {
     this.cluster = cluster;
     this.deadlineNanos = cluster.rpcClient().deadline();
   }
@@ -59,36 +59,38 @@ public final class LatchViews {
   }
 
   private CompletableFuture<ListPage> page(NamePattern pattern, OpResult found) {
-    Map<ResourceId, LatchText> open = new LinkedHashMap<>();
-    ResourceId last = null;
+    Map<ResourceId, LatchValue> openLatches = new LinkedHashMap<>();
+    ResourceId lastLatch = null;
     for (KeyValue stored : found.keys()) {
-      last = cluster.keys().resourceOf(ResourceKind.LATCH, stored.key());
+      lastLatch = cluster.keys().resourceOf(ResourceKind.LATCH, stored.key());
       // The record is a latch's first key, so it is on the first page that contains the latch.
-      if (stored.key().equals(cluster.keys().latch(last).record())
-          && pattern.matches(last.name())) {
-        open.put(last, LatchText.parse(stored.value()));
+      if (stored.key().equals(cluster.keys().latch(lastLatch).stateKey())
+          && pattern.matches(lastLatch.name())) {
+        openLatches.put(lastLatch, LatchValue.parse(stored.value()));
       }
     }
     Optional<String> next =
-        last == null || found.count() <= found.keys().size()
+        lastLatch == null || found.count() <= found.keys().size()
             ? Optional.empty()
-            : Optional.of(cluster.keys().requests(last).end());
-    if (open.isEmpty()) {
+            : Optional.of(cluster.keys().requests(lastLatch).end());
+    if (openLatches.isEmpty()) {
       return CompletableFuture.completedFuture(new ListPage(List.of(), next));
     }
     List<Op> counts = new ArrayList<>();
-    open.keySet().forEach(latch -> counts.add(Op.count(cluster.keys().latch(latch).countDowns())));
+    openLatches
+        .keySet()
+        .forEach(latch -> counts.add(Op.count(cluster.keys().latch(latch).countDownKeys())));
     return cluster
         .rpcClient()
         .readEach(counts, deadlineNanos)
-        .thenApply(response -> new ListPage(summaries(open, response), next));
+        .thenApply(response -> new ListPage(summaries(openLatches, response), next));
   }
 
   private static List<LockSummary> summaries(
-      Map<ResourceId, LatchText> open, List<OpResult> countDowns) {
+      Map<ResourceId, LatchValue> openLatches, List<OpResult> countDowns) {
     List<LockSummary> summaries = new ArrayList<>();
     int index = 0;
-    for (Map.Entry<ResourceId, LatchText> latch : open.entrySet()) {
+    for (Map.Entry<ResourceId, LatchValue> latch : openLatches.entrySet()) {
       LockView view =
           view(latch.getKey(), latch.getValue().count() - countDowns.get(index).count());
       if (view.inUse()) {

@@ -11,7 +11,7 @@ import java.util.OptionalLong;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-class RevocationTextTest {
+class RevocationCodecTest {
 
   private static final ShardKeys KEYS = new ShardKeys("hf", 0);
 
@@ -20,24 +20,30 @@ class RevocationTextTest {
       strings = {"plain", "two words", "line\nbreak", "100%0020", "größe", "\uD83D\uDD12", "{x}:y"})
   void anyName_roundTripsAsOneFieldOnOneLine(String name) {
     ResourceId resource = new ResourceId(ResourceKind.LOCK, name);
-    String record = KEYS.lock(resource).record();
-    String revoker = PartyText.ofClient(42, "host 1", name);
+    String recordKey = KEYS.lock(resource).record();
+    String revoker = PartyCodec.ofClient(42, "host 1", name);
     String stored =
-        RevocationText.of("r.1", OptionalLong.of(Long.MAX_VALUE), false, record, revoker);
+        RevocationCodec.of("r.1", OptionalLong.of(Long.MAX_VALUE), false, recordKey, revoker);
     assertThat(stored).doesNotContain("\n");
     assertThat(stored.split(" ", -1)).hasSize(4);
-    Party party = PartyText.parse(revoker, "");
-    assertThat(RevocationText.parse(KEYS, stored))
+    Party parsedRevoker = PartyCodec.parse(revoker, "");
+    assertThat(RevocationCodec.parse(KEYS, stored))
         .contains(
             new Revocation(
-                new RequestId("r.1"), resource, OptionalLong.of(Long.MAX_VALUE), false, party));
-    String any = RevocationText.of("r.1", OptionalLong.empty(), false, record, revoker);
-    assertThat(RevocationText.parse(KEYS, any).orElseThrow().token()).isEmpty();
-    assertThat(RevocationText.parse(KEYS, any).orElseThrow().force()).isFalse();
-    String force = RevocationText.of("r.1", OptionalLong.of(1), true, record, revoker);
-    assertThat(RevocationText.parse(KEYS, force))
+                new RequestId("r.1"),
+                resource,
+                OptionalLong.of(Long.MAX_VALUE),
+                false,
+                parsedRevoker));
+    String storedWithoutToken =
+        RevocationCodec.of("r.1", OptionalLong.empty(), false, recordKey, revoker);
+    assertThat(RevocationCodec.parse(KEYS, storedWithoutToken).orElseThrow().token()).isEmpty();
+    assertThat(RevocationCodec.parse(KEYS, storedWithoutToken).orElseThrow().force()).isFalse();
+    String storedForced = RevocationCodec.of("r.1", OptionalLong.of(1), true, recordKey, revoker);
+    assertThat(RevocationCodec.parse(KEYS, storedForced))
         .contains(
-            new Revocation(new RequestId("r.1"), resource, OptionalLong.empty(), true, party));
+            new Revocation(
+                new RequestId("r.1"), resource, OptionalLong.empty(), true, parsedRevoker));
   }
 
   @ParameterizedTest
@@ -52,6 +58,6 @@ class RevocationTextTest {
         "r 1 {hf:0}:l:n by more"
       })
   void malformedText_isNotParsed(String stored) {
-    assertThat(RevocationText.parse(KEYS, stored)).isEmpty();
+    assertThat(RevocationCodec.parse(KEYS, stored)).isEmpty();
   }
 }

@@ -22,11 +22,11 @@ import java.util.concurrent.TimeoutException;
  * <p>Opening the write end succeeds only while a supervisor has the read end open. Success
  * therefore also proves that the supervisor is alive, which a pid file could not.
  */
-final class PresencePipe implements AutoCloseable {
+final class KeepAlivePipe implements AutoCloseable {
 
   private final FileChannel channel;
 
-  private PresencePipe(FileChannel channel) {
+  private KeepAlivePipe(FileChannel channel) {
     this.channel = channel;
   }
 
@@ -35,7 +35,7 @@ final class PresencePipe implements AutoCloseable {
    * uninterruptibly until there is a reader, so it runs on a separate thread. If it succeeds after
    * the timeout, that thread closes the channel.
    */
-  static Optional<PresencePipe> open(Path pipe, Duration timeout)
+  static Optional<KeepAlivePipe> open(Path pipe, Duration timeout)
       throws IOException, InterruptedException {
     if (!Files.exists(pipe)) {
       return Optional.empty();
@@ -45,10 +45,10 @@ final class PresencePipe implements AutoCloseable {
     thread.setDaemon(true);
     thread.start();
     try {
-      return Optional.of(new PresencePipe(opened.get(timeout.toMillis(), TimeUnit.MILLISECONDS)));
+      return Optional.of(new KeepAlivePipe(opened.get(timeout.toMillis(), TimeUnit.MILLISECONDS)));
     } catch (TimeoutException e) {
       if (!opened.cancel(false) && !opened.isCompletedExceptionally()) {
-        return Optional.of(new PresencePipe(opened.join()));
+        return Optional.of(new KeepAlivePipe(opened.join()));
       }
       return Optional.empty();
     } catch (ExecutionException e) {

@@ -8,7 +8,7 @@ import dev.holdfast.etcd.wire.Rpcs;
 import dev.holdfast.spi.HoldAnswer;
 import dev.holdfast.spi.RequestId;
 import dev.holdfast.spi.ResourceId;
-import dev.holdfast.store.codec.EntryText;
+import dev.holdfast.store.codec.EntryValue;
 import dev.holdfast.store.ordered.OrderedSession;
 import dev.holdfast.store.ordered.QueueEntry;
 import java.time.Duration;
@@ -26,21 +26,21 @@ import java.util.concurrent.ConcurrentHashMap;
  *
  * <p>Calls for one request never overlap, so its list of leases needs no synchronization.
  */
-public final class QueuedHolds {
+public final class QueuedMinimumHolds {
 
   private final Cluster cluster;
   private final OrderedSession session;
   // The leases under which a request may have a hold, including writes with an unknown outcome.
   private final Map<RequestId, List<Long>> holdLeases = new ConcurrentHashMap<>();
 
-  public QueuedHolds(Cluster cluster, OrderedSession session) {
+  public QueuedMinimumHolds(Cluster cluster, OrderedSession session) {
     this.cluster = cluster;
     this.session = session;
   }
 
   /** Sets or replaces the minimum hold time of a granted request. */
   public CompletableFuture<HoldAnswer> set(ResourceId resource, RequestId id, Duration minimum) {
-    HoldLeases leases = new HoldLeases(cluster, cluster.rpcClient().deadline());
+    MinimumHoldLeases leases = new MinimumHoldLeases(cluster, cluster.rpcClient().deadline());
     List<Long> requestLeases = holdLeases.computeIfAbsent(id, first -> new ArrayList<>());
     List<Long> replaced = List.copyOf(requestLeases);
     CompletableFuture<HoldAnswer> stored =
@@ -71,10 +71,14 @@ public final class QueuedHolds {
   }
 
   private CompletableFuture<HoldAnswer> enqueue(
-      HoldLeases leases, ResourceId resource, QueueEntry holder, long lease, Duration minimum) {
+      MinimumHoldLeases leases,
+      ResourceId resource,
+      QueueEntry holder,
+      long lease,
+      Duration minimum) {
     leases.scheduleCleanup(minimum, cleanupLeases -> cleanupLeases.revoke(lease));
     QueueLayout layout = new QueueLayout(cluster.keys(), resource);
-    EntryText text =
+    EntryValue text =
         holder
             .text()
             .minimumHoldOnly(

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 /** A grant whose notification was lost is found right after the reconnect. */
 // Closing the client releases whatever a failed test still holds.
 @SuppressWarnings("LockNotBeforeTry")
-class LostPushTest {
+class LostGrantNotificationTest {
 
   /** So long that the fallback poll cannot occur before the test times out. */
   private static final Duration TTL = Duration.ofHours(1);
@@ -23,19 +23,19 @@ class LostPushTest {
   void lostNotification_waiterAcquiresRightAfterTheReconnect() throws Exception {
     try (RedisFixture fixture = RedisFixture.create()) {
       TcpProxy network = fixture.network();
-      LockClient waiting = fixture.client(network, TTL);
+      LockClient waitingClient = fixture.client(network, TTL);
       DistributedLock lock = fixture.client(TTL).lock("k");
       lock.lock();
       var waiter =
           fixture.start(
               () -> {
-                waiting.lock("k").lock();
-                return waiting.lock("k").isHeldByCurrentThread();
+                waitingClient.lock("k").lock();
+                return waitingClient.lock("k").isHeldByCurrentThread();
               });
       RedisFixture.awaitQueue(lock, 1);
-      FaultTrap lost = network.dropPush(1);
+      FaultTrap droppedNotification = network.dropPush(1);
       lock.unlock();
-      lost.awaitTriggered(TestTimeouts.LONG);
+      droppedNotification.awaitTriggered(TestTimeouts.LONG);
 
       network.cut();
 

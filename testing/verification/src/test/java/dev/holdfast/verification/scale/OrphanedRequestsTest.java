@@ -39,7 +39,7 @@ import org.junit.jupiter.api.Timeout;
  */
 @Timeout(240)
 @Tag("slow")
-class OrphansTest {
+class OrphanedRequestsTest {
 
   private static final int ATTEMPTS = 10_000;
   private static final int THREADS = 16;
@@ -52,7 +52,7 @@ class OrphansTest {
   private final AtomicInteger acquisitions = new AtomicInteger();
 
   @Test
-  void attemptsEndedInEveryWay_leaveNothing() throws Exception {
+  void attemptsUnderRandomFaults_leaveNoKeys() throws Exception {
     try (RedisServer server = RedisServer.start();
         RawRedis raw = server.raw();
         TcpProxy proxy = TcpProxy.to(server.host(), server.port());
@@ -155,7 +155,7 @@ class OrphansTest {
             () -> proxy.dropReply(MessageMatcher.command("EVALSHA"), AfterDrop.CUT),
             () -> proxy.dropReply(MessageMatcher.command("EVALSHA"), AfterDrop.SILENCE),
             () -> proxy.dropPush(1));
-    FaultTrap last = null;
+    FaultTrap lastFault = null;
     long repliesAtLastFault = 0;
     while (!stop.get()) {
       LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(5));
@@ -163,12 +163,12 @@ class OrphansTest {
       // Inject one fault at a time, once the client has recovered. Faults armed during an outage
       // would all hit the next connection, and a slow machine would never recover.
       boolean recovered = proxy.replies() - repliesAtLastFault > REPLIES_BETWEEN_FAULTS;
-      if (recovered && (last == null || last.isTriggered())) {
+      if (recovered && (lastFault == null || lastFault.isTriggered())) {
         repliesAtLastFault = proxy.replies();
         if (random.nextInt(4) == 0) {
           proxy.reset();
         } else {
-          last = faults.get(random.nextInt(faults.size())).get();
+          lastFault = faults.get(random.nextInt(faults.size())).get();
         }
       }
     }

@@ -8,7 +8,7 @@ import java.util.concurrent.CompletionStage;
 /**
  * Combines acquire and release calls into one call of {@code batch-locks-1.lua}. Not thread-safe.
  */
-public final class BatchLocks {
+public final class LockCallBatch {
   /**
    * The maximum batch size, which keeps an uncontended batch below a millisecond of server time.
    */
@@ -22,7 +22,7 @@ public final class BatchLocks {
   private final StringBuilder argumentCounts = new StringBuilder();
 
   /** Starts an empty batch. */
-  public BatchLocks() {}
+  public LockCallBatch() {}
 
   /** Whether calls of a script can be batched. */
   public static boolean supports(Script script) {
@@ -30,7 +30,7 @@ public final class BatchLocks {
   }
 
   /** Whether the arguments of two supported calls name the same session and epoch. */
-  public static boolean sameCaller(String[] first, String[] second) {
+  public static boolean haveSameSession(String[] first, String[] second) {
     return Arrays.equals(first, 0, COMMON_ARGUMENTS, second, 0, COMMON_ARGUMENTS);
   }
 
@@ -55,7 +55,7 @@ public final class BatchLocks {
    */
   public CompletionStage<List<String>> call(ScriptRunner runner) {
     arguments.set(COMMON_ARGUMENTS, argumentCounts.toString());
-    return runner.list(
+    return runner.runForList(
         Script.BATCH_LOCKS, keys.toArray(String[]::new), arguments.toArray(String[]::new));
   }
 }

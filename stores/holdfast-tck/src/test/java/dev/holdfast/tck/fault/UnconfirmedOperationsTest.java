@@ -25,13 +25,13 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 /** The results that callers get while the store has not confirmed a release or a session. */
-class UnconfirmedTest {
+class UnconfirmedOperationsTest {
 
   private static final Duration LONG = Duration.ofSeconds(20);
 
   private final VirtualTime time = new VirtualTime(7);
   private final String name = "unconfirmed-" + UUID.randomUUID();
-  private final MemorySpaceView space = MemorySpaceView.open(name, time);
+  private final MemorySpaceView storeState = MemorySpaceView.open(name, time);
   private final FaultyNetwork network = FaultyNetwork.to("memory://" + name, Faults.scriptedOnly());
   private final LockClient client =
       LockClient.builder(network.uri())
@@ -44,11 +44,11 @@ class UnconfirmedTest {
   @AfterEach
   void close() {
     network.close();
-    space.close();
+    storeState.close();
   }
 
   @Test
-  void multiLockThatCannotReleaseAMember_failsInsteadOfReportingNotAcquired() {
+  void multiLockWhoseRollbackFails_throwsStoreUnavailable() {
     assertThat(time.runUntil(client.lock("b").acquireAsync()::isDone, LONG)).isTrue();
     network.faults().dropCalls(call -> call == CallType.RELEASE);
 
@@ -80,7 +80,7 @@ class UnconfirmedTest {
   }
 
   @Test
-  void unlockSkippedAfterAnUnconfirmedClockStep_leavesNothingHeld() throws Exception {
+  void clockStepWithoutRenewal_releasesTheLockWithoutUnlock() throws Exception {
     DistributedLock lock = client.lock("k");
     ExecutorService owner = Executors.newSingleThreadExecutor();
     try {
@@ -112,7 +112,7 @@ class UnconfirmedTest {
   }
 
   @Test
-  void grantFoundMissingBeforeTheSessionIsConfirmed_isRequestedAgain() {
+  void grantLostWhileAwaitingARenewal_isRequestedAgain() {
     assertThat(time.runUntil(client.lock("other").acquireAsync()::isDone, LONG)).isTrue();
     time.advance(Duration.ofSeconds(1));
     network.faults().injectNext(CallType.RENEW, DeliveryFault.delayRequest(Duration.ofMillis(200)));
@@ -120,10 +120,11 @@ class UnconfirmedTest {
     time.stepWallClock(Duration.ofSeconds(2));
     assertThat(time.runUntil(lease::isDone, Duration.ofMillis(50))).isFalse();
 
-    SessionListener events = ((FaultySession) network.store().sessions().get(0)).storeListener();
-    events.known().stream()
+    SessionListener sessionListener =
+        ((FaultySession) network.store().sessions().get(0)).storeListener();
+    sessionListener.known().stream()
         .filter(known -> known.resource().name().equals("k"))
-        .forEach(known -> events.onMissing(Set.of(known.id())));
+        .forEach(known -> sessionListener.onMissing(Set.of(known.id())));
 
     assertThat(time.runUntil(lease::isDone, LONG)).isTrue();
     assertThat(network.faults().count(CallType.RELEASE)).isOne();

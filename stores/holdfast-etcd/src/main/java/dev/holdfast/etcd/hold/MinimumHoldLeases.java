@@ -7,20 +7,20 @@ import dev.holdfast.etcd.wire.Op;
 import dev.holdfast.etcd.wire.Rpc;
 import dev.holdfast.etcd.wire.Rpcs;
 import dev.holdfast.etcd.wire.TxnResult;
-import dev.holdfast.store.codec.EntryText;
+import dev.holdfast.store.codec.EntryValue;
 import dev.holdfast.store.ordered.QueueEntry;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
 /** The etcd leases of minimum holds, which are never renewed. One instance serves one operation. */
-public final class HoldLeases {
+public final class MinimumHoldLeases {
 
   private final Cluster cluster;
   private final long deadlineNanos;
 
   /** Creates an instance for one operation. */
-  public HoldLeases(Cluster cluster, long deadlineNanos) {
+  public MinimumHoldLeases(Cluster cluster, long deadlineNanos) {
     this.cluster = cluster;
     this.deadlineNanos = deadlineNanos;
   }
@@ -51,13 +51,13 @@ public final class HoldLeases {
   }
 
   /** Rewrites an entry under a lease, keeping its place; false if it has changed since the read. */
-  public CompletableFuture<Boolean> move(QueueEntry entry, EntryText text, long lease) {
-    return change(entry, Op.put(entry.key(), text.format(), lease));
+  public CompletableFuture<Boolean> move(QueueEntry entry, EntryValue text, long lease) {
+    return applyIfUnchanged(entry, Op.put(entry.key(), text.format(), lease));
   }
 
   /** Deletes an entry; false if it has changed since the read. */
   public CompletableFuture<Boolean> delete(QueueEntry entry) {
-    return change(entry, Op.delete(entry.key()))
+    return applyIfUnchanged(entry, Op.delete(entry.key()))
         .thenApply(
             deleted -> {
               if (deleted) {
@@ -67,15 +67,15 @@ public final class HoldLeases {
             });
   }
 
-  private CompletableFuture<Boolean> change(QueueEntry entry, Op op) {
+  private CompletableFuture<Boolean> applyIfUnchanged(QueueEntry entry, Op op) {
     return call(Rpcs.onlyIf(Compare.modifiedAt(entry.key(), entry.version()), op))
         .thenApply(TxnResult::succeeded);
   }
 
   /** Revokes the hold lease that an entry no longer uses; if that fails, the lease expires. */
-  void revokeVacatedLease(QueueEntry before) {
-    if (before.session() != before.owner()) {
-      var unused = revoke(before.session());
+  void revokeVacatedLease(QueueEntry previousEntry) {
+    if (previousEntry.session() != previousEntry.owner()) {
+      var unused = revoke(previousEntry.session());
     }
   }
 
@@ -92,11 +92,13 @@ public final class HoldLeases {
    * Schedules a cleanup for the end of a hold. etcd rounds lease TTLs up to whole seconds, so the
    * lease alone would last too long.
    */
-  void scheduleCleanup(Duration remaining, Function<HoldLeases, CompletableFuture<?>> cleanup) {
+  void scheduleCleanup(
+      Duration remaining, Function<MinimumHoldLeases, CompletableFuture<?>> cleanup) {
     cluster.schedule(
         () -> {
           if (!cluster.isClosed()) {
-            var unused = cleanup.apply(new HoldLeases(cluster, cluster.rpcClient().deadline()));
+            var unused =
+                cleanup.apply(new MinimumHoldLeases(cluster, cluster.rpcClient().deadline()));
           }
         },
         remaining.plus(remaining.dividedBy(100)).toNanos());

@@ -16,7 +16,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A partitioned leader is notified of its loss before the store elects another. */
-class LostTermTest {
+class PartitionedLeaderTest {
 
   private static final Duration TTL = Duration.ofSeconds(30);
 
@@ -24,11 +24,11 @@ class LostTermTest {
   private final String uri = "memory://lost-term-" + UUID.randomUUID();
   private final FaultyNetwork network = FaultyNetwork.to(uri, Faults.scriptedOnly());
 
-  private LockClient client(String address, int perMille) {
-    SkewedTime machine = new SkewedTime(time, perMille, Duration.ZERO);
+  private LockClient client(String address, int driftPerMille) {
+    SkewedTime clock = new SkewedTime(time, driftPerMille, Duration.ZERO);
     return LockClient.builder(address)
         .sessionTtl(TTL)
-        .time(machine, machine)
+        .time(clock, clock)
         .shutdownHook(false)
         .callbackExecutor(time)
         .lazyConnect(true)
@@ -40,19 +40,19 @@ class LostTermTest {
     network.close();
   }
 
-  private Lease get(CompletableFuture<Lease> pending) {
+  private Lease awaitResult(CompletableFuture<Lease> pending) {
     assertThat(time.runUntil(pending::isDone, Duration.ofSeconds(5))).isTrue();
     return pending.join();
   }
 
   @ParameterizedTest
   @ValueSource(ints = {-9, 0, 9})
-  void partitionedLeader_isNotifiedBeforeTheNextIsElected_despiteClockDrift(int perMille) {
+  void partitionedLeader_isNotifiedBeforeTheNextIsElected_despiteClockDrift(int driftPerMille) {
     LeaderElection next = client(uri, 0).election("e");
-    LeaderElection first = client(network.uri(), perMille).election("e");
-    Lease term = get(first.campaignAsync());
+    LeaderElection first = client(network.uri(), driftPerMille).election("e");
+    Lease leadership = awaitResult(first.campaignAsync());
     AtomicLong notifiedNanos = new AtomicLong();
-    term.onLost(() -> notifiedNanos.set(time.elapsedNanos()));
+    leadership.onLost(() -> notifiedNanos.set(time.elapsedNanos()));
     CompletableFuture<Lease> elected = next.campaignAsync();
     time.advance(TTL);
 

@@ -16,11 +16,11 @@ import java.util.List;
  *     waiting, so only their own clients may remove them; 0 if there are none
  * @param deleted whether this is a tombstone, which blocks waiters until they are removed
  */
-public record PermitsText(
+public record PermitsValue(
     int permits, long grantedUpTo, List<RequestId> changes, long uncertainUpTo, boolean deleted) {
 
   /** A total with no change in progress. */
-  public PermitsText(int permits, long grantedUpTo, List<RequestId> changes) {
+  public PermitsValue(int permits, long grantedUpTo, List<RequestId> changes) {
     this(permits, grantedUpTo, changes, 0, false);
   }
 
@@ -28,22 +28,22 @@ public record PermitsText(
    * A copy in which entries up to the given revision may have been granted although they appear to
    * be waiting.
    */
-  public PermitsText withUncertainUpTo(long revision) {
-    return new PermitsText(permits, grantedUpTo, changes, revision, deleted);
+  public PermitsValue withUncertainUpTo(long revision) {
+    return new PermitsValue(permits, grantedUpTo, changes, revision, deleted);
   }
 
   /** The tombstone that replaces this value on deletion. */
-  public PermitsText tombstone(long lastHolderSequence) {
-    return new PermitsText(
+  public PermitsValue tombstone(long lastHolderSequence) {
+    return new PermitsValue(
         0, Math.max(grantedUpTo, lastHolderSequence), List.of(), uncertainUpTo, true);
   }
 
   /** A copy with a new total, and the change added to the history. */
-  public PermitsText withChange(int newPermits, long lastHolderSequence, RequestId change) {
+  public PermitsValue withChange(int newPermits, long lastHolderSequence, RequestId change) {
     List<RequestId> history = new ArrayList<>();
     history.add(change);
     history.addAll(changes.subList(0, Math.min(changes.size(), PermitsChange.REMEMBERED - 1)));
-    return new PermitsText(
+    return new PermitsValue(
         newPermits,
         Math.max(grantedUpTo, lastHolderSequence),
         List.copyOf(history),
@@ -68,7 +68,7 @@ public record PermitsText(
   }
 
   /** Parses a value. A value in an unknown format yields zero permits. */
-  public static PermitsText parse(String text) {
+  public static PermitsValue parse(String text) {
     int permits = 0;
     long grantedUpTo = 0;
     long uncertainUpTo = 0;
@@ -90,6 +90,6 @@ public record PermitsText(
         }
       }
     }
-    return new PermitsText(permits, grantedUpTo, List.copyOf(changes), uncertainUpTo, deleted);
+    return new PermitsValue(permits, grantedUpTo, List.copyOf(changes), uncertainUpTo, deleted);
   }
 }

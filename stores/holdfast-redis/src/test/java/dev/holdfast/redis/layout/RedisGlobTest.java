@@ -6,7 +6,7 @@ import dev.holdfast.spi.NamePattern;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-class GlobTextTest {
+class RedisGlobTest {
 
   @ParameterizedTest
   @CsvSource(
@@ -23,7 +23,7 @@ class GlobTextTest {
           \\*        | \\*
           a\\        | a\\\\
           """)
-  void glob_matchesASuperset_withAtMostTwoStars(String pattern, String glob) {
-    assertThat(GlobText.of(NamePattern.of(pattern))).isEqualTo(glob);
+  void namePattern_becomesAnEscapedGlobWithAtMostTwoWildcards(String pattern, String glob) {
+    assertThat(RedisGlob.of(NamePattern.of(pattern))).isEqualTo(glob);
   }
 }

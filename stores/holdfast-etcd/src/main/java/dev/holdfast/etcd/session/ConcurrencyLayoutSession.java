@@ -2,7 +2,7 @@ package dev.holdfast.etcd.session;
 
 import dev.holdfast.StoreRefusedException;
 import dev.holdfast.etcd.connection.Cluster;
-import dev.holdfast.etcd.hold.QueuedHolds;
+import dev.holdfast.etcd.hold.QueuedMinimumHolds;
 import dev.holdfast.etcd.session.PerLockSequencer.LockQueue;
 import dev.holdfast.spi.HoldAnswer;
 import dev.holdfast.spi.ReleaseAnswer;
@@ -26,20 +26,20 @@ import org.jspecify.annotations.Nullable;
  * can store only one request per session and lock. Further requests wait locally and are enqueued
  * one at a time.
  */
-final class ConcurrencySession implements EntrySession, ExclusiveOnlySession {
+final class ConcurrencyLayoutSession implements EntrySession, ExclusiveOnlySession {
 
   /** The polling interval of a request that waits locally. */
   private static final Duration POLL_INTERVAL = Duration.ofSeconds(5);
 
   private final Cluster cluster;
   private final EtcdSession session;
-  private final QueuedHolds holds;
+  private final QueuedMinimumHolds minimumHolds;
   private final PerLockSequencer sequencer = new PerLockSequencer();
 
-  ConcurrencySession(Cluster cluster, EtcdSession session) {
+  ConcurrencyLayoutSession(Cluster cluster, EtcdSession session) {
     this.cluster = cluster;
     this.session = session;
-    this.holds = new QueuedHolds(cluster, session);
+    this.minimumHolds = new QueuedMinimumHolds(cluster, session);
   }
 
   @Override
@@ -65,21 +65,21 @@ final class ConcurrencySession implements EntrySession, ExclusiveOnlySession {
   @Override
   public CompletionStage<RequestAnswer> request(Request request) {
     return request.units() == Request.ALL
-        ? runSequentially(request.resource(), state -> acquire(state, request))
+        ? runSequentially(request.resource(), lockQueue -> acquire(lockQueue, request))
         : refuse("shared locks", request.resource());
   }
 
-  private CompletionStage<RequestAnswer> acquire(LockQueue state, Request request) {
-    RequestId releasing = state.releasing;
+  private CompletionStage<RequestAnswer> acquire(LockQueue lockQueue, Request request) {
+    RequestId releasing = lockQueue.pendingRelease;
     if (releasing != null && !releasing.equals(request.id())) {
       // Retry a release with an unknown outcome, so that it does not make the lock appear busy.
-      return releaseInStore(state, request.resource(), releasing)
-          .thenCompose(done -> acquire(state, request));
+      return releaseInStore(lockQueue, request.resource(), releasing)
+          .thenCompose(done -> acquire(lockQueue, request));
     }
-    if (state.queue.isEmpty() || request.mayWait()) {
-      state.queue.putIfAbsent(request.id(), request);
+    if (lockQueue.queue.isEmpty() || request.mayWait()) {
+      lockQueue.queue.putIfAbsent(request.id(), request);
     }
-    if (!state.isFirst(request.id()) && !session.events().hasEnded()) {
+    if (!lockQueue.isFirst(request.id()) && !session.events().hasEnded()) {
       return request.mayWait()
           ? CompletableFuture.completedFuture(new RequestAnswer.Queued(0, POLL_INTERVAL))
           : refusedAnswer();
@@ -89,7 +89,7 @@ final class ConcurrencySession implements EntrySession, ExclusiveOnlySession {
         .thenApply(
             answer -> {
               if (answer instanceof RequestAnswer.Refused) {
-                dequeue(state, request.resource(), request.id());
+                dequeue(lockQueue, request.resource(), request.id());
               }
               return answer;
             });
@@ -99,52 +99,53 @@ final class ConcurrencySession implements EntrySession, ExclusiveOnlySession {
   public CompletionStage<ReleaseAnswer> release(ResourceId resource, RequestId id) {
     return runSequentially(
         resource,
-        state -> {
-          if (state.queue.containsKey(id) && !state.isFirst(id)) {
-            state.queue.remove(id);
+        lockQueue -> {
+          if (lockQueue.queue.containsKey(id) && !lockQueue.isFirst(id)) {
+            lockQueue.queue.remove(id);
             return CompletableFuture.completedFuture(
                 new ReleaseAnswer(ReleaseAnswer.Outcome.RELEASED, true));
           }
-          return releaseInStore(state, resource, id);
+          return releaseInStore(lockQueue, resource, id);
         });
   }
 
   private CompletionStage<ReleaseAnswer> releaseInStore(
-      LockQueue state, ResourceId resource, RequestId id) {
-    if (state.isFirst(id)) {
-      state.releasing = id;
+      LockQueue lockQueue, ResourceId resource, RequestId id) {
+    if (lockQueue.isFirst(id)) {
+      lockQueue.pendingRelease = id;
     }
     return session
         .release(resource, id)
         .thenApply(
             answer -> {
-              dequeue(state, resource, id);
+              dequeue(lockQueue, resource, id);
               return answer;
             });
   }
 
   /** Removes a request that has no entry from the local queue, and sends the next request. */
-  private void dequeue(LockQueue state, ResourceId resource, RequestId id) {
-    holds.forget(id);
-    if (id.equals(state.releasing)) {
-      state.releasing = null;
+  private void dequeue(LockQueue lockQueue, ResourceId resource, RequestId id) {
+    minimumHolds.forget(id);
+    if (id.equals(lockQueue.pendingRelease)) {
+      lockQueue.pendingRelease = null;
     }
-    if (state.queue.remove(id) == null || state.queue.isEmpty()) {
+    if (lockQueue.queue.remove(id) == null || lockQueue.queue.isEmpty()) {
       return;
     }
     // The engine sets the lease time when it receives the grant.
-    Request next = state.queue.values().iterator().next().withoutLeaseTime();
+    Request next = lockQueue.queue.values().iterator().next().withoutLeaseTime();
     runSequentially(
             resource,
-            lockQueue -> lockQueue.isFirst(next.id()) ? acquire(lockQueue, next) : refusedAnswer())
-        .whenComplete((answer, failure) -> report(next, answer, failure));
+            currentQueue ->
+                currentQueue.isFirst(next.id()) ? acquire(currentQueue, next) : refusedAnswer())
+        .whenComplete((answer, failure) -> notifyListener(next, answer, failure));
   }
 
   private static CompletionStage<RequestAnswer> refusedAnswer() {
     return CompletableFuture.completedFuture(new RequestAnswer.Refused());
   }
 
-  private void report(
+  private void notifyListener(
       Request request, @Nullable RequestAnswer answer, @Nullable Throwable failure) {
     if (answer instanceof RequestAnswer.Granted granted) {
       session.events().onGrant(request.id(), request.resource(), granted.grant());
@@ -159,13 +160,13 @@ final class ConcurrencySession implements EntrySession, ExclusiveOnlySession {
       ResourceId resource, RequestId id, Duration leaseTime) {
     return runSequentially(
         resource,
-        state ->
+        lockQueue ->
             session
                 .settle(resource, id, leaseTime)
                 .thenApply(
                     answer -> {
                       if (answer == SettleAnswer.NOT_HOLDING) {
-                        dequeue(state, resource, id);
+                        dequeue(lockQueue, resource, id);
                       }
                       return answer;
                     }));
@@ -180,9 +181,9 @@ final class ConcurrencySession implements EntrySession, ExclusiveOnlySession {
     long deadlineNanos = cluster.rpcClient().deadline();
     return sequencer.call(
         resource,
-        state ->
+        lockQueue ->
             cluster.rpcClient().hasTimeForRetry(deadlineNanos)
-                ? call.apply(state)
+                ? call.apply(lockQueue)
                 : CompletableFuture.failedFuture(
                     cluster
                         .errors()
@@ -195,7 +196,7 @@ final class ConcurrencySession implements EntrySession, ExclusiveOnlySession {
   @Override
   public CompletionStage<HoldAnswer> holdAtLeast(
       ResourceId resource, RequestId id, Duration minimum) {
-    return session.withGrant(resource, id, entry -> holds.set(resource, id, minimum));
+    return session.withGrant(resource, id, entry -> minimumHolds.set(resource, id, minimum));
   }
 
   @Override

@@ -10,11 +10,11 @@ import java.util.Map;
  * Space-separated {@code name=value} pairs. Spaces, control characters and {@code %} in values are
  * percent-encoded.
  */
-public final class KeyValueText {
+public final class KeyValueCodec {
 
   private static final HexFormat HEX = HexFormat.of().withUpperCase();
 
-  private KeyValueText() {}
+  private KeyValueCodec() {}
 
   static String encode(String text) {
 
@@ -63,7 +63,7 @@ public final class KeyValueText {
   }
 
   /** A non-negative number; 0 if it is missing or malformed. */
-  public static long number(Map<String, String> fields, String name) {
+  public static long numberOrZero(Map<String, String> fields, String name) {
     String text = fields.getOrDefault(name, "");
     try {
       return !text.isEmpty() && text.length() <= 19 && isDigits(text) ? Long.parseLong(text) : 0;

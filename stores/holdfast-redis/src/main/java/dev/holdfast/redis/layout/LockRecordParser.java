@@ -15,33 +15,34 @@ import java.util.Optional;
  * Parses the stored entries of holders and waiters for inspection. Only the scripts write them. A
  * shared holder holds a read lock or semaphore permits.
  */
-public final class ViewText {
+public final class LockRecordParser {
 
   private static final String MINIMUM_HOLD_PREFIX = "hold:";
   private static final int HOLDER_FIELDS = 6;
   private static final int SHARED_HOLDER_FIELDS = 6;
   private static final int WAITER_FIELDS = 5;
 
-  private ViewText() {}
+  private LockRecordParser() {}
 
   /**
    * Parses the record of an exclusive holder: {@code FLAG BOUND SEQUENCE REQUEST SESSION ABOUT}.
    * The sequence also gives the grant time: it is the server's clock in microseconds, unless the
    * clock was behind an earlier sequence.
    */
-  public static Holder holder(String record, Duration remaining, String client) {
+  public static Holder holder(String record, Duration remaining, String clientDescription) {
     String[] fields = split(record, HOLDER_FIELDS);
-    return holder(fields[2], LockView.ALL_UNITS, PartyText.parse(client, fields[5]), remaining);
+    return holder(
+        fields[2], LockView.ALL_UNITS, PartyCodec.parse(clientDescription, fields[5]), remaining);
   }
 
   /** Whether an entry belongs to a shared holder rather than a waiter. */
-  public static boolean isSharedHolder(String text) {
-    return text.startsWith("h ");
+  public static boolean isSharedHolder(String entry) {
+    return entry.startsWith("h ");
   }
 
   /** Returns the grant's sequence from a record or a shared holder's entry. */
-  public static long sequence(String text) {
-    return Long.parseLong(split(text, HOLDER_FIELDS)[2]);
+  public static long sequence(String entry) {
+    return Long.parseLong(split(entry, HOLDER_FIELDS)[2]);
   }
 
   /** Returns the holder's request id from a record. */
@@ -55,19 +56,22 @@ public final class ViewText {
   }
 
   /** Returns the session id from a shared holder's entry. */
-  public static String sharedHolderSession(String text) {
-    return split(text, SHARED_HOLDER_FIELDS)[1];
+  public static String sharedHolderSession(String entry) {
+    return split(entry, SHARED_HOLDER_FIELDS)[1];
   }
 
   /** Parses a shared holder's entry: {@code h SESSION SEQUENCE UNITS BOUND ABOUT}. */
-  public static Holder sharedHolder(String text, Duration remaining, String client) {
-    String[] fields = split(text, SHARED_HOLDER_FIELDS);
+  public static Holder sharedHolder(String entry, Duration remaining, String clientDescription) {
+    String[] fields = split(entry, SHARED_HOLDER_FIELDS);
     return holder(
-        fields[2], Integer.parseInt(fields[3]), PartyText.parse(client, fields[5]), remaining);
+        fields[2],
+        Integer.parseInt(fields[3]),
+        PartyCodec.parse(clientDescription, fields[5]),
+        remaining);
   }
 
-  private static Holder holder(String digits, int units, Party party, Duration remaining) {
-    long sequence = Long.parseLong(digits);
+  private static Holder holder(String sequenceDigits, int units, Party party, Duration remaining) {
+    long sequence = Long.parseLong(sequenceDigits);
     return new Holder(
         party,
         Instant.EPOCH.plus(sequence, ChronoUnit.MICROS),
@@ -77,10 +81,10 @@ public final class ViewText {
   }
 
   /** Parses a waiter: {@code FLAG SESSION SINCE UNITS ABOUT}. */
-  public static Waiter waiter(String text, String request, String client) {
-    String[] fields = split(text, WAITER_FIELDS);
+  public static Waiter waiter(String entry, String request, String clientDescription) {
+    String[] fields = split(entry, WAITER_FIELDS);
     return new Waiter(
-        PartyText.parse(client, fields[4]),
+        PartyCodec.parse(clientDescription, fields[4]),
         Optional.of(Instant.ofEpochMilli(Long.parseLong(fields[2]))),
         request,
         fields[3].equals("all") ? LockView.ALL_UNITS : Integer.parseInt(fields[3]));
@@ -101,10 +105,10 @@ public final class ViewText {
     return holder(request.substring(MINIMUM_HOLD_PREFIX.length()), units, party, remaining);
   }
 
-  private static String[] split(String text, int count) {
-    String[] fields = text.split(" ", count);
+  private static String[] split(String entry, int count) {
+    String[] fields = entry.split(" ", count);
     if (fields.length < count) {
-      throw new IllegalArgumentException("Unrecognized lock record in Redis: " + text);
+      throw new IllegalArgumentException("Unrecognized lock record in Redis: " + entry);
     }
     return fields;
   }

@@ -15,7 +15,7 @@ import dev.holdfast.etcd.wire.TxnResult;
 import dev.holdfast.spi.Request;
 import dev.holdfast.spi.RequestAnswer;
 import dev.holdfast.spi.StoreSession;
-import dev.holdfast.store.codec.EntryText;
+import dev.holdfast.store.codec.EntryValue;
 import dev.holdfast.store.ordered.OrderedSession;
 import dev.holdfast.store.ordered.QueueEntry;
 import dev.holdfast.store.support.Futures;
@@ -35,19 +35,19 @@ import java.util.stream.Stream;
  * precede the first busy lock. The entries share a create revision, which is safe because sequences
  * are compared only within a lock.
  */
-public final class BatchAcquire {
+public final class MultiLockAcquire {
   private static final int MAX_ATTEMPTS = 20;
 
   private final Cluster cluster;
   private final OrderedSession session;
   private final EtcdEntryStore store;
   private final List<Request> requests;
-  private final List<EntryText> texts;
+  private final List<EntryValue> entryValues;
   private final boolean allOrNone;
   private final long deadlineNanos;
 
   /** Prepares one call of {@link StoreSession#requestTogether}. */
-  public BatchAcquire(
+  public MultiLockAcquire(
       Cluster cluster,
       OrderedSession session,
       EtcdEntryStore store,
@@ -57,7 +57,8 @@ public final class BatchAcquire {
     this.session = session;
     this.store = store;
     this.requests = List.copyOf(requests);
-    this.texts = requests.stream().map(request -> session.newEntry(request, Request.ALL)).toList();
+    this.entryValues =
+        requests.stream().map(request -> session.newEntry(request, Request.ALL)).toList();
     this.allOrNone = allOrNone;
     this.deadlineNanos = store.deadline();
   }
@@ -70,7 +71,10 @@ public final class BatchAcquire {
         .rpcClient()
         .txnLimit()
         .runWithinLimit(
-            limit -> count < limit ? acquire(count, Set.of(), MAX_ATTEMPTS) : split(limit - 1))
+            limit ->
+                count < limit
+                    ? acquire(count, Set.of(), MAX_ATTEMPTS)
+                    : acquireInTwoParts(limit - 1))
         .thenApply(this::releaseUnusedKeys);
   }
 
@@ -84,12 +88,12 @@ public final class BatchAcquire {
   }
 
   /** Splits a batch that exceeds the transaction limit. */
-  private CompletableFuture<List<RequestAnswer>> split(int index) {
+  private CompletableFuture<List<RequestAnswer>> acquireInTwoParts(int index) {
     return acquireRange(0, index)
-        .thenCompose(head -> isRefused(head) ? completedFuture(head) : continueAfter(head));
+        .thenCompose(head -> isRefused(head) ? completedFuture(head) : acquireRemaining(head));
   }
 
-  private CompletableFuture<List<RequestAnswer>> continueAfter(List<RequestAnswer> head) {
+  private CompletableFuture<List<RequestAnswer>> acquireRemaining(List<RequestAnswer> head) {
     return acquireRange(head.size(), requests.size())
         .thenCompose(
             tail ->
@@ -99,7 +103,8 @@ public final class BatchAcquire {
   }
 
   private CompletableFuture<List<RequestAnswer>> acquireRange(int from, int to) {
-    return new BatchAcquire(cluster, session, store, requests.subList(from, to), allOrNone).run();
+    return new MultiLockAcquire(cluster, session, store, requests.subList(from, to), allOrNone)
+        .run();
   }
 
   private static boolean isRefused(List<RequestAnswer> results) {
@@ -135,7 +140,7 @@ public final class BatchAcquire {
         writes.add(Op.getOldest(range, 2));
       } else if (i < count) {
         conditions.add(Compare.noneIn(range));
-        writes.add(Op.put(key(i), texts.get(i).format(), store.session()));
+        writes.add(Op.put(key(i), entryValues.get(i).format(), store.session()));
       }
     }
     return Rpcs.txn(conditions, writes, reads);
@@ -149,7 +154,7 @@ public final class BatchAcquire {
       Request request = requests.get(i);
       OpResult found = response.results().get(i);
       QueueEntry created =
-          new QueueEntry(request.id(), key(i), lease, revision, revision, texts.get(i));
+          new QueueEntry(request.id(), key(i), lease, revision, revision, entryValues.get(i));
       boolean contended =
           found.count() > 2 || found.keys().stream().anyMatch(stored -> stored.lease() != lease);
       results.add(
@@ -168,33 +173,34 @@ public final class BatchAcquire {
       List<OpResult> results, int attemptsLeft) {
     SessionEpoch.requireAlive(results.get(0));
     Set<Request> held = new HashSet<>();
-    int freeCount = requests.size();
+    int leadingFreeCount = requests.size();
     for (int i = 0; i < requests.size(); i++) {
       Optional<QueueEntry> head = results.get(i + 1).key().map(layout(i)::entry);
       if (head.isPresent() && head.get().id().equals(requests.get(i).id())) {
         held.add(requests.get(i));
       } else if (head.isPresent()) {
-        freeCount = Math.min(freeCount, i);
+        leadingFreeCount = Math.min(leadingFreeCount, i);
       }
     }
-    if (freeCount < requests.size() && (allOrNone || freeCount == 0)) {
-      return rollBack(freeCount, held);
+    if (leadingFreeCount < requests.size() && (allOrNone || leadingFreeCount == 0)) {
+      return rollBack(leadingFreeCount, held);
     }
     // Release the locks that an earlier attempt acquired but that come after a lock that is now
     // busy.
     List<Request> heldAfterBusyLock =
-        requests.stream().skip(freeCount).filter(held::contains).toList();
+        requests.stream().skip(leadingFreeCount).filter(held::contains).toList();
     heldAfterBusyLock.forEach(held::remove);
-    int count = freeCount;
+    int count = leadingFreeCount;
     return attemptsLeft > 1 && cluster.rpcClient().hasTimeForRetry(deadlineNanos)
-        ? rollBack(freeCount, heldAfterBusyLock)
+        ? rollBack(leadingFreeCount, heldAfterBusyLock)
             .thenCompose(released -> acquire(count, held, attemptsLeft - 1))
         : failedFuture(store.tooManyConflicts(requests.get(0).resource()));
   }
 
-  private CompletableFuture<List<RequestAnswer>> rollBack(int freeCount, Collection<Request> held) {
+  private CompletableFuture<List<RequestAnswer>> rollBack(
+      int leadingFreeCount, Collection<Request> held) {
     return Futures.forEach(held, request -> session.release(request.resource(), request.id()))
-        .thenApply(done -> Collections.nCopies(freeCount + 1, new RequestAnswer.Refused()));
+        .thenApply(done -> Collections.nCopies(leadingFreeCount + 1, new RequestAnswer.Refused()));
   }
 
   private QueueLayout layout(int i) {

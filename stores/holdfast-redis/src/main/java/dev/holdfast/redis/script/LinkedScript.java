@@ -17,7 +17,7 @@ import java.util.stream.Collectors;
  * returns early creates only the functions it needs. The origin of each line is kept for error
  * messages.
  */
-final class ScriptText {
+final class LinkedScript {
   static final List<String> LIBRARIES =
       List.of(
           "formats.lua",
@@ -41,10 +41,10 @@ final class ScriptText {
 
   private final List<LuaSource.Line> lines = new ArrayList<>();
 
-  private ScriptText() {}
+  private LinkedScript() {}
 
-  static ScriptText load(String file) {
-    ScriptText script = new ScriptText();
+  static LinkedScript load(String file) {
+    LinkedScript script = new LinkedScript();
     Set<String> linked = new HashSet<>();
     LuaSource.parse(file).forEach(statement -> script.append(statement, linked));
     return script;
@@ -66,11 +66,11 @@ final class ScriptText {
   }
 
   /** Describes a line of the linked text, counted from 1, as {@code HSET in file:line}. */
-  Optional<String> origin(int number) {
-    if (number < 1 || number > lines.size()) {
+  Optional<String> origin(int lineNumber) {
+    if (lineNumber < 1 || lineNumber > lines.size()) {
       return Optional.empty();
     }
-    LuaSource.Line line = lines.get(number - 1);
+    LuaSource.Line line = lines.get(lineNumber - 1);
     String command =
         COMMAND
             .matcher(line.text())
@@ -83,7 +83,7 @@ final class ScriptText {
         (command.isEmpty() ? "" : command + " in ")
             + line.file()
             + ":"
-            + line.number()
+            + line.lineNumber()
             + (line.file().equals(script) ? "" : ", called from " + script));
   }
 }
