@@ -3,7 +3,8 @@
  * connection. Contains the API, the store SPI and the in-memory store.
  */
 module dev.holdfast.core {
-  // Needed by Lettuce, which is an automatic module and cannot require it.
+  // Needed by the Redis client Lettuce, which is an automatic module and so cannot declare this
+  // dependency itself.
   requires jdk.net;
   requires static jdk.jfr;
   requires static transitive org.jspecify;
@@ -11,7 +12,8 @@ module dev.holdfast.core {
   exports dev.holdfast;
   exports dev.holdfast.spi;
 
-  // Internal. Unqualified, because Maven and IDEs leave the stores on the class path.
+  // Internal packages for the store modules. The exports are unqualified, because Maven and IDEs
+  // put those modules on the class path, which a qualified export does not reach.
   exports dev.holdfast.store.codec;
   exports dev.holdfast.store.ordered;
   exports dev.holdfast.store.support;

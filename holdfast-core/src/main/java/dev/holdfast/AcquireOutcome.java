@@ -4,7 +4,10 @@ package dev.holdfast;
 public enum AcquireOutcome {
   /** The store granted the request. */
   STORE,
-  /** Another thread of this JVM handed the lock off. */
+  /**
+   * Another thread of this JVM passed the lock directly to the caller, without a store call (a
+   * local handoff).
+   */
   LOCAL,
   /** The request was not granted within the wait time. */
   NOT_ACQUIRED,

@@ -87,7 +87,8 @@ public record ClientStatus(List<Held> held, List<Waiting> waiting, List<Session>
   public record Waiting(LockKind kind, String name, int waiters) {}
 
   /**
-   * One session.
+   * One session: the client's registration in one shard of the store. Its leases end if it is not
+   * renewed within its TTL.
    *
    * @param id its ID in the store
    * @param attached whether the session is connected to the store, as far as the client knows

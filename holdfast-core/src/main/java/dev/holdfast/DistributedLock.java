@@ -54,8 +54,9 @@ public interface DistributedLock extends Lock {
   String name();
 
   /**
-   * Returns a fair view of this lock. Its leases are never handed off locally, and in a store with
-   * queues its requests are served in strict FIFO order across all clients.
+   * Returns a fair view of this lock: the same lock, with the option set. Its leases are never
+   * handed off locally, and in a store with queues its requests are served in strict FIFO order
+   * across all clients.
    *
    * @return a view with the option set; it and this lock exclude each other
    */
@@ -94,9 +95,9 @@ public interface DistributedLock extends Lock {
   }
 
   /**
-   * Returns a view with a note that operators see beside the holder or waiter. Text that looks like
-   * a {@linkplain LockView.Holder#minimumHoldUntil minimum hold} is shown in parentheses instead of
-   * brackets.
+   * Returns a view with a note that operators see beside the holder or waiter. Holdfast appends a
+   * {@linkplain LockView.Holder#minimumHoldUntil minimum hold} to the note in square brackets, so
+   * text that imitates that suffix is shown in parentheses instead.
    *
    * @param note the text, at most 256 characters
    * @return a view with the option set
@@ -261,11 +262,12 @@ public interface DistributedLock extends Lock {
 
   /**
    * Whether the calling thread owns the lock and its lease is valid now. Does not block, except
-   * just after a jump of the wall clock, when it waits up to the command timeout for the store.
+   * just after a jump of the wall clock, which may indicate a system suspend: it then waits up to
+   * the command timeout for the store to confirm the lease.
    *
    * <p>Once this returns false, the hold never becomes valid again, so the thread may skip {@link
-   * #unlock} and lock again later. For that reason, a multi-lock that has lost a member releases
-   * its other members when this method returns false.
+   * #unlock} and lock again later. Because that unlock may never come, a multi-lock that has lost
+   * one of its locks releases the others when this method returns false.
    *
    * @return true while the hold is protected; false if there is none or it was lost
    */

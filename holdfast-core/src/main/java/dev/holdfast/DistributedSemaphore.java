@@ -69,12 +69,12 @@ public interface DistributedSemaphore {
   /**
    * Sets the total number of permits, unless it is already set.
    *
-   * @param permits the number, not negative
-   * @return true if it was set; false if a number was set before, which then stays, even if all of
-   *     its permits are held
+   * @param permits the total, not negative
+   * @return true if this call set the total; false if a total already exists, which stays unchanged
+   *     even if all of its permits are held
    * @throws IllegalArgumentException if it is negative
    * @throws StoreUnavailableException if the store did not respond in time; then it is unknown
-   *     whether the number was set
+   *     whether the total was set
    */
   boolean trySetPermits(int permits);
 
@@ -98,9 +98,10 @@ public interface DistributedSemaphore {
    * <p>Deletion is not idempotent: if its response is lost, the retry also deletes a total that was
    * set in between.
    *
-   * @return true if a number was set; false if none was, or if only the response to a retry arrived
+   * @return true if a total was deleted; false if there was none, or if the first response was lost
+   *     and the retry found the total already deleted
    * @throws StoreUnavailableException if the store did not respond in time; then it is unknown
-   *     whether the number was deleted
+   *     whether the total was deleted
    */
   boolean delete();
 

@@ -5,8 +5,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * The base class of Holdfast's unchecked exceptions.
  *
- * <p>Methods that return a boolean or an optional do not throw for a busy lock. A lost lease and a
- * wrong owner are {@link IllegalMonitorStateException}s instead: see {@link LockFailure}.
+ * <p>Methods that return a boolean or an optional do not throw for a busy lock. The exceptions for
+ * a lost lease and for an unlock by a non-owner extend {@link IllegalMonitorStateException} instead
+ * of this class: see {@link LockFailure}.
  */
 public abstract class HoldfastException extends RuntimeException implements LockFailure {
 

@@ -3,8 +3,8 @@ package dev.holdfast;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A latch's round disappeared and is not known to have reached zero: the latch was deleted, or the
- * store lost data.
+ * A latch's round (one countdown from the initial count to zero) disappeared and is not known to
+ * have reached zero: the latch was deleted, or the store lost data.
  *
  * <p>Check the participants' results directly to find out whether they finished.
  */

@@ -54,12 +54,13 @@ public interface Lease extends AutoCloseable {
   long fencingToken();
 
   /**
-   * The fencing token of one member of a multi-lock.
+   * The fencing token of one member of a multi-lock, that is, of one of the locks that {@link
+   * LockClient#multiLock(java.util.Collection)} combines.
    *
    * @param lockName the name of a lock that this lease holds
    * @return as for {@link #fencingToken()}
-   * @throws IllegalArgumentException if it holds no lock of that name, or two of different clients;
-   *     then use {@link #members}
+   * @throws IllegalArgumentException if the lease holds no lock of that name, or holds two such
+   *     locks from different clients; in the latter case use {@link #members}
    */
   default long fencingToken(String lockName) {
     if (!name().equals(lockName)) {
@@ -143,13 +144,15 @@ public interface Lease extends AutoCloseable {
 
   /**
    * Sets or replaces the lease's {@linkplain DistributedLock#atLeast minimum hold time}, and waits
-   * for the store. Zero lets another process retry a failed job at once.
+   * for the store to confirm it. For example, set it to zero after a job fails, so that another
+   * process can retry as soon as the lease is released.
    *
    * @param minimum counted from now; zero removes it
    * @return false if the lease has ended
    * @throws IllegalArgumentException if it is negative or longer than the lease time
-   * @throws HoldfastException if the store failed; either minimum may then apply
-   * @throws UnsupportedOperationException unless the lease is the handle of a single lock
+   * @throws HoldfastException if the store failed; either the old or the new minimum may then apply
+   * @throws UnsupportedOperationException unless the lease was returned by an {@code acquire}
+   *     method of a single lock
    */
   default boolean holdAtLeast(Duration minimum) {
     throw new UnsupportedOperationException(

@@ -69,7 +69,7 @@ public interface LockClient extends AutoCloseable {
   }
 
   /**
-   * Combines locks into one: see {@link #multiLock(Collection)}.
+   * Combines locks, called members, into one multi-lock: see {@link #multiLock(Collection)}.
    *
    * @param members the locks, of this client or of others
    * @return the multi-lock

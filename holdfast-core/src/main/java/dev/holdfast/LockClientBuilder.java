@@ -133,7 +133,7 @@ public final class LockClientBuilder {
   }
 
   /**
-   * Whether the thread that owns a lock is interrupted when its hold is lost. Default: no. The
+   * Whether the thread that owns a lock is interrupted when its lease is lost. Default: no. The
    * interrupt comes from a thread of the client, not from the callback executor, and never arrives
    * after the owner's {@code unlock()} has returned.
    *

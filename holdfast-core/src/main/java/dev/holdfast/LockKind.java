@@ -1,6 +1,9 @@
 package dev.holdfast;
 
-/** The kind of a primitive. Each kind has its own namespace. */
+/**
+ * The kind of a synchronization primitive. Each kind has its own namespace, so a lock and a
+ * semaphore may have the same name.
+ */
 public enum LockKind {
   /** An exclusive or read-write lock. */
   LOCK,

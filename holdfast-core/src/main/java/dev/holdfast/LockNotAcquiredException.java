@@ -10,7 +10,8 @@ public final class LockNotAcquiredException extends HoldfastException {
   private static final long serialVersionUID = 1L;
 
   private transient volatile @Nullable LockView view;
-  // Fetches the complete view; null if there is nothing more to fetch. Written after {@code view}.
+  // Fetches the complete list of holders and waiters; null if there is nothing more to fetch.
+  // Cleared after {@code view} is updated, so a thread that reads null also sees that update.
   private transient volatile @Nullable Supplier<Optional<LockView>> fullViewReader;
 
   /**

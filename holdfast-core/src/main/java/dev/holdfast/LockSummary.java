@@ -9,7 +9,8 @@ import java.util.Optional;
  *
  * @param name the name as the application gave it
  * @param kind the kind of primitive
- * @param capacity how many units it has, as in {@link LockView#capacity}
+ * @param capacity a semaphore's total permits, a latch's remaining count, or {@link
+ *     LockView#ALL_UNITS} for a lock
  * @param holder the oldest holder; empty if there is none
  * @param holders the number of holders
  * @param waiting the number of waiters; the sum of holders and waiters is capped at {@link

@@ -25,7 +25,10 @@ import java.util.regex.Pattern;
 public record LockView(
     String name, LockKind kind, long capacity, List<Holder> holders, List<Waiter> queue) {
 
-  /** The capacity of a lock. An exclusive holder holds all units; a reader holds one. */
+  /**
+   * The capacity of a lock. Capacity is measured in units: an exclusive holder holds all units, a
+   * reader holds one, and a semaphore has one unit per permit.
+   */
   public static final int ALL_UNITS = Integer.MAX_VALUE;
 
   /**
@@ -89,7 +92,8 @@ public record LockView(
   }
 
   /**
-   * A request that has been granted.
+   * A request that has been granted. One grant can serve several consecutive leases, because a
+   * client may pass the lock between its threads without contacting the store.
    *
    * @param party the requester
    * @param since when the store granted it, by the store's clock; {@link Instant#EPOCH} when
@@ -101,8 +105,8 @@ public record LockView(
   public record Holder(
       Party party, Instant since, Duration remaining, long fencingToken, int units) {
 
-    // The minimum hold is encoded in the note, because adding a record component would break record
-    // patterns.
+    // The end of the minimum hold time is encoded as a suffix of the note, because adding a
+    // component to this Java record would break callers' record patterns.
     private static final Pattern MINIMUM_HOLD =
         Pattern.compile("\\[(holder gone, )?minimum hold until (\\S+)]$");
 

@@ -15,7 +15,7 @@ public enum LossReason {
   TAKEN,
   /**
    * An operator revoked it with {@link LockClient#revoke}. Becomes {@link #REVOKED_BY_FORCE} if the
-   * revocation is forced before the loss actions finish.
+   * revocation is forced before the {@link Lease#onLost} actions finish.
    */
   REVOKED,
   /** An operator revoked it by force; the lock may already have a new holder. */

@@ -4,7 +4,8 @@ package dev.holdfast;
  * The calling thread does not own the lock, or the permits were already released: there is nothing
  * to release. Nothing was changed.
  *
- * <p>A lease that was acquired as a handle is released by {@link Lease#close()}, from any thread.
+ * <p>A lease returned by {@code acquire} is not owned by a thread. Release it with {@link
+ * Lease#close()}, from any thread, instead of {@code unlock()}.
  */
 public final class NotHeldException extends IllegalMonitorStateException implements LockFailure {
 

@@ -6,9 +6,11 @@ import java.util.List;
  * The first holders and waiters of a lock or semaphore, with counts of those omitted. The counts
  * may include requests of sessions that have ended.
  *
- * @param view at most {@link #LISTED_MAX} holders and at most {@link #LISTED_MAX} waiters
+ * @param view a snapshot with at most {@link #LISTED_MAX} holders and at most {@link #LISTED_MAX}
+ *     waiters
  * @param omittedHolders how many holders the view omits
- * @param omittedUnits the total units of the omitted holders
+ * @param omittedUnits the total units of the omitted holders; a unit is one permit or one reader's
+ *     share of a lock
  * @param omittedWaiters how many waiters the view omits
  * @param holdersCounted false if there were too many holders to count; the uncounted holders are
  *     then included in the waiter count

@@ -3,13 +3,14 @@ package dev.holdfast;
 /** Selects the lease that {@link LockClient#revoke} revokes, and whether force is used. */
 public enum RevokeMode {
   /**
-   * Only the lease with the token, with the cooperation of its holder's client. Nothing is revoked
-   * if that client has since handed the lock off to another of its threads.
+   * Revokes only the lease with the given fencing token. The holder's client is notified and
+   * releases it. Nothing is revoked if that client has since handed the lock off to another of its
+   * threads.
    */
   LEASE,
   /**
-   * The lease with the token or its successor by local handoff, with the cooperation of its
-   * holder's client.
+   * Like {@link #LEASE}, but if the holder's client has since handed the lock off to another of its
+   * threads, revokes that thread's lease.
    */
   HOLDER,
   /**

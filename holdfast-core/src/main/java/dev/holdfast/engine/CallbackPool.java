@@ -27,8 +27,9 @@ import org.jspecify.annotations.Nullable;
  * #QUEUE_WAIT_PER_THREAD_NANOS} that the oldest task has waited. There is no maximum, because tasks
  * that wait for each other would deadlock on reaching it.
  *
- * <p>Submitting only enqueues, because network threads submit. A supervisor thread starts the
- * workers, and the timer starts the supervisor. Workers and the supervisor exit when idle.
+ * <p>Submitting only enqueues, because tasks are submitted by network threads, which must not be
+ * delayed by starting a thread. A supervisor thread starts the workers, and the timer starts the
+ * supervisor. Workers and the supervisor exit when idle.
  *
  * <p>Mutable fields are guarded by the mutex. No other lock is acquired while the mutex is held.
  * The pool uses the system clock, because an injected clock may not advance.
@@ -82,8 +83,8 @@ final class CallbackPool {
   }
 
   /**
-   * Like {@link #newSubPool}, with more threads: a holder must be notified of a loss before others
-   * use its lock.
+   * Like {@link #newSubPool}, with more threads. Used for loss notifications, which must reach a
+   * holder before another client acquires its lock.
    */
   Executor newUrgentSubPool() {
     return add(new SubPool(URGENT_PARALLELISM));

@@ -76,7 +76,8 @@ public final class ClientFactory {
     boolean simulated = options.scheduler().isPresent();
     CallbackPool pool = new CallbackPool(options.clientName(), simulated ? null : scheduler);
     closeActions.add(pool::close);
-    // A test that controls time needs its executor to receive the tasks deterministically.
+    // With an injected scheduler, submit callbacks to the application's executor directly instead
+    // of through a pool thread, so that tests are deterministic.
     Executor dispatch = simulated ? Runnable::run : pool.newSerialSubPool();
     CallbackExecutors executors =
         new CallbackExecutors(

@@ -76,7 +76,8 @@ final class ClientLifecycle {
     if (components.options().shutdownHook()) {
       ShutdownHook hook =
           ShutdownHook.install(() -> shutdown(components.options().shutdownGrace()));
-      // Removed last, so that the JVM does not halt in the middle of another thread's close().
+      // The hook is removed only after termination, so that the JVM does not halt in the middle of
+      // another thread's close().
       var unused = terminated.thenRun(hook::remove);
     }
   }
@@ -85,7 +86,10 @@ final class ClientLifecycle {
     return closed.get();
   }
 
-  /** False if the client is draining and no holder can need this acquisition. */
+  /**
+   * Whether an acquisition may start. While the client drains, only acquisitions that a current
+   * holder may need in order to finish are admitted.
+   */
   boolean admits(ResourceId resource, AcquireSpec spec) {
     Drain drain = draining.get();
     return drain == null || drain.admissionFilter().test(resource, spec);
@@ -126,8 +130,9 @@ final class ClientLifecycle {
     long deadlineNanos = time.nanos() + graceNanos;
     Drain drain = startDrain();
     if (!poll(() -> !drain.advance(), deadlineNanos - graceNanos / 2)) {
-      // Half of the grace period has passed. Stop admitting acquisitions merely because a handle is
-      // open, or new work could start just before the deadline.
+      // Half of the grace period has passed. So far, an open Lease handle admitted acquisitions
+      // from any thread, since any thread may be working under it. Stop that now, or new work could
+      // start just before the deadline.
       drain.admitHoldersOnly();
     }
     boolean drainedInTime = poll(() -> !drain.advance(), deadlineNanos);

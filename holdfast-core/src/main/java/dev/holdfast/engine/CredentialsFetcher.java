@@ -17,8 +17,9 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs the application's credentials supplier on a callback thread, because it may block and stores
- * fetch from network threads. Concurrent fetches share one call.
+ * Runs the application's credentials supplier on a callback thread, because the supplier may block
+ * and the stores request credentials on their network threads. Concurrent requests share one call
+ * of the supplier.
  */
 final class CredentialsFetcher implements CredentialsSource {
 
@@ -60,7 +61,8 @@ final class CredentialsFetcher implements CredentialsSource {
         scheduler.schedule(
             () -> {
               if (fail(result, "did not return within " + DurationText.of(TIMEOUT), null)) {
-                // An interrupt blocks while it closes the channel that the supplier is reading.
+                // Cancel on the executor, not on the timer: interrupting a thread that reads from a
+                // channel closes that channel, which can block.
                 executor.execute(() -> call.cancel(true));
               }
             },
@@ -73,7 +75,7 @@ final class CredentialsFetcher implements CredentialsSource {
     try {
       return result.complete(Objects.requireNonNull(supplier.get(), "the supplier returned null"));
     } catch (IOException | RuntimeException | LinkageError failure) {
-      // Only the type and stack: the application's messages may quote the secret.
+      // Keep only the exception's type and stack trace, because its message may contain the secret.
       Exception redacted = new Exception(failure.getClass().getName());
       redacted.setStackTrace(failure.getStackTrace());
       return fail(result, "failed with " + failure.getClass().getName(), redacted);

@@ -17,15 +17,17 @@ import java.util.stream.Stream;
 
 /**
  * Tracks the holders of a client that is shutting down, and decides which to wait for and which
- * acquisitions to admit. Works on snapshots of the queues, so it adds no cost to lock and unlock.
- * Thread-safe.
+ * acquisitions to admit. A lease is either owned by a thread ({@code lock()}) or is a handle
+ * ({@code acquire()}), which has no owner and which any thread may use. Works on snapshots of the
+ * per-lock queues, so it adds no cost to lock and unlock. Thread-safe.
  */
 final class Drain {
 
   private final Collection<LocalQueue> queues;
-  // Written by any draining thread, but only to clear it. The handles that were open when the
-  // shutdown began. A handle acquired later admits acquisitions only from the thread that acquired
-  // it; otherwise a client under load would never become idle.
+  // The handles that were open when the shutdown began. While one is open, any thread may acquire
+  // other locks. A handle acquired later extends that right only to the thread that acquired it;
+  // otherwise a client under load would never become idle. Written by any draining thread, but only
+  // to clear it.
   private volatile List<EngineLease> initialHandles;
   private final boolean programEnded;
 

@@ -59,8 +59,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The {@link LockClient} implementation. Creates locks, semaphores, latches and elections, and
- * provides the services that they share. A local queue exists only while its lock is in use, so
- * idle names use no memory.
+ * provides the services that they share. A {@link LocalQueue} tracks this client's holders and
+ * waiters of one lock; it exists only while that lock is in use, so idle names use no memory.
  */
 final class HoldfastClient implements LockClient, QueueServices, LeaseServices {
 
@@ -256,7 +256,8 @@ final class HoldfastClient implements LockClient, QueueServices, LeaseServices {
       if (queue.addWaiter(waiter)) {
         return queue;
       }
-      // The queue has just been retired, but may not have been removed from the map yet.
+      // The queue became empty and no longer accepts waiters, but may not have been removed from
+      // the map yet.
       queues.remove(resource, queue);
     }
   }

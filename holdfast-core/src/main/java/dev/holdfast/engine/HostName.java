@@ -20,7 +20,10 @@ final class HostName {
         .orElseGet(() -> fromKernelOrEnvironment(KERNEL_HOSTNAME_FILE, System.getenv()));
   }
 
-  /** Prefers the kernel's name, because a variable may be inherited from another machine. */
+  /**
+   * Prefers the kernel's host name, because an environment variable may be inherited from another
+   * machine.
+   */
   static String fromKernelOrEnvironment(Path kernelFile, Map<String, String> environment) {
     return read(kernelFile)
         .or(() -> nonBlank(environment.getOrDefault("COMPUTERNAME", "")))

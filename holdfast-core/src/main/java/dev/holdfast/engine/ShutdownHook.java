@@ -16,7 +16,8 @@ final class ShutdownHook {
     try {
       Runtime.getRuntime().addShutdownHook(thread);
     } catch (IllegalStateException exiting) {
-      // A client created during the exit is closed by its creator, or its session expires.
+      // The JVM is already exiting, so no hook can be added. The client's creator must close it, or
+      // its session expires.
     }
     return new ShutdownHook(thread);
   }

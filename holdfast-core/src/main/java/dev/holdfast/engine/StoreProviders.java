@@ -36,8 +36,8 @@ final class StoreProviders {
   }
 
   /**
-   * Suggests a scheme for a typo, or for one that the store's native clients use, such as {@code
-   * http} for etcd.
+   * Suggests an installed scheme if the given one is a typo, or is the scheme that the store's own
+   * tools use, such as {@code http} for etcd.
    */
   private static String didYouMean(Set<String> installedSchemes, String actual) {
     String intended =

@@ -5,8 +5,8 @@ import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 
 /**
- * Delivers the responses and events of a {@link MemorySpace} to one store, in FIFO order. It is the
- * in-memory equivalent of a connection.
+ * Delivers the responses and events of a {@link MemorySpace} (the in-memory "server") to one
+ * client, in FIFO order. It is the in-memory equivalent of a connection.
  *
  * <p>Each message is delivered by a task on the client's scheduler, never by the sender, which
  * holds the space's mutex. Every task takes the oldest message, so the order holds even if the

@@ -182,7 +182,10 @@ final class MemorySession implements StoreSession {
         .thenAccept(closed -> {});
   }
 
-  /** Executes a call. If the session has expired, onGone precedes the response. */
+  /**
+   * Executes a call. If the session has expired, the listener receives {@code onGone} before the
+   * response is delivered.
+   */
   private <T> CompletionStage<T> call(String lockName, Function<CommandContext, T> call) {
     return store.call(
         lockName,
@@ -199,7 +202,10 @@ final class MemorySession implements StoreSession {
     return events;
   }
 
-  /** Records a sequence that this client has seen, so that later grants get higher sequences. */
+  /**
+   * Records a grant sequence number that this client has seen, so that later grants get higher
+   * numbers, and thus higher fencing tokens.
+   */
   void observeSequence(long sequence) {
     store.observeSequence(sequence);
   }

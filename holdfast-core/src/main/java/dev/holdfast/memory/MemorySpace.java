@@ -15,12 +15,14 @@ import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Function;
 
 /**
- * The state of one named in-memory store: a thread-safe wrapper around a {@link LockSpace}.
+ * The state that all clients of one named in-memory store share: a thread-safe wrapper around a
+ * {@link LockSpace}.
  *
- * <p><b>Locking.</b> Each command runs under one mutex. Commands take microseconds, never block,
- * and only post their messages to mailboxes, so the only external code that runs under the mutex is
- * the scheduler's {@code schedule}. A single-threaded executor would also order commands, but would
- * cost an extra thread, or two extra thread switches per command.
+ * <p><b>Locking.</b> Each command (one store operation) runs under one mutex. Commands take
+ * microseconds, never block, and only post their messages to the clients' {@link Mailbox}es, so the
+ * only external code that runs under the mutex is the scheduler's {@code schedule}. A
+ * single-threaded executor would also order commands, but would cost an extra thread, or two extra
+ * thread switches per command.
  *
  * <p><b>Time.</b> The first client's clock serves as the server's clock. Other clients' clocks may
  * differ from it.
@@ -36,8 +38,8 @@ final class MemorySpace {
   private long sessionsOpened;
 
   /**
-   * The number of stores and views that use this space. Guarded by the mutex of {@link
-   * MemorySpaces}.
+   * The number of {@link MemoryStore}s and {@link MemorySpaceView}s that use this space. Guarded by
+   * the mutex of {@link MemorySpaces}.
    */
   private int users;
 
@@ -45,7 +47,9 @@ final class MemorySpace {
     this.time = time;
   }
 
-  /** Called only by {@link MemorySpaces}. */
+  /**
+   * Changes the number of users, and returns the new number. Called only by {@link MemorySpaces}.
+   */
   int adjustUsers(int delta) {
     users += delta;
     return users;

@@ -65,10 +65,10 @@ public final class MemorySpaceView implements AutoCloseable {
   }
 
   /**
-   * Counts the subscriptions to a latch's current round.
+   * Counts the requests that wait for a latch to reach zero.
    *
    * @param latch the latch
-   * @return the number of subscriptions
+   * @return the number of waiting requests
    */
   public int awaiting(ResourceId latch) {
     return space.execute(command -> command.model().subscriberCount(command.now(), latch));

@@ -6,9 +6,9 @@ import java.util.Map;
 import java.util.concurrent.locks.ReentrantLock;
 
 /**
- * The registry of this JVM's in-memory stores, by name. An entry is kept while it has users, live
- * sessions or minimum holds: a client that vanished without closing its session still holds its
- * locks.
+ * The registry of this JVM's in-memory stores, by name. A store's state is kept while a client or
+ * test view uses it, a session is alive, or a lock is within its minimum hold time. A client that
+ * vanished without closing its session therefore still holds its locks.
  */
 final class MemorySpaces {
 

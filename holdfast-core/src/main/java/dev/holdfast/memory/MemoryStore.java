@@ -61,10 +61,16 @@ final class MemoryStore implements LockStore {
   private final Mailbox mailbox;
   private final AtomicReference<State> state = new AtomicReference<>(new State.New());
 
-  /** The open sessions of this store. Accessed only inside commands. */
+  /**
+   * The ids of this store's open sessions. Accessed only inside commands, which run under the
+   * space's mutex.
+   */
   private final Set<String> sessions = new HashSet<>();
 
-  /** The highest sequence that this client has seen. Later grants get higher sequences. */
+  /**
+   * The highest grant sequence number that this client has seen. Later grants get higher numbers,
+   * and thus higher fencing tokens.
+   */
   private final AtomicLong highestSeenSequence = new AtomicLong();
 
   MemoryStore(StoreAddress address, StoreContext context) {

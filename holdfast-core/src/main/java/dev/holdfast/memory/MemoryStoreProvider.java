@@ -12,7 +12,9 @@ import java.util.Set;
  */
 public final class MemoryStoreProvider implements LockStoreProvider {
 
-  /** The option that the client itself reads from an address. */
+  /**
+   * The allowed address options. The client reads {@code ttl}; the store has no options of its own.
+   */
   private static final Set<String> OPTIONS = Set.of("ttl");
 
   /** Called by {@link java.util.ServiceLoader}. */

@@ -91,7 +91,7 @@ public final class AddressOptions {
     return "";
   }
 
-  /** Appends an s to the scheme's first word, as in rediss-cluster. */
+  /** Returns the TLS variant of a scheme: {@code redis-cluster} becomes {@code rediss-cluster}. */
   private static String tlsScheme(String scheme) {
     return scheme.replaceFirst("^[^-]+", "$0s");
   }

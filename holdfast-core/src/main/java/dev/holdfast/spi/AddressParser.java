@@ -11,8 +11,9 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Parses one address. An unescaped password can spill into any other part, so errors give positions
- * instead of quoting the text.
+ * Parses one store address, {@code scheme://user:password@hosts/path?options}. An unescaped
+ * password can spill into any other part, so errors give positions instead of quoting the text.
+ * Stray characters are quotes and invisible characters that were pasted by mistake.
  */
 final class AddressParser {
 
@@ -147,7 +148,10 @@ final class AddressParser {
     }
   }
 
-  /** Lettuce puts the master in the fragment or in an option, and the database in the path. */
+  /**
+   * Returns the Sentinel master name. Also accepts the URI forms of the Lettuce Redis client, which
+   * put the master in the fragment or in an option, and the database in the path.
+   */
   private String parseSentinelMaster(String path) {
     String master = options.remove("sentinelMasterId");
     if (skip("#")) {

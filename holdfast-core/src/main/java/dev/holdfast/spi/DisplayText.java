@@ -4,8 +4,9 @@ import dev.holdfast.LockView.Party;
 import java.util.regex.Pattern;
 
 /**
- * Escapes application text so that it cannot be mistaken for the suffix that {@link
- * dev.holdfast.LockView.Holder#withMinimumHold} appends to a note.
+ * Escapes application-supplied text so that it cannot imitate a minimum hold (a time for which a
+ * lock stays held even after release). {@link dev.holdfast.LockView.Holder#withMinimumHold} encodes
+ * a minimum hold by appending {@code [minimum hold until ...]} to the holder's note.
  *
  * <p>{@link Request} and {@link StoreContext} escape their strings. A store must also escape the
  * strings that it reads, because other clients may have written them unescaped.
@@ -34,10 +35,10 @@ public final class DisplayText {
   }
 
   /**
-   * Escapes every text of a party.
+   * Escapes every string of a {@link Party}, which identifies a holder or waiter.
    *
-   * @param party a party as it is stored
-   * @return the party to show
+   * @param party the identity as it is stored
+   * @return the identity to display
    */
   public static Party escape(Party party) {
     return new Party(

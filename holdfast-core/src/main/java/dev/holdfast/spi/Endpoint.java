@@ -12,8 +12,8 @@ import java.util.stream.Stream;
 public record Endpoint(String host, int port) {
 
   /**
-   * Parses a host list. Errors do not quote it, because it may contain part of an unescaped
-   * password.
+   * Parses a host list. Error messages do not quote the list, because it may contain part of an
+   * unescaped password.
    */
   static List<Endpoint> parseAll(String hosts, int defaultPort) {
     if (hosts.isEmpty()) {

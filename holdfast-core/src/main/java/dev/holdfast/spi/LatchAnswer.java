@@ -1,6 +1,9 @@
 package dev.holdfast.spi;
 
-/** The result of {@link StoreSession#latch}. */
+/**
+ * The result of {@link StoreSession#latch}. A round is one countdown of a latch; it is open until
+ * the count reaches zero.
+ */
 public sealed interface LatchAnswer {
 
   /**

@@ -1,8 +1,8 @@
 package dev.holdfast.spi;
 
-/** How the round of a latch ended. */
+/** How a latch's round (one countdown from its initial count) ended. */
 public enum LatchEnd {
-  /** Its count reached zero. */
+  /** The count reached zero. */
   COUNTED_DOWN,
   /** The latch was deleted. */
   DELETED

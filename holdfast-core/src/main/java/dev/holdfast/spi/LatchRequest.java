@@ -5,8 +5,10 @@ import dev.holdfast.DistributedCountDownLatch;
 /**
  * An operation on a count-down latch.
  *
- * <p>Every update names a round that the client has read before, and has no effect unless that is
- * still the latest round. A retried or delayed command therefore cannot affect the next round.
+ * <p>A latch is reusable. Each countdown is a numbered <i>round</i>, which is open until its count
+ * reaches zero. Every update names a round that the client has read before, and has no effect
+ * unless that is still the latest round. A retried or delayed command therefore cannot affect the
+ * next round.
  */
 public sealed interface LatchRequest {
 

@@ -3,8 +3,8 @@ package dev.holdfast.spi;
 /**
  * A snapshot of a count-down latch.
  *
- * <p>A round starts when the count is set and ends at zero. Round numbers are never reused for a
- * name, even after deletion or data loss.
+ * <p>A round is one countdown: it starts when the count is set and ends at zero. Round numbers are
+ * never reused for a name, even after deletion or data loss.
  *
  * @param round the latest round, open while the count is positive; 0 if the latch does not exist
  * @param unbrokenFrom the first round since the latch was last created, for example after a

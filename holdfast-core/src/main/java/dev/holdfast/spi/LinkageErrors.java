@@ -7,7 +7,7 @@ import java.util.ServiceConfigurationError;
 /** Recognizes missing or incompatible classes, which drivers report as connection failures. */
 public final class LinkageErrors {
 
-  // Causes can form a cycle.
+  // Bounds the walk along an exception's cause chain, which can be cyclic.
   private static final int CAUSE_DEPTH_MAX = 32;
 
   private LinkageErrors() {}

@@ -7,7 +7,7 @@ import java.util.Optional;
 /**
  * One page of {@link LockStore#list}.
  *
- * @param found the entries; may be empty even if more pages follow
+ * @param found the resources on this page; may be empty even if more pages follow
  * @param next the cursor of the next page; empty on the last page
  */
 public record ListPage(List<LockSummary> found, Optional<String> next) {
@@ -15,7 +15,7 @@ public record ListPage(List<LockSummary> found, Optional<String> next) {
   /**
    * Copies the list.
    *
-   * @param found the entries
+   * @param found the resources on this page
    * @param next the cursor of the next page
    */
   public ListPage {

@@ -16,8 +16,9 @@ import java.util.function.Supplier;
 /**
  * A client's connection to the system that stores sessions, resources and queues.
  *
- * <p>The engine handles threads, reentrancy and Java locks. All methods are thread-safe and
- * non-blocking; stages complete as described in {@link StoreSession}.
+ * <p>The caller is the engine, the store-independent part of the client, which handles threads,
+ * reentrancy and Java locks. A resource is a lock, semaphore or latch. All methods are thread-safe
+ * and non-blocking; stages complete as described in {@link StoreSession}.
  */
 public interface LockStore {
 
@@ -82,18 +83,18 @@ public interface LockStore {
   Duration commandTimeout();
 
   /**
-   * Returns how long a resource's record survives the last call by a holder or waiter,
-   * independently of the session. The engine repeats each held request after a quarter of this
-   * time, and limits lease validity by it.
+   * Returns how long a resource's stored data survives the last call by a holder or waiter,
+   * independently of the session. The engine resends each granted request after a quarter of this
+   * time to refresh that data, and never treats a lease as valid for longer.
    *
-   * @return the TTL; empty if records expire only with their session
+   * @return the TTL; empty if the data expires only with its session
    */
   Optional<Duration> recordTtl();
 
   /**
-   * Whether the store supports shared access, in which several requests hold units of one resource
-   * at once. If not, it supports only exclusive locks, and other calls fail with {@link
-   * dev.holdfast.StoreRefusedException}.
+   * Whether the store supports shared access, in which several requests hold units (permits, or
+   * shares of a lock) of one resource at once. If not, it supports only exclusive locks, and other
+   * calls fail with {@link dev.holdfast.StoreRefusedException}.
    *
    * @return whether shared locks, semaphores and latches are supported; constant
    */
@@ -162,7 +163,8 @@ public interface LockStore {
   }
 
   /**
-   * Called before a lock with a unique name is used for a test.
+   * Prepares the cleanup of a temporary lock with a unique name. Called before a test uses that
+   * lock.
    *
    * @param scratch the lock
    * @return an action, run after the test's sessions are closed, that deletes what the store would
@@ -211,7 +213,7 @@ public interface LockStore {
    * Reads a resource's holders and waiters, or a latch's count.
    *
    * @param resource the resource
-   * @return the view; without holders and waiters if the resource does not exist
+   * @return a snapshot; without holders and waiters if the resource does not exist
    */
   CompletionStage<LockView> inspect(ResourceId resource);
 
@@ -221,7 +223,7 @@ public interface LockStore {
    * result of {@link #inspect}.
    *
    * @param resource a lock or semaphore
-   * @return the head; it lists the exclusive holder, if there is one
+   * @return the head of the queue; it lists the exclusive holder, if there is one
    */
   default CompletionStage<QueueHead> inspectHead(ResourceId resource) {
     return inspect(resource).thenApply(QueueHead::of);
@@ -248,10 +250,11 @@ public interface LockStore {
   /**
    * Revokes a lease. The revocation is stored with the holder's session until acknowledged, and the
    * resource is handed off when the holder releases it or its session ends. Repeating the call only
-   * notifies the holder again. Any minimum hold of the grant is removed immediately.
+   * notifies the holder again. Any minimum hold ({@link StoreSession#holdAtLeast}) of the grant is
+   * removed immediately.
    *
    * @param resource the held resource
-   * @param sequence the sequence of the grant; no other grant is affected
+   * @param sequence the grant's {@link Grant#sequence sequence number}; no other grant is affected
    * @param token the fencing token of the lease to revoke; empty for the grant's current lease
    * @param force whether the caller will release the resource without waiting for the holder; the
    *     store only passes this flag on

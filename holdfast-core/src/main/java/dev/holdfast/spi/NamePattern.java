@@ -12,7 +12,7 @@ public final class NamePattern {
   private static final int ANY_CHARACTER = -2;
 
   private final String text;
-  // Code points, ANY_TEXT and ANY_CHARACTER.
+  // The compiled pattern. Each element is a literal code point, ANY_TEXT or ANY_CHARACTER.
   private final int[] parts;
 
   private NamePattern(String text) {

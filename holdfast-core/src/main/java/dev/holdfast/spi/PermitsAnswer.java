@@ -19,7 +19,8 @@ public record PermitsAnswer(Outcome outcome, int permits) {
     /** No permits are set, so there is nothing to add to or delete. */
     NOT_SET,
     /**
-     * The retry is too old to determine whether the change was applied. This call changed nothing.
+     * The change is a retry, and the store's limited history no longer shows whether an earlier
+     * attempt was applied. This call changed nothing.
      */
     UNKNOWN,
     /** The session has ended. */

@@ -34,14 +34,14 @@ public final class Probes {
   }
 
   /**
-   * Compares the median of a few consecutive round trips with the limits of the client.
+   * Compares the median of a few consecutive round trips with the client's session TTL and timeout.
    *
    * @param server host and port
    * @param call makes one round trip
    * @param time the clock
    * @param ttl the session TTL
    * @param timeout how long the client waits for this server
-   * @return the finding; fails if a call does
+   * @return the finding; the stage fails if a round trip fails
    */
   public static CompletionStage<StoreFinding> latency(
       String server,

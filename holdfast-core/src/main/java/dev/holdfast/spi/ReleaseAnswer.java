@@ -15,7 +15,7 @@ public record ReleaseAnswer(Outcome outcome, boolean heldByOther) {
   public enum Outcome {
     /** The request was holding or waiting, and has been removed. */
     RELEASED,
-    /** It was not found; the session is alive. */
+    /** The store has no such request, although the session is alive. */
     NOT_HOLDING,
     /** The session has ended, and its requests with it. */
     GONE

@@ -5,6 +5,8 @@ import java.util.Optional;
 
 /**
  * A request for units of a resource, which the store grants, queues in arrival order or refuses.
+ * Units measure capacity: a semaphore has one per permit, and a lock has {@link #ALL}, of which a
+ * reader requests one.
  *
  * @param id the unique request id
  * @param resource the requested resource
@@ -12,8 +14,8 @@ import java.util.Optional;
  *     semaphore, a number of permits or {@link #WHAT_IS_FREE}
  * @param mayWait whether it may be queued; if not, a refusal leaves nothing in the store
  * @param fair whether to use strict FIFO order, in which a disconnected waiter is not skipped
- * @param leaseTime the lease time for an immediate grant, at least 1 ms; a queued request gets it
- *     through {@link StoreSession#settle}
+ * @param leaseTime the lease time for an immediate grant, at least 1 ms; for a request that was
+ *     queued, {@link StoreSession#settle} sets the lease time after the grant
  * @param thread the name of the requesting thread, for display
  * @param note a note for display; may be empty
  */

@@ -6,7 +6,8 @@ import java.time.Duration;
 public sealed interface RequestAnswer {
 
   /**
-   * The request holds its units. Repeating it returns the same sequence for as long as it does.
+   * The request holds its units (permits, or shares of a lock). Until it stops holding them,
+   * resending the request returns the same grant sequence number.
    *
    * @param grant the grant
    * @param units the units held now, which reflects {@link Request#WHAT_IS_FREE} and {@link
@@ -28,8 +29,8 @@ public sealed interface RequestAnswer {
    * The request is queued. Its grant arrives through {@link SessionListener#onGrant}.
    *
    * @param place the queue position, starting at 1; 0 if unknown
-   * @param checkAgainIn when to poll in case no notification arrives: the shortest remaining time
-   *     of the holders that the store examined
+   * @param checkAgainIn when to poll in case no notification arrives: the shortest remaining lease
+   *     among the holders that the store examined
    */
   record Queued(int place, Duration checkAgainIn) implements RequestAnswer {}
 

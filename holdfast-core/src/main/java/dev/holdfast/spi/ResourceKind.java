@@ -2,11 +2,14 @@ package dev.holdfast.spi;
 
 import dev.holdfast.LockKind;
 
-/** The type of a resource, which determines its namespace and capacity. */
+/**
+ * The type of a resource, which determines its namespace and its capacity. Capacity is counted in
+ * units, which requests acquire.
+ */
 public enum ResourceKind {
   /**
    * A lock with {@link Request#ALL} units. A mutex or writer requests all of them and a reader
-   * requests one, so only readers can hold a name together.
+   * requests one, so only readers can hold the lock at the same time.
    */
   LOCK,
   /** A semaphore with one unit per permit; see {@link PermitsChange}. */

@@ -4,7 +4,8 @@ import dev.holdfast.LockView.Party;
 import java.util.OptionalLong;
 
 /**
- * An operator's revocation of a lease.
+ * An operator's revocation of a lease. One grant from the store can back several successive leases,
+ * because a client may hand the lock off between its threads.
  *
  * @param id the holding request
  * @param resource the held resource
@@ -16,9 +17,9 @@ public record Revocation(
     RequestId id, ResourceId resource, OptionalLong token, boolean force, Party by) {
 
   /**
-   * Whether this revocation applies to a lease of the grant.
+   * Whether this revocation applies to the lease with the given token.
    *
-   * @param leaseToken its fencing token
+   * @param leaseToken the fencing token of a lease of the revoked request
    * @return true if the token matches or none was specified
    */
   public boolean means(long leaseToken) {

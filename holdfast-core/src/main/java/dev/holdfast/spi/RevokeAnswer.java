@@ -13,13 +13,13 @@ public sealed interface RevokeAnswer {
    */
   record Noted(RequestId holder, boolean before) implements RevokeAnswer {}
 
-  /** No live holder has the sequence. */
+  /** No live holder has a grant with the given sequence number. */
   record NotHeld() implements RevokeAnswer {}
 
   /**
-   * The holder was already gone and only its minimum hold remained. The store has removed that hold
-   * and served the waiters. This is a constant because a new subtype would break exhaustive
-   * switches.
+   * The holder was already gone, and the lock was held only by its minimum hold ({@link
+   * StoreSession#holdAtLeast}). The store has removed the minimum hold and served the waiters. This
+   * is a constant because a new subtype would break exhaustive switches.
    */
   RevokeAnswer HOLD_ENDED = new Noted(new RequestId("minimum-hold"), false);
 }

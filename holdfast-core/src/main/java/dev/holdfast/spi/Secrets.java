@@ -23,7 +23,10 @@ final class Secrets {
     return SECRET_NAME.matcher(option).find();
   }
 
-  /** Quotes an option's name, unless it may be the rest of a password with an unescaped '&amp;'. */
+  /**
+   * Formats an option's name for an error message. A name that follows a password option is
+   * omitted, because it may be the rest of a password with an unescaped '&amp;'.
+   */
   static String optionName(String name, Collection<String> allNamesInOrder) {
     return allNamesInOrder.stream()
             .takeWhile(each -> !each.equals(name))

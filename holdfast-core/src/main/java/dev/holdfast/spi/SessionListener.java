@@ -4,8 +4,8 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Receives a session's events. The engine implements it without blocking or running application
- * code.
+ * Receives a session's events. The engine (the store-independent part of the client) implements it
+ * without blocking or running application code.
  *
  * <p>A store calls it from any thread, one event at a time per session and in order of occurrence.
  * Events are not ordered relative to responses unless a method says so: a grant may arrive before
@@ -29,8 +29,9 @@ public interface SessionListener {
   void onGrant(RequestId id, ResourceId resource, Grant grant);
 
   /**
-   * Another session is waiting for a lock that this session holds, which limits local handoff. May
-   * be spurious. Not needed for semaphores, which have no local handoff.
+   * Another session is waiting for a lock that this session holds, so the engine limits local
+   * handoff (passing the lock between its own threads without a store call). May be spurious. Not
+   * needed for semaphores, which have no local handoff.
    *
    * @param id the holding request
    */
@@ -41,7 +42,7 @@ public interface SessionListener {
    * decides whether it is refused, and the store must give the same response if this event is lost.
    *
    * <p>Sent when a semaphore no longer has enough permits, when a grant could not be made durable,
-   * or when a waiter should learn the end of a minimum hold.
+   * or when a waiter should learn when the holder's minimum hold time ends.
    *
    * @param id the request
    */
@@ -56,7 +57,8 @@ public interface SessionListener {
   default void onMissing(Set<RequestId> missing) {}
 
   /**
-   * An awaited latch round has ended, and the subscription with it. May be delivered twice or late.
+   * An awaited latch round (one countdown) has ended, and the subscription with it. May be
+   * delivered twice or late.
    *
    * @param id the awaiting request
    * @param round the round
@@ -109,7 +111,7 @@ public interface SessionListener {
    * @param resource the requested resource
    * @param held true if the request is granted; false if it is waiting
    * @param units the maximum units that the request may hold, which is lower than the granted
-   *     number once a shrink was requested; {@link Request#ALL} for no limit
+   *     number once {@link StoreSession#shrink} was called; {@link Request#ALL} for no limit
    */
   record Known(RequestId id, ResourceId resource, boolean held, int units) {
 

@@ -47,7 +47,8 @@ public record StoreAddress(
 
   /**
    * Parses an address, ignoring surrounding whitespace. The {@code valkey} schemes become their
-   * {@code redis} equivalents, and Lettuce's Sentinel forms become {@code /master?db=3}.
+   * {@code redis} equivalents, and the Sentinel URI forms of the Lettuce Redis client become {@code
+   * /master?db=3}.
    *
    * @param text the address
    * @return its parts

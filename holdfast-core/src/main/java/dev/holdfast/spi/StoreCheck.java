@@ -4,7 +4,7 @@ import dev.holdfast.StoreFinding;
 import dev.holdfast.StoreFinding.Status;
 
 /**
- * Creates the findings of one check.
+ * Creates the findings (results) of one diagnostic check of {@link LockStore#diagnose}.
  *
  * @param name the stable name of the check
  * @param server host and port; empty if the check concerns the whole store

@@ -9,8 +9,9 @@ import java.util.Optional;
 public interface StoreLease {
 
   /**
-   * Returns the lease's request and disables local handoff for it, so that no two exclusive leases
-   * expose the same request. Overlapping readers of one client may.
+   * Returns the store request behind this lease. Also stops the client from handing that request
+   * off to another of its threads, so that no two exclusive leases expose the same request.
+   * Concurrent read leases of one client may share a request.
    *
    * @return the request; empty if the lease was released or lost
    */
@@ -22,7 +23,7 @@ public interface StoreLease {
    * @param session the session that owns it
    * @param resource the held resource
    * @param id the request
-   * @param sequence the sequence of its grant
+   * @param sequence the {@link Grant#sequence sequence number} of its grant
    */
   record OwnRequest(StoreSession session, ResourceId resource, RequestId id, long sequence) {}
 }

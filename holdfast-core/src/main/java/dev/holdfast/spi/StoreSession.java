@@ -11,15 +11,19 @@ import java.util.concurrent.CompletionStage;
 
 /**
  * A session, which owns all of one client's requests in one shard. Thread-safe and non-blocking.
+ * Its caller is the engine, the store-independent part of the client. Requests are for <i>units</i>
+ * of a resource: permits of a semaphore, or shares of a lock (all for exclusive access, one for a
+ * reader).
  *
- * <p><b>Completion.</b> Every stage completes within the command timeout, unless the store keeps
- * responding to earlier calls. It often completes on a network thread, so dependent actions must
- * not block or run application code. It fails with {@link dev.holdfast.StoreUnavailableException}
- * if the outcome is unknown or nothing was sent, and with {@link
- * dev.holdfast.StoreRefusedException} if the store returned an error and changed nothing.
+ * <p><b>Completion.</b> Every stage completes within the command timeout, unless it is queued
+ * behind earlier calls to which the store is still responding. It often completes on a network
+ * thread, so dependent actions must not block or run application code. It fails with {@link
+ * dev.holdfast.StoreUnavailableException} if the outcome is unknown or nothing was sent, and with
+ * {@link dev.holdfast.StoreRefusedException} if the store returned an error and changed nothing.
  *
  * <p><b>Load.</b> The engine bounds the calls in flight, apart from renewals, and polls only one or
- * two of a session's requests for a resource. A store bounds the calls that it starts by itself.
+ * two of a session's waiting requests per resource. A store bounds the calls that it starts by
+ * itself.
  *
  * <p><b>Retries.</b> Every call except {@link #close} must be idempotent, because the engine
  * retries after an unknown outcome. A delayed attempt must not take effect after the calls that
@@ -179,8 +183,8 @@ public interface StoreSession {
 
   /**
    * Atomically reduces a request's units and grants the freed ones to waiters: a write lock is
-   * downgraded, or some permits are returned. The sequence and lease deadline are unchanged. Never
-   * increases the units.
+   * downgraded, or some permits are returned. The grant's sequence number and the lease deadline
+   * are unchanged. Never increases the units.
    *
    * @param resource the held resource
    * @param id the request

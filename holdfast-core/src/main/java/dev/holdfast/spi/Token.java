@@ -1,8 +1,9 @@
 package dev.holdfast.spi;
 
 /**
- * Builds fencing tokens from a grant's sequence and the number of local handoffs since the grant:
- * {@code sequence << 10 | handoffs}. The client computes them, because numbers in server scripts
+ * Builds fencing tokens as {@code sequence << 10 | handoffs}. The sequence is the increasing number
+ * that the store assigns to each grant. A local handoff passes the lock between threads of one
+ * client without a new grant. The client computes the tokens, because numbers in Redis Lua scripts
  * are exact only up to 2^53.
  */
 public final class Token {

@@ -1,6 +1,6 @@
 /**
- * The service provider interface for stores: asynchronous sessions, requests and grants. The engine
- * adds threads, reentrancy and Java locks.
+ * The service provider interface for stores: asynchronous sessions, requests and grants. The
+ * engine, the store-independent part of the client, adds threads, reentrancy and Java locks.
  *
  * <p>A store registers a {@link dev.holdfast.spi.LockStoreProvider} for its URI schemes with {@link
  * java.util.ServiceLoader}. {@link dev.holdfast.spi.StoreSession} and {@link

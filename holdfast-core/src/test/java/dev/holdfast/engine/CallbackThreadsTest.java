@@ -27,7 +27,8 @@ class CallbackThreadsTest {
   private static final String ADDRESS = "memory://CallbackThreadsTest";
 
   /**
-   * Long enough that no renewal is late on a busy machine, because a lost session stops renewing.
+   * Long enough that no renewal is late on a busy machine. A late renewal would lose the session
+   * and stop the renewals that the tests wait for.
    */
   private static final Duration TTL = Duration.ofSeconds(5);
 

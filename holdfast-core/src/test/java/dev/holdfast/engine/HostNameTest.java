@@ -42,7 +42,10 @@ class HostNameTest {
     assertThat(output).hasContent(Files.readString(Path.of("/proc/sys/kernel/hostname")).strip());
   }
 
-  /** Maven runs the tests on the module path, and patches their classes into the module. */
+  /**
+   * Builds the child JVM's class path. Maven runs the tests on the module path, so {@code
+   * java.class.path} alone lacks the main and test classes.
+   */
   private static String classPath() {
     return String.join(
         File.pathSeparator,

@@ -23,8 +23,9 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests {@code interruptOnLoss}. Interrupting a thread can block, but must neither stall the client
- * nor take effect after the unlock.
+ * Tests {@code interruptOnLoss}, which interrupts a thread whose lock is lost. {@code
+ * Thread.interrupt()} can block, but must neither stall the client nor take effect after the
+ * unlock.
  */
 class InterruptOnLossTest {
 

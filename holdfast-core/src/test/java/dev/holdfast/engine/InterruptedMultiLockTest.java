@@ -28,9 +28,10 @@ class InterruptedMultiLockTest {
   }
 
   /**
-   * Interrupts an acquisition after some steps, and returns the thread's total hold count or {@link
-   * #ACQUIRED}. The store does not respond after the interrupt, so the rollback cannot depend on
-   * it.
+   * Runs the given number of steps (scheduled tasks, such as store responses) of a multi-lock
+   * acquisition, then interrupts it. Returns the thread's total hold count, or {@link #ACQUIRED} if
+   * the acquisition had finished. The store does not respond after the interrupt, so the rollback
+   * cannot depend on a response.
    */
   private static int holdCountAfterInterrupt(int steps) throws Exception {
     SteppedTime time = new SteppedTime();

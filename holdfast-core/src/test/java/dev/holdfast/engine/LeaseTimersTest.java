@@ -89,8 +89,8 @@ class LeaseTimersTest {
     assertThat(lease.lossReason()).contains(LossReason.EXPIRED);
     assertNoTimerIsLeft();
 
-    // Once the scheduled close is due, the handle counts as closed, so a later close() does not
-    // report the loss.
+    // Once the closeAfter delay has passed, the lease counts as closed, so a later close() does not
+    // throw for the loss.
     time.advance(HOUR);
     time.run(lease::close);
   }

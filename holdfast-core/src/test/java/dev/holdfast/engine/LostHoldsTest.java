@@ -22,7 +22,11 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Tests the limit on holds that were lost and never unlocked. */
+/**
+ * Tests the limit on lost holds. A hold is the client's record that a thread has locked a lock. It
+ * is kept after the lock is lost, so that {@code unlock()} can report the loss, and must be evicted
+ * if the thread never unlocks.
+ */
 class LostHoldsTest {
 
   private static final Duration LEASE_TIME = Duration.ofMillis(1);

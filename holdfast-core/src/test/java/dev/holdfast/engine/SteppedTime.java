@@ -51,7 +51,10 @@ final class SteppedTime implements TimeSource, Scheduler {
     return tasks.size();
   }
 
-  /** Delays the store's responses to a call by five seconds. */
+  /**
+   * Runs a call, then postpones all due tasks by five seconds. The in-memory store delivers its
+   * responses as scheduled tasks, so this delays them.
+   */
   <T> T withDelayedResponses(Supplier<T> call) {
     T result = call.get();
     for (DueTime due : List.copyOf(tasks.headMap(new DueTime(nanos() + 1, 0)).keySet())) {

@@ -52,7 +52,10 @@ class WaiterScalingTest {
     futures.forEach(waiter -> waiter.completeExceptionally(cancellation));
   }
 
-  /** Uses reflection, because this module does not read the management modules. */
+  /**
+   * Reads a ThreadMXBean counter by reflection, because this Java module does not require {@code
+   * java.management} or {@code jdk.management}.
+   */
   private static long threadCounter(String getter) {
     try {
       Object threads =

@@ -10,7 +10,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Tests the status of previously seen rounds, and the validation of latch requests. */
+/**
+ * Tests the status of a previously observed latch round (one countdown to zero), and the validation
+ * of latch requests.
+ */
 class LatchStateTest {
 
   @ParameterizedTest

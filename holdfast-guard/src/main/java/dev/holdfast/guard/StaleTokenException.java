@@ -3,7 +3,8 @@ package dev.holdfast.guard;
 import dev.holdfast.HoldfastException;
 
 /**
- * A guard rejected a write because it has accepted a higher token from a later lease.
+ * A guard (the fencing-token check in front of a database, Redis key or file) rejected a write
+ * because it has accepted a higher token from a later lease.
  *
  * <p>The call wrote nothing. The lease is lost, even if its client has not noticed: stop the work,
  * and do not retry with the same token.

@@ -27,7 +27,8 @@ final class CompletionCommand implements Callable<Integer> {
   @SuppressWarnings("NullAway.Init") // Set by picocli.
   private CommandSpec spec;
 
-  // One script serves both shells: in zsh it enables bash completion compatibility.
+  // The value is never read: one script serves both shells, because in zsh it enables bash
+  // completion compatibility.
   @Parameters(paramLabel = "SHELL", description = "${COMPLETION-CANDIDATES}")
   @SuppressWarnings("UnusedVariable")
   private @Nullable Shell shell;

@@ -14,7 +14,8 @@ import picocli.CommandLine;
 /** Writes the man page and the shell completions when the packages are built. */
 public final class HelpFiles {
 
-  // zsh loads this script at the first completion. It then registers itself for later completions.
+  // zsh loads this stub at the first completion. The stub evaluates the generated script, which
+  // registers itself for later completions.
   private static final String ZSH_COMPLETION =
       """
       #compdef holdfast

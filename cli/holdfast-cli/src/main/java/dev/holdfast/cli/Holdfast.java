@@ -33,7 +33,10 @@ public final class Holdfast implements Runnable {
   @SuppressWarnings("NullAway.Init") // Set by picocli.
   private CommandSpec spec;
 
-  /** Runs the CLI. The child command is started by the main thread, which lives until exit. */
+  /**
+   * Runs the CLI. The command of {@code holdfast run} is started by this thread, because Linux
+   * sends the parent-death signal when the starting thread ends.
+   */
   public static void main(String[] arguments) {
     NetworkProperties.apply(System.getenv(), System.getProperties());
     System.exit(execute(List.of(arguments), System.getenv()));
@@ -93,7 +96,8 @@ public final class Holdfast implements Runnable {
   }
 
   /**
-   * Otherwise picocli would skip an unknown first argument and treat the next as the subcommand.
+   * Rejects an unknown first argument. picocli would skip it and treat the next argument as the
+   * subcommand.
    */
   private static void rejectUnknownSubcommand(CommandLine line, List<String> arguments) {
     if (!arguments.isEmpty()

@@ -9,7 +9,10 @@ import picocli.CommandLine.Model.ArgSpec;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 
-/** Renders the command model as roff. picocli's own generator needs Asciidoctor for that. */
+/**
+ * Renders picocli's command model as a man page in roff markup. picocli's own generator is not
+ * used, because it needs Asciidoctor.
+ */
 final class ManPage {
 
   private final StringBuilder roff = new StringBuilder();

@@ -8,9 +8,10 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The start script hides {@code JAVA_TOOL_OPTIONS} and similar variables from our JVM. This class
- * applies those of their system properties that configure networking and TLS. They are not passed
- * on the command line, where a key store's password would be visible.
+ * Applies the networking and TLS system properties from the user's {@code JAVA_TOOL_OPTIONS} and
+ * similar variables. The start script hides those variables from this JVM and passes their content
+ * in {@code HOLDFAST_CALLER_JAVA_OPTIONS}. The properties are not put on the command line, where a
+ * key store's password would be visible.
  */
 final class NetworkProperties {
 
@@ -23,7 +24,8 @@ final class NetworkProperties {
   private NetworkProperties() {}
 
   static void apply(Map<String, String> environment, Properties properties) {
-    // HOLDFAST_JAVA_OPTS takes precedence, but the JVM always sets user.home.
+    // Properties that are already set, such as those from HOLDFAST_JAVA_OPTS, take precedence. The
+    // exception is user.home, which the JVM always sets.
     Set<String> alreadySet = new HashSet<>(properties.stringPropertyNames());
     alreadySet.remove("user.home");
     Matcher argument =

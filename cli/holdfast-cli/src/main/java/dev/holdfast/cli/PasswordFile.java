@@ -27,7 +27,10 @@ final class PasswordFile {
     this.path = path;
   }
 
-  /** Validates the file now and rereads it on each call, unless it is a pipe. */
+  /**
+   * Validates the file now, and returns a supplier that rereads it on each call. A pipe can be read
+   * only once, so its password is cached.
+   */
   CredentialsSupplier supplier() throws IOException {
     boolean rereadable = Files.isRegularFile(path);
     Credentials first = Credentials.ofPassword(read());
@@ -42,7 +45,8 @@ final class PasswordFile {
     try {
       return Credentials.ofPassword(read());
     } catch (IOException e) {
-      // The client omits a supplier's message, since it cannot know that it holds no secret.
+      // Logged here, because the lock client omits the message of a supplier's exception in case it
+      // contains a secret.
       warn(e);
       throw e;
     }

@@ -27,7 +27,10 @@ final class PasswordOption {
               + " the URL has no password.")
   private @Nullable Path file;
 
-  /** The option overrides a password in the URL, which overrides the environment variable. */
+  /**
+   * Returns the credentials from the password file, if one applies. {@code --password-file}
+   * overrides a password in the URL, which overrides {@code HOLDFAST_PASSWORD_FILE}.
+   */
   Optional<CredentialsSupplier> credentials(Optional<String> url, Map<String, String> environment) {
     requireUrl(url);
     String variable = environment.getOrDefault("HOLDFAST_PASSWORD_FILE", "");

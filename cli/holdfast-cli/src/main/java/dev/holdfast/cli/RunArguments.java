@@ -13,8 +13,8 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.UnmatchedArgumentException;
 
 /**
- * The arguments of {@code run}, split at the first {@code --}. Those after it belong to the child
- * command and are never parsed, so its options cannot be mistaken for ours.
+ * The arguments of {@code holdfast run}, split at the first {@code --}. Those after it belong to
+ * the child command and are never parsed, so its options cannot be mistaken for Holdfast's.
  *
  * @param options the arguments before the separator, without {@code run} itself
  * @param command the arguments after it; empty if there is no separator
@@ -26,7 +26,10 @@ record RunArguments(List<String> options, List<String> command, boolean hasSepar
   private static final Pattern OPTION = Pattern.compile("--[^=]+|-[A-Za-z]");
   private static final Pattern NEEDS_NO_QUOTES = Pattern.compile("[A-Za-z0-9_@%+=:,./-]+");
 
-  /** The options with which {@code flock} accepts a shell command. */
+  /**
+   * The options with which {@code flock(1)} accepts a shell command. Users may try them here too,
+   * so the error suggests {@code sh -c} instead.
+   */
   private static final Set<String> SHELL_OPTIONS = Set.of("-c", "--command");
 
   static RunArguments split(List<String> args) {

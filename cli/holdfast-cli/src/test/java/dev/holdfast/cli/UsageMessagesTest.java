@@ -55,7 +55,10 @@ class UsageMessagesTest {
     assertThat(messageOfRun(line)).isEqualTo(message);
   }
 
-  /** picocli wraps a line that is too long, and the remainder would look like a separate line. */
+  /**
+   * picocli wraps a help line that is too long, which would break the layout of tables and
+   * examples.
+   */
   @Test
   void help_fitsTheTerminalWithoutWrapping() {
     RunArguments args = new RunArguments(List.of(), List.of(), true);

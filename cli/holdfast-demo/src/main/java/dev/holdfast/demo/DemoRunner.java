@@ -87,7 +87,8 @@ public final class DemoRunner implements Demos {
   }
 
   /**
-   * After Ctrl-C all child processes are killed at once, so the resulting errors are not reported.
+   * Whether the JVM is shutting down. After Ctrl-C all child processes are killed at once, and the
+   * resulting errors should not be reported.
    */
   private static boolean isShuttingDown() {
     try {

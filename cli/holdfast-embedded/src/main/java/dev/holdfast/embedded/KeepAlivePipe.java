@@ -16,8 +16,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
 /**
- * The write end of a named pipe that each user of the server keeps open, so that the supervisor can
- * detect when no users remain.
+ * The write end of a named pipe that each process using the embedded Redis keeps open. The
+ * supervisor script, which runs the server, reads the pipe to detect when no such process remains.
  *
  * <p>Opening the write end succeeds only while a supervisor has the read end open. Success
  * therefore also proves that the supervisor is alive, which a pid file could not.

@@ -37,7 +37,8 @@ public final class RedisBinary {
       return locate();
     } catch (EmbeddedRedisException noCache) {
       StateFolder.prepare(
-          stateFolder); // Must be private, because an executable found there will be run.
+          stateFolder); // Restricts access to the owner, because an executable found there will be
+                        // run.
       return locate(resource(), stateFolder.toAbsolutePath());
     }
   }

@@ -16,19 +16,20 @@ import java.util.UUID;
 import java.util.stream.Stream;
 
 /**
- * The working folder of one server, which exists while the server is in use:
+ * The working folder of one embedded Redis, which exists while the server is in use. A "user" is a
+ * process that has joined the server.
  *
  * <pre>
- *   redis.conf, endpoint        the server's configuration, and its port and password
- *   supervise.sh                the supervisor script
- *   presence                    the pipe that every user holds open
- *   users/                      one file per user; removed when the server is shutting down
- *   retain/                     files named by the epoch second until which the data is needed
- *   appendonly.aof, redis.log   the server's data and log
+ *  redis.conf, endpoint        the server's configuration, and its port and password
+ *  supervise.sh                the supervisor script, which runs and restarts the server
+ *  presence                    the keep-alive pipe that every user holds open
+ *  users/                      one file per user; removed when the server is shutting down
+ *  retain/                     files named by the epoch second until which the data is needed
+ *  appendonly.aof, redis.log   the server's data and log
  * </pre>
  *
  * <p>Files are written by the holder of the {@link StartLock}. {@code supervise.sh} creates and
- * removes {@code keepAlivePipe} and {@code users}, and finally removes the whole folder.
+ * removes {@code presence} and {@code users}, and finally removes the whole folder.
  *
  * <p>The append-only file survives a crash of the server, though not of the machine. A killed
  * server therefore restarts with all sessions and locks, and grants nothing that is still held.

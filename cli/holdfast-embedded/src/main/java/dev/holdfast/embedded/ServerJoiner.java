@@ -11,16 +11,17 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Registers this process as a user of the shared server, and recovers from any state that earlier
- * users left.
+ * Registers this process as a user of the shared embedded Redis, and recovers from any state that
+ * earlier users left. A supervisor script runs the server, and reads a keep-alive pipe that each
+ * user holds open.
  *
  * <pre>
- *   folder   presence pipe   users/    state                       action
- *   absent   -               -         no server                   start one
- *   exists   has a reader    exists    in use                      join
- *   exists   has a reader    absent    shutting down               wait until the folder is gone
- *   exists   no reader       exists    the supervisor was killed   start another on the folder
- *   exists   no reader       absent    killed during startup       remove the folder and
+ *  folder   keep-alive pipe   users/   state                       action
+ *  absent   -                 -        no server                   start one
+ *  exists   has a reader      exists   in use                      join
+ *  exists   has a reader      absent   shutting down               wait until the folder is gone
+ *  exists   no reader         exists   the supervisor was killed   start another on the folder
+ *  exists   no reader         absent   killed during startup       remove the folder and
  *                                      or shutdown                 start a new server
  * </pre>
  *
@@ -44,8 +45,8 @@ final class ServerJoiner {
   private static final Duration SHUTDOWN_WAIT = Duration.ofSeconds(10);
 
   /**
-   * How long to wait for the server to respond. A server that is already in use gets as long,
-   * because moving it to another port would make its users lose their locks.
+   * How long to wait for the server to respond, whether it is new or already in use. Giving up
+   * moves it to another port, which would make its users lose their locks.
    */
   private static final Duration START_WAIT = Duration.ofSeconds(10);
 

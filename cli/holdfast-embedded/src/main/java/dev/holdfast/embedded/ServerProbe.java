@@ -37,7 +37,7 @@ final class ServerProbe {
     return true;
   }
 
-  /** Shuts down a server that has lost its supervisor, if it is still running. */
+  /** Shuts down a server whose supervisor script has died, if the server is still running. */
   static void shutDown(Endpoint endpoint) {
     try (Socket socket = connect(endpoint)) {
       BufferedReader replies = send(socket, endpoint, "SHUTDOWN NOSAVE");

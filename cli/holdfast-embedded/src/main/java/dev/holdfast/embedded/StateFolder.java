@@ -13,13 +13,15 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Locates and prepares the state folder that all commands of one user on one machine share.
+ * Locates and prepares the state folder of the embedded Redis, which all commands of one user on
+ * one machine share.
  *
- * <p>All commands must resolve the same folder, or they would not exclude each other. The path
- * therefore depends only on values that are identical in terminals, cron jobs and services: the
- * home directory in the user database, and the host name. {@code XDG_RUNTIME_DIR} is not used,
- * because it may be unset, and is deleted at the last logout even if a command is still running.
- * The host name is included because a home directory may be mounted on several machines.
+ * <p>All commands must resolve the same folder, or they would not exclude each other. The default
+ * path therefore prefers values that are identical in terminals, cron jobs and services: the home
+ * directory in the user database, and the kernel's host name. {@code $HOME} and {@code $HOSTNAME}
+ * are used only if those are unavailable. {@code XDG_RUNTIME_DIR} is not used, because it may be
+ * unset, and is deleted at the last logout even if a command is still running. The host name is
+ * included because a home directory may be mounted on several machines.
  */
 final class StateFolder {
 

@@ -10,7 +10,11 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Starts {@code supervise.sh}, detached from the terminal and from the process that starts it. */
+/**
+ * Starts {@code supervise.sh}, which runs the embedded Redis, restarts it after a crash, and stops
+ * it when no process uses it. The script is detached from the terminal and from the process that
+ * starts it.
+ */
 final class Supervisor implements AutoCloseable {
 
   private final Process process;

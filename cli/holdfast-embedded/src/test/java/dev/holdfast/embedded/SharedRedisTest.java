@@ -290,7 +290,8 @@ class SharedRedisTest {
         assertThat(next.startedHere()).isTrue();
         assertThat(next.uriWithPassword()).isEqualTo(redis.uriWithPassword());
         assertThat(RawRedis.execute(endpoint, "STRLEN held")).isEqualTo(":3");
-        // The new supervisor must also count the first user.
+        // The new supervisor must count the first handle too, so closing the second must not stop
+        // the server.
         next.close();
         assertThat(responds(uri)).isTrue();
         try (SharedRedis third = SharedRedis.join(stateFolder())) {

@@ -20,13 +20,14 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
- * Runs the store's own checks, then tests a lock handoff in every shard. Blocks the calling thread.
+ * Implements {@code LockClient.diagnose}: runs the store's checks of its settings, then tests in
+ * every shard that a temporary lock passes from one session to another. Blocks the calling thread.
  */
 public final class Diagnosis {
 
   /**
-   * The limit for one step, in command timeouts. Only a safeguard, because every store call has its
-   * own timeout.
+   * The timeout of one diagnostic call, as a multiple of the command timeout. Only a safeguard,
+   * because every store call has its own timeout.
    */
   private static final int COMMAND_TIMEOUTS_PER_STEP = 30;
 
@@ -93,7 +94,10 @@ public final class Diagnosis {
     return byShard.values();
   }
 
-  /** Throws only {@link HoldfastException}. */
+  /**
+   * Waits for a store call and returns its result. Any failure is thrown as a {@link
+   * HoldfastException}.
+   */
   <T> T await(CompletionStage<T> call) {
     CompletableFuture<T> response = call.toCompletableFuture();
     Duration limit = store.commandTimeout().multipliedBy(COMMAND_TIMEOUTS_PER_STEP).plusMinutes(1);

@@ -29,8 +29,9 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 
 /**
- * Passes a scratch lock between two sessions. It bypasses the engine, whose polling would hide a
- * missing notification. Confined to the calling thread, except for the listener.
+ * Tests that a temporary lock passes from one session to a waiting session. It calls the store
+ * directly, because the client's normal acquisition also polls, which would hide a missing grant
+ * notification. Confined to the calling thread, except for the listener.
  */
 final class HandoffProbe implements AutoCloseable {
 
@@ -118,7 +119,10 @@ final class HandoffProbe implements AutoCloseable {
     }
   }
 
-  /** Runs on the store's threads. Any other event shows up as a failed call or a missing grant. */
+  /**
+   * Records the grant notification. Other events are ignored, because they also cause a failed call
+   * or a missing grant. Runs on the store's threads.
+   */
   private final class GrantListener implements SessionListener {
     @Override
     public void onGrant(RequestId id, ResourceId resource, Grant grant) {

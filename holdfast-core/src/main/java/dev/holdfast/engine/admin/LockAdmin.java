@@ -69,8 +69,9 @@ public final class LockAdmin {
   }
 
   /**
-   * Revokes the lease with the token. Tries each resource kind in turn: sequences are unique within
-   * a shard, so at most one kind matches.
+   * Revokes the lease with the fencing token. Tries the lock and then the semaphore of that name.
+   * At most one matches, because a token contains its grant's sequence number, which is unique
+   * within a shard.
    */
   public RevokeOutcome revoke(String name, long token, RevokeMode mode, long waitNanos)
       throws InterruptedException {

@@ -22,9 +22,10 @@ import org.jspecify.annotations.Nullable;
  * Revokes a lease: repeats the revocation until the holder releases or the wait ends. A forced
  * revocation releases on the holder's behalf.
  *
- * <p>If the holder's client acknowledges the revocation without releasing, it has already handed
- * off the lease locally. Two such acknowledgements are required, because a holder that is switching
- * sessions can cause a single one.
+ * <p>The store records a revocation until the holder's client acknowledges it. If a repeat has to
+ * be recorded afresh, that client acknowledged without releasing, which means that it has already
+ * passed the lock to another of its threads. This is concluded only after two acknowledgements
+ * (three recordings), because a holder that is switching sessions can cause a single one.
  *
  * <p>Mutable fields are confined to the one call in flight.
  */
@@ -89,8 +90,8 @@ final class RevokeOperation {
   }
 
   /**
-   * Retries if the revocation has been recorded, because the notified holder may still release
-   * while this client is disconnected.
+   * Retries if the store has already recorded the revocation, because the notified holder may still
+   * release while this client is disconnected.
    */
   private void onFailure(@Nullable Throwable failure) {
     if (timesRecorded == 0) {

@@ -10,12 +10,15 @@ import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** One attempt of a candidate to become leader. */
+/**
+ * One attempt of a candidate to become leader, by acquiring the election's lock. The resulting
+ * lease is called a term.
+ */
 final class Campaign {
 
   private final Candidate candidate;
   private final PendingAcquisition acquisition;
-  // Completed on an engine thread, so no application code may depend on it directly.
+  // Completed on a store or timer thread, so application code must not be chained to it directly.
   private final CompletableFuture<Optional<Lease>> elected = new CompletableFuture<>();
 
   // Both guarded by the candidate's mutex.

@@ -34,7 +34,8 @@ import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A leader election candidate: a fair lock handle with at most one campaign and one term.
+ * A leader election candidate. It leads while it holds the fair lock of the election's name. It has
+ * at most one campaign (an attempt to acquire that lock) and one term (the resulting lease).
  *
  * <p>Winning and cancelling both acquire the mutex, so whichever comes second sees the other and
  * releases the unwanted term. No external code is called while the mutex is held.
@@ -50,7 +51,7 @@ public final class Candidate implements LeaderElection {
   private final ThreadOwnership ownership;
 
   private final ReentrantLock mutex = new ReentrantLock();
-  // Guarded by mutex; null while none is in progress.
+  // Guarded by mutex; null while no campaign is in progress.
   private @Nullable Campaign campaign;
   // Written under mutex, read without it. The latest term, until it is resigned or replaced.
   private volatile @Nullable LeaseHandle term;

@@ -64,7 +64,7 @@ final class LeaderPoller implements LeaderElection.Observation {
 
   static Optional<Leader> findLeader(LockView view) {
     return view.holders().stream()
-        // A reader of the same lock is not a leader.
+        // Only an exclusive holder leads; a holder of the read lock with the same name does not.
         .filter(holder -> holder.units() == LockView.ALL_UNITS)
         .findFirst()
         .map(

@@ -23,7 +23,10 @@ public final class Backlog {
     return (int) Math.min(Integer.MAX_VALUE / 2, heapBytes / HEAP_BYTES_PER_CALL);
   }
 
-  /** Adds an entry, which must be removed once. False if the backlog is full. */
+  /**
+   * Counts one more pending call, for which {@link #remove} must be called exactly once. Returns
+   * false if the backlog is full.
+   */
   public boolean tryAdd() {
     int before;
     do {

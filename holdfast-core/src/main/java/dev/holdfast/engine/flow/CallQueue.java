@@ -23,8 +23,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Limits the calls in flight to one shard. Other calls wait here, by priority and then in FIFO
- * order. While they wait, no timeout runs and cancelling needs no store call.
+ * Limits the calls in flight to one shard of the store. Each occupies a slot of the {@link
+ * CallWindow}. Other calls wait here, by priority and then in FIFO order. While they wait, no
+ * timeout runs and cancelling needs no store call.
  *
  * <p>A call is sent by the thread that submits it, or by the thread that frees a slot. One thread
  * at a time drains the queue, which preserves the order. No other lock is acquired while the mutex
@@ -150,8 +151,8 @@ public final class CallQueue {
   }
 
   /**
-   * Sends all queued and future calls immediately. Used when the client closes, because there are
-   * no more renewals to protect from overload.
+   * Sends all queued and future calls immediately. Used when the client closes: the limit exists to
+   * keep session renewals from being delayed, and a closing client no longer needs them.
    */
   public void removeLimit() {
     mutex.lock();

@@ -3,9 +3,9 @@ package dev.holdfast.engine.flow;
 import java.time.Duration;
 
 /**
- * The adaptive limit on calls in flight. A renewal waits behind those calls in the connection and
- * in the store, so the window keeps their latency well below the renewal's timeout. Guarded by the
- * mutex of its {@link CallQueue}.
+ * The adaptive limit on store calls in flight. A session renewal waits behind those calls in the
+ * connection and in the store, so the limit keeps their latency well below the renewal's timeout.
+ * Guarded by the mutex of its {@link CallQueue}.
  */
 final class CallWindow {
 

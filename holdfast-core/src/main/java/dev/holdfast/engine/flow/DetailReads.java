@@ -3,7 +3,12 @@ package dev.holdfast.engine.flow;
 import dev.holdfast.LockView;
 import dev.holdfast.QueueHead;
 
-/** A client's rate limiters for store reads whose only purpose is to add detail to an exception. */
+/**
+ * A client's rate limiters for store reads whose only purpose is to add detail to an exception.
+ *
+ * @param heads limits reads of a lock's first holders and waiters
+ * @param views limits the more expensive reads of all its holders and waiters
+ */
 public record DetailReads(RateLimitedReads<QueueHead> heads, RateLimitedReads<LockView> views) {
 
   public DetailReads() {

@@ -21,7 +21,7 @@ public final class QueuedCall<T> {
   final BiConsumer<@Nullable T, @Nullable Throwable> completion;
 
   State state = State.NEW;
-  // The calls in flight when it was sent, itself included.
+  // The number of calls in flight when this call was sent, including this one.
   int inFlightWhenSent;
 
   /**

@@ -6,9 +6,10 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Counts a shard's requests that were sent but got no response. Each must be kept until the store
- * is reachable again, even if its caller has stopped waiting. To bound their number, new requests
- * are rejected once {@link #MAX_REQUESTS} is reached. Thread-safe.
+ * Counts a shard's requests in doubt: those that were sent but got no response, and so may have
+ * been granted. The client must track each until the store is reachable again, even if its caller
+ * has stopped waiting. To bound their number, new requests are rejected once {@link #MAX_REQUESTS}
+ * is reached. Thread-safe.
  */
 public final class RequestsInDoubt {
 
@@ -27,7 +28,10 @@ public final class RequestsInDoubt {
     count.decrementAndGet();
   }
 
-  /** The failure of a new request, if the limit is reached. */
+  /**
+   * Returns the exception with which to reject a new request; empty while the count is below the
+   * limit.
+   */
   public Optional<HoldfastException> refusal() {
     return count.get() < MAX_REQUESTS ? Optional.empty() : Optional.ofNullable(lastFailure);
   }

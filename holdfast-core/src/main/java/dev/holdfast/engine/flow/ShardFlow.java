@@ -4,7 +4,10 @@ import dev.holdfast.spi.Scheduler;
 import dev.holdfast.spi.TimeSource;
 import java.time.Duration;
 
-/** The flow control of one shard, which outlives its sessions. */
+/**
+ * The flow control of one shard of the store: its call queue, its pending retries and its count of
+ * requests that got no response. It is kept when the shard's session is replaced.
+ */
 public record ShardFlow(CallQueue calls, RetryBatcher retries, RequestsInDoubt inDoubt) {
 
   public ShardFlow(TimeSource time, Scheduler scheduler, Duration commandTimeout, Duration ttl) {

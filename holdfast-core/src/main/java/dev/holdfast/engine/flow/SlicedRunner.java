@@ -5,7 +5,10 @@ import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.util.List;
 
-/** Runs many tasks on the timer, a slice at a time, so that a due renewal runs in between. */
+/**
+ * Runs a long list of tasks on the timer thread in slices of limited size, so that a session
+ * renewal that becomes due can run between two slices.
+ */
 public final class SlicedRunner {
 
   private static final Logger LOGGER = System.getLogger(SlicedRunner.class.getName());

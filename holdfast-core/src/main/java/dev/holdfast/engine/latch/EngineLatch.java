@@ -22,7 +22,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Implements the latch API. Updates run as {@link LatchCommand}s, and waits as {@link
- * LatchAwaiter}s.
+ * LatchAwaiter}s. A round is one countdown from the initial count to zero, identified by a positive
+ * number.
  */
 public final class EngineLatch implements DistributedCountDownLatch {
 
@@ -149,7 +150,10 @@ public final class EngineLatch implements DistributedCountDownLatch {
     }
   }
 
-  /** Once a round has ended, the next await applies to the current round. */
+  /**
+   * Forgets the round that this object started once it has ended, so that the next await applies to
+   * whichever round is open then.
+   */
   private void clearRoundIfEnded(boolean ended, long round) {
     if (ended) {
       startedRound.compareAndSet(round, 0);
@@ -218,7 +222,10 @@ public final class EngineLatch implements DistributedCountDownLatch {
         });
   }
 
-  /** Completes on the callback executor. */
+  /**
+   * Returns a future that completes on the callback executor with the mapped result of {@code
+   * source}.
+   */
   private <S, T extends @Nullable Object> CompletableFuture<T> mapOnCallbackExecutor(
       CompletableFuture<S> source, Function<S, T> mapper) {
     CompletableFuture<T> result = new CompletableFuture<>();

@@ -5,7 +5,8 @@ import dev.holdfast.engine.request.Effects;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * One caller that awaits a latch. Guarded by the mutex of its {@link LatchWatch}.
+ * One caller that awaits the end of a latch's round (one countdown from the initial count to zero).
+ * Guarded by the mutex of its {@link LatchWatch}.
  *
  * <p>Unless a round is specified, the waiter awaits the round reported in response to the first
  * request sent after it was added. Responses to earlier requests may describe a round that had
@@ -63,7 +64,10 @@ public final class LatchAwaiter {
     round = openRound;
   }
 
-  /** Marks the wait as expired. The waiter then only awaits its first response. */
+  /**
+   * Marks the wait as expired before any response arrived. The first response then ends the wait,
+   * whether or not the round has ended.
+   */
   void markTimedOut() {
     timedOut = true;
   }

@@ -34,7 +34,10 @@ import java.util.concurrent.CompletableFuture;
  */
 public final class LatchCommand implements LatchRequestDriver.Handler {
 
-  /** The value of {@code round} until it has been read. */
+  /**
+   * The value of {@code round} until it has been read. A round is one countdown from the initial
+   * count to zero.
+   */
   private static final long UNKNOWN_ROUND = -1;
 
   /**

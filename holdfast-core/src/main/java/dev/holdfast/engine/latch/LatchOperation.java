@@ -7,7 +7,10 @@ import dev.holdfast.spi.ResourceId;
 /** The operation that a {@link LatchCommand} applies. */
 public sealed interface LatchOperation {
 
-  /** Builds the store request for the given round. */
+  /**
+   * Builds the store request. {@code round} is the number of the latch's current countdown as last
+   * read; the store applies the request only if that number still matches.
+   */
   LatchRequest request(RequestId id, ResourceId latch, long round);
 
   /** Starts a round. */

@@ -10,8 +10,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * The active latch watches and commands of one client. A latch that is not in use has no entry.
- * Thread-safe.
+ * The active latch operations of one client: a {@link LatchWatch} for the local waiters of each
+ * latch, and a {@link LatchCommand} for each update in progress. A latch that is not in use has no
+ * entry. Thread-safe.
  */
 public final class LatchRegistry {
 
@@ -55,7 +56,8 @@ public final class LatchRegistry {
       if (watch.addWaiter(awaiter)) {
         return watch;
       }
-      // The watch has just been retired, but may not have been removed from the map yet.
+      // The watch lost its last waiter and accepts no more, but may not have been removed from the
+      // map yet.
       watches.remove(latch, watch);
     }
   }

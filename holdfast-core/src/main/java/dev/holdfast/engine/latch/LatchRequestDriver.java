@@ -19,9 +19,11 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
- * Sends the calls of one latch {@link Handler} under one request id, across sessions.
+ * Sends the store calls of one latch {@link Handler} and retries them. All calls use one request
+ * id, even if the session is replaced.
  *
- * <p>Mutable fields, here and in the handler, are guarded by the mutex.
+ * <p>Mutable fields, here and in the handler, are guarded by the mutex. Actions that must not run
+ * under the mutex are added to an {@link Effects} list, which runs after the mutex is released.
  */
 final class LatchRequestDriver extends RequestDriver implements SessionMember {
 
@@ -42,7 +44,7 @@ final class LatchRequestDriver extends RequestDriver implements SessionMember {
 
     /**
      * The store responded with {@link LatchAnswer.Applied}, or with {@link LatchAnswer.Other}
-     * because the latch is in a different round.
+     * because the latch is in a different round (countdown) than the request expected.
      */
     void onAnswer(LatchAnswer answer, Effects effects);
 
@@ -71,7 +73,7 @@ final class LatchRequestDriver extends RequestDriver implements SessionMember {
   private final CompletableFuture<Boolean> done = new CompletableFuture<>();
 
   private State state = State.OPEN;
-  // Whether the store may have a subscription for this request.
+  // Whether the store may have registered this request to be notified when the count reaches zero.
   private boolean subscribed;
 
   LatchRequestDriver(SessionServices client, ResourceId latch, Handler handler) {

@@ -20,9 +20,11 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 
 /**
- * All local waiters of one latch, which share one subscription. The store is queried when a waiter
- * arrives, after a reconnect, and periodically. The last waiter to leave cancels the subscription
- * and retires this object. Guarded by its driver's mutex.
+ * All local waiters of one latch. They share one subscription in the store, which reports the end
+ * of the current round (one countdown from the initial count to zero). The store is also queried
+ * when a waiter arrives, after a reconnect, and periodically. The last waiter to leave cancels the
+ * subscription and retires this object, which then accepts no more waiters. Guarded by the mutex of
+ * its {@link LatchRequestDriver}.
  */
 final class LatchWatch implements LatchRequestDriver.Handler {
 
@@ -104,7 +106,10 @@ final class LatchWatch implements LatchRequestDriver.Handler {
         });
   }
 
-  /** Fails a waiter that got no response within the grace period. */
+  /**
+   * Fails a timed-out waiter whose first response did not arrive within the extra time allowed
+   * after its deadline.
+   */
   void fail(LatchAwaiter awaiter) {
     driver.transition(
         effects -> {
@@ -203,8 +208,8 @@ final class LatchWatch implements LatchRequestDriver.Handler {
     if (subscribedRound == 0) {
       driver.clearSubscription();
     }
-    // Every new waiter triggers a response. If the round is unchanged, evaluate only the new
-    // waiters, to avoid quadratic cost.
+    // Every new waiter causes a request, and so a response. If the round is unchanged, check only
+    // the new waiters, to avoid quadratic cost.
     boolean sameRound = subscribedRound != 0 && subscribedRound == openRound;
     openRound = subscribedRound;
     for (LatchAwaiter awaiter : List.copyOf(sameRound ? waitersWithoutResponse : waiters)) {

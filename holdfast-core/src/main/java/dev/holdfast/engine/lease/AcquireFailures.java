@@ -17,13 +17,16 @@ public final class AcquireFailures {
 
   private AcquireFailures() {}
 
-  /** Blocks briefly, to read who holds the resource. */
+  /** Builds the exception. Blocks briefly, to read who holds the resource. */
   public static LockNotAcquiredException failure(
       SessionServices client, ResourceId resource, AcquireSpec spec) {
     return failure(client, resource, spec, FailureDetails.head(client, resource), "");
   }
 
-  /** Does not block. The extra detail is inserted before the advice that ends the message. */
+  /**
+   * Builds the exception from holders and waiters that were already read, without blocking. The
+   * extra detail is inserted before the advice that ends the message.
+   */
   public static LockNotAcquiredException failure(
       SessionServices client,
       ResourceId resource,

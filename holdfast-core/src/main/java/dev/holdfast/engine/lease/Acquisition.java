@@ -28,8 +28,9 @@ import org.jspecify.annotations.Nullable;
 public abstract class Acquisition {
 
   /**
-   * The phases of an attempt, each with its own deadline. SENDING and RESPONDING together form the
-   * grace period.
+   * The phases of an attempt, each with its own deadline. WAITING lasts for the caller's wait time.
+   * The grace period follows: during SENDING a queued request may still be sent, and during
+   * RESPONDING only its response is awaited.
    */
   private enum Phase {
     WAITING,
@@ -44,7 +45,8 @@ public abstract class Acquisition {
   private final @Nullable AcquireEvent event = FlightEvents.beginAcquire();
   private final AtomicBoolean reported = new AtomicBoolean();
 
-  // Confined to the parked caller, or to consecutive timer tasks.
+  // Confined to the parked caller in a blocking acquisition, or otherwise to timer tasks, which run
+  // one after another.
   private Phase phase;
   private long deadlineNanos;
 
@@ -70,7 +72,7 @@ public abstract class Acquisition {
     return deadlineNanos - client.nanos();
   }
 
-  /** Ends the waiter, or starts the next phase. */
+  /** Handles the deadline of the current phase: ends the attempt, or starts the next phase. */
   final void onDeadline(LocalQueue queue) {
     switch (phase) {
       case WAITING -> {

@@ -51,7 +51,8 @@ public final class AsyncAcquisition<T> {
       return result;
     }
     var unusedEnd = completion.thenAccept(this::onWaiterEnded);
-    // Cancelled, or completed by the application in another way, as orTimeout does.
+    // Withdraw the request if the application cancels the future or completes it, as orTimeout
+    // does.
     var unusedResult = result.whenComplete((lease, failure) -> acquisition.withdraw());
     return result;
   }

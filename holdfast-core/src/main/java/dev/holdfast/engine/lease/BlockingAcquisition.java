@@ -30,7 +30,7 @@ public final class BlockingAcquisition extends Acquisition {
   /**
    * Waits for the outcome.
    *
-   * @return the waiter, granted or not acquired
+   * @return the waiter, in state {@code GRANTED} or {@code NOT_ACQUIRED}
    * @throws InterruptedException only if interruptible; the request is withdrawn
    */
   public Waiter await(boolean interruptible) throws InterruptedException {
@@ -86,7 +86,10 @@ public final class BlockingAcquisition extends Acquisition {
     }
   }
 
-  /** Returns whether the thread was interrupted; the flag is cleared then. */
+  /**
+   * Parks until the wait ends. Returns whether the thread was interrupted, and clears its interrupt
+   * status.
+   */
   private boolean park(LocalQueue queue, boolean interruptible) {
     boolean interrupted = false;
     while (waiter.state() == Waiter.State.WAITING) {

@@ -3,7 +3,10 @@ package dev.holdfast.engine.lease;
 import dev.holdfast.spi.Scheduler.Timer;
 import org.jspecify.annotations.Nullable;
 
-/** The time of a handle's scheduled close, and its timer. Thread-safe. */
+/**
+ * The time at which {@code Lease.closeAfter} closes a {@link LeaseHandle}, and the timer that does
+ * so. Thread-safe.
+ */
 final class CloseDeadline {
 
   /** Marks a handle that has been closed. */

@@ -29,7 +29,8 @@ public final class LeaseHandle implements Lease, StoreLease {
   private final LeaseServices client;
   private final EngineLease lease;
 
-  // Written atomically; the thread that sets CLOSED releases the lease. Null without a deadline.
+  // The close scheduled by closeAfter; null if there is none. Written atomically; the thread that
+  // sets CLOSED releases the lease.
   private volatile @Nullable CloseDeadline closeDeadline;
 
   public LeaseHandle(LeaseServices client, EngineLease lease) {
@@ -124,8 +125,8 @@ public final class LeaseHandle implements Lease, StoreLease {
     if (previous != null) {
       previous.cancel();
     }
-    // A loss cancels the timer. If the deadline has passed by now, treat the handle as already
-    // closed, as if the timer had fired.
+    // Losing the lease cancels the closeAfter timer. If its deadline has passed by now, treat the
+    // handle as already closed, as if the timer had fired.
     return lease.lossReason() == null
         ? previous != CloseDeadline.CLOSED
         : CloseDeadline.remainingNanos(previous, client.nanos()) > 0;
@@ -156,7 +157,10 @@ public final class LeaseHandle implements Lease, StoreLease {
     return CallbackFutures.ofRelease(startClose(), callbacks());
   }
 
-  /** Like {@link #closeAsync}, but completes on an engine thread. */
+  /**
+   * Like {@link #closeAsync}, but completes on a store or timer thread instead of the callback
+   * executor.
+   */
   public CompletableFuture<Void> startClose() {
     return markClosed()
         ? LeaseRelease.start(client, lease)
@@ -191,7 +195,10 @@ public final class LeaseHandle implements Lease, StoreLease {
     return () -> LeaseRelease.await(client, lease, release, untilNanos - time.nanos());
   }
 
-  /** Whether the lease has ended. Unlike {@link #isHeld}, ignores a suspected system suspend. */
+  /**
+   * Whether the lease was released, lost or has expired. {@link #isHeld} is also false while a
+   * suspected system suspend awaits the store's confirmation; that does not count as ended.
+   */
   public boolean hasEnded() {
     return lease.remainingNanos(client.nanos()) == 0;
   }

@@ -20,8 +20,9 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Awaits a release and reports its outcome. The wait is limited to three seconds or the lease's
- * remaining validity, after which the store frees it anyway.
+ * Awaits the store's confirmation of a release and reports the outcome. The wait is limited to
+ * three seconds, or to the lease's remaining validity if shorter, because the lease then expires in
+ * the store anyway.
  */
 public final class LeaseRelease {
 
@@ -123,7 +124,10 @@ public final class LeaseRelease {
     return release.isDone() || Blocking.await(release, timeoutNanos, client.context().time());
   }
 
-  /** Throws unless the lease was held until its release. */
+  /**
+   * Notifies listeners of the outcome. Throws if the lease was lost before its release, or if the
+   * outcome is unknown.
+   */
   public static void report(LeaseServices client, EngineLease lease, ReleaseOutcome outcome) {
     LossReason lossReason = reportOutcome(client, lease, outcome);
     if (lossReason != null) {
@@ -142,7 +146,8 @@ public final class LeaseRelease {
   }
 
   /**
-   * Returns the loss reason, or null if the lease was not lost. Throws if the outcome is unknown.
+   * Notifies listeners of the release, or of a loss that it discovered. Returns the loss reason, or
+   * null if the lease was not lost. Throws if the outcome is unknown.
    */
   private static @Nullable LossReason reportOutcome(
       LeaseServices client, EngineLease lease, ReleaseOutcome outcome) {
@@ -164,7 +169,7 @@ public final class LeaseRelease {
                 listener -> listener.onRelease(kind, resource.name(), held, handedOff));
       }
       case SHRUNK -> {
-        // The lease remains held.
+        // Only some of the lease's units, such as permits, were released, so it remains held.
       }
       case EXPIRED -> lossReason = LossReason.STORE_SAID;
       case TAKEN -> lossReason = LossReason.TAKEN;

@@ -55,7 +55,8 @@ public final class LossFailures {
   }
 
   /**
-   * Whether to query for a new holder. Other holders of a shared resource do not imply a takeover.
+   * Whether to query the store for a new holder. Only for exclusive leases: a read lock or
+   * semaphore can have other holders in any case.
    */
   private static boolean mayHaveNewHolder(
       LeaseServices client, EngineLease lease, LossReason knownReason) {
@@ -106,8 +107,9 @@ public final class LossFailures {
   }
 
   /**
-   * Finds a holder other than this lease. The store may expire a lease slightly later than the
-   * client does, and list it as a holder until then.
+   * Finds a holder other than this lease, by comparing the grant sequence numbers within the
+   * fencing tokens. The store may expire a lease slightly later than the client does, and list it
+   * as a holder until then.
    */
   private static Optional<LockView.Holder> findOtherHolder(EngineLease lease, LockView view) {
     long ownSequence = Token.sequence(lease.token());
@@ -116,7 +118,7 @@ public final class LossFailures {
         .findFirst();
   }
 
-  /** Builds the exception for a call that requires a hold which has been lost. */
+  /** Builds the exception for a thread that tries to reenter a lock whose lease it has lost. */
   public static LockLostException ofThreadHold(
       LeaseServices client, ResourceId resource, LossReason reason) {
     return new LockLostException(

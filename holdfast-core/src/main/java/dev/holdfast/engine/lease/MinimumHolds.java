@@ -20,8 +20,9 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes a client's minimum hold times to the store: the last step of an acquisition. Thread-safe.
- * Its futures complete on threads of the store or the timer.
+ * Writes minimum hold times to the store, as the last step of an acquisition. A minimum hold time
+ * keeps a lock held for at least that long, even if its holder releases it or crashes. Thread-safe.
+ * The returned futures complete on threads of the store or the timer.
  */
 public final class MinimumHolds {
 
@@ -34,7 +35,10 @@ public final class MinimumHolds {
     this.client = client;
   }
 
-  /** Stores the minimum that a lease was requested with; completes with the failure, if any. */
+  /**
+   * Stores the minimum hold time that a lease was requested with; completes with the failure, if
+   * any.
+   */
   public CompletableFuture<Optional<HoldfastException>> store(EngineLease lease) {
     if (lease.spec().options().atLeast().isZero()) {
       return CompletableFuture.completedFuture(Optional.empty());
@@ -45,7 +49,10 @@ public final class MinimumHolds {
                 failure == null && held ? Optional.empty() : Optional.of(failure(lease, failure)));
   }
 
-  /** Replaces the minimum of a lease in use, and blocks; false if the lease has ended. */
+  /**
+   * Replaces the minimum hold time of a held lease, and blocks until the store responds. Returns
+   * false if the lease has ended.
+   */
   boolean replace(EngineLease lease, Duration minimum) {
     try {
       return send(lease, Waits.checkedMinimumHold(minimum, lease.spec().options().leaseTime()))
@@ -55,7 +62,10 @@ public final class MinimumHolds {
     }
   }
 
-  /** Always completes: at the latest after two command timeouts, or when the client closes. */
+  /**
+   * Sends the minimum hold time, and completes with whether the lease is still held. Always
+   * completes: at the latest shortly after two command timeouts, or when the client closes.
+   */
   private CompletableFuture<Boolean> send(EngineLease lease, Duration minimum) {
     CompletableFuture<HoldAnswer> call =
         RetryingQuery.run(client, () -> MinimumHold.store(lease, minimum));

@@ -10,8 +10,8 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A non-blocking acquisition. It completes on the thread that ends the wait, so no application code
- * may depend directly on its future.
+ * A non-blocking acquisition. Its future completes on whichever thread ends the wait, often a store
+ * or timer thread, so application code must not be chained to it directly.
  */
 public final class PendingAcquisition extends Acquisition {
 

@@ -8,7 +8,9 @@ import dev.holdfast.spi.DurationText;
 import java.time.Duration;
 import java.util.Objects;
 
-/** The remaining validity of a lease, as handles report it. */
+/**
+ * Implements {@code remaining} and {@code requireRemaining} for both leases and semaphore permits.
+ */
 public final class RemainingValidity {
 
   private RemainingValidity() {}

@@ -15,7 +15,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
 /**
- * Releases the grants of an unsuccessful acquisition, and tracks the store's confirmations.
+ * Releases the locks that an unsuccessful multi-lock acquisition has already acquired, and tracks
+ * the store's confirmations. Also has static helpers for bounded waits during such cleanup.
  * Thread-safe; only {@link #awaitAttemptEnd} blocks.
  */
 public final class Rollback {
@@ -26,8 +27,8 @@ public final class Rollback {
   public static final long WITHDRAWAL_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   /**
-   * The timeout of {@link #awaitAttemptEnd}. An acquisition step never waits for the store, so this
-   * is reached only if its thread is stuck.
+   * The timeout of {@link #awaitAttemptEnd}. Ending a cancelled attempt never waits for the store,
+   * so this is reached only if the thread that is ending it is stuck.
    */
   private static final long ATTEMPT_END_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(30);
 
@@ -53,22 +54,24 @@ public final class Rollback {
   }
 
   /**
-   * Blocks an interrupted caller until its cancelled attempt has ended. Another thread may be in
-   * the middle of a step, and would otherwise roll back during the caller's next acquisition.
+   * Blocks an interrupted caller until its cancelled attempt has ended. Another thread may still be
+   * processing a grant for that attempt, and would otherwise roll it back during the caller's next
+   * acquisition.
    */
   public static void awaitAttemptEnd(CompletableFuture<?> ended) {
     Blocking.await(
         ended.handle((value, failure) -> true), ATTEMPT_END_TIMEOUT_NANOS, new SystemTime());
   }
 
-  /** Starts releasing a granted member. */
+  /** Starts releasing one lock that was granted. */
   public void add(PendingAcquisition granted) {
     releasesInFlight.values().removeIf(CompletableFuture::isDone);
     releasesInFlight.put(granted, granted.rollBack(AcquireOutcome.CANCELLED));
   }
 
   /**
-   * Completes within the limit: empty if every release is confirmed, otherwise with the failure.
+   * Awaits the releases for at most the timeout. Completes empty if the store has confirmed all of
+   * them, otherwise with the failure.
    */
   public CompletableFuture<Optional<HoldfastException>> whenConfirmed(long timeoutNanos) {
     return CompletableFuture.allOf(

@@ -9,7 +9,13 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
-/** A lease that cannot be closed, because a thread or a multi-lock owns it. Immutable. */
+/**
+ * Wraps a lease so that the application cannot close it, because a thread or a multi-lock owns it.
+ * Immutable.
+ *
+ * @param lease the wrapped lease
+ * @param howToRelease the end of the error message for an attempt to close it
+ */
 public record LeaseView(Lease lease, String howToRelease) implements Lease, StoreLease {
 
   public static Lease ofThread(Lease lease) {

@@ -26,8 +26,9 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The calling thread's ownership of one lock in one mode: reentry, unlock and self-deadlock
- * detection.
+ * The calling thread's ownership of one lock in one mode (read or write): reentry, unlock and
+ * self-deadlock detection. A hold ({@link ThreadHold}) is a thread's lease together with its
+ * reentry count. A handle is a lease from {@code acquire()}, which no thread owns.
  */
 public final class ThreadOwnership {
 
@@ -86,7 +87,10 @@ public final class ThreadOwnership {
     return false;
   }
 
-  /** After a jump of the wall clock, only the store knows whether a hold is still valid. */
+  /**
+   * Waits for the store to confirm the hold. A jump of the wall clock may indicate a system
+   * suspend, after which only the store knows whether the lease is still valid.
+   */
   private boolean awaitValidityCheck(ThreadHold hold) {
     TimeSource time = new SystemTime();
     long deadlineNanos = time.nanos() + client.context().store().commandTimeout().toNanos();
@@ -274,7 +278,9 @@ public final class ThreadOwnership {
       @Nullable LocalQueue queue, @Nullable UnlockResult unlock, long timeoutNanos) {
     ThreadHold hold = unlock == null ? null : unlock.hold();
     if (queue == null || unlock == null || hold == null) {
-      // A lost hold may have been evicted from {@code LostHolds}, with its interrupt still pending.
+      // The thread may have lost a hold that is no longer remembered, because {@code LostHolds} is
+      // bounded. Deliver any pending interrupt for that loss now, so that it cannot arrive after
+      // unlock().
       client.context().callbacks().interrupts().flush();
       throw notHeld(queue);
     }
@@ -284,7 +290,8 @@ public final class ThreadOwnership {
       observeLoss(hold);
     }
     if (release == null) {
-      // Validity is computed, so it may have run out before the lease is marked as lost.
+      // Validity is computed from the clock, so it may have run out before the timer marks the
+      // lease as lost.
       if (lossReason == null && hasEnded(hold)) {
         lossReason = LossReason.EXPIRED;
         observeLoss(hold);

@@ -20,8 +20,9 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Requests several members of one shard in one call, without waiting. They share only that first
- * call; retries and session loss are handled per member.
+ * Requests several members (constituent locks) of a multi-lock in one store call, without waiting.
+ * They must be in one shard. They share only that first call; retries and session loss are handled
+ * per member.
  */
 final class BatchAcquisition {
 
@@ -44,8 +45,10 @@ final class BatchAcquisition {
   private final List<PendingAcquisition> attempts = new ArrayList<>();
 
   /**
-   * The longest prefix that fits one batch: exclusive locks of one client and shard. It stops at a
-   * member that may be obtained by local handoff.
+   * Returns the longest prefix that one call can request: exclusive locks of one client and shard.
+   * It stops at a member that this client is already using, because that member may be handed off
+   * between threads without a store call. Returns only the first member if the store cannot acquire
+   * several locks in one call.
    */
   static List<MemberRequest> batchablePrefix(List<MemberRequest> inOrder) {
     LeaseServices client = inOrder.get(0).member().client();
@@ -118,7 +121,8 @@ final class BatchAcquisition {
         && waiters.get(grantedCount).state() == Waiter.State.GRANTED) {
       grantedCount++;
     }
-    // Grants after the first unsuccessful member occur only after faults.
+    // The store stops at the first member that it cannot grant, so a later one is granted only
+    // after a fault, such as a call that was retried per member. Release such grants.
     for (int i = waiters.size() - 1; i > grantedCount; i--) {
       if (waiters.get(i).state() == Waiter.State.GRANTED) {
         rollback.add(attempts.get(i));

@@ -6,8 +6,10 @@ import dev.holdfast.engine.session.Jitter;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Timeouts and pauses for multi-locks whose members have no global acquisition order. Both are
- * jittered, so that two deadlocked callers do not retry in lockstep.
+ * Timeouts and pauses for a multi-lock whose members (constituent locks) belong to different
+ * clients, and so have no global acquisition order. To break a deadlock, the caller waits only
+ * briefly for a member, releases the others, pauses and retries. Both times are jittered, so that
+ * two deadlocked callers do not retry in lockstep.
  */
 final class DeadlockBackoff {
 
@@ -18,7 +20,7 @@ final class DeadlockBackoff {
 
   private DeadlockBackoff() {}
 
-  /** The member's acquisition, limited to a short wait. */
+  /** Returns the member's acquisition parameters, with the wait limited to a short time. */
   static AcquireSpec withShortWait(MemberRequest request) {
     AcquireSpec spec = request.spec();
     if (!spec.mayWait()) {
@@ -29,7 +31,7 @@ final class DeadlockBackoff {
     return spec.withWaitLimit(waitNanos, nowNanos);
   }
 
-  /** The pause before the next round. */
+  /** The pause before the next attempt to acquire all members. */
   static long pauseNanos(MemberRequest busy, int retries) {
     return jitter(busy, PAUSE_NANOS_MIN << Math.min(PAUSE_DOUBLINGS_MAX, retries));
   }

@@ -16,10 +16,11 @@ import java.util.Map;
 import java.util.Objects;
 
 /**
- * The global acquisition order of multi-lock members: by kind, then by the name's unsigned bytes.
- * It must never change, or different versions could deadlock.
+ * The global order in which a multi-lock acquires its members (constituent locks): by kind, then by
+ * the name's unsigned bytes. It must never change, or different versions of this library could
+ * deadlock with each other.
  *
- * <p>Members of different clients are grouped by address. That order is not global, because
+ * <p>Members of different clients are grouped by store address. That order is not global, because
  * programs may spell an address differently.
  */
 final class MemberOrder {
@@ -32,7 +33,10 @@ final class MemberOrder {
           .thenComparing(
               member -> member.name().getBytes(StandardCharsets.UTF_8), Arrays::compareUnsigned);
 
-  /** Includes the client, because two clients of one store exclude each other. */
+  /**
+   * Identifies duplicate members. The same lock through two clients is not a duplicate, because the
+   * two clients compete for it.
+   */
   private record Identity(LeaseServices client, ResourceId resource) {}
 
   private MemberOrder() {}

@@ -22,15 +22,17 @@ import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One non-blocking attempt to acquire several locks, all or none. Members are acquired in {@link
- * MemberOrder}, which prevents deadlock. Minimum hold times and lease times are set once all are
- * held. A timeout, failure or cancellation rolls back; a lost member rolls back and restarts.
+ * One non-blocking attempt to acquire all locks of a multi-lock (its <i>members</i>), or none.
+ * Members are acquired in {@link MemberOrder}, which prevents deadlock. Minimum hold times and
+ * lease times are set once all are held. A timeout, failure or cancellation rolls back; a lost
+ * member rolls back and restarts.
  *
  * <p>Members of different clients have no global order, so each one after the first is awaited only
  * briefly. On timeout the attempt rolls back, pauses, and restarts with the busy member.
  *
- * <p>Steps run one after the other; only cancellation is concurrent. Mutable fields are guarded by
- * the mutex, which is never held while calling out.
+ * <p>Each step sends one request, and the next step starts when that request completes; only
+ * cancellation is concurrent. Mutable fields are guarded by the mutex, which is never held while
+ * calling out.
  */
 final class MultiAcquisition {
 
@@ -78,7 +80,8 @@ final class MultiAcquisition {
   private final List<PendingAcquisition> acquired = new ArrayList<>();
   private int startIndex;
   private int pauseCount;
-  // The number of leading grants whose minimum hold time is zero or has been sent to the store.
+  // The number of grants at the start of the acquired list whose minimum hold time is zero or has
+  // been sent to the store.
   private int minimumHoldsStored;
   // Whether to request the next member individually, because a batch request stopped at that
   // member.
@@ -222,7 +225,7 @@ final class MultiAcquisition {
     return null;
   }
 
-  /** Continues after a failed round, unless the wait has timed out. */
+  /** Runs {@code next} after a rollback, unless the wait has timed out. */
   private void continueIfTimeLeft(MemberRequest stoppedAt, Runnable next) {
     if (DeadlockBackoff.hasTimeLeft(stoppedAt)) {
       next.run();

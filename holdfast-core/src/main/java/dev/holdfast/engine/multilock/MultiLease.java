@@ -15,7 +15,10 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 
-/** Several leases as one: held while all of them are, and released together. */
+/**
+ * The lease of a multi-lock, which combines the leases of its member locks. It is held while all of
+ * them are, and releases them together.
+ */
 final class MultiLease implements Lease {
 
   private final String name;
@@ -72,7 +75,8 @@ final class MultiLease implements Lease {
 
   @Override
   public void requireRemaining(Duration atLeast) {
-    // The failure then names the member that has ended or will end first.
+    // Delegate, so that the exception names the member lock whose lease has ended or will end
+    // first.
     firstToExpire().requireRemaining(atLeast);
   }
 

@@ -32,7 +32,10 @@ import java.util.concurrent.ExecutionException;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 
-/** Several locks as one. Immutable: ownership is recorded in its members. */
+/**
+ * Several locks, its <i>members</i>, that are acquired and released as one. Immutable: ownership is
+ * recorded in the members.
+ */
 public final class MultiLock extends AbstractLock {
 
   private final List<EngineLock> members;
@@ -112,8 +115,8 @@ public final class MultiLock extends AbstractLock {
         ownership.onLocked();
       } else {
         reentered.forEach(member -> member.ownership().undoReentry());
-        // Receive any pending loss interrupt now, because another thread may have rolled back a
-        // lost member.
+        // Another thread may have rolled back a lost member and requested an interrupt of this
+        // thread. Receive that interrupt now, so that it cannot arrive after this call.
         members.forEach(member -> member.client().context().callbacks().interrupts().flush());
       }
     }
@@ -262,7 +265,8 @@ public final class MultiLock extends AbstractLock {
       EngineLock member, long waitNanos, Optional<Duration> leaseTime, boolean threadOwned) {
     Optional<Duration> effectiveLeaseTime = leaseTime.or(() -> member.options().leaseTime());
     Waits.checkedMinimumHold(member.options().atLeast(), effectiveLeaseTime);
-    // The lease time is sent up front unless the member may have to wait for others.
+    // A lease time must not run out while other members are awaited, so it is sent with the request
+    // only if there is no such wait.
     Optional<Duration> initialLeaseTime =
         waitNanos > NO_WAIT && members.size() > 1 ? Optional.empty() : effectiveLeaseTime;
     LockOptions options = member.options().withLeaseTime(initialLeaseTime);

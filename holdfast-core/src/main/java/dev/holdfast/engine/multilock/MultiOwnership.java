@@ -12,9 +12,9 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The calling thread's ownership of a multi-lock. When the thread observes the loss of one member,
- * the other members are released: the thread may then skip its unlock, which would otherwise leave
- * them held indefinitely. Immutable: the state is in the members' holds.
+ * The calling thread's ownership of a multi-lock. When the thread observes the loss of one member
+ * lock, the other members are released: the thread may then skip its unlock, which would otherwise
+ * leave them held indefinitely. Immutable: the state is in each member's {@link ThreadHold}.
  */
 final class MultiOwnership {
 
@@ -61,7 +61,10 @@ final class MultiOwnership {
     return holds;
   }
 
-  /** Throws one exception for any number of losses that the thread has not observed yet. */
+  /**
+   * Called before locking. Throws one exception if any member was lost and the thread has not
+   * observed that loss yet.
+   */
   void beforeLock() {
     List<MemberHold> holds = holds();
     MemberHold unobservedLoss = observeLosses(holds);
@@ -144,7 +147,8 @@ final class MultiOwnership {
     if (notHeld.isEmpty()) {
       return members;
     }
-    // After a release with an unknown outcome, only that release remains, and this call joins it.
+    // If an earlier unlock timed out, only its releases are outstanding, and this call waits for
+    // them again.
     List<EngineLock> releasing =
         notHeld.stream().filter(member -> member.ownership().awaitsRelease()).toList();
     if (notHeld.size() < members.size() || releasing.isEmpty()) {

@@ -9,14 +9,14 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
 
-/** Combines the outcomes of concurrent releases. */
+/** Combines the outcomes of releasing a multi-lock's member locks concurrently. */
 final class MultiRelease {
 
   private MultiRelease() {}
 
   /**
-   * Awaits all releases. Throws the first {@link LockLostException}, or else the first failure of
-   * any kind, with the other failures suppressed.
+   * Runs the given actions, each of which waits for one release. Throws the first {@link
+   * LockLostException}, or else the first failure of any kind, with the other failures suppressed.
    */
   static void awaitAll(List<Runnable> releaseWaits) {
     List<RuntimeException> failures = new ArrayList<>();

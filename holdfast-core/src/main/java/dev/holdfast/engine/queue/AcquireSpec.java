@@ -11,12 +11,15 @@ import org.jspecify.annotations.Nullable;
 /**
  * The parameters of one acquisition.
  *
- * @param units {@link Request#ALL} for an exclusive lock
+ * @param units the share of the resource to acquire: a number of permits, a reader's share, or
+ *     {@link Request#ALL} for an exclusive lock
  * @param deadlineNanos when the wait ends, on the monotonic clock
- * @param owner the thread that will own the lock; null for a handle
- * @param caller the acquiring thread, which may have passed a handle to another thread since
+ * @param owner the thread that will own the lock; null for a lease handle, which any thread may
+ *     release
+ * @param caller the acquiring thread, which may have passed the lease handle to another thread
+ *     since
  * @param threadName the caller's name at the time of the call
- * @param batchPart its slot in a batch; null if it is sent on its own
+ * @param batchPart its place in a {@link BatchRequest}; null if it is sent on its own
  */
 public record AcquireSpec(
     int units,
@@ -61,9 +64,10 @@ public record AcquireSpec(
   }
 
   /**
-   * Whether this reader may share another reader's grant. A request with any option needs its own
-   * store entry; that includes a multi-lock member with a deferred lease time, because it has a
-   * note. A caller that does not wait is excluded, so that it never overtakes a writer.
+   * Whether this reader may share another reader's grant. A request with any lock option may not,
+   * because the store records options per request. That also excludes the members of a multi-lock,
+   * which carry a note even while their lease time is deferred. A caller that does not wait may not
+   * share either, so that it never overtakes a writer.
    */
   boolean mayShareGrant() {
     return mayWait() && options.equals(LockOptions.NONE);

@@ -13,9 +13,10 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Requests of one shard whose first calls are combined into one store call. The batch is sent once
- * all parts are submitted. If a part leaves the batch instead, the others are refused and nothing
- * is sent. No other lock is acquired while the mutex is held.
+ * Combines the first store calls of several lock requests on one shard into one call. Each request
+ * is a {@link Part}. The batch is sent once all parts are submitted. If a part leaves the batch
+ * instead, the others are refused and nothing is sent. No other lock is acquired while the mutex is
+ * held.
  */
 public final class BatchRequest {
 
@@ -31,7 +32,7 @@ public final class BatchRequest {
   /** One of the requests. */
   public final class Part {
 
-    // Guarded by mutex until all parts are decided, and constant after that.
+    // Guarded by mutex until every part has been submitted or has left, and constant after that.
     private boolean submittedOrLeft;
     private @Nullable ClientSession session;
     private @Nullable Request request;
@@ -112,8 +113,8 @@ public final class BatchRequest {
   }
 
   /**
-   * The parts have already waited in the call queue, so their call goes ahead of other
-   * acquisitions.
+   * Queues a call ahead of new acquisitions (BACKGROUND outranks REQUEST), because its parts have
+   * already waited in the call queue.
    */
   private static <T> CompletionStage<T> enqueue(
       ClientSession session, Supplier<CompletionStage<T>> call) {

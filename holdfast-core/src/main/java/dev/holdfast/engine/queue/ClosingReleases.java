@@ -37,8 +37,8 @@ public final class ClosingReleases {
   public ClosingReleases(Collection<LocalQueue> queues, long nowNanos) {
     bulk = queues.size() > INDIVIDUAL_RELEASES_MAX;
     for (LocalQueue queue : queues) {
-      // Claiming avoids a full transition, which touches a dozen objects and would take a second
-      // for a million locks.
+      // claim() takes over the release without the queue's mutex. A regular close touches a dozen
+      // objects per lock, which would take a second for a million locks.
       StoreRequest claimed = bulk ? queue.claim(nowNanos) : null;
       if (claimed == null) {
         queue.close(this);
@@ -73,7 +73,10 @@ public final class ClosingReleases {
     }
   }
 
-  /** The releases that must complete while the sessions are open. */
+  /**
+   * Sends the releases that were delayed for a minimum hold time, and returns the releases that
+   * must complete before the sessions close.
+   */
   public List<CompletableFuture<?>> flushMinimumHolds() {
     List<CompletableFuture<?>> minimumHoldReleases = new ArrayList<>();
     queuesWithMinimumHolds.forEach(queue -> minimumHoldReleases.addAll(queue.flushMinimumHolds()));

@@ -54,7 +54,7 @@ public final class EngineLease {
   private volatile int units;
   private volatile @Nullable LossReason lossReason;
 
-  // Guarded by the queue.
+  // Guarded by the queue's mutex.
   private boolean handoffDisabled;
   private boolean stoppedUsingGrant;
   // Written by the acquisition; read by a shutdown.
@@ -63,7 +63,7 @@ public final class EngineLease {
   // write hold can share one lease.
   private boolean lossObserved;
 
-  // Guarded by the queue.
+  // Guarded by the queue's mutex.
   private List<Runnable> listeners = List.of();
   // Written once, by the thread that reports the loss; completed on the callback executor.
   private volatile @Nullable CompletableFuture<?> lossCallbacks;
@@ -129,7 +129,7 @@ public final class EngineLease {
   }
 
   /**
-   * Whether the lease belongs to a multi-lock that is still waiting for other members, and so is
+   * Whether the lease belongs to a multi-lock that is still waiting for its other locks, and so is
    * not in use yet.
    */
   public boolean isAwaitingOtherLocks() {
@@ -236,8 +236,8 @@ public final class EngineLease {
   }
 
   /**
-   * Disables local handoff, because the request is exposed to the application or has a minimum
-   * hold. Called under the queue's mutex.
+   * Disables local handoff, because the request is exposed to the application or has a minimum hold
+   * time. Called under the queue's mutex.
    */
   void disableHandoff() {
     handoffDisabled = true;
@@ -283,7 +283,10 @@ public final class EngineLease {
     }
   }
 
-  /** Cancels the handle's scheduled close when the lease ends, or now if it has. */
+  /**
+   * Registers the timer of a {@code closeAfter} call, to be cancelled when the lease ends. Cancels
+   * it now if the lease has already ended.
+   */
   public void cancelAtEnd(Timer scheduledClose) {
     queue()
         .transition(
@@ -320,7 +323,10 @@ public final class EngineLease {
     stopUsingGrant();
   }
 
-  /** Ends the lease without a store call. Called under the queue's mutex. */
+  /**
+   * Ends the lease without a store call; closing the session releases it in the store. Called under
+   * the queue's mutex.
+   */
   void releaseWithSession() {
     request.deferRelease();
     release();

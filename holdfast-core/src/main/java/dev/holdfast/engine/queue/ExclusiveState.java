@@ -7,8 +7,10 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The exclusive holder and waiters of one lock. Decides which waiter gets the lease next, by local
- * handoff or through a store request. Guarded by the queue.
+ * The exclusive holder and waiters of one lock within one client. Decides which waiter gets the
+ * lease next: by local handoff, which passes the store's grant on without a store call, or through
+ * a store request. <i>Coalesced</i> waiters share one store request, the pending request; the
+ * others each have a <i>dedicated</i> request. Guarded by the queue's mutex.
  */
 final class ExclusiveState extends ModeState {
 
@@ -26,14 +28,16 @@ final class ExclusiveState extends ModeState {
     return current;
   }
 
-  /** The current lease, if there is no other state; otherwise null. */
+  /**
+   * The current lease, if there are no waiters, thread holds or pending request; otherwise null.
+   */
   @Nullable EngineLease soleLease() {
     return super.idle() && waiters.pending() == null ? current : null;
   }
 
   /**
-   * Clears the handoff hint, and returns whether another handoff would be allowed if a waiter
-   * arrived.
+   * Clears {@link LocalQueue#handingOff}, and returns whether there is no waiter yet but another
+   * handoff would be allowed. Only then does the caller gain by yielding the CPU.
    */
   boolean clearHintAndCheckHandoff() {
     queue.handingOff = false;

@@ -5,18 +5,20 @@ import dev.holdfast.spi.Token;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Limits the local handoffs of one grant. Guarded by the queue.
+ * Limits how often one grant from the store is handed off between threads of this client, so that
+ * other clients do not starve. Guarded by the queue's mutex.
  *
  * <p>While another client waits or may be waiting, at most 16 handoffs are allowed, within 20 ms of
  * the grant or of detecting the contention, whichever is later. Otherwise, up to {@link
- * Token#HANDOFFS_MAX} handoffs are allowed, within a third of the TTL after the grant.
+ * Token#HANDOFFS_MAX} handoffs are allowed, within a third of the session TTL after the grant.
  */
 final class HandoffBudget {
 
   private static final int CONTENDED_HANDOFFS_MAX = 16;
   private static final long CONTENDED_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(20);
 
-  // Constant once granted, so leases read it without the mutex.
+  // The grant's sequence number, from which fencing tokens are derived. Constant once granted, so
+  // leases read it without the mutex.
   private long sequence;
   // When the current time limit started: at the grant, or when contention was detected.
   private long sinceNanos;
@@ -32,8 +34,8 @@ final class HandoffBudget {
     sequence = grant.sequence();
     sinceNanos = nowNanos;
     contended = false;
-    // A waiter notification can arrive before the grant, and is not repeated until that waiter
-    // polls, so keep it.
+    // The store's notification that another client waits can arrive before the grant. It is not
+    // repeated until that client polls, so keep it.
     if (grant.othersWait() || waiterReported) {
       onWaiterReported(nowNanos);
     }

@@ -3,14 +3,15 @@ package dev.holdfast.engine.queue;
 import dev.holdfast.spi.Scheduler.Timer;
 
 /**
- * The timers that are cancelled when a lease ends. Most leases have none, so they are kept in a
- * separate object. Guarded by the queue, except that lease checks read the deadline without it.
+ * The timers that are cancelled when a lease ends: its expiry, and a close scheduled by {@code
+ * closeAfter}. Most leases have neither, so they are kept in a separate object. Guarded by the
+ * queue's mutex, except that lease checks read the deadline without it.
  */
 final class LeaseTimers {
 
   private static final Timer NONE = () -> {};
 
-  // Written once, the deadline first.
+  // Written once, before the volatile hasDeadline, which publishes it.
   private long deadlineNanos;
   private volatile boolean hasDeadline;
 

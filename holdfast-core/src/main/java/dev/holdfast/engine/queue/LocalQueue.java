@@ -53,12 +53,13 @@ public final class LocalQueue {
   private @Nullable EngineLease soleLease;
   // Guarded by mutex: the number of requests that may exist in the store.
   private int openRequests;
-  // Guarded by mutex: the minimum holds of open requests.
+  // Guarded by mutex: the minimum hold times of the open requests.
   private Set<MinimumHold> minimumHolds = Set.of();
   // Guarded by mutex.
   private boolean retired;
 
-  // Written atomically: a transition sets it, and the next transition or claim() clears it.
+  // The request whose release a closing client may take over: see claim(). Written atomically: a
+  // transition sets it, and the next transition or claim() clears it.
   private volatile @Nullable StoreRequest claimable;
   // Guarded by mutex: whether the last transition set claimable.
   private boolean claimOffered;
@@ -224,7 +225,10 @@ public final class LocalQueue {
         effects -> lockState().stateFor(waiter.spec()).timeOut(waiter, effects));
   }
 
-  /** Fails a waiter that got no response within the grace period. */
+  /**
+   * Fails a waiter whose request got no response from the store within the grace period after its
+   * deadline.
+   */
   public void fail(Waiter waiter) {
     transition(effects -> lockState().stateFor(waiter.spec()).fail(waiter, effects));
   }
@@ -246,7 +250,10 @@ public final class LocalQueue {
 
   // ---- holds and leases --------------------------------------------------------------------
 
-  /** A thread's hold, valid or lost; null if there is none or it is being released. */
+  /**
+   * A thread's hold (its lease and hold count), valid or lost; null if there is none or it is being
+   * released.
+   */
   public @Nullable ThreadHold hold(Thread thread, LockMode mode) {
     return read(() -> lockState == null ? null : lockState.hold(thread, mode));
   }
@@ -256,7 +263,10 @@ public final class LocalQueue {
     return read(() -> lockState == null ? null : lockState.anyHold(thread, mode));
   }
 
-  /** As {@link #hold}, or else the superseded hold that the thread has not unlocked. */
+  /**
+   * As {@link #hold}, or else the lost hold that {@link #supersede} set aside and the thread has
+   * not unlocked.
+   */
   public @Nullable ThreadHold holdToUnlock(Thread thread, LockMode mode) {
     return read(() ->
             Optional.ofNullable(lockState().holds(mode)).map(holds -> holds.toUnlock(thread)))
@@ -264,7 +274,8 @@ public final class LocalQueue {
   }
 
   /**
-   * Moves the holds of an ended lease to the superseded set, so that their thread can lock again.
+   * Sets the thread holds of an ended lease aside, so that their thread can lock again while its
+   * outstanding unlocks still report the loss.
    */
   public void supersede(EngineLease lease) {
     expire(lease);
@@ -330,7 +341,8 @@ public final class LocalQueue {
   }
 
   /**
-   * A handle that the calling thread acquired and that blocks its new acquisition; null if none.
+   * The lease of a handle that the calling thread acquired earlier and that would block its new
+   * acquisition; null if none.
    */
   public @Nullable EngineLease blockingHandle(AcquireSpec spec) {
     return read(() -> lockState().blockingHandle(spec));
@@ -465,7 +477,10 @@ public final class LocalQueue {
                 > lockState().leases().stream().map(EngineLease::request).distinct().count());
   }
 
-  /** Fails the waiters that a shutdown does not admit. The predicate runs under the mutex. */
+  /**
+   * Fails the waiters that may not keep waiting during a shutdown: those for which the predicate is
+   * false. The predicate runs under the mutex.
+   */
   public void reject(Predicate<AcquireSpec> admitted) {
     transition(effects -> lockState().reject(admitted, effects));
   }

@@ -2,7 +2,7 @@ package dev.holdfast.engine.queue;
 
 /** The mode in which a thread owns a lock. */
 public enum LockMode {
-  /** Exclusive: a plain lock, or the write lock of a read-write lock. */
+  /** Exclusive: an ordinary lock, or the write lock of a read-write lock. */
   WRITE,
   /** Shared with other readers. */
   READ;

@@ -9,9 +9,11 @@ import java.util.Optional;
 /**
  * The validated options of a lock.
  *
- * @param fair strict FIFO order
+ * @param fair whether waiters are served in strict FIFO order
  * @param leaseTime empty for a lease that is renewed with the session
- * @param atLeast the minimum hold time; zero for none
+ * @param note free text that is shown to operators who inspect the lock
+ * @param atLeast the minimum hold time, for which the lock stays held even if it is released
+ *     earlier; zero for none
  */
 public record LockOptions(
     boolean fair, Optional<Duration> leaseTime, String note, Duration atLeast) {

@@ -12,7 +12,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The local state of one lock: its {@link ExclusiveState}, its {@link SharedState}, and the
- * operations that involve both. Guarded by the queue.
+ * operations that involve both. A <i>hold</i> is a thread's ownership of the lock; a lease that was
+ * acquired as a <i>handle</i> belongs to no thread and has no hold. Guarded by the queue's mutex.
  */
 final class LockState {
 
@@ -22,7 +23,10 @@ final class LockState {
   // Created on first use, so that a lock without readers needs no memory for it.
   private @Nullable SharedState shared;
 
-  /** Starts empty, or with the result of an earlier {@link #soleLease}. */
+  /**
+   * Starts empty, or with the exclusive lease that {@link #soleLease} returned before the previous
+   * state was dropped to save memory.
+   */
   LockState(LocalQueue queue, @Nullable EngineLease soleLease) {
     this.queue = queue;
     this.exclusive = new ExclusiveState(queue, this, soleLease);
@@ -121,7 +125,10 @@ final class LockState {
     return leaked;
   }
 
-  /** Moves the holds of a lost lease to the superseded set, so that their thread can lock again. */
+  /**
+   * Sets the holds of a lost lease aside, so that their thread can lock again while its outstanding
+   * unlocks still report the loss.
+   */
   void supersede(EngineLease lease, Effects effects) {
     for (ThreadHold hold : holdsOf(lease)) {
       ThreadHolds holds = holds(hold.mode());
@@ -158,14 +165,16 @@ final class LockState {
     return shared != null && shared.anyHeld();
   }
 
-  /** Makes later readers queue in the store. */
+  /**
+   * Makes later readers send their own store requests instead of sharing a local reader's grant.
+   */
   void stopSharing(Effects effects) {
     if (shared != null) {
       shared.stopSharing(effects);
     }
   }
 
-  /** Whether a local reader waits with a dedicated request. */
+  /** Whether a local reader waits with a store request of its own. */
   boolean hasSharedWaiters() {
     return shared != null && shared.waiters.anyDedicatedWaiting();
   }
@@ -178,7 +187,8 @@ final class LockState {
   }
 
   /**
-   * A handle that the calling thread acquired and that blocks its new acquisition; null if none.
+   * The lease of a handle that the calling thread acquired earlier and that would block its new
+   * acquisition; null if none.
    */
   @Nullable EngineLease blockingHandle(AcquireSpec spec) {
     EngineLease lease = exclusive.current();
@@ -188,7 +198,10 @@ final class LockState {
     return shared == null || stateFor(spec) == shared ? null : shared.handleOf(spec.caller());
   }
 
-  /** Fails the waiters that a shutdown does not admit. */
+  /**
+   * Fails the waiters that may not keep waiting during a shutdown: those for which the predicate is
+   * false.
+   */
   void reject(Predicate<AcquireSpec> admitted, Effects effects) {
     exclusive.reject(admitted, effects);
     if (shared != null) {

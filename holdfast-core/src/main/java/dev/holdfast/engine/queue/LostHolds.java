@@ -9,8 +9,9 @@ import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Limits the holds that are kept for an unlock that may never come: lost holds, and those whose
- * release is unconfirmed. A thread that locks many names with a lease time and never unlocks would
+ * Limits the number of {@link ThreadHold}s that are kept only so that a later unlock can report its
+ * outcome: holds whose lease was lost, and holds whose release the store has not confirmed. That
+ * unlock may never come: a thread that locks many names with a lease time and never unlocks would
  * otherwise fill the heap.
  *
  * <p>Nothing is evicted up to {@link #KEPT_MAX} holds. Beyond that, the holds of terminated threads
@@ -59,7 +60,7 @@ public final class LostHolds {
       old.lease().queue().forget(old);
     }
     if (!hold.lease().queue().containsHold(hold)) {
-      // Its thread has unlocked it between the loss and this call.
+      // The owner unlocked the hold between the loss and this call.
       remove(hold);
     }
   }

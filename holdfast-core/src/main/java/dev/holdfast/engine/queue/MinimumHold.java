@@ -14,11 +14,12 @@ import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The minimum hold time of one request. It is provisional until the acquisition succeeds; a release
- * before then first removes the minimum from the store. If the store cannot enforce the minimum,
- * the client delays the release instead.
+ * The minimum hold time of one request: how long the lock stays held even if it is released
+ * earlier. It is provisional until the acquisition succeeds; a release before then first removes it
+ * from the store. If the store cannot enforce it, the client delays the release instead.
  *
- * <p>Guarded by the queue. Calls to the store are chained, so they cannot overtake each other.
+ * <p>Guarded by the queue's mutex. Calls to the store are chained, so they cannot overtake each
+ * other.
  */
 public final class MinimumHold {
 
@@ -42,7 +43,7 @@ public final class MinimumHold {
     this.earliestReleaseNanos = queue.context().time().nanos();
   }
 
-  /** Sets or replaces the minimum of a lease. Acquires the mutex. */
+  /** Sets or replaces the minimum hold time of a lease. Acquires the queue's mutex. */
   public static CompletableFuture<HoldAnswer> store(EngineLease lease, Duration minimumHoldTime) {
     return lease
         .queue()
@@ -63,8 +64,8 @@ public final class MinimumHold {
   }
 
   /**
-   * Makes the minimum final, so that it stays in force after the release; returns false if the
-   * lease has ended. Acquires the mutex.
+   * Makes the minimum hold time final, so that it stays in force after the release; returns false
+   * if the lease has ended. Acquires the queue's mutex.
    */
   public static boolean commit(EngineLease lease) {
     return lease
@@ -78,7 +79,9 @@ public final class MinimumHold {
             });
   }
 
-  /** Marks the minimum for removal when the lease is released. Acquires the mutex. */
+  /**
+   * Marks the minimum hold time for removal when the lease is released. Acquires the queue's mutex.
+   */
   public static void discard(EngineLease lease) {
     lease
         .queue()
@@ -147,7 +150,10 @@ public final class MinimumHold {
                     : CompletableFuture.failedFuture(failure));
   }
 
-  /** Schedules the release if the client has to enforce the minimum; false otherwise. */
+  /**
+   * Schedules a delayed release if the client has to enforce the minimum hold time, and returns
+   * whether it did.
+   */
   boolean delayRelease() {
     long leftNanos = earliestReleaseNanos - queue.context().time().nanos();
     if (!isCommitted() || leftNanos <= 0 || queue.client().closed()) {

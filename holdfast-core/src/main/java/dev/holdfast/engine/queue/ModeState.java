@@ -10,9 +10,11 @@ import java.util.function.Predicate;
 /**
  * The waiters and thread holds of one {@link LocalQueue} in one mode, with the transitions that
  * {@link ExclusiveState} and {@link SharedState} have in common: ending waits and ending leases.
+ * <i>Coalesced</i> waiters share one store request, the pending request; the others each have a
+ * <i>dedicated</i> request.
  *
- * <p>Guarded by the queue: every method is called under its mutex, and defers external calls to the
- * {@link Effects}.
+ * <p>Guarded by the queue's mutex: every method is called under it, and defers external calls to
+ * the {@link Effects}.
  */
 abstract class ModeState {
 
@@ -79,8 +81,8 @@ abstract class ModeState {
       waiters.keepTimedOut(waiter);
       return false;
     }
-    // A grant that is withheld until the session is confirmed counts as a store failure, not as a
-    // busy lock.
+    // A grant is withheld while the session's renewal is overdue. A timeout in that state counts as
+    // a store failure, not as a busy lock.
     boolean failing =
         request != null && (request.failing() || request.state() == RequestState.AWAITING_RENEWAL);
     remove(waiter, effects);
@@ -282,8 +284,9 @@ abstract class ModeState {
   }
 
   /**
-   * Fails untimed waiters after a long outage. Also called periodically while disconnected, when no
-   * call is sent that could fail.
+   * Fails the waiters that have no timeout, once an outage has lasted too long. Also called
+   * periodically while disconnected, because no call is sent then whose failure would trigger this
+   * check.
    */
   final void onStillDetached(StoreRequest request, Effects effects) {
     if (!queue.outage().limitExceeded(queue.client().nanos())) {
@@ -319,7 +322,10 @@ abstract class ModeState {
 
   // ---- shutdown -------------------------------------------------------------------------------
 
-  /** Fails the waiters that a shutdown does not admit. */
+  /**
+   * Fails the waiters that may not keep waiting during a shutdown: those for which the predicate is
+   * false.
+   */
   final void reject(Predicate<AcquireSpec> admitted, Effects effects) {
     for (Waiter waiter : waiters.all()) {
       if (!admitted.test(waiter.spec())) {

@@ -6,8 +6,9 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * The part of a thread's hold count that each multi-lock has contributed. Multi-locks with the same
- * members have equal keys. Confined to the owning thread.
+ * For one thread and one lock, the part of the hold count that each multi-lock has contributed. A
+ * multi-lock is identified by a key, which is equal for multi-locks over the same locks. Confined
+ * to the owning thread.
  */
 public final class MultiLockCounts {
 
@@ -16,7 +17,7 @@ public final class MultiLockCounts {
 
   MultiLockCounts() {}
 
-  /** How often the multi-lock has locked this hold without unlocking it. */
+  /** How many times the multi-lock has locked this lock without unlocking it. */
   public int count(Object multiLockKey) {
     return counts.getOrDefault(multiLockKey, 0);
   }
@@ -30,8 +31,8 @@ public final class MultiLockCounts {
   }
 
   /**
-   * Records the loss of this hold. Returns true only on the first call for a multi-lock that has
-   * locked it.
+   * Records that the thread has lost this lock. Returns true only on the first call for a
+   * multi-lock that has locked it.
    */
   public boolean reportLoss(Object multiLockKey) {
     return count(multiLockKey) > 0 && lossReported.add(multiLockKey);

@@ -14,8 +14,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The full and partial releases of one request, and the callers that await them. Futures complete
- * on a store or timer thread. Mutable fields are guarded by the queue's mutex.
+ * The releases of one store request, and the callers that await them. A partial release returns
+ * only some units (some permits, or a writer's exclusivity on a downgrade). Futures complete on a
+ * store or timer thread. Mutable fields are guarded by the queue's mutex.
  */
 final class PendingRelease {
 
@@ -77,7 +78,10 @@ final class PendingRelease {
     }
   }
 
-  /** Starts the release, or delays it for a minimum hold that the client enforces. */
+  /**
+   * Starts the release, or delays it until the minimum hold time ends if the store cannot enforce
+   * that time.
+   */
   CompletableFuture<ReleaseOutcome> begin(Effects effects) {
     if (minimumHold != null && minimumHold.delayRelease()) {
       return CompletableFuture.completedFuture(ReleaseOutcome.RELEASED);
@@ -91,9 +95,9 @@ final class PendingRelease {
   }
 
   /**
-   * Prepares one release attempt, to be started outside the mutex. If a minimum hold call is in
-   * flight, the release is queued only after that call completes, so that it does not occupy a call
-   * slot while waiting.
+   * Prepares one release attempt, to be started outside the mutex. If a call that sets the minimum
+   * hold time is in flight, the release is queued only after that call completes, so that it does
+   * not count against the limit on concurrent calls while waiting.
    */
   Supplier<CompletionStage<ReleaseAnswer>> nextCall(Effects effects) {
     attempts++;

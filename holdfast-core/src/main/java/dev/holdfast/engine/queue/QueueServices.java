@@ -10,16 +10,19 @@ public interface QueueServices extends SessionServices {
   /** The mutex of a resource's queue. Queues share mutexes, so a thread may hold only one. */
   ReentrantLock mutex(ResourceId resource);
 
-  /** How long the store keeps a record that is not refreshed. */
+  /** How long the store keeps a lock's record (its holders and waiters) if no call refreshes it. */
   long recordTtlNanos();
 
-  /** Whether the thread that owns a lost hold is interrupted. */
+  /** Whether a thread is interrupted when it loses a lock that it owns. */
   boolean interruptOnLoss();
 
   /** Removes an idle queue. A new one is created when the resource is used again. */
   void retire(LocalQueue queue);
 
-  /** Tracks a hold that was lost, or whose release is unconfirmed, until it is unlocked. */
+  /**
+   * Tracks a thread's hold whose lease was lost, or whose release the store has not confirmed,
+   * until the thread unlocks it.
+   */
   void trackLostHold(ThreadHold hold);
 
   /** Stops tracking a hold that was unlocked or replaced. */

@@ -2,21 +2,21 @@ package dev.holdfast.engine.queue;
 
 import dev.holdfast.spi.ReleaseAnswer;
 
-/** Maps a store's response to a release to a {@link ReleaseOutcome}. */
+/** Converts the store's response to a release call into a {@link ReleaseOutcome}. */
 final class ReleaseClassifier {
 
   private ReleaseClassifier() {}
 
   /**
-   * Classifies a response. "Not holding" on a retry means that an earlier attempt succeeded,
-   * provided that the session is alive and the same server process responds. An expired lease time
-   * is detected by the lease itself, before the release is sent.
+   * Classifies a response. {@code NOT_HOLDING} on a retry means that an earlier attempt succeeded,
+   * provided that the same server process responds. {@code GONE} means that the session has ended.
+   * An expired lease time is detected by the lease itself, before the release is sent.
    *
-   * @param shared whether the resource can have concurrent holders, so that another holder implies
-   *     no takeover
+   * @param shared whether the resource can have concurrent holders, in which case another holder
+   *     does not mean that the lock was taken over
    * @param retried whether an earlier attempt got no response
    * @param serverProcessChanged whether the responding server process differs from the one that
-   *     held the grant
+   *     held the grant, as after a restart or failover
    */
   static ReleaseOutcome classify(
       ReleaseAnswer answer, boolean shared, boolean retried, boolean serverProcessChanged) {

@@ -11,9 +11,11 @@ import dev.holdfast.spi.SessionListener.Known;
 import java.util.Optional;
 
 /**
- * Adapts a {@link StoreRequest} to its session, and runs the session's events under the queue's
- * mutex. Events that are broadcast to all members first check the request's state without the
- * mutex, so that they cost only one volatile read per held lock.
+ * Registers a {@link StoreRequest} with its session as a {@link SessionMember}, and handles the
+ * session's events under the queue's mutex. Events that are broadcast to all of the session's
+ * requests first check the request's state without the mutex, so that they cost only one volatile
+ * read per held lock. "Detached" and "attached" mean that the session has lost or regained its
+ * connection.
  */
 record RequestMember(StoreRequest request) implements SessionMember {
 

@@ -7,14 +7,17 @@ enum RequestState {
   /** The first call failed. If it was sent, the store may or may not have the request. */
   IN_DOUBT,
   QUEUED,
-  /** Granted while the session was suspect; delivered once a renewal succeeds. */
+  /**
+   * Granted while the session's renewal was overdue, so the session may have expired. The grant is
+   * delivered once a renewal succeeds.
+   */
   AWAITING_RENEWAL,
   GRANTED,
   /** Granted, with a partial release that the store has not confirmed. */
   SHRINKING,
   /** Withdrawn. The release is sent as soon as no other call is in flight. */
   RELEASING,
-  /** Released locally by a closing client. The end of the session frees it in the store. */
+  /** Released locally by a closing client. Closing the session releases it in the store. */
   CLOSING,
   DONE;
 

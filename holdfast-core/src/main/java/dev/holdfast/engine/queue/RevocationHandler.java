@@ -42,7 +42,8 @@ final class RevocationHandler {
             .findFirst()
             .orElse(null);
     if (lease == null && !leases.isEmpty()) {
-      // That lease has already ended with a local handoff.
+      // The revocation names the token of an earlier lease on this grant, which has already ended
+      // with a local handoff.
       effects.add(acknowledge);
       return;
     }

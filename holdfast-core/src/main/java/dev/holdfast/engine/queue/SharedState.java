@@ -16,12 +16,13 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The readers of a lock, or the permit holders of a semaphore, and their waiters. Guarded by the
- * queue.
+ * queue's mutex.
  *
- * <p>Overlapping readers share a grant within the limits of {@link HandoffBudget}, but only while
- * no writer is known to wait. Each has its own lease and token, and the last one releases the
- * grant. Readers that arrive during a request await its response. If they cannot share it, each
- * sends its own request, as permit holders always do.
+ * <p>Overlapping readers share one grant from the store within the limits of {@link HandoffBudget},
+ * but only while no writer is known to wait. Each has its own lease and token, and the last one
+ * releases the grant. Readers that arrive while a request is pending are <i>coalesced</i>: they
+ * await its response. If they cannot share the grant, each sends its own <i>dedicated</i> request,
+ * as permit holders always do.
  *
  * <p>A reader that also holds the write lock has no request here: it uses the write lease, and
  * keeps it if the write lock is unlocked first.
@@ -34,8 +35,8 @@ final class SharedState extends ModeState {
   private @Nullable StoreRequest joinableRequest;
   private int joinCount;
 
-  // Leases acquired as handles, indexed by acquiring thread. Null until the first lookup by a
-  // writer.
+  // Leases acquired as handles, which no thread owns, indexed by acquiring thread. Null until a
+  // writer first checks whether its own handle would block it.
   private @Nullable IdentityHashMap<Thread, Set<EngineLease>> handles;
 
   SharedState(LocalQueue queue, LockState lockState) {

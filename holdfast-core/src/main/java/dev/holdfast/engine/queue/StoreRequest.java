@@ -29,7 +29,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The state machine of one lock or semaphore request, from its creation until it is removed from
- * the store.
+ * the store. The <i>record</i> is the store's data for the lock; in some stores it expires unless a
+ * call refreshes it.
  *
  * <p>Mutable fields are guarded by the queue's mutex. Lease checks and session events read the
  * volatile fields without it.
@@ -50,7 +51,8 @@ final class StoreRequest extends RequestDriver {
   // Created on first use, which for most requests is their release.
   private @Nullable PendingRelease pendingRelease;
 
-  // Whether the grant comes through the store's queue, which decides when its lease time starts.
+  // Whether the request had to queue in the store. If so, its lease time starts at the grant rather
+  // than at the first call.
   private boolean grantedFromQueue;
   private boolean everGranted;
   private boolean shared;
@@ -92,7 +94,7 @@ final class StoreRequest extends RequestDriver {
     return shared ? queue.lockState().shared() : queue.lockState().exclusive();
   }
 
-  /** Moves the request to the shared state. */
+  /** Moves the request to {@link SharedState}, because its writer has become a reader. */
   void downgrade() {
     shared = true;
   }
@@ -404,15 +406,18 @@ final class StoreRequest extends RequestDriver {
     send(call, direct, sentNanos -> release.get(), this::onReleased, effects);
   }
 
-  /** Queues a call that is not part of the request's own sequence. Needs no mutex. */
+  /**
+   * Queues a call that is exempt from the request's rule of one call in flight at a time. Needs no
+   * mutex.
+   */
   <T> CompletableFuture<T> submit(Priority priority, Supplier<CompletionStage<T>> call) {
     return flow().calls().submit(priority, call);
   }
 
   /** Whether the release may be left to the end of the session. */
   boolean canDeferRelease() {
-    // Semaphores are excluded because stores do not report their waiters. A non-null pendingRelease
-    // indicates a minimum hold or a downgrade.
+    // Semaphores are excluded because stores do not report their waiters, who would then not be
+    // notified. A non-null pendingRelease indicates a minimum hold time or a downgrade.
     return state == RequestState.GRANTED
         && idle()
         && leaseCount <= 1

@@ -5,8 +5,8 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A thread's ownership of a lock: its lease and hold count. Guarded by the queue, except for the
- * final fields.
+ * A thread's ownership of a lock: its lease and reentrant hold count. Guarded by the {@link
+ * LocalQueue}'s mutex, except for the final fields.
  */
 public final class ThreadHold {
 
@@ -16,7 +16,7 @@ public final class ThreadHold {
   private int count;
   private @Nullable CompletableFuture<ReleaseOutcome> unconfirmedRelease;
   private boolean leakReported;
-  // Confined to the owner. Null unless it was locked through a multi-lock.
+  // Confined to the owner. Null unless the lock was acquired through a multi-lock.
   private @Nullable MultiLockCounts multiLockCounts;
 
   ThreadHold(Thread owner, EngineLease lease, LockMode mode, int count) {
@@ -70,7 +70,10 @@ public final class ThreadHold {
     return multiLockCounts;
   }
 
-  /** Takes over the outstanding unlocks of an older lost hold. Called by the owning thread. */
+  /**
+   * Adds the hold count of the same thread's older lost hold, for which the thread has yet to
+   * unlock. Called by the owning thread.
+   */
   void merge(ThreadHold older) {
     count = (int) Math.min(Integer.MAX_VALUE, (long) count + older.count);
   }

@@ -8,13 +8,15 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The thread holds of one lock in one mode. They are keyed by thread identity, not by thread id, so
- * that a new thread cannot inherit a hold. At most one exclusive hold is valid; the others are
- * lost, or await the outcome of their release. Guarded by the queue.
+ * The {@link ThreadHold}s (a thread's lease and hold count) of one lock in one mode. They are keyed
+ * by thread identity, not by thread id, so that a new thread cannot inherit a hold. At most one
+ * exclusive hold is valid; the others are lost, or await the outcome of their release. Guarded by
+ * the queue's mutex.
  */
 final class ThreadHolds {
 
-  // Never modified: see writable(). A lock that is held through a handle needs no maps.
+  // A shared empty map, which writable() replaces before any insert. A lock that no thread owns
+  // thus allocates no maps.
   private static final IdentityHashMap<Thread, ThreadHold> NONE = new IdentityHashMap<>(0);
 
   private final LockMode mode;
@@ -88,7 +90,9 @@ final class ThreadHolds {
     return hold != null && hold.unconfirmedRelease() != null;
   }
 
-  /** The hold that uses a lease; null for a handle's lease. */
+  /**
+   * The hold that uses a lease; null if the lease was acquired as a handle, which no thread owns.
+   */
   @Nullable ThreadHold of(EngineLease lease) {
     Thread owner = lease.spec().owner();
     ThreadHold hold = owner == null ? null : holds.get(owner);

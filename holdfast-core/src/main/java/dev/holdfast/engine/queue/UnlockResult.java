@@ -6,8 +6,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * The result of a thread's unlock.
  *
- * @param hold the thread's hold; null if there is none
- * @param release the release that was started or joined; null if there is none
+ * @param hold the thread's lease and hold count; null if the thread does not own the lock
+ * @param release the release that this unlock started, or that an earlier unlock left unconfirmed;
+ *     null if there is none
  */
 public record UnlockResult(
     Kind kind, @Nullable ThreadHold hold, @Nullable CompletableFuture<ReleaseOutcome> release) {

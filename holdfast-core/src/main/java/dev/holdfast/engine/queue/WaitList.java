@@ -12,14 +12,16 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The local waiters for one lock, and the store request that serves each. Most are
- * <i>coalesced</i>: they share the pending request and are served in FIFO order. Fair waiters and
- * callers that do not wait have a <i>dedicated</i> request. Guarded by the queue.
+ * <i>coalesced</i>: they share one store request, the <i>pending</i> request, and are served in
+ * FIFO order. Fair waiters and callers that do not wait each have a <i>dedicated</i> request.
+ * Guarded by the queue's mutex.
  */
 final class WaitList {
 
   private final WaiterChain coalesced = new WaiterChain();
 
-  // The coalesced waiters that have timed out. A lock without waiters allocates no collections.
+  // The coalesced waiters that have timed out. Starts as an immutable empty collection, like the
+  // map below, to save memory.
   private Set<Waiter> timedOut = Collections.emptySet();
 
   private Map<StoreRequest, Waiter> dedicated = Collections.emptyMap();

@@ -44,20 +44,24 @@ public final class Waiter {
   private @Nullable HoldfastException failure;
   private boolean handedOff;
 
-  // Guarded by the queue. Null for a waiter that shares the pending request.
+  // Guarded by the queue's mutex: the store request that serves only this waiter. Null if it shares
+  // a request with other waiters.
   private @Nullable StoreRequest dedicatedRequest;
-  // Guarded by the queue: whether the wait has expired and only a response in flight is awaited.
+  // Guarded by the queue's mutex: whether the wait has expired and only a response in flight is
+  // awaited.
   private boolean timedOut;
-  // Guarded by the queue: whether the lease time is sent to the store only after the grant.
+  // Guarded by the queue's mutex: whether the lease time is sent to the store only after the grant.
   private boolean leaseTimeDeferred;
 
-  // Written under the queue's mutex while it waits; read after. Null if nothing was withdrawn.
+  // Completes when the store has removed this waiter's withdrawn requests; null if there are none.
+  // Written under the queue's mutex during the wait, and read after it.
   private @Nullable CompletableFuture<?> withdrawal;
 
-  // Guarded by the queue: the backlog in which it counts while it waits.
+  // Guarded by the queue's mutex: the client's count of pending acquisitions, while this waiter is
+  // included in it.
   private @Nullable Backlog backlog;
 
-  // Guarded by the queue: its neighbours in the WaiterChain.
+  // Guarded by the queue's mutex: its neighbours in the WaiterChain.
   @Nullable Waiter previous;
   @Nullable Waiter next;
 
@@ -152,7 +156,10 @@ public final class Waiter {
     end(State.FAILED, effects);
   }
 
-  /** False if the backlog is full. */
+  /**
+   * Counts this waiter against the client's limit on pending acquisitions; returns false if the
+   * limit is reached.
+   */
   boolean joinBacklog(Backlog clientBacklog) {
     backlog = clientBacklog.tryAdd() ? clientBacklog : null;
     return backlog != null;

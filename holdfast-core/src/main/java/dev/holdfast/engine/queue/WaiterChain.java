@@ -5,8 +5,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A FIFO list linked through its waiters, so that removal takes constant time. Guarded by the
- * queue.
+ * An intrusive doubly linked FIFO list of waiters, so that removal takes constant time. Guarded by
+ * the {@link LocalQueue}'s mutex.
  */
 final class WaiterChain {
 

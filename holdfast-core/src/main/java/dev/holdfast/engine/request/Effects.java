@@ -6,8 +6,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Store calls, wake-ups and callbacks that a transition defers until its mutex is released. They
- * run in order. Confined to the transition's thread.
+ * Store calls, wake-ups and callbacks that a state transition defers until its mutex is released.
+ * They run in order. Confined to the transition's thread.
  */
 public final class Effects {
 
@@ -20,7 +20,8 @@ public final class Effects {
   }
 
   public void run() {
-    // An effect never adds to this list: it starts its own transition.
+    // The list does not grow during this loop: an effect that changes state starts a new
+    // transition, with its own Effects.
     for (int i = 0; i < actions.size(); i++) {
       try {
         actions.get(i).run();

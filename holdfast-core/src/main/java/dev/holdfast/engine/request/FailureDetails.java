@@ -11,8 +11,8 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Reads that only add detail to an exception. They are never retried, and are shared or skipped
- * when many calls fail at once. Thread-safe.
+ * Reads the holders and waiters of a lock, only to add detail to an exception. The reads are never
+ * retried, and are shared or skipped when many calls fail at once. Thread-safe.
  */
 public final class FailureDetails {
 
@@ -20,13 +20,19 @@ public final class FailureDetails {
 
   private FailureDetails() {}
 
-  /** Completes on a store thread, or at once; never fails. */
+  /**
+   * Reads the head of the queue: its first holders and waiters. Completes on a store thread, or at
+   * once. Never fails: the result is empty instead.
+   */
   public static CompletableFuture<Optional<QueueHead>> headAsync(
       SessionServices client, ResourceId resource) {
     return readHead(client, resource, resource);
   }
 
-  /** Blocks briefly. The result may be one that another caller received a moment ago. */
+  /**
+   * Like {@link #headAsync}, but blocks briefly. The result may be one that another caller received
+   * a moment ago.
+   */
   public static Optional<QueueHead> head(SessionServices client, ResourceId resource) {
     return await(client, headAsync(client, resource), HEAD_TIMEOUT);
   }

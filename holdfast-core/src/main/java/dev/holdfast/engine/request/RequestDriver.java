@@ -27,12 +27,13 @@ import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends the calls of one request id, for locks, semaphores and latches alike. At most one call is
- * in flight, so calls cannot overtake each other. Calls are idempotent, so a failed one is retried:
- * after a backoff, or on the next connection. A call counts as in flight while it waits in the
- * shard's {@link CallQueue}.
+ * Sends the store calls of one request id, for locks, semaphores and latches alike. At most one
+ * call is in flight, so calls cannot overtake each other. Calls are idempotent, so a failed one is
+ * retried: after a backoff, or on the next connection. A call counts as in flight while it waits in
+ * the shard's {@link CallQueue}. Before its first call, a request <i>joins</i> a session to receive
+ * that session's events.
  *
- * <p>Mutable fields are guarded by the mutex that {@link #transition} takes.
+ * <p>Mutable fields are guarded by the mutex that {@link #transition} acquires.
  */
 public abstract class RequestDriver {
 
@@ -43,7 +44,7 @@ public abstract class RequestDriver {
     REQUEST(Priority.REQUEST),
     /** Updates a latch. Has priority over requests because, like a release, it unblocks waiters. */
     COMMAND(Priority.BACKGROUND),
-    /** Repeats a granted request to extend its record. */
+    /** Repeats a granted request, so that the store's record of the lock does not expire. */
     REFRESH(Priority.BACKGROUND),
     SHRINK(Priority.LEASE),
     RELEASE(Priority.LEASE),
@@ -177,8 +178,9 @@ public abstract class RequestDriver {
   /**
    * Queues a call outside the mutex, and handles its outcome under it.
    *
-   * @param usesSlot false if {@code start} queues the real call itself
-   * @param start receives the time of sending
+   * @param usesSlot whether the call counts against the call queue's concurrency limit; false if
+   *     {@code start} queues the real call itself
+   * @param start sends the call; its argument is the time of sending
    */
   protected final <T> void send(
       Call call,

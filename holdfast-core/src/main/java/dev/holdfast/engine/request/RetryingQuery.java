@@ -27,7 +27,7 @@ public final class RetryingQuery<T> {
   private final CompletableFuture<T> result = new CompletableFuture<>();
   private final Runnable timeoutTask = this::failWithLastError;
 
-  // Written before the timeout task is scheduled or registered.
+  // Written before the timeout task is scheduled, or registered to run when the client closes.
   private volatile @Nullable Throwable lastFailure;
 
   private RetryingQuery(SessionServices client, Supplier<CompletionStage<T>> call) {

@@ -62,8 +62,8 @@ public final class StoreQueries {
   }
 
   /**
-   * A view with the exclusive holder, or with at least one holder if there is any. It may omit
-   * other holders, and waiters. Blocks like {@link #inspect}.
+   * Returns a snapshot that lists the exclusive holder, or at least one holder if there is any. It
+   * may omit other holders, and waiters. Blocks like {@link #inspect}.
    */
   public static LockView anyHolder(SessionServices client, ResourceId resource) {
     client.checkOpen(resource);
@@ -73,13 +73,15 @@ public final class StoreQueries {
   /** Like {@link #anyHolder}; completes on a store or timer thread. */
   public static CompletableFuture<LockView> anyHolderAsync(
       SessionServices client, ResourceId resource) {
-    // Fall back to a full read if the head lists no holder but omits some, because those it
-    // examined may all have expired.
+    // The queue head covers only the first few holders, and those may all have expired. If it lists
+    // none but omits others, read the whole queue.
     return inspectHeadOrWholeQueue(
         client, resource, head -> head.listsAllHolders() || !head.view().holders().isEmpty());
   }
 
-  /** A view with every holder, which may omit waiters. Blocks like {@link #inspect}. */
+  /**
+   * Returns a snapshot that lists every holder, but may omit waiters. Blocks like {@link #inspect}.
+   */
   public static LockView allHolders(SessionServices client, ResourceId resource) {
     client.checkOpen(resource);
     return awaitResponse(

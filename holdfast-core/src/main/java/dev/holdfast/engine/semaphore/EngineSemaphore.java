@@ -20,7 +20,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
-/** A semaphore with its options. Immutable. */
+/** The engine's {@link DistributedSemaphore}. Immutable: setting an option returns a copy. */
 public final class EngineSemaphore implements DistributedSemaphore {
 
   private static final long NO_WAIT = 0;

@@ -15,7 +15,9 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 
-/** A handle to permits. Any thread may use and release it. */
+/**
+ * The permits that one acquisition obtained from a semaphore. Any thread may use and release them.
+ */
 final class PermitsHandle implements Permits {
 
   private final LeaseServices client;

@@ -34,7 +34,7 @@ final class PermitsUpdater {
     this.resource = resource;
   }
 
-  /** False if the change did not apply. */
+  /** Sets or deletes the permits; returns false if nothing was changed. */
   boolean change(Action action, int permits) {
     return sendWithRetries(new PermitsChange(client.nextRequestId(), resource, action, permits))
             .outcome()
@@ -89,7 +89,9 @@ final class PermitsUpdater {
       } catch (StoreUnavailableException unavailable) {
         failure = unavailable;
         pause();
-        // The failed call may still take effect for one command timeout.
+        // The retry carries the age of the change, so that the store can check whether its
+        // deduplication history reaches back far enough. Add one command timeout, because the
+        // failed call may still take effect for that long.
         change =
             first.again(
                 client.context().store().commandTimeout().plusNanos(time.nanos() - beginNanos));

@@ -24,7 +24,8 @@ final class BackgroundCleanup {
 
   private final StoreSession store;
   private final CallQueue calls;
-  // Finished requests with a release in flight, so that each has one call at a time.
+  // Requests that the client has finished with and whose release is in flight. Prevents concurrent
+  // releases of one request.
   private final Set<RequestId> releasing = ConcurrentHashMap.newKeySet();
 
   BackgroundCleanup(StoreSession store, CallQueue calls) {
@@ -32,7 +33,10 @@ final class BackgroundCleanup {
     this.calls = calls;
   }
 
-  /** Releases a grant for a request that has already finished, unless that is in progress. */
+  /**
+   * Releases a grant that arrived after its request had finished, unless its release is already in
+   * flight.
+   */
   void release(RequestId id, ResourceId resource) {
     release(id, resource, () -> {});
   }

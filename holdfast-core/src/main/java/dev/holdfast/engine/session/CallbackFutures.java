@@ -42,8 +42,9 @@ public final class CallbackFutures {
   }
 
   /**
-   * The executor that completes the future of a call that has just started. An overload rejection
-   * completes inline: nothing depends on it yet, and rejections must not queue up for the executor.
+   * Returns the executor that completes the application's future for a call that has just started.
+   * If the call was rejected because the client is overloaded, the future completes inline: it has
+   * no callbacks yet, and a flood of rejections must not fill the executor's queue.
    */
   public static Executor executorFor(CompletableFuture<?> started, SessionServices client) {
     boolean overloaded =

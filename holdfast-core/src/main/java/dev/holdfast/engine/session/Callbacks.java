@@ -18,8 +18,8 @@ import org.jspecify.annotations.Nullable;
  * under a mutex. Exceptions are logged. Thread-safe.
  *
  * <p>The application's executor is application code too, and may block in {@code execute}, so only
- * the dispatch executor calls it. A task that it rejects, or runs inline as {@code Runnable::run}
- * and a caller-runs policy do, moves to the client's own pool.
+ * {@link CallbackExecutors#dispatch} calls it. If that executor rejects a task, or runs it inline
+ * (as {@code Runnable::run} and a caller-runs policy do), the task moves to the client's own pool.
  */
 public final class Callbacks {
 
@@ -91,12 +91,12 @@ public final class Callbacks {
     return flushed;
   }
 
-  /** Completes a future of the application. */
+  /** Runs a task that completes a future returned to the application. */
   public void run(Runnable task) {
     run(task, ownExecutors.results());
   }
 
-  /** Completes the future of a release. */
+  /** Runs a task that completes the future of a release. */
   public void runRelease(Runnable task) {
     run(task, ownExecutors.releases());
   }

@@ -168,8 +168,8 @@ public final class ClientSession implements SessionListener {
   }
 
   /**
-   * Whether new leases must be withheld until the store confirms the session. If so, starts a
-   * renewal.
+   * Whether the session may have expired, because a renewal is overdue or the machine was
+   * suspended. If so, starts a renewal; new leases must be withheld until it succeeds.
    */
   public boolean isSuspect(long nowNanos) {
     if (!clock.stale(nowNanos) && !clock.mayHaveBeenSuspended()) {
@@ -190,8 +190,8 @@ public final class ClientSession implements SessionListener {
   }
 
   /**
-   * Warns and renews on the timer, because callers may hold a mutex. Does so once until the session
-   * is confirmed.
+   * Logs a warning and renews, on the timer thread because callers may hold a mutex. Does so only
+   * once until a renewal succeeds.
    */
   private void verifySoon() {
     if (verifying.compareAndSet(false, true)) {
@@ -219,7 +219,10 @@ public final class ClientSession implements SessionListener {
     return attached;
   }
 
-  /** Adds a request; returns false without adding it if the session has ended. */
+  /**
+   * Registers a request as a member, which receives this session's events; returns false without
+   * registering it if the session has ended.
+   */
   public boolean join(SessionMember member) {
     members.add(member);
     if (finalState.get() != null) {
@@ -245,7 +248,8 @@ public final class ClientSession implements SessionListener {
   public void pollOldest(ResourceId resource) {
     SessionMember oldest = poller.oldest(resource);
     if (oldest != null) {
-      // On the timer, because a store that responds at once would make this recursive.
+      // Poll on the timer thread: a poll's response can trigger the next poll, which would recurse
+      // if the store responds synchronously.
       var unused = context.scheduler().schedule(oldest::poll, 0);
     }
   }
@@ -287,7 +291,8 @@ public final class ClientSession implements SessionListener {
   }
 
   /**
-   * Ends the session together with locks that it holds. The caller then calls {@link #endRequests}.
+   * Closes the session, which also releases the given locks in the store. The caller then calls
+   * {@link #endRequests}.
    *
    * @return completes with whether the store has confirmed
    */
@@ -405,8 +410,8 @@ public final class ClientSession implements SessionListener {
   }
 
   /**
-   * Periodically notifies members of the ongoing disconnect, so that they can fail untimed waits.
-   * No calls are sent while disconnected, so no call failure would trigger that.
+   * Periodically notifies members of the ongoing disconnect, so that they can fail waits that have
+   * no timeout. No calls are sent while disconnected, so no call failure would end those waits.
    */
   private void notifyStillDetached() {
     if (!attached) {

@@ -11,16 +11,17 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
 /**
- * Buffers the events that arrive before the store's response to the open call, and so before the
- * {@link ClientSession} exists. Each event is chained to the previous one, because the dependents
- * of a single future run in no defined order.
+ * Buffers the session events that arrive before the store's response to {@code openSession}, and so
+ * before the {@link ClientSession} exists. Each event is chained to the previous one, because
+ * several callbacks on a single future would run in no defined order.
  */
 final class EarlyEvents extends AbstractSessionListener {
 
   private static final Logger LOGGER = System.getLogger(EarlyEvents.class.getName());
 
   private final CompletableFuture<SessionListener> target = new CompletableFuture<>();
-  // Written by the store's events, which arrive one at a time. Completes after the latest event.
+  // Completes once the latest event has been delivered. Written only by the store's event
+  // callbacks, which run one at a time.
   private volatile CompletableFuture<SessionListener> lastDelivery = target;
 
   void deliverTo(SessionListener session) {

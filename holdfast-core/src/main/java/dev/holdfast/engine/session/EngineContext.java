@@ -8,7 +8,8 @@ import dev.holdfast.spi.TimeSource;
  * The services that all parts of one client's engine share.
  *
  * @param scheduler the timer for renewals, polls and lease times
- * @param waitTimer a separate timer for callers' timeouts, which may be too many to run on time
+ * @param waitTimer the timer for callers' timeouts; separate so that a large number of them cannot
+ *     delay renewals
  * @param callbacks runs application code
  */
 public record EngineContext(

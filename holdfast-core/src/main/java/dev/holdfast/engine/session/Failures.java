@@ -19,7 +19,10 @@ public final class Failures {
 
   private Failures() {}
 
-  /** Unwraps a failure. An unexpected exception counts as an unknown outcome. */
+  /**
+   * Unwraps a failure. An unexpected exception becomes a {@link StoreUnavailableException}, because
+   * the call may or may not have taken effect.
+   */
   public static HoldfastException of(@Nullable Throwable failure, String store) {
     Throwable cause =
         failure == null

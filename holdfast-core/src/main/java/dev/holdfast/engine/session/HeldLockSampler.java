@@ -9,12 +9,12 @@ import java.util.List;
 import java.util.concurrent.locks.ReentrantLock;
 
 /**
- * Selects the held locks that a renewal verifies in the store: all of them if there are few,
- * otherwise a rotating subset, so that the cost of a renewal does not grow with the number of
+ * Selects the held locks that a session renewal verifies in the store: all of them if there are
+ * few, otherwise a rotating subset, so that the cost of a renewal does not grow with the number of
  * locks.
  *
- * <p>Thread-safe. A round is one pass over all members. A member that joins during a round may not
- * be verified until the next round.
+ * <p>Thread-safe. A round is one pass over the session's requests (its <i>members</i>). A request
+ * that is added during a round may not be verified until the next round.
  */
 final class HeldLockSampler {
 

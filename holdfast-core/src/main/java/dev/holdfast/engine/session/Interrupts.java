@@ -35,10 +35,11 @@ public final class Interrupts {
   }
 
   /**
-   * Records an interrupt. Called under the mutex that the owner's unlock takes. Requests for one
-   * thread are merged, so it occupies at most one pool thread.
+   * Records that a thread must be interrupted. Called under the queue mutex that the thread also
+   * acquires to unlock, so its {@link #flush} cannot miss the request. Requests for one thread are
+   * merged, so they occupy at most one pool thread.
    *
-   * @return starts the delivery; to be run after that mutex is released
+   * @return an action that starts the delivery; to be run after that mutex is released
    */
   public Runnable request(Thread owner) {
     mutex.lock();

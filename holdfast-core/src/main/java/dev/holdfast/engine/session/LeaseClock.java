@@ -34,7 +34,7 @@ final class LeaseClock {
   // Written under mutex, read without it: an immutable value.
   private volatile Confirmation last;
 
-  /** Starts from the times at which the confirmed open call was sent. */
+  /** Starts from the clock readings at which the call that opened the session was sent. */
   LeaseClock(TimeSource time, Duration ttl, long sentNanos, long sentWallMillis) {
     this.time = time;
     this.ttlNanos = ttl.toNanos();
@@ -72,7 +72,7 @@ final class LeaseClock {
     return staleInNanos(nowNanos) <= 0;
   }
 
-  /** Nanoseconds until it is stale; zero or negative when it is. */
+  /** Nanoseconds until {@link #stale} becomes true; zero or negative if it already is. */
   long staleInNanos(long nowNanos) {
     return last.sentNanos() + ttlNanos / 2 - nowNanos;
   }
@@ -83,7 +83,8 @@ final class LeaseClock {
     if (wallClockLeadNanos(confirmation) <= suspendThresholdNanos) {
       return false;
     }
-    // A pause between the two clock reads looks like a suspend, so read both again.
+    // A thread pause between the two clock reads would be mistaken for a suspend, so read both a
+    // second time.
     long secondLeadNanos = wallClockLeadNanos(confirmation);
     return secondLeadNanos > suspendThresholdNanos;
   }

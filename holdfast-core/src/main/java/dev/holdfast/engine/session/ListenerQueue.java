@@ -22,7 +22,10 @@ final class ListenerQueue {
 
   static final int CAPACITY = 16_384;
 
-  /** The events per task, so that several listeners can share a small executor. */
+  /**
+   * The maximum number of events that one executor task delivers, so that several listeners can
+   * share a small executor.
+   */
   private static final int BATCH_SIZE = 64;
 
   private static final long SLOW_NANOS = TimeUnit.SECONDS.toNanos(10);
@@ -130,7 +133,10 @@ final class ListenerQueue {
     return event;
   }
 
-  /** Uses the class name, because {@code toString} is application code. */
+  /**
+   * Names the listener by its class, because its {@code toString} is application code and could
+   * block or throw.
+   */
   private String name() {
     return "Listener " + listener.getClass().getName();
   }

@@ -11,14 +11,15 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks how long a resource has been unreachable or migrating. Untimed waits fail after a long
- * outage, but not during a migration. Guarded by its owner's mutex.
+ * Tracks how long a lock, semaphore or latch has been unreachable, or migrating between servers.
+ * Waits without a timeout fail after a long outage, but not during a migration. Guarded by the
+ * mutex of the object that owns this tracker.
  */
 public final class OutageTracker {
 
   private static final Logger LOGGER = System.getLogger(OutageTracker.class.getName());
 
-  /** How long an outage may last before unlimited waits fail. */
+  /** How long an outage may last before waits without a timeout fail. */
   private static final long OUTAGE_NANOS_MAX = TimeUnit.SECONDS.toNanos(30);
 
   private enum State {
@@ -35,7 +36,7 @@ public final class OutageTracker {
   private long sinceNanos;
   private @Nullable HoldfastException lastFailure;
 
-  /** The store responded. */
+  /** Ends the outage or migration, because the store has responded. */
   public void reset() {
     state = State.SERVING;
     lastFailure = null;
@@ -57,7 +58,8 @@ public final class OutageTracker {
   /**
    * Records a failed call.
    *
-   * @return an action to run outside the mutex, which usually does nothing
+   * @return an action to run outside the mutex; it logs a warning if a migration has lasted too
+   *     long, and otherwise does nothing
    */
   public Runnable recordFailure(
       LockStore store, ResourceId resource, long nowNanos, HoldfastException cause) {
@@ -79,7 +81,7 @@ public final class OutageTracker {
     return () -> {};
   }
 
-  /** Whether unlimited waits should fail. */
+  /** Whether the outage has lasted so long that waits without a timeout should fail. */
   public boolean limitExceeded(long nowNanos) {
     return state == State.UNREACHABLE && nowNanos - sinceNanos >= OUTAGE_NANOS_MAX;
   }

@@ -10,7 +10,8 @@ import dev.holdfast.spi.SessionListener.Known;
 import java.util.Optional;
 
 /**
- * Receives a session's events for one request. The defaults suit a request that holds nothing.
+ * A request (for a lock, semaphore or latch) that is registered with a session and receives its
+ * events. The default methods suit a request that is never granted anything, such as a latch wait.
  *
  * <p>Called on a store or timer thread with no mutex held. Must not block or run application code.
  */
@@ -20,13 +21,18 @@ public interface SessionMember {
 
   ResourceId resource();
 
-  /** The connection was lost, and notifications may have been too. */
+  /** The connection was lost, so notifications may have been missed. */
   void onDetached();
 
   /** Repeated every few seconds until the session reconnects. */
   void onStillDetached();
 
-  /** The session reconnected: failed calls must be retried. */
+  /**
+   * The session reconnected, so failed calls must be retried. Called once for each {@link Phase}.
+   *
+   * @param processChanged whether a different server process responds now, as after a restart or
+   *     failover
+   */
   void onAttached(Phase phase, boolean processChanged);
 
   void onSessionLost(LossReason reason);
@@ -51,7 +57,9 @@ public interface SessionMember {
   /** The store has lost a granted request. */
   default void onMissing(DetectedBy source) {}
 
-  /** Whether it holds a lock exclusively. Takes no mutex, so the result may be stale. */
+  /**
+   * Whether the request holds a lock exclusively. Acquires no mutex, so the result may be stale.
+   */
   default boolean holdsExclusively() {
     return false;
   }

@@ -12,7 +12,10 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** The requests that belong to a session. Thread-safe; notifies members on the calling thread. */
+/**
+ * The requests that are registered with a session, called its <i>members</i>. Thread-safe; notifies
+ * members on the calling thread.
+ */
 final class SessionMembers {
 
   private final Map<RequestId, SessionMember> members = new ConcurrentHashMap<>();
@@ -63,8 +66,8 @@ final class SessionMembers {
   }
 
   /**
-   * Removes all members. Only the thread that removes a member notifies it, so each is notified
-   * once.
+   * Removes all members and notifies them that the session is lost. Only the thread that removes a
+   * member notifies it, so each is notified once.
    */
   void notifyLost(LossReason reason) {
     for (RequestId id : List.copyOf(members.keySet())) {

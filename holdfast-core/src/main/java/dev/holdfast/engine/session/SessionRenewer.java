@@ -165,8 +165,9 @@ final class SessionRenewer {
     } else if (renewed) {
       timer.schedule(this::attempt, periodNanos - tookNanos);
       long validFromNanos = session.renewedFrom(sent.nanos());
-      // Derive the wall-clock time from an earlier reading. Counting back from the send time would
-      // hide any suspend in between from the lease clock.
+      // The store may count the renewal from a time before it was sent. Derive that wall-clock time
+      // from an earlier reading: counting back from the send time would hide a system suspend in
+      // between from LeaseClock.
       ClockReading base = lastReadingUpTo(validFromNanos, sent);
       listener.onRenewed(
           validFromNanos, base.wallMillis() + (validFromNanos - base.nanos()) / 1_000_000);

@@ -23,10 +23,10 @@ public interface SessionServices {
   /** The live session of the resource's shard, opened on demand. */
   CompletableFuture<ClientSession> session(ResourceId resource);
 
-  /** The flow control of the resource's shard. */
+  /** The flow control of the resource's shard: its call queue and retry scheduling. */
   ShardFlow flow(ResourceId resource);
 
-  /** The pending acquisitions and latch waits. */
+  /** Counts and limits the pending acquisitions and latch waits. */
   Backlog backlog();
 
   DetailReads detailReads();
@@ -58,7 +58,10 @@ public interface SessionServices {
     return context().store().commandTimeout().toNanos() * 2 + TimeUnit.MILLISECONDS.toNanos(500);
   }
 
-  /** The part of the grace period in which a call may still be sent. */
+  /**
+   * The first part of the grace period, during which a call may still be sent. The rest is reserved
+   * for its response.
+   */
   default long sendWindowNanos() {
     return graceNanos() - context().store().commandTimeout().toNanos();
   }

@@ -15,14 +15,15 @@ import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Polls the store queues in which a session has waiters, because a notification can be lost and a
- * dead holder is only detected by the next request.
+ * Polls the store for each lock or semaphore that a session is waiting for, because a notification
+ * can be lost and the store detects a dead holder only at the next request. To poll is to repeat a
+ * waiter's request.
  *
- * <p>The cost does not grow with the number of waiters. Each poll repeats the oldest request and
- * one other request, chosen round robin, because retries may have changed their order in the store.
- * A queue is polled when its first holder could expire, or after a third of the TTL minus up to 20%
- * jitter. Queues that are due within a thirtieth of the TTL of each other are polled together, by
- * one timer task. Thread-safe.
+ * <p>The cost does not grow with the number of waiters. Each poll of a queue repeats the oldest
+ * request and one other request, chosen round robin, because retries may have changed their order
+ * in the store. A queue is polled when its first holder could expire, or after a third of the TTL
+ * minus up to 20% jitter. Queues that are due within a thirtieth of the TTL of each other are
+ * polled together, by one timer task. Thread-safe.
  */
 final class WaiterPoller {
 
@@ -89,8 +90,8 @@ final class WaiterPoller {
     long interval = Math.max(INTERVAL_NANOS_MIN, Math.min(intervalNanosMax, suggestedNanos));
     long nowNanos = context.time().nanos();
     if (interval == intervalNanosMax) {
-      // Add jitter only to the default interval, so that a holder's expiry is polled at its exact
-      // time.
+      // Add jitter only to the default interval. A shorter one ends when a holder could expire, and
+      // the poll should come exactly then.
       interval -= Jitter.below(interval / 5 + 1, nowNanos, member.id());
     }
     long dueNanos = nowNanos + interval;

@@ -48,7 +48,10 @@ public final class Waits {
     return leaseTime.compareTo(MAX) > 0 ? MAX : leaseTime;
   }
 
-  /** Validates a lease time in a unit; returns empty for -1. */
+  /**
+   * Validates a lease time given as an amount and a unit. Returns empty for -1, which means that
+   * the lease is renewed with the session.
+   */
   public static Optional<Duration> checkedLeaseTime(long leaseTime, TimeUnit unit) {
     Objects.requireNonNull(unit, "unit");
     if (leaseTime == -1) {

@@ -2,7 +2,10 @@ package dev.holdfast.memory.model;
 
 import dev.holdfast.LockView.Party;
 
-/** The part of a {@link Party} that is the same for all requests of a client. */
+/**
+ * A client's name, host and process id. With a thread name and a note, they form the {@link Party}
+ * that identifies a holder or waiter.
+ */
 public record ClientInfo(String client, String host, long pid) {
 
   Party toParty(String thread, String note) {

@@ -7,11 +7,12 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides which waiters are granted, and assigns sequences.
+ * Decides which waiters are granted, and assigns each grant a sequence number, from which its
+ * fencing tokens are derived.
  *
- * <p>Waiters are served in FIFO order while their units are free. A non-fair waiter whose client is
- * disconnected is skipped but keeps its position, so a killed client delays nobody. A connected
- * waiter is never overtaken.
+ * <p>Waiters are served in FIFO order while enough units (permits, or shares of a lock) are free. A
+ * non-fair waiter whose client is disconnected is skipped but keeps its position, so a killed
+ * client delays no other waiter. A connected waiter is never overtaken.
  */
 final class GrantPolicy {
 
@@ -75,7 +76,7 @@ final class GrantPolicy {
     lock.addHolder(request);
   }
 
-  /** Allocates a sequence for a latch round. */
+  /** Allocates a sequence number that identifies a new round (one countdown to zero) of a latch. */
   long allocateSequence(Moment now, long highestSeenSequence) {
     checkSequenceAvailable(now, highestSeenSequence);
     lastSequence = nextSequence(now, highestSeenSequence);

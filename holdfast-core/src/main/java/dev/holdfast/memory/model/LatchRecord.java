@@ -11,7 +11,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/** The latest round of a latch and its subscribers. Accessed only by {@link LatchTable}. */
+/**
+ * The latest round of a latch, and the waiters that subscribe to its end. A <i>round</i> runs from
+ * setting the count until it reaches zero; a latch can be reused for further rounds. Accessed only
+ * by {@link LatchTable}.
+ */
 final class LatchRecord {
 
   /** How long an ended round is retained for waiters that missed its end. */

@@ -19,7 +19,11 @@ import java.util.Set;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
-/** The latches of a {@link LockSpace}, and their operations. Called only for live sessions. */
+/**
+ * The latches of a {@link LockSpace}, and their operations. A <i>round</i> of a latch runs from
+ * setting its count until the count reaches zero. A request that names a round other than the
+ * current one changes nothing; its response is {@link Other}. Called only for live sessions.
+ */
 final class LatchTable {
 
   private final SessionNotifier notifier;
@@ -141,7 +145,7 @@ final class LatchTable {
     return latch == null ? 0 : latch.subscriberCount();
   }
 
-  /** The latches whose round is open. */
+  /** The latches whose count has not reached zero. */
   List<ResourceId> openLatches() {
     return latches.entrySet().stream()
         .filter(entry -> entry.getValue().isOpen())

@@ -15,7 +15,9 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One lock or semaphore: its capacity, holders and waiters. Confined to its {@link LockSpace}.
+ * One lock or semaphore: its capacity, holders and waiters. Capacity is counted in <i>units</i>: a
+ * semaphore's permits, or shares of a lock, of which an exclusive holder has all. Confined to its
+ * {@link LockSpace}.
  *
  * <p>The requests of a session are removed when its end is detected, so every request here is alive
  * or within its minimum hold time. A lock can have waiters but no holder if the holder died and no
@@ -57,7 +59,7 @@ final class LockRecord {
     return permits == null ? 0 : permits.capacity();
   }
 
-  /** The number of free units; negative after a reduction. */
+  /** The number of free units; negative if the total permits were reduced below the number held. */
   long freeUnits() {
     return capacity() - unitsHeld;
   }
@@ -94,7 +96,7 @@ final class LockRecord {
     return holders.get(id);
   }
 
-  /** The live holder with a grant's sequence; null if there is none. */
+  /** The live holder whose grant has this sequence number; null if there is none. */
   @Nullable RequestRecord holder(Moment now, long sequence) {
     for (RequestRecord holder : holders.values()) {
       if (holder.sequence() == sequence && !holder.remaining(now).isZero()) {

@@ -37,8 +37,10 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The reference model that other stores are compared with. Each command checks its session in the
- * {@link SessionTable}, then acts on the {@link LockTable} or {@link LatchTable}.
+ * The sessions, locks, semaphores and latches of the in-memory store: the reference model that
+ * other stores are compared with. Each command (a public method) checks its session in the {@link
+ * SessionTable}, then acts on the {@link LockTable} or {@link LatchTable}. Each grant gets an
+ * increasing <i>sequence</i> number, from which its fencing tokens are derived.
  *
  * <p>Not thread-safe. A command executes atomically at the given {@link Moment}, and time never
  * runs backwards. All commands except {@link #open} and {@link #close} are idempotent.
@@ -81,7 +83,10 @@ public final class LockSpace {
     return RenewAnswer.RENEWED;
   }
 
-  /** Returns those of the given requests that do not hold their resource. */
+  /**
+   * Returns the ids of the requests that the client believes are granted, but that hold nothing
+   * here.
+   */
   public Set<RequestId> findMissing(Moment now, List<Known> held) {
     sessions.expire(now);
     Set<RequestId> missing = new LinkedHashSet<>();
@@ -319,7 +324,10 @@ public final class LockSpace {
     sessions.setListening(sessionId, listening);
   }
 
-  /** Deletes a resource with its holders and waiters, without notifying them. A fault for tests. */
+  /**
+   * Deletes a resource with its holders and waiters, without notifying them. Tests use this to
+   * simulate data loss.
+   */
   public void forget(ResourceId resource) {
     latches.forget(resource);
     LockRecord lock = locks.remove(resource);

@@ -22,7 +22,11 @@ import java.util.OptionalLong;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** The locks and semaphores of a {@link LockSpace}: their queues, holders and minimum holds. */
+/**
+ * The locks and semaphores of a {@link LockSpace}: their queues, holders and minimum holds. A
+ * <i>minimum hold</i> keeps a lock held for a set time, even if its holder releases it or expires
+ * earlier.
+ */
 final class LockTable {
 
   private final SessionNotifier notifier;

@@ -6,7 +6,8 @@ import java.time.Instant;
  * The time at which a command executes, on the store's clocks.
  *
  * @param nanos the monotonic clock, for deadlines
- * @param wallMillis the wall clock, for sequences and for display
+ * @param wallMillis the wall clock, for display and as a lower bound for the sequence numbers of
+ *     grants
  */
 public record Moment(long nanos, long wallMillis) {
 

@@ -9,7 +9,13 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
 
-/** A waiting or granted request. Confined to its {@link LockSpace}. */
+/**
+ * A waiting or granted request in the in-memory store. Confined to its {@link LockSpace}.
+ *
+ * <p>A granted request keeps its units (permits, or shares of a lock) until its lease ends, or
+ * until its minimum hold ends if that is later. A minimum hold keeps a lock held for a set time
+ * even after release.
+ */
 final class RequestRecord {
 
   /** The longest lease time whose deadline can be compared safely: half of the clock's range. */
@@ -75,7 +81,7 @@ final class RequestRecord {
     return Duration.ofNanos(Math.max(0, nanos));
   }
 
-  /** How long it keeps its units: until both the lease and the minimum hold have ended. */
+  /** How long the request keeps its units: until both the lease and the minimum hold have ended. */
   Duration remaining(Moment now) {
     return Duration.ofNanos(
         Math.max(leaseRemaining(now).toNanos(), now.until(minimumHoldEndNanos)));

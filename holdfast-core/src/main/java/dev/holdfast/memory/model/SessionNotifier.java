@@ -16,12 +16,14 @@ public interface SessionNotifier {
   void contended(String session, RequestId id);
 
   /**
-   * A queued request must be repeated: it exceeds the total permits, or a minimum hold now blocks
-   * it.
+   * The client must resend a queued request: it exceeds the total permits, or now waits for a
+   * holder's minimum hold time to end.
    */
   void retryNeeded(String session, RequestId id);
 
-  /** An awaited latch round has ended. */
+  /**
+   * An awaited latch round (one countdown, from setting the count to zero or deletion) has ended.
+   */
   void latchEnded(String session, RequestId id, long round, LatchEnd end);
 
   /** An operator has revoked a lease of the session. */

@@ -5,7 +5,7 @@ import dev.holdfast.spi.Revocation;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
-/** A live session. Confined to its {@link LockSpace}. */
+/** A live client session in the in-memory store. Confined to its {@link LockSpace}. */
 final class SessionRecord {
 
   final String id;

@@ -14,7 +14,10 @@ final class SessionTable {
   private final Map<String, SessionRecord> sessions = new LinkedHashMap<>();
   private final BiConsumer<Moment, SessionRecord> onEnd;
 
-  /** No session ends before this moment; meaningless without sessions. */
+  /**
+   * No session expires before this time, so earlier commands skip the scan. Unused while there are
+   * no sessions.
+   */
   private long earliestExpiryNanos;
 
   SessionTable(BiConsumer<Moment, SessionRecord> onEnd) {

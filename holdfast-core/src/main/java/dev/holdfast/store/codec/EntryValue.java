@@ -9,14 +9,16 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * The value of a queue entry. A value in another format counts as a request for all units.
+ * The value that etcd or ZooKeeper stores for one request in a resource's queue, as {@code
+ * name=value} pairs. A foreign value (one that other software wrote in another format) counts as a
+ * request for all units.
  *
- * @param request the request id; empty in a session record or a foreign value
- * @param units the units requested or held
+ * @param request the request id; empty if the value describes a session or is foreign
+ * @param units the permits or lock shares requested or held
  * @param sinceMillis the creation time on the client's wall clock; 0 if unknown
  * @param leaseTime the lease time, if there is one
  * @param endsMillis the end of the lease time on the client's wall clock; for display only
- * @param party the requester
+ * @param party the requester's identity
  * @param minimumHold the minimum hold, if there is one
  */
 public record EntryValue(
@@ -29,12 +31,12 @@ public record EntryValue(
     Optional<StoredMinimumHold> minimumHold) {
 
   /**
-   * A minimum hold.
+   * A minimum hold, which keeps a lock held until a given time even after release.
    *
-   * @param sequence the sequence of the grant that the hold belongs to
+   * @param sequence the sequence number of the grant that the minimum hold belongs to
    * @param owner the holder's session; 0 if only the minimum hold remains
-   * @param endsMillis when the hold ends. ZooKeeper enforces this time on its leader's clock; on
-   *     etcd it is only for display
+   * @param endsMillis when the minimum hold ends. ZooKeeper enforces this time on its leader's
+   *     clock; on etcd it is only for display
    */
   public record StoredMinimumHold(long sequence, long owner, long endsMillis) {}
 
@@ -43,7 +45,7 @@ public record EntryValue(
   private static final int TEXT_LENGTH_MAX = 1_000;
   private static final String ALL = "all";
 
-  /** A session record. */
+  /** Creates a value that describes a session rather than a request. */
   public EntryValue(long sinceMillis, Party party) {
     this("", 1, sinceMillis, Optional.empty(), 0, party, Optional.empty());
   }
@@ -151,7 +153,8 @@ public record EntryValue(
             fields.getOrDefault("host", ""),
             KeyValueCodec.numberOrZero(fields, "pid"),
             fields.getOrDefault("thread", ""),
-            // A foreign value, such as that of a Go election candidate, is shown as the note.
+            // A foreign value, such as one written by the leader election of etcd's Go client, is
+            // shown as the note.
             fields.getOrDefault("note", isHoldfastFormat(text) ? "" : truncate(text))),
         fields.containsKey("hold")
             ? Optional.of(

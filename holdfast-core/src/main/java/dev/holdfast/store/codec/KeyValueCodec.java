@@ -7,8 +7,8 @@ import java.util.HexFormat;
 import java.util.Map;
 
 /**
- * Space-separated {@code name=value} pairs. Spaces, control characters and {@code %} in values are
- * percent-encoded.
+ * Formats and parses space-separated {@code name=value} pairs. Spaces, control characters and
+ * {@code %} in values are percent-encoded.
  */
 public final class KeyValueCodec {
 

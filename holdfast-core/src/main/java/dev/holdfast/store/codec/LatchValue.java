@@ -4,10 +4,11 @@ import dev.holdfast.spi.RequestId;
 import java.util.Map;
 
 /**
- * A stored round of a latch, open or completed.
+ * The value that etcd or ZooKeeper stores for one round of a latch. A round is one countdown, and
+ * is open until the count reaches zero.
  *
- * @param round the round number; 0 while the round is open, in which case the record's creation
- *     sequence is the number
+ * @param round the round number; 0 while the round is open, in which case the sequence number that
+ *     the store assigned when it created this value serves as the round number
  * @param earliestKnownRound the first round since the latch was last created; 0 if that is this
  *     round
  * @param count the initial count

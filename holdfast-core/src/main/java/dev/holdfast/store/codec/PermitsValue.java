@@ -6,7 +6,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The stored capacity of a semaphore.
+ * The value that etcd or ZooKeeper stores for a semaphore's capacity. Each request for permits is
+ * an entry in the semaphore's queue, with a sequence number that increases along the queue. The
+ * oldest entries that fit into the capacity are the holders.
  *
  * @param permits the capacity
  * @param grantedUpTo entries up to this sequence are holders regardless of the capacity, because
@@ -19,7 +21,7 @@ import java.util.List;
 public record PermitsValue(
     int permits, long grantedUpTo, List<RequestId> changes, long uncertainUpTo, boolean deleted) {
 
-  /** A total with no change in progress. */
+  /** Creates a value that is not a tombstone and marks no entries as uncertain. */
   public PermitsValue(int permits, long grantedUpTo, List<RequestId> changes) {
     this(permits, grantedUpTo, changes, 0, false);
   }

@@ -11,7 +11,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 
 /**
- * The stored notice by which an operator revokes a lease.
+ * The value that a store keeps to notify a holder that an operator has revoked its lease.
  *
  * @param resource the held resource
  * @param token the token of the lease, if only one lease is revoked
@@ -60,7 +60,7 @@ public record RevocationValue(ResourceId resource, OptionalLong token, boolean f
                 "")));
   }
 
-  /** The revocation of a request. */
+  /** Converts this value into the revocation of the given request. */
   public Revocation toRevocation(RequestId id) {
     return new Revocation(id, resource, token, force, by);
   }

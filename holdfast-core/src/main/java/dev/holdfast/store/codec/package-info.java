@@ -1,4 +1,7 @@
-/** The stored values of the ordered stores, format {@code v=1}. Internal to Holdfast. */
+/**
+ * The text format ({@code v=1}) of stored values, used mainly by the etcd and ZooKeeper stores.
+ * Internal to Holdfast.
+ */
 @NullMarked
 package dev.holdfast.store.codec;
 

@@ -14,9 +14,11 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * One call of {@link StoreSession#request}. The first call for a request enqueues an entry; later
- * calls only read it. A non-waiting request for shared units or permits reads the queue first, and
- * is enqueued only if enough units are free. The steps run sequentially, on the store's threads.
+ * Executes one call of {@link StoreSession#request} on a store that keeps a FIFO queue per
+ * resource. The first call for a request appends an entry to the queue; later calls only read that
+ * entry. A non-waiting request for a read lock or permits reads the queue first, and is enqueued
+ * only if enough capacity is free. The asynchronous stages run sequentially, on the store's
+ * threads.
  */
 final class AcquireOperation {
   // Polling intervals, in case a watch misses a change.

@@ -9,14 +9,17 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * One session's access to a store that keeps an ordered list of entries per resource.
+ * One session's access to a store that keeps an ordered queue per resource, such as etcd or
+ * ZooKeeper. Each request is one entry in the queue, and the oldest entries that fit into the
+ * resource's capacity are its holders.
  *
  * <p>No method blocks. Futures complete on any thread, by their deadline, and fail with {@link
  * SessionGoneException} if the session has ended. An {@link #enqueue} whose outcome is unknown must
  * not take effect after a later enqueue, read or delete has completed.
  *
- * <p>Snapshots may contain {@linkplain QueueEntry#unloaded unloaded} entries, provided that keys
- * are never reused and the missing values do not delay any grant.
+ * <p>Snapshots may contain {@linkplain QueueEntry#unloaded unloaded} entries (whose key is known
+ * but whose value was not read), provided that keys are never reused and the missing values do not
+ * delay any grant.
  */
 public interface EntryStore {
   /** The {@link #enqueue} condition that always appends, for a request that may wait. */
@@ -89,7 +92,9 @@ public interface EntryStore {
   /** Replaces an entry's value in place; false if the entry has changed or is gone. */
   CompletableFuture<Boolean> update(QueueEntry entry, EntryValue text, long deadlineNanos);
 
-  /** Deletes an entry of any session, in any version, but never a later one with the same key. */
+  /**
+   * Deletes an entry of any session, in any version, but never a newer entry that reuses its key.
+   */
   CompletableFuture<ReleaseAnswer> delete(
       ResourceId resource, QueueEntry entry, long deadlineNanos);
 
@@ -100,8 +105,9 @@ public interface EntryStore {
   }
 
   /**
-   * Deletes the entry of a request, if it has one: its enqueue had no response, or it belongs to
-   * another session and is being revoked.
+   * Searches the queue for a request's entry and deletes it, if there is one. Used when the entry
+   * is not known locally: its enqueue had no response, or it belongs to another session and is
+   * being revoked.
    */
   default CompletableFuture<ReleaseAnswer> findAndDelete(
       ResourceId resource, RequestId id, long deadlineNanos) {

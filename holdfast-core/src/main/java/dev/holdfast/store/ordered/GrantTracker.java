@@ -19,15 +19,15 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Grants a session's waiting requests, in queue order, when the store reports that they have become
- * holders.
+ * holders. Each request is an entry in the store's queue for its resource.
  *
  * <p>A cached queue may not yet show that the waiter's own entry was deleted. Before granting from
  * a cache, the entry is therefore read again. That read is skipped if a call sent within the last
  * {@link #FRESH_OBSERVATION_NANOS} saw the entry, because the response to a new read could be
  * equally stale by the time it arrives.
  *
- * <p>The engine polls only about one waiter per queue, so each poll checks all of the queue's
- * waiters.
+ * <p>The client polls only one or two waiters per queue, so the result of each poll is used to
+ * check all of the queue's waiters.
  *
  * <p>Thread-safe. All state is confined to tasks of the {@link Serial}.
  */
@@ -40,8 +40,8 @@ final class GrantTracker {
   private static final int CONFIRM_BATCH_SIZE = 100;
 
   /**
-   * A waiting entry. It was last seen by a call that was sent at or after {@code observedNanos} and
-   * completed by {@code addedNanos}.
+   * A waiting request's entry. It was last observed by a call that was sent at or after {@code
+   * observedNanos} and completed by {@code addedNanos}.
    */
   private record Waiter(QueueEntry entry, long observedNanos, long addedNanos) {}
 
@@ -70,7 +70,10 @@ final class GrantTracker {
     this.backgroundCalls = backgroundCalls;
   }
 
-  /** Adds or refreshes a waiter, which a call sent at or after {@code observedNanos} has seen. */
+  /**
+   * Adds or refreshes a waiter, whose entry was observed by a call sent at or after {@code
+   * observedNanos}.
+   */
   void add(ResourceId resource, QueueEntry entry, QueueSnapshot snapshot, long observedNanos) {
     serial.run(
         () -> {

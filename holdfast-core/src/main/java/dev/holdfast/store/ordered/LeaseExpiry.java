@@ -14,10 +14,10 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 
 /**
- * Deletes entries whose lease time has passed, which the store itself cannot do. The holder's
- * client deletes its own entry, and waiters delete it in case the holder is paused. Both timers
- * start later than the holder's lease clock, so the lease is invalid before the entry disappears.
- * Thread-safe.
+ * Deletes a holder's queue entry once its lease time has passed, which etcd and ZooKeeper cannot do
+ * themselves. The holder's client deletes its own entry, and waiting clients also delete it in case
+ * the holder is paused. Both timers start after the holder has started counting its lease time, so
+ * the holder regards the lease as expired before the entry disappears. Thread-safe.
  */
 final class LeaseExpiry {
   private static final Duration LEASE_TIME_MAX = Duration.ofDays(36_500);

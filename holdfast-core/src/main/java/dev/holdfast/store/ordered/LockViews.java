@@ -17,14 +17,15 @@ import java.util.Optional;
 import java.util.function.LongFunction;
 
 /**
- * Converts queues of loaded entries into what {@code inspect}, {@code list} and {@code permits}
- * return.
+ * Converts queues read from the store into the results of {@code inspect}, {@code list} and {@code
+ * permits}. A minimum hold, which keeps a lock held for a set time even after release, is reported
+ * as part of its holder.
  */
 public final class LockViews {
   private LockViews() {}
 
   /**
-   * The view of a lock or semaphore.
+   * Builds the snapshot that {@code inspect} returns for a lock or semaphore.
    *
    * @param remainingSessionTtl maps a session ID to its remaining TTL; returns empty if the session
    *     has ended or the ID is 0

@@ -34,9 +34,10 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A session over an {@link EntryStore}: acquire, release, lease times and downgrades. Subclasses
- * add what depends on the store's transactions: renewal, minimum holds, changes of permits and
- * latches. Thread-safe.
+ * A session on a store that keeps each request as an entry in an ordered queue ({@link
+ * EntryStore}), such as etcd or ZooKeeper. Implements acquire, release, lease times and downgrades.
+ * Subclasses add what depends on the store's transactions: renewal, minimum hold times, changes of
+ * permits and latches. Thread-safe.
  */
 public abstract class OrderedSession implements StoreSession {
   /** The maximum number of attempts for an operation that conflicts with concurrent changes. */
@@ -276,7 +277,7 @@ public abstract class OrderedSession implements StoreSession {
 
   /**
    * Ends the session locally, then in the store. Pending releases finish first, so that they can
-   * report whether they were in time.
+   * report whether the lock was still held when it was released.
    */
   protected final CompletionStage<Void> closeWith(Supplier<CompletionStage<Void>> closeInStore) {
     if (!events.close()) {
@@ -304,7 +305,10 @@ public abstract class OrderedSession implements StoreSession {
     return callOrElse(lockName, () -> completedFuture(ifGone), operation);
   }
 
-  /** As {@link #call}. Every operation passes through here. */
+  /**
+   * Like {@link #call}, but computes the result for an ended session on demand. Every operation
+   * passes through this method.
+   */
   protected <T extends @Nullable Object> CompletableFuture<T> callOrElse(
       String lockName,
       Supplier<CompletionStage<T>> ifGone,

@@ -7,7 +7,10 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 
-/** A session's unacknowledged revocations, which are redelivered with each renewal. Thread-safe. */
+/**
+ * The revocations of a session's leases that the client has not acknowledged yet. They are
+ * redelivered with each session renewal. Thread-safe.
+ */
 public final class PendingRevocations {
   private record Notice(Revocation revocation, long revision) {}
 
@@ -29,12 +32,15 @@ public final class PendingRevocations {
             });
   }
 
-  /** Drops a notice, unless it was written after this revision. */
+  /**
+   * Drops the pending revocation of a request, unless it was written after the given store
+   * revision.
+   */
   public void onDeleted(RequestId id, long revision) {
     notices.computeIfPresent(id, (key, notice) -> notice.revision() > revision ? notice : null);
   }
 
-  /** Delivers all notices again. */
+  /** Redelivers all pending revocations. */
   public void redeliver() {
     notices.values().forEach(notice -> listener.accept(notice.revocation()));
   }

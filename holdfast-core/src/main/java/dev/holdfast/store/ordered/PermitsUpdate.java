@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * atomically with respect to the queue.
  *
  * @param change the change
- * @param queue the whole queue before the change, with loaded entries
+ * @param queue the whole queue before the change, with the values of all entries
  */
 public record PermitsUpdate(PermitsChange change, QueueSnapshot queue) {
   /** The result, if the change needs no write. */
@@ -37,7 +37,8 @@ public record PermitsUpdate(PermitsChange change, QueueSnapshot queue) {
       return Outcome.ALREADY_SET;
     }
     if (previousValue().changes().size() >= PermitsChange.REMEMBERED && !change.age().isZero()) {
-      // An earlier attempt may have dropped out of the list.
+      // This is a retry and the history of change IDs is full, so an earlier attempt may have been
+      // applied and evicted from it.
       return Outcome.UNKNOWN;
     }
     long sum = (long) queue.capacity() + change.permits();

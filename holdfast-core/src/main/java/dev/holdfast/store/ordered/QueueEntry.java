@@ -9,8 +9,9 @@ import dev.holdfast.store.codec.EntryValue;
  *
  * @param id the request id
  * @param key its key or path
- * @param session the session or lease that keeps it alive
- * @param sequence the sequence of its grant, which rises along the queue; 0 if not loaded
+ * @param session the ZooKeeper session or etcd lease that keeps it alive
+ * @param sequence the sequence number of its grant, which increases along the queue; 0 if only the
+ *     key has been read
  * @param version changes with every update
  * @param text its value
  */
@@ -19,8 +20,8 @@ public record QueueEntry(
   private static final Party UNKNOWN_PARTY = new Party("", "", 0, "", "");
 
   /**
-   * Creates an entry whose key is known but whose value has not been read. Overstating its units is
-   * safe, but delays grants.
+   * Creates an entry whose key is known but whose value has not been read. Overstating its units
+   * (the permits or lock shares that it requests) is safe, but delays grants.
    */
   public static QueueEntry unloaded(RequestId id, String key, long session, int units) {
     return new QueueEntry(id, key, session, 0, 0, new EntryValue(id, units, 0, UNKNOWN_PARTY));
@@ -43,8 +44,9 @@ public record QueueEntry(
   }
 
   /**
-   * The session of the client that owns the entry, which may differ from the session or lease that
-   * keeps it alive; 0 if only a minimum hold remains.
+   * The session of the client that owns the entry. This may differ from {@link #session} if the
+   * entry has a minimum hold, which keeps the lock held for a set time even after the owner's
+   * session ends. 0 if only the minimum hold remains.
    */
   public long owner() {
     return text.minimumHold().map(EntryValue.StoredMinimumHold::owner).orElse(session);

@@ -7,8 +7,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.IntFunction;
 
 /**
- * The oldest entries of a queue. Because entries are granted in FIFO order, a prefix that contains
- * a waiter also contains every holder.
+ * The oldest entries (requests) of a lock's or semaphore's queue, read instead of the whole queue
+ * to bound the cost. Because entries are granted in FIFO order, a prefix that contains a waiter
+ * also contains every holder.
  *
  * @param queue the entries that were read
  * @param unread how many entries follow them
@@ -62,8 +63,8 @@ public record QueuePrefix(QueueSnapshot queue, int unread) {
   }
 
   /**
-   * Builds a {@link QueueHead} from the view of {@link #withTruncatedHolders} and the counts of the
-   * omitted entries.
+   * Builds a {@link QueueHead} from the {@link LockView} of {@link #withTruncatedHolders} and the
+   * counts of the omitted entries.
    */
   public QueueHead head(LockView truncatedView) {
     List<QueueEntry> omitted = queue.holders().subList(listedHolderCount(), queue.holders().size());

@@ -12,10 +12,10 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A snapshot of a resource's queue, split into holders and waiters. Entries are holders in FIFO
- * order, up to the first entry for which too few units are left. Reducing a semaphore's permits
- * does not displace holders (see {@link PermitsValue#grantedUpTo}), so a holder remains one until
- * its entry is deleted.
+ * A snapshot of a resource's queue, split into holders and waiters. Each entry is one request for
+ * units (permits, or shares of a lock). Entries are holders in FIFO order, up to the first entry
+ * for which too few units are left. Reducing a semaphore's permits does not displace holders (see
+ * {@link PermitsValue#grantedUpTo}), so a holder remains one until its entry is deleted.
  *
  * @param capacity the total number of units; 0 if no permits are set
  * @param permits the stored capacity of a semaphore
@@ -118,7 +118,10 @@ public record QueueSnapshot(
     return entries().filter(entry -> entry.id().equals(id)).findFirst();
   }
 
-  /** The entry that carries the minimum hold of a grant. */
+  /**
+   * The entry that stores the minimum hold (a time for which the lock stays held even after
+   * release) of the grant with this sequence number.
+   */
   public Optional<QueueEntry> minimumHold(long sequence) {
     return entries()
         .filter(
@@ -127,7 +130,10 @@ public record QueueSnapshot(
         .findFirst();
   }
 
-  /** The holder of a grant, unless its entry carries a minimum hold, which must be ended first. */
+  /**
+   * The holder of the grant with this sequence number. Empty if its entry has a minimum hold, which
+   * must be ended before the holder can be revoked.
+   */
   public Optional<QueueEntry> revocable(long sequence) {
     return holders.stream()
         .filter(entry -> entry.sequence() == sequence && entry.text().minimumHold().isEmpty())

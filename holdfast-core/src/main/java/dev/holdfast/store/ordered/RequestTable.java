@@ -7,8 +7,9 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * The entries of one session's requests, as last seen. A granted entry stays granted, even if a
- * delayed read still shows it as waiting. Thread-safe.
+ * A local cache of the store's queue entries for one session's requests, with whether each was
+ * granted. A granted entry stays granted, even if a delayed read still shows it as waiting.
+ * Thread-safe.
  */
 final class RequestTable {
   private record Row(QueueEntry entry, boolean granted) {}

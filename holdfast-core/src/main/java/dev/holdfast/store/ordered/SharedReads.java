@@ -18,14 +18,17 @@ import org.jspecify.annotations.Nullable;
  * @param <V> the result, which must be immutable
  */
 public final class SharedReads<K, V> {
-  // A key is present while its read is in flight. The value is the next read, if a caller awaits
-  // it.
+  // A key is present while its read is in flight. The value is the future of the next read, or null
+  // if no caller awaits one.
   private final Map<K, @Nullable CompletableFuture<V>> inFlight = new HashMap<>();
 
   /** Starts without reads. */
   public SharedReads() {}
 
-  /** Reads a key. All callers must pass equivalent reads, which compute their own deadlines. */
+  /**
+   * Reads a key. Any caller's {@code read} may run on behalf of the others, so all must be
+   * equivalent, and must compute their deadline when they start.
+   */
   public CompletableFuture<V> read(K key, Supplier<CompletableFuture<V>> read) {
     synchronized (this) {
       if (inFlight.containsKey(key)) {

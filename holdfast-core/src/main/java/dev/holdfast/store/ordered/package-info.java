@@ -1,6 +1,6 @@
 /**
- * Locks and semaphores for stores that keep an ordered list of entries per resource, from which the
- * holders are derived. Internal to Holdfast.
+ * Locks and semaphores for stores that keep an ordered queue of requests per resource (etcd and
+ * ZooKeeper). The holders are derived from the queue order. Internal to Holdfast.
  */
 @NullMarked
 package dev.holdfast.store.ordered;

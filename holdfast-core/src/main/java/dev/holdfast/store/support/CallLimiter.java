@@ -10,9 +10,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Limits the calls in flight that a store starts on its own, so that renewals do not queue behind
- * them. The others start in FIFO order. Callers limit that backlog, either with keys or by
- * submitting one call at a time for each entry or watch.
+ * Limits how many background calls of a store are in flight, so that session renewals do not queue
+ * behind them. Calls beyond the limit wait in a FIFO backlog. The backlog is unbounded, so callers
+ * must deduplicate calls by key, or submit one call at a time per queue entry or watch.
  *
  * <p>Any thread may call. All state is confined to the serial executor. A call starts on a thread
  * that submits or completes one, and must not block.

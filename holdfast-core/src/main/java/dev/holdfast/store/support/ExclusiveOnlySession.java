@@ -15,8 +15,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
- * A session in another library's lock format, which can store only exclusive locks. Refuses the
- * operations of the other primitives. Implementations refuse shared requests in {@link #request}.
+ * A session in another library's lock format, which can store only exclusive locks. Refuses latch,
+ * semaphore and downgrade operations. Implementations refuse shared requests in {@link #request}.
  */
 public interface ExclusiveOnlySession extends StoreSession {
 
@@ -25,7 +25,7 @@ public interface ExclusiveOnlySession extends StoreSession {
     return request.resource().kind() == ResourceKind.LOCK && request.units() == Request.ALL;
   }
 
-  /** Creates this layout's exception for a feature that it lacks, such as "latches". */
+  /** Creates the exception for a feature that this lock format lacks, such as "latches". */
   StoreRefusedException unsupported(String feature, String lockName);
 
   /** Returns a stage that has failed with {@link #unsupported}. */

@@ -50,7 +50,10 @@ public final class Futures {
     return bounded.whenComplete((value, failure) -> timer.cancel());
   }
 
-  /** Starts an operation for each item of a snapshot; completes when all of them have. */
+  /**
+   * Starts an operation for each item in a copy of the collection; completes when all operations
+   * have completed.
+   */
   public static <T> CompletableFuture<Void> forEach(
       Collection<T> items, Function<? super T, ? extends CompletionStage<?>> operation) {
     return CompletableFuture.allOf(

@@ -9,9 +9,9 @@ public final class KeyStores {
   private KeyStores() {}
 
   /**
-   * The type for a key store that never leaves memory. PKCS12 encrypts and decrypts the key with
-   * 10,000 hash rounds each, which would stall a network thread for every connection. Another
-   * default type, as in a FIPS setup, is kept.
+   * Returns the type for a key store that never leaves memory: JKS if the JVM's default is PKCS12.
+   * PKCS12 encrypts and decrypts the key with 10,000 hash rounds each, which would stall a network
+   * thread for every connection. Any other default type, as in a FIPS setup, is kept.
    */
   public static String inMemoryType() {
     String type = KeyStore.getDefaultType();

@@ -60,7 +60,8 @@ public final class SessionEventDispatcher extends ForwardingSessionListener impl
   }
 
   /**
-   * Calls {@link #known} in order with the events. The result is empty once delivery has stopped.
+   * Calls {@link #known}, which lists the requests that the client holds or waits for, in order
+   * with the events. The result is empty once delivery has stopped.
    */
   public CompletableFuture<List<Known>> trackedRequestsInOrder() {
     return CompletableFuture.supplyAsync(

@@ -27,7 +27,7 @@ public abstract class StoreOptions {
    * Validates the option names and the common options.
    *
    * @param store the store's name in messages
-   * @throws IllegalArgumentException if one is invalid; the message has no secrets
+   * @throws IllegalArgumentException if an option is invalid; the message has no secrets
    */
   protected StoreOptions(StoreAddress address, boolean tls, String store, List<String> supported) {
     this.options = AddressOptions.of(address, tls, store, supported);

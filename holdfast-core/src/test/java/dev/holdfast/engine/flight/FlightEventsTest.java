@@ -16,7 +16,7 @@ import jdk.jfr.consumer.RecordingFile;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests the lock events in a flight recording. */
+/** Tests the lock events in a Java Flight Recorder (JFR) recording. */
 class FlightEventsTest {
 
   private static final Duration TIMEOUT = Duration.ofSeconds(20);

@@ -11,7 +11,8 @@ class ReleaseClassifierTest {
 
   @ParameterizedTest
   @CsvSource({
-    // response, held by other, shared, retried, process changed -> outcome
+    // Columns: store's response, held by another request, shared lease, release was retried, server
+    // restarted or failed over, expected outcome.
     "RELEASED,    false, false, false, false, RELEASED",
     "RELEASED,    true,  false, false, false, RELEASED",
     "RELEASED,    false, false, true,  true,  RELEASED",

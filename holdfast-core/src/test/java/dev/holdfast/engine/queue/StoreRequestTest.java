@@ -59,12 +59,20 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests the state transitions of a request, against a store whose responses the test controls. */
+/**
+ * Tests the state transitions of a lock request, against a store whose responses the test controls.
+ *
+ * <p>A closing client <i>claims</i> a lease in order to release it together with its session. After
+ * a system suspend, leases and new grants are not valid until the session has been renewed.
+ */
 class StoreRequestTest {
 
   private static final Duration TTL = Duration.ofMillis(600);
 
-  /** Short enough that each session renewal also refreshes the record. */
+  /**
+   * How long the store keeps a lock's data. Short enough that the client resends the granted
+   * request, to refresh that data, with each session renewal.
+   */
   private static final Duration RECORD_TTL = Duration.ofMillis(700);
 
   private static final RequestAnswer GRANT = new RequestAnswer.Granted(new Grant(7, false));
@@ -466,7 +474,9 @@ class StoreRequestTest {
     private CompletableFuture<Object> inFlight = completed(null);
     private Object defaultResponse;
 
-    @SuppressWarnings("unchecked") // The table pairs each call with a response of its type.
+    @SuppressWarnings(
+        "unchecked") // The event table in the test above completes each call with a response of the
+                     // matching type.
     private <T> CompletionStage<T> respond(String call, T response) {
       if (!manual) {
         return completed(response);

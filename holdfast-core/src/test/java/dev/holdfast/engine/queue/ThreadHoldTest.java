@@ -7,7 +7,10 @@ import org.junit.jupiter.api.Test;
 
 class ThreadHoldTest {
 
-  /** The lease is null, because counting does not use it. */
+  /**
+   * Creates a thread's reentrant hold on a lock, with the given hold count. The lease is null,
+   * because counting does not use it.
+   */
   private static ThreadHold holdWithCount(int count) {
     return new ThreadHold(new Thread("worker-3"), null, LockMode.WRITE, count);
   }

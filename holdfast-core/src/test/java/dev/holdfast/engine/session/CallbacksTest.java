@@ -10,7 +10,10 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import org.junit.jupiter.api.Test;
 
-/** Tests which executor runs a callback, and that it runs once. */
+/**
+ * Tests whether a callback runs on the application's executor or on the client's fallback pool, and
+ * that it runs once.
+ */
 class CallbacksTest {
 
   private final Queue<Runnable> fallbackPool = new ArrayDeque<>();

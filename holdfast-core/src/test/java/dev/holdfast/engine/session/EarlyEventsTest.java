@@ -13,7 +13,10 @@ import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-/** Tests events that arrive before their session object exists. */
+/**
+ * Tests the buffering of store events that arrive while a session is still being opened, before its
+ * listener exists.
+ */
 class EarlyEventsTest {
 
   private final EarlyEvents events = new EarlyEvents();

@@ -12,7 +12,10 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.junit.jupiter.api.Test;
 
-/** Tests which held locks a renewal verifies. */
+/**
+ * Tests which held locks are sampled for verification in the store when a session is renewed. A
+ * {@link SessionMember} is one request of the session.
+ */
 class HeldLockSamplerTest {
 
   private final Map<RequestId, SessionMember> requests = new ConcurrentHashMap<>();

@@ -6,8 +6,8 @@ import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests session validity. The monotonic clock deliberately starts just below its maximum, so that
- * it wraps around.
+ * Tests how long the client regards its session as valid. A confirmation is a successful renewal.
+ * The monotonic clock deliberately starts just below its maximum, so that it wraps around.
  */
 class LeaseClockTest {
 

@@ -10,7 +10,10 @@ import dev.holdfast.spi.Revocation;
 import dev.holdfast.spi.SessionListener.Known;
 import java.util.Optional;
 
-/** A session member that fails on every event that a test does not override. */
+/**
+ * A stub {@link SessionMember} (the receiver of a session's events for one request) that fails on
+ * every event that a test does not override.
+ */
 class StubMember implements SessionMember {
 
   private final String name;

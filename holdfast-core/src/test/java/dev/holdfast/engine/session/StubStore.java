@@ -28,7 +28,7 @@ final class StubStore implements LockStore {
     return "unused:";
   }
 
-  /** Classifies a failure by its message. */
+  /** Treats a failure as a shard migration if its message contains "migrating". */
   @Override
   public boolean isMoving(HoldfastException failure) {
     return String.valueOf(failure.getMessage()).contains("migrating");

@@ -102,7 +102,10 @@ class WaiterPollerTest {
     assertThat(time.timerCount()).isZero();
   }
 
-  /** A member that records its polls. */
+  /**
+   * A waiting request that records its polls. The part of its name before any colon is the lock's
+   * name.
+   */
   private final class RecordingWaiter extends StubMember {
 
     private final String name;

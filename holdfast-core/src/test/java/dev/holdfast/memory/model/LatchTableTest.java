@@ -22,8 +22,9 @@ import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests the retention of latch rounds and the end of sessions. The store contracts cover the
- * behaviour common to all stores.
+ * Tests how long the in-memory store retains latch rounds (a round is one countdown to zero), and
+ * what happens when a waiter's session ends. The store contract tests cover the behaviour common to
+ * all stores.
  */
 class LatchTableTest {
 

@@ -24,8 +24,8 @@ import java.util.Optional;
 import java.util.OptionalLong;
 
 /**
- * A {@link LockSpace} with a manual clock, recorded events and shorthands for its commands. The
- * session TTL is 30 seconds.
+ * A {@link LockSpace} (the in-memory store's model) with a manual clock, recorded events and
+ * shorthands for its commands. The session TTL is 30 seconds.
  */
 final class LockSpaceFixture implements SessionNotifier {
 
@@ -35,7 +35,7 @@ final class LockSpaceFixture implements SessionNotifier {
 
   final LockSpace space = new LockSpace(this);
 
-  /** The pushed events, as "session: event request". */
+  /** The events pushed to sessions, as "SESSION: EVENT REQUEST_ID", for example "b: grant b1". */
   final List<String> events = new ArrayList<>();
 
   final List<Grant> pushedGrants = new ArrayList<>();

@@ -32,7 +32,11 @@ import java.util.Optional;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Tests requests for some of the units: readers, and the permits of a semaphore. */
+/**
+ * Tests shared access in the in-memory store. A resource's capacity is counted in units: a reader
+ * requests one unit of a lock, a writer requests all of them, and a semaphore has one unit per
+ * permit.
+ */
 class SharedUnitsTest {
 
   private static final Duration SECOND = Duration.ofSeconds(1);

@@ -78,8 +78,8 @@ final class AtomicFile {
     try {
       view.setGroup(original.group());
     } catch (IOException notAGroupMember) {
-      // Only a group member can assign a file to that group. The file keeps the writer's group, as
-      // documented.
+      // Only a group member can assign a file to that group. The file keeps the writer's group, a
+      // limit that FileGuard documents.
     }
     view.setPermissions(original.permissions());
   }

@@ -12,15 +12,16 @@ import java.util.Set;
 /**
  * Mutual exclusion on a file, among the threads of this JVM and across processes.
  *
- * <p>The operating system's file lock belongs to the process, so threads are serialized here before
- * it is requested. Closing any handle of the lock file releases that lock, so only one handle is
- * open at a time. The lock file is never replaced or deleted, because two processes could then lock
- * different files.
+ * <p>The operating system's file lock belongs to the whole process, so this class serializes
+ * threads before it requests the file lock. Closing any handle of the lock file releases the file
+ * lock, so only one handle is open at a time. The lock file is never replaced or deleted, because
+ * two processes could then lock different files.
  *
  * <p>This class may be loaded more than once in a JVM, for example by several web applications. The
  * copies share no static fields but do share interned strings, so the monitor of an interned string
- * is held while the lock file is open. Only threads from different class loaders contend for that
- * monitor, and they cannot be interrupted there; all others wait earlier, on {@code LOCKED_FILES}.
+ * is held while the lock file is open. Waiting for that monitor is not interruptible, but only
+ * threads from different class loaders contend for it. Threads of the same class loader first wait,
+ * interruptibly, on {@code LOCKED_FILES}.
  */
 final class ExclusiveAccess {
 

@@ -153,7 +153,8 @@ public final class FileGuard {
             throw new StaleTokenException(file.toString(), fenceFile.toString(), token, accepted);
           }
           if (accepted < token) {
-            // A leftover temporary file may have filled the disk, and the token needs space.
+            // A leftover temporary file may have filled the disk; delete it to make room for the
+            // new fence file.
             AtomicFile.deleteTempFile(file);
             AtomicFile.replace(fenceFile, (token + "\n").getBytes(StandardCharsets.US_ASCII));
           }

@@ -12,11 +12,12 @@ import java.sql.SQLTransactionRollbackException;
 import java.util.OptionalLong;
 
 /**
- * The database-specific SQL of the guards.
+ * The database-specific SQL of the fencing-token guards. Each row of the guard table has a {@code
+ * resource} name, its highest accepted {@code token}, and {@code checks}, a modification counter.
  *
- * <p>Every statement that accepts a token modifies the row, even if it already has that token. At
- * REPEATABLE READ and above, a transaction that waited for another one may detect that its snapshot
- * is stale only if the row was modified.
+ * <p>Every statement that accepts a token increments {@code checks}, so that it modifies the row
+ * even if the token is unchanged. At REPEATABLE READ and above, a transaction that waited for
+ * another one may detect that its snapshot is stale only if the row was modified.
  */
 enum Dialect {
 

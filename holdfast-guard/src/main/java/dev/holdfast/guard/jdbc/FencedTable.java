@@ -153,10 +153,13 @@ public final class FencedTable {
   }
 
   /**
-   * An update count of zero usually means that the row is missing or its fence is higher. It also
-   * occurs if the row was inserted between the statement and the following read, or if MariaDB or
-   * MySQL counts only changed rows and the row already has the new values. A retry resolves both
-   * cases.
+   * Executes a statement whose WHERE clause compares the row's fence column with the token. Returns
+   * false if the row does not exist.
+   *
+   * <p>An update count of zero usually means that the row is missing or its fence is higher. It
+   * also occurs if the row was inserted between the statement and the following read, or if MariaDB
+   * or MySQL counts only changed rows and the row already has the new values. A retry resolves
+   * these two cases.
    */
   private boolean executeFenced(
       Connection connection, Object key, long token, String sql, List<@Nullable Object> parameters)

@@ -7,7 +7,8 @@ import java.sql.SQLException;
 import java.util.OptionalLong;
 
 /**
- * A resource's row in the guard table, together with the token being checked.
+ * A resource's row in the guard table, which stores the highest accepted fencing token of each
+ * resource, together with the token being checked.
  *
  * @param dialect the connection's dialect
  * @param connection a connection with an open transaction
@@ -20,14 +21,17 @@ record GuardRow(Dialect dialect, Connection connection, String table, String res
   /** The standard SQLState for a unique key violation, which H2 uses. */
   private static final String DUPLICATE_KEY = "23505";
 
-  /** See {@link Dialect#raiseToken}. */
+  /**
+   * Locks the row, raises its token to the checked token if it is lower, and returns the stored
+   * token. See {@link Dialect#raiseToken}.
+   */
   long raiseToken() throws SQLException {
     return dialect.raiseToken(this);
   }
 
   /**
    * Runs a statement whose parameters are the resource, then the token {@code tokenParameterCount}
-   * times.
+   * times. Returns the update count.
    */
   int execute(String sql, int tokenParameterCount) throws SQLException {
     try (PreparedStatement statement = connection.prepareStatement(sql)) {

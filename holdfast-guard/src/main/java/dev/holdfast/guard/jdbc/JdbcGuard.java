@@ -190,9 +190,9 @@ public final class JdbcGuard {
   }
 
   /**
-   * Like {@link #check(Connection, String, long)}, with the lock's name as the resource. The
-   * members of a multi-lock are checked in order, to avoid deadlocks. For a read lock, use {@link
-   * #checkReader}.
+   * Like {@link #check(Connection, String, long)}, with the lock's name as the resource. If the
+   * lease covers several locks (a multi-lock), each lock is checked, in a fixed order to avoid
+   * deadlocks. For a read lock, use {@link #checkReader}.
    *
    * @param connection a connection with auto-commit off
    * @param lease a lease of the lock that protects the data

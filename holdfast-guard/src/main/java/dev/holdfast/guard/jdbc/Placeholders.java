@@ -6,8 +6,8 @@ import java.util.regex.Pattern;
  * Checks that an SQL fragment has as many placeholders as values.
  *
  * <p>Not all drivers check this: some ignore an extra value, others bind null for a missing one.
- * The following parameters, including the key and the token, would then be bound to the wrong
- * positions.
+ * The parameters that {@link FencedTable} appends after the fragment (the row's key and the fencing
+ * token) would then be bound to the wrong positions.
  */
 final class Placeholders {
 

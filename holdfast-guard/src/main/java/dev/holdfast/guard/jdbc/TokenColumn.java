@@ -35,7 +35,10 @@ final class TokenColumn {
     this.column = column;
   }
 
-  /** Call before writing: with auto-commit a write cannot be undone. */
+  /**
+   * Throws if the column cannot store the token exactly. Call it before writing, because an
+   * auto-commit write cannot be undone.
+   */
   void requireFits(Connection connection, long token) throws SQLException {
     // Include the catalog: on MariaDB and MySQL, one URL can serve several databases.
     String database = connection.getMetaData().getURL() + " " + connection.getCatalog();
@@ -106,7 +109,10 @@ final class TokenColumn {
     return unlimited ? Long.MAX_VALUE : BigInteger.TEN.pow(digits).longValueExact() - 1;
   }
 
-  /** Text is compared alphabetically or as floating point, depending on the database. */
+  /**
+   * Whether this is a text type. No token is safe in one, because databases compare text
+   * alphabetically or as floating point.
+   */
   private static boolean isText(String type) {
     return type.matches(".*(CHAR|CLOB|TEXT).*");
   }

@@ -1,7 +1,7 @@
 /**
- * Guards for tables of relational databases, over plain JDBC: {@link
- * dev.holdfast.guard.jdbc.JdbcGuard} with a table of its own, {@link
- * dev.holdfast.guard.jdbc.FencedTable} for tables that carry their fence in a column.
+ * Fencing-token checks for relational databases, over plain JDBC. {@link
+ * dev.holdfast.guard.jdbc.JdbcGuard} stores the highest accepted tokens in a separate table; {@link
+ * dev.holdfast.guard.jdbc.FencedTable} stores them in a column of the protected table.
  */
 @NullMarked
 package dev.holdfast.guard.jdbc;

@@ -8,11 +8,12 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Increments a counter by read-modify-write under a guard. In the same transaction, it appends the
- * new value and its token to a history table.
+ * Increments a counter by read-modify-write, after a {@link JdbcGuard} has checked the fencing
+ * token. In the same transaction, it appends the new value and its token to a history table.
  *
- * <p>The values show that no update was lost, and the tokens show the order. The tables have no
- * constraints, so without the guard every write would commit.
+ * <p>In that history, consecutive values show that no update was lost, and non-decreasing tokens
+ * show that no stale holder wrote. The tables have no constraints, so without the guard every write
+ * would commit.
  */
 public final class CounterWriter {
 
@@ -91,7 +92,10 @@ public final class CounterWriter {
     }
   }
 
-  /** Returns the lost updates and stale writes in a history. */
+  /**
+   * Returns the lost updates and stale writes in a history, given the counter's final {@code
+   * value}.
+   */
   public static List<String> violations(List<Entry> history, long value) {
     List<String> violations = new ArrayList<>();
     long highestToken = 0;

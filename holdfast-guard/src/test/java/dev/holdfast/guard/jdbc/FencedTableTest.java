@@ -18,7 +18,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Tests tables that store the fence in a column of each row. */
+/**
+ * Tests {@link FencedTable}, which stores each row's highest fencing token in the row's {@code
+ * fence} column.
+ */
 class FencedTableTest {
 
   private static final int ID = 42;
@@ -200,7 +203,10 @@ class FencedTableTest {
     }
   }
 
-  /** Such a connection reports an update count of zero if the row already has the new values. */
+  /**
+   * With {@code useAffectedRows=true}, the update count is zero if the row already has the new
+   * values.
+   */
   @ParameterizedTest
   @MethodSource("dev.holdfast.guard.jdbc.TestDatabase#mysqlFamily")
   void connectionThatCountsChangedRowsOnly_acceptsAnIdenticalWrite(TestDatabase database)

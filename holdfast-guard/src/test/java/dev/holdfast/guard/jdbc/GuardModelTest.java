@@ -24,9 +24,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Runs concurrent writers with random tokens, some new and some stale, on a pool with fewer
+ * Runs concurrent writers with random fencing tokens, some new and some stale, on a pool with fewer
  * connections than writers. The final database state is checked against a model: committed tokens
- * never decrease, no update is lost, and each refusal names a committed token.
+ * never decrease, no update is lost, and the higher token that each rejection reports was really
+ * committed.
  */
 class GuardModelTest {
 

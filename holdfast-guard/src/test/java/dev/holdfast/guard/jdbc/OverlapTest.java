@@ -15,8 +15,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Tests two overlapping transactions: the first has passed its check when the second starts
- * checking. Each test runs once for a new resource and once for one that already has a guard row.
+ * Tests {@link JdbcGuard} with two overlapping transactions that increment a counter: the first has
+ * passed its fencing-token check when the second starts its own. Each test runs once for a new
+ * resource and once for a resource that already has a row in the guard table.
  */
 class OverlapTest {
 
@@ -38,7 +39,11 @@ class OverlapTest {
     ROLLBACK
   }
 
-  /** The result of the second transaction. */
+  /**
+   * The result of the second transaction: whether its token was refused, the counter value that it
+   * read, whether its check returned only once the first transaction was ending, and how often it
+   * was retried.
+   */
   private record Outcome(boolean refused, long counterValue, boolean ranAfterFirst, int retries) {}
 
   @ParameterizedTest

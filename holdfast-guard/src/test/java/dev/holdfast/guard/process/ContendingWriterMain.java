@@ -18,7 +18,8 @@ import java.util.concurrent.locks.LockSupport;
 /**
  * A child process that repeatedly acquires a lock and writes under it, until it receives input.
  * Occasionally it writes again after releasing the lease, as a paused process would. Arguments: the
- * database URL, the Redis URI, the resource, a seed, and "guarded" or "naive".
+ * database URL, the Redis URI, the resource, a seed, and "guarded" to check the fencing token
+ * before each write or "naive" to skip the check.
  */
 public final class ContendingWriterMain {
 

@@ -22,8 +22,9 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 
 /**
- * Several processes write under one lock. They are randomly killed or paused beyond their leases,
- * and deliberately write with stale tokens. The history table must then contain no stale write.
+ * Several processes increment a database counter under one lock, and log each write with its
+ * fencing token in a history table. They are randomly killed or paused beyond their leases, and
+ * deliberately write with stale tokens. The history table must then contain no stale write.
  *
  * <p>Use {@code -Dcrowd.seconds=120 -Dcrowd.processes=8} for a longer run than the default few
  * seconds, and {@code -Dseed=…} to repeat the random choices.
@@ -60,7 +61,7 @@ class ContendingWritersTest {
     assertThat(countLines("refused")).isPositive();
   }
 
-  /** Shows that the test above can fail. */
+  /** Control test: without the fencing-token check, the same workload loses updates. */
   @Test
   void withoutTheGuard_updatesAreLost() throws Exception {
     run(

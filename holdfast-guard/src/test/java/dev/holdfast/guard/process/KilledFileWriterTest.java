@@ -18,8 +18,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Kills processes while they write a guarded file: the content stays complete and consistent with
- * the token.
+ * Kills processes while they write a file through a {@link FileGuard}. Each write fills the file
+ * with its own fencing token, so the content must be complete and at most one token behind the
+ * guard's accepted token.
  */
 @Tag("slow")
 class KilledFileWriterTest {

@@ -14,9 +14,10 @@ import java.sql.SQLException;
 import java.time.Duration;
 
 /**
- * A child process that acquires a lock and writes under it, one step per input line: acquire, check
- * (which also reads), write, commit. It never checks whether it still holds the lock, which is the
- * worst case for the guard. Arguments: the database URL, the Redis URI and the resource.
+ * A child process that acquires a lock and increments a database counter under it, one step per
+ * input line: acquire, check (verifies the fencing token and reads the counter), write, commit or
+ * rollback. It never checks whether it still holds the lock, so only the token check can stop a
+ * stale write. Arguments: the database URL, the Redis URI and the resource.
  */
 public final class SteppedWriterMain {
 
@@ -48,7 +49,8 @@ public final class SteppedWriterMain {
         System.out.println(steps.respondTo(line));
       }
     } finally {
-      // The lease may have been lost, which does not matter here.
+      // Exit immediately, even if closing failed because the lease was lost; the tests cause that
+      // on purpose.
       Runtime.getRuntime().halt(0);
     }
   }

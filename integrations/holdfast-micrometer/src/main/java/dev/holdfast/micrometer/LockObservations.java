@@ -13,12 +13,13 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Records lock waits as the observation {@code holdfast.lock.wait}, for tracing. Its tags are
- * {@code store} and {@code outcome} ({@code recordAcquired}, {@code busy}, {@code error}, or {@code
- * unknown} while waiting). Only the span has {@code holdfast.lock.name} and {@code
- * holdfast.fencing.token}.
+ * {@code store} and {@code outcome} (acquired, busy, error, or unknown while waiting). The
+ * high-cardinality keys {@code holdfast.lock.name} and {@code holdfast.fencing.token} appear only
+ * on spans, not on meters.
  *
- * <p>The name does not collide with {@link LockMetrics}, so both can be used together. Renewals are
- * not observed, because they belong to no caller.
+ * <p>The observation's name differs from all meter names of {@link LockMetrics}, so both classes
+ * can be used together. Session renewals are not observed, because they run in the background,
+ * outside any caller's trace.
  */
 public final class LockObservations {
 

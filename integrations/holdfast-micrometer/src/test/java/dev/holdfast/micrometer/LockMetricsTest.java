@@ -58,7 +58,8 @@ class LockMetricsTest {
       for (int i = 1; i <= 20_000; i++) {
         client.lock("order:" + i).acquire(TIMEOUT).close();
         if (i % 5_000 == 0) {
-          // A listener that is too far behind misses events.
+          // Let the metrics listener catch up, because the client drops events if a listener falls
+          // too far behind.
           int released = i;
           await().atMost(TIMEOUT).until(() -> holdTimer("released").count() == released);
         }

@@ -23,7 +23,8 @@ final class JobLock extends AbstractSimpleLock {
   private static final Logger LOGGER = System.getLogger(JobLock.class.getName());
 
   private final Lease lease;
-  // Whether lockAtLeastFor is in the store; if not, the client's timer enforces it.
+  // Whether the lock store enforces lockAtLeastFor, the minimum hold time. If not, doUnlock delays
+  // the release with a client-side timer.
   private final boolean storeEnforcesMinimumHold;
   private final long startNanos = System.nanoTime();
 
@@ -54,7 +55,8 @@ final class JobLock extends AbstractSimpleLock {
   @Override
   protected Optional<SimpleLock> doExtend(LockConfiguration newConfiguration) {
     Duration minimumHold = remainingMinimumHold(newConfiguration);
-    // Restart the timer first, so that the old lockAtMostFor cannot expire during the round trip.
+    // Restart the lockAtMostFor timer first, so that it cannot expire while the new minimum hold
+    // time is sent to the store.
     Optional<SimpleLock> extended = begin(newConfiguration, lease, true);
     if (extended.isEmpty()
         || (minimumHold.isZero() && lockConfiguration.getLockAtLeastFor().isZero())) {

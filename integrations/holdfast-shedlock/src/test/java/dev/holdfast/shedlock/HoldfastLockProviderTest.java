@@ -21,7 +21,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 /**
- * Covers what ShedLock's own tests do not: locks that outlive their client, name prefixes and jobs.
+ * Covers what ShedLock's own tests do not: locks that outlive their client, name prefixes, and jobs
+ * that hang or change their lock duration.
  */
 class HoldfastLockProviderTest {
 

@@ -3,8 +3,9 @@ package dev.holdfast.spring;
 import dev.holdfast.HoldfastException;
 
 /**
- * A {@linkplain Locked#fenced fenced} call lost its lock and committed nothing. Retrying the call
- * cannot write to the database twice.
+ * A call of a {@linkplain Locked#fenced fenced} method, whose commits are checked against its
+ * lock's fencing token, lost its lock and committed nothing. The call can be retried without
+ * duplicating database writes.
  */
 public final class FencedRollbackException extends HoldfastException {
 

@@ -1,10 +1,11 @@
 package dev.holdfast.spring;
 
 /**
- * Settings for {@linkplain Locked#fenced fenced} methods. Without Spring Boot, declare a bean of
- * this type to change the default.
+ * Settings for {@linkplain Locked#fenced fenced} methods, whose commits are checked against their
+ * lock's fencing token. Without Spring Boot, declare a bean of this type to change the default.
  *
- * @param initializeSchema when to create the guard table
+ * @param initializeSchema when to create the guard table, which stores each lock's highest fencing
+ *     token
  */
 public record FencingSettings(InitializeSchema initializeSchema) {
 

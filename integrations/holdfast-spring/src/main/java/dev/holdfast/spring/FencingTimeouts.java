@@ -4,8 +4,9 @@ import dev.holdfast.spi.DurationText;
 import java.time.Duration;
 
 /**
- * Limits the effect of a paused holder on other {@linkplain Locked#fenced fenced} calls. Without
- * Spring Boot, declare a bean of this type to change the defaults.
+ * Limits how long a paused lock holder can block other {@linkplain Locked#fenced fenced} calls. A
+ * fenced transaction locks its guard row, the database row that stores the lock's highest fencing
+ * token. Without Spring Boot, declare a bean of this type to change the defaults.
  *
  * @param maxWait the longest wait for a lock's guard row, or for a read replica to catch up; a
  *     shorter {@link Locked#waitFor} lowers it, but not below one second

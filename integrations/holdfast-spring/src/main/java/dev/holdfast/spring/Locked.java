@@ -66,7 +66,9 @@ public @interface Locked {
     REPORT,
     /** Like {@link #REPORT}, but also interrupts the method's thread immediately. */
     INTERRUPT,
-    /** The loss is only logged. For methods whose writes are all checked by a guard. */
+    /**
+     * The loss is only logged. For methods whose writes are all protected by a fencing-token check.
+     */
     LOG
   }
 
@@ -162,9 +164,10 @@ public @interface Locked {
   OnLost onLost() default OnLost.REPORT;
 
   /**
-   * Whether the database rejects this method's writes once the lock is lost. The fencing token is
-   * recorded before the first JDBC statement on the method's thread. Both the token and the lease
-   * are checked before every commit.
+   * Whether the database rejects this method's writes once the lock is lost. Before the first JDBC
+   * statement on the method's thread, the fencing token is recorded in the lock's guard row, a
+   * database row that stores the lock's highest token. Both the token and the lease are checked
+   * before every commit.
    *
    * <p>A rejected call throws {@link FencedRollbackException} if it has committed nothing, and
    * {@link PartialCommitException} otherwise, regardless of {@link #onLost}. A call that loses the

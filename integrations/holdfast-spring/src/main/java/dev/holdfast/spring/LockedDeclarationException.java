@@ -1,8 +1,8 @@
 package dev.holdfast.spring;
 
 /**
- * A {@link Locked} declaration is invalid or cannot be fenced. The message names the method and the
- * problem.
+ * A {@link Locked} declaration is invalid, or sets {@link Locked#fenced} where commits cannot be
+ * checked against the fencing token. The message names the method and the problem.
  */
 public final class LockedDeclarationException extends IllegalStateException {
 

@@ -40,7 +40,8 @@ class CancelledPublishersTest {
       LockedService service = context.getBean(LockedService.class);
       Flux<String> calls = name.equals("mono") ? service.mono().flux() : service.flux();
       for (int call = 0; call < CALLS; call++) {
-        // The release triggers the grant, on a different thread than the cancellation.
+        // Closing this lease grants the lock to the subscription on another thread, which races
+        // with dispose() below.
         Lease previous = other.lock(name).acquire(TIMEOUT);
         Disposable subscription = calls.subscribe();
         previous.close();

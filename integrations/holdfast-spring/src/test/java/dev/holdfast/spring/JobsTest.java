@@ -20,7 +20,10 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Primary;
 import org.springframework.scheduling.annotation.Scheduled;
 
-/** The minimum hold time of annotated methods. */
+/**
+ * Tests {@code @Locked(atLeast = ...)}, the minimum hold: the lock stays held for at least that
+ * long, even if the method returns earlier.
+ */
 class JobsTest {
 
   private final String store = "memory://" + UUID.randomUUID();

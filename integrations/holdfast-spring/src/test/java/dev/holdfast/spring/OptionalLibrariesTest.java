@@ -13,7 +13,11 @@ import org.junit.jupiter.api.Test;
 import org.springframework.context.annotation.AnnotationConfigApplicationContext;
 import org.springframework.util.ClassUtils;
 
-/** Uses a separate class loader, because a FilteredClassLoader hides nothing from the linker. */
+/**
+ * Tests that {@code @Locked} works without the optional transaction, JPA, MyBatis and Reactor
+ * libraries. Uses a separate class loader, because Spring's {@code FilteredClassLoader} does not
+ * hide classes from JVM linking.
+ */
 class OptionalLibrariesTest {
 
   @EnableLocked

@@ -23,7 +23,7 @@ public final class Warnings extends Handler implements AutoCloseable {
     logger.addHandler(this);
   }
 
-  /** Returns what was logged so far. */
+  /** Returns the messages logged so far. */
   public List<String> texts() {
     return texts;
   }

@@ -27,10 +27,12 @@ import java.util.Optional;
 public record EtcdEntry(String key, long createRevision) {
 
   /**
-   * Returns the entry of a lease, without a call to etcd. This disables local handoff for the
-   * lease, because the next thread would get the same entry.
+   * Returns the entry of a lease, without a call to etcd. This disables local handoff (passing the
+   * lock to another thread of this client without releasing it in etcd) for the lease, because that
+   * thread would get the same entry.
    *
-   * @param lease a lease of a single etcd lock, in any layout; for a multi-lock, one of its members
+   * @param lease a lease of a single etcd lock, in any key layout; for a multi-lock, the lease of
+   *     one of its locks
    * @return the lease's entry
    * @throws dev.holdfast.LockLostException if the lease was released or lost
    * @throws IllegalArgumentException if it is not the lease of a single etcd lock

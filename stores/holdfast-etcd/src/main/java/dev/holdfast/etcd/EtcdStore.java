@@ -32,7 +32,13 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 
-/** The etcd lock store. */
+/**
+ * The etcd lock store. It supports two key layouts. The <i>concurrency layout</i> is compatible
+ * with {@code etcdctl lock}, but has only exclusive locks. The default layout adds latches, shared
+ * locks and semaphores ({@link #sharesUnits}), and acquires several locks in one transaction
+ * ({@link #takesTogether}). {@link #elsewhere} returns the advice that is shown when a feature is
+ * unsupported.
+ */
 final class EtcdStore implements LockStore {
 
   private final EtcdOptions options;

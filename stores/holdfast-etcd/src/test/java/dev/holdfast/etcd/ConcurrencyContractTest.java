@@ -5,7 +5,10 @@ import dev.holdfast.tck.SessionContracts;
 import dev.holdfast.tck.StoreUnderTest;
 import org.junit.platform.suite.api.ConfigurationParameter;
 
-/** Runs the session contracts with {@code layout=concurrency}. */
+/**
+ * Runs the shared session contract tests with {@code layout=concurrency}, the key layout of {@code
+ * etcdctl lock}.
+ */
 @SessionContracts
 @ConcurrentContracts
 @ConfigurationParameter(

@@ -6,7 +6,10 @@ import dev.holdfast.tck.StoreUnderTest;
 import org.junit.platform.suite.api.ConfigurationParameter;
 import org.junit.platform.suite.api.IncludePackages;
 
-/** Runs the lock contracts with {@code layout=concurrency}. */
+/**
+ * Runs the shared lock contract tests with {@code layout=concurrency}, the key layout of {@code
+ * etcdctl lock}.
+ */
 @StoreContracts
 @ConcurrentContracts
 @ConfigurationParameter(

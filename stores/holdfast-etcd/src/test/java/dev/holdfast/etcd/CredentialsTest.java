@@ -41,7 +41,10 @@ class CredentialsTest {
     return "etcd://" + userInfo + server.hostAndPort() + "?ttl=2m&connectTimeout=30s";
   }
 
-  /** Also invalidates the user's tokens. */
+  /**
+   * Sets the password of the user "locks". This invalidates the user's auth tokens, even if the
+   * password is unchanged.
+   */
   private static void setPassword(EtcdServer server, String password) {
     server
         .raw()

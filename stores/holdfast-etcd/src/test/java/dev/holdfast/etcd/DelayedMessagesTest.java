@@ -98,7 +98,10 @@ class DelayedMessagesTest {
     }
   }
 
-  /** Another program reuses one key for all lock requests of its session. */
+  /**
+   * A client such as etcdctl reuses one key for all lock requests of its session, so a repeated
+   * release must not delete by key alone.
+   */
   @Test
   void repeatedForcedRelease_doesNotDeleteForeignClientsReacquiredLock() {
     server.raw().call("lease/grant", "{\"TTL\":60,\"ID\":4711}");
@@ -111,7 +114,8 @@ class DelayedMessagesTest {
             new StoreContext("late", "host", 1, new SystemTime(), timer));
     ResourceId lock = new ResourceId(ResourceKind.LOCK, "f");
     try {
-      // The first call takes long on a busy machine.
+      // Connect first, because the first call is slow on a busy machine and only connect() has the
+      // longer timeout.
       TestSession.await(store.connect());
       StoreSession session =
           TestSession.await(store.openSession(0, Duration.ofSeconds(60), new SessionLog()));

@@ -7,8 +7,8 @@ import org.junit.platform.suite.api.ConfigurationParameter;
 import org.junit.platform.suite.api.ExcludeClassNamePatterns;
 
 /**
- * Runs the session contracts on three members. With {@code -Detcd.members=3}, the other suites also
- * use a cluster.
+ * Runs the shared session contract tests on a three-member etcd cluster. With {@code
+ * -Detcd.members=3}, the other suites also use a cluster.
  */
 @SessionContracts
 @ConcurrentContracts

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Member failures in a cluster of three. */
+/** Tests failures of members in a three-member etcd cluster. */
 @Tag("slow")
 class EtcdClusterTest {
 

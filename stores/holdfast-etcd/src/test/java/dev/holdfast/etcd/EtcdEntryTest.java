@@ -116,7 +116,10 @@ class EtcdEntryTest {
     }
   }
 
-  /** A local handoff would otherwise give successive threads the same entry. */
+  /**
+   * Threads of one client can pass a lock to each other without releasing it in etcd. {@link
+   * EtcdEntry#of} must prevent that, or successive holders would share an entry.
+   */
   @Test
   void threadsOfOneClient_getDistinctEntries() throws Exception {
     List<EtcdEntry> entries = new ArrayList<>();

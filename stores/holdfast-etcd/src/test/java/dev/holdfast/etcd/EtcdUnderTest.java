@@ -12,10 +12,13 @@ import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
 
-/** An etcd deployment for the contract suite, inspected through its JSON gateway. */
+/**
+ * An etcd deployment for the contract tests that all stores share. Its keys are inspected and
+ * deleted through etcd's JSON gateway, independently of the client under test.
+ */
 public abstract sealed class EtcdUnderTest implements StoreUnderTest {
 
-  /** One member; with {@code -Detcd.members=3} a cluster. */
+  /** The default key layout, on a single server; with {@code -Detcd.members=3}, on a cluster. */
   public static final class DefaultLayout extends EtcdUnderTest {
 
     /** Called by the suite. */
@@ -24,7 +27,7 @@ public abstract sealed class EtcdUnderTest implements StoreUnderTest {
     }
   }
 
-  /** Three members. */
+  /** The default key layout, on a three-member cluster. */
   public static final class ThreeMembers extends EtcdUnderTest {
 
     /** Called by the suite. */
@@ -33,7 +36,7 @@ public abstract sealed class EtcdUnderTest implements StoreUnderTest {
     }
   }
 
-  /** One member, with {@code layout=concurrency}. */
+  /** The key layout of {@code etcdctl lock} ({@code layout=concurrency}), on a single server. */
   public static final class ConcurrencyLayout extends EtcdUnderTest {
 
     /** Called by the suite. */
@@ -118,7 +121,8 @@ public abstract sealed class EtcdUnderTest implements StoreUnderTest {
   final List<String> leftovers(String prefix) {
     return raw.keys(prefix).stream()
         .map(RawEtcd.StoredKey::key)
-        // Permits remain until they are deleted, and a completed latch round remains for a day.
+        // These keys are not leaks: a semaphore's permit count remains until it is deleted, and the
+        // result of a completed latch remains for a day.
         .filter(key -> !key.startsWith(sessionKeyPrefix) && !isRetained(key))
         .toList();
   }

@@ -130,7 +130,7 @@ class EtcdctlTest {
     }
   }
 
-  /** jetcd's Lock client uses this service. */
+  /** Tests etcd's built-in lock service, which jetcd's Lock client uses. */
   @Test
   void etcdLockServiceAndHoldfast_excludeEachOther() throws Exception {
     server.raw().call("lease/grant", "{\"ID\":\"4711\",\"TTL\":\"60\"}");

@@ -22,7 +22,7 @@ final class GuardedWrite {
   static boolean to(Client jetcd, EtcdEntry entry, String key, String value) throws Exception {
     ByteSequence report = ByteSequence.from(key, UTF_8);
     ByteSequence content = ByteSequence.from(value, UTF_8);
-    // The manual's page on guards shows this transaction.
+    // docs/guards.md shows this transaction, and EtcdEntryTest checks that the two match.
     TxnResponse answer =
         jetcd
             .getKVClient()

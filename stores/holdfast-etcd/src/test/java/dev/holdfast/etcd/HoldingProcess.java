@@ -6,7 +6,7 @@ import java.time.Duration;
 /** A process that holds or waits for a lock until it is killed. */
 public final class HoldingProcess {
 
-  /** The lease time in the {@code bounded} mode. */
+  /** The time after which the lock is released automatically in the {@code bounded} mode. */
   public static final Duration LEASE_TIME = Duration.ofSeconds(4);
 
   private static final Duration WAIT = Duration.ofSeconds(30);
@@ -22,7 +22,7 @@ public final class HoldingProcess {
    *     and {@code wait} queues many requests
    */
   public static void main(String[] arguments) throws Exception {
-    // On a busy machine a new JVM is slow.
+    // Long timeouts, because a new JVM is slow on a busy machine.
     LockClient client = LockClient.connect(arguments[0] + "&connectTimeout=30s&timeout=10s");
     String name = arguments[1];
     switch (arguments[2]) {

@@ -15,7 +15,9 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 /**
- * Latch behavior specific to etcd: any client that observes a count of zero completes the round.
+ * Latch behavior specific to etcd. Each countdown is a key under {@code tally/}. Any client that
+ * observes a count of zero completes the round (the current use of the latch), by replacing its
+ * keys with an {@code ended} key. That key expires with a dedicated <i>retention lease</i>.
  */
 class LatchTest {
 

@@ -129,8 +129,8 @@ class LoadTest {
   }
 
   /**
-   * Each release makes the client read a queue, and the engine's flow control does not limit those
-   * reads.
+   * Each release makes the waiting client read a queue. These reads are triggered by watches, so
+   * the lock engine's limit on calls in flight does not apply to them.
    */
   @Test
   void manyHandoffsOverSlowLink_doNotStarveRenewals() throws Exception {

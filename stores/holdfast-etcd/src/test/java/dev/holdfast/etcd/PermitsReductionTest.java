@@ -81,7 +81,8 @@ class PermitsReductionTest {
     await()
         .atMost(WAIT)
         .until(() -> server.raw().keys(KEY_PREFIX).get(0).value().contains("permits=1 "));
-    // The response is delayed by 3 s. Only then does the client delete the last refused waiters.
+    // The response to the reduction is delayed by 3 s. Only then does the admin client delete the
+    // remaining waiters that need more permits than are left.
     assertThat(holderClient.semaphore("p").addPermits(1)).isEqualTo(2);
     first.close();
     await().atMost(WAIT).until(() -> countHeld(waiters) == 1);
@@ -92,13 +93,16 @@ class PermitsReductionTest {
     assertThat(holderClient.semaphore("p").availablePermits()).isZero();
   }
 
-  /** The holders, the waiter that was promoted during a reduction, and that reduction. */
+  /**
+   * The remaining holders, the waiter that became a holder during a reduction of the permits, and
+   * the pending result of that reduction.
+   */
   private record Race(
       List<Permits> holders, Permits promoted, CompletableFuture<Integer> reduction) {}
 
   /**
-   * Promotes a waiter after a reduction to 1 has read the queue, while the response to that read is
-   * withheld.
+   * Promotes a waiter to a holder after a reduction to one permit has read the queue, while the
+   * response to that read is withheld.
    */
   private Race promoteDuringReduction(int holders) throws Exception {
     holderClient.semaphore("p").trySetPermits(holders);

@@ -16,7 +16,10 @@ import java.util.regex.Pattern;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 
-/** Runs the console transcript on the protocol page and compares the output. */
+/**
+ * Runs the console transcript in docs/protocol/etcd.md, and compares the output with the documented
+ * output.
+ */
 class ProtocolPageTest {
 
   private static final Path PAGE = Path.of("../../docs/protocol/etcd.md");

@@ -18,7 +18,12 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** At its quota, etcd refuses puts and new leases, but still renews, reads and deletes. */
+/**
+ * Tests locks when etcd has reached its storage quota. It then refuses puts and new leases, but
+ * still renews, reads and deletes. This affects minimum holds ({@code atLeast}), which need a put
+ * to move a lock's key between etcd leases. The loss reason {@code STORE_SAID} means that the store
+ * reported the loss.
+ */
 @Tag("slow")
 class QuotaTest {
 

@@ -43,14 +43,15 @@ class RequestCountTest {
                 .sessionTtl(Duration.ofMinutes(5))
                 .connect()) {
       RawEtcd raw = server.raw();
-      // The server writes its cluster version once, up to a few seconds after it starts.
+      // The server writes its cluster version once, up to a few seconds after it starts. Wait for
+      // that write, so that it is not counted.
       await()
           .until(
               () ->
                   raw.metrics().keySet().stream()
                       .anyMatch(metric -> metric.startsWith("etcd_cluster_version")));
       DistributedLock lock = client.lock("counted");
-      // The first round opens the session.
+      // Not counted, because the first acquisition also opens the session.
       lock.acquire(Duration.ofMinutes(1)).close();
       long requests = requestCount(raw);
       long writes = writeCount(raw);

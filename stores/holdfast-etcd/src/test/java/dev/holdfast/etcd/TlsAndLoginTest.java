@@ -100,14 +100,16 @@ class TlsAndLoginTest {
           .isInstanceOf(StoreRefusedException.class)
           .hasMessageContaining("check the user and password")
           .hasMessageNotContaining("wrong");
-      // Depending on the release, either connecting or the first acquisition is refused.
+      // Depending on the etcd version, either connecting or the first acquisition is refused.
       assertThatThrownBy(() -> assertLockingWorks(server.uri()))
           .isInstanceOf(StoreRefusedException.class)
           .hasMessageContaining("user");
     }
   }
 
-  /** Simple tokens are kept in memory. */
+  /**
+   * etcd keeps its default ("simple") auth tokens only in memory, so a restart invalidates them.
+   */
   @Test
   void tokenLostInARestart_clientLogsInAgain() throws Exception {
     try (EtcdServer server = EtcdServer.start()) {

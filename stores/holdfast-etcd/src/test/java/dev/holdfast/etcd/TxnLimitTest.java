@@ -18,7 +18,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
-/** A server with a low {@code --max-txn-ops}. Each new client has to discover the limit. */
+/**
+ * Tests a server with a low {@code --max-txn-ops}, its limit on operations per transaction. Each
+ * new client has to discover the limit.
+ */
 class TxnLimitTest {
 
   private static final Duration WAIT = Duration.ofSeconds(30);

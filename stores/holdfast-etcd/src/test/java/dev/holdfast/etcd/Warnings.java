@@ -12,7 +12,7 @@ import java.util.logging.Logger;
 import java.util.logging.SimpleFormatter;
 import java.util.logging.StreamHandler;
 
-/** Collects the warnings that mention one server. */
+/** Collects the logged warnings that mention one etcd server, identified by its port. */
 final class Warnings extends StreamHandler implements AutoCloseable {
 
   private final Logger logger = Logger.getLogger("dev.holdfast.etcd");

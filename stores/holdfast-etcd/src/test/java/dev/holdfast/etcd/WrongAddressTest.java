@@ -57,7 +57,11 @@ class WrongAddressTest {
     }
   }
 
-  /** Responds with 404 to every HTTP/2 request, until the port is closed. */
+  /**
+   * Responds with 404 to every HTTP/2 request, until the socket is closed. Each frame starts with
+   * its length (3 bytes), type, flags and stream id (4 bytes). The flags value 5 means END_STREAM
+   * and END_HEADERS.
+   */
   private static void serveNotFound(ServerSocket serverSocket) {
     while (!serverSocket.isClosed()) {
       try (Socket client = serverSocket.accept()) {

@@ -36,18 +36,24 @@ import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
-/** Stores locks in Redis: on a single server, under Sentinel, or in a Cluster. */
+/**
+ * Stores locks in Redis: on a single server, under Sentinel, or in a Cluster. Lock names are
+ * partitioned into shards: one on a single server, several in a Cluster.
+ *
+ * <p>Locks are stored in Holdfast's own key layout. With {@code layout=redisson}, they also use the
+ * hashes of the Redisson library, so that clients of both libraries exclude each other.
+ */
 final class RedisStore implements LockStore {
 
   /**
-   * The TTL that clients of release 0.1 may set on these records. Refreshing a record removes that
-   * TTL.
+   * The TTL that clients of release 0.1 may set on a lock's record, the key that names its holder.
+   * This client resends each held request before that TTL elapses, which removes the TTL.
    */
   private static final Duration LEGACY_RECORD_TTL = Duration.ofDays(1);
 
   /**
-   * Successive attempts use shards that are far apart in the slot range, so each reaches a
-   * different primary if the Cluster has three or more.
+   * Successive attempts use shards that are far apart in the slot range, so each attempt reaches a
+   * different primary if the Cluster has at least three primaries.
    */
   private static final int CONNECT_ATTEMPTS = 3;
 
@@ -57,7 +63,7 @@ final class RedisStore implements LockStore {
   private final ConnectionManager connectionManager;
   private final List<RedisShard> shards;
   private final StoreContext context;
-  // Null unless the address has layout=redisson.
+  // Commands on Redisson's lock hashes. Null unless the address has layout=redisson.
   private final @Nullable HashCommands redissonCommands;
   private final CompletableFuture<Void> closed = new CompletableFuture<>();
 
@@ -165,13 +171,15 @@ final class RedisStore implements LockStore {
 
   @Override
   public boolean takesTogether() {
-    // With minReplicas, each grant is confirmed, and if necessary released, individually.
+    // Acquiring several locks in one call is unsupported with minReplicas, because each grant must
+    // then be confirmed by replicas, or released, individually.
     return options.minReplicas() == 0 && redissonCommands == null;
   }
 
   /**
    * Connects one shard. In a Cluster, an unreachable primary affects only its own shards, so other
-   * shards are tried next. A refusal applies to all shards and is not retried.
+   * shards are tried next. A refusal, such as a wrong password, applies to all shards and is not
+   * retried.
    */
   @Override
   public CompletionStage<Void> connect() {

@@ -1,7 +1,7 @@
 /**
  * The Redis store and its provider.
  *
- * <h2>An acquire</h2>
+ * <h2>Acquiring a lock</h2>
  *
  * <ol>
  *   <li>{@code RedisStore} maps the name to a {@code RedisShard}, where the client has a {@code
@@ -15,14 +15,14 @@
  *       ReplicationWaiter} reports that enough replicas have it.
  * </ol>
  *
- * <h2>A failover</h2>
+ * <h2>Recovering from a failover</h2>
  *
  * <ol>
  *   <li>The {@code ShardConnection} fails: on a disconnect, on {@code MOVED}, or because {@code
  *       SilenceDetector} or {@code SentinelFailoverListener} reports a problem. Its sessions
- *       detach.
+ *       detach: their calls fail until they have a new connection.
  *   <li>{@code ShardReconnector} starts a {@code ConnectAttempt}, which queries the {@code
- *       PrimaryLocator} and connects with a higher epoch.
+ *       PrimaryLocator} and connects with a higher epoch (connection number).
  *   <li>{@code SessionReattachment} compares the server's identity with the previous one. On the
  *       same server, it only renews the session.
  *   <li>Otherwise {@code FailoverRecovery} moves the held and waiting requests to a new session,

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Batching of a session's concurrent acquires and releases. */
+/** A session combines its concurrent acquires and releases into one script call (a batch). */
 class BatchingTest {
   private RedisServer server;
   private RawRedis raw;

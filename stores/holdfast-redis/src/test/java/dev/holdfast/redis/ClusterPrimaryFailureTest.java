@@ -31,7 +31,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** The failure of one Cluster primary affects only the locks of its own shards. */
+/**
+ * The failure of one Redis Cluster primary affects only the locks of its own shards. A shard is a
+ * group of lock names that share one hash slot and one session per client.
+ */
 // Closing the client releases any locks that a failed test still holds.
 @Tag("slow")
 @SuppressWarnings("LockNotBeforeTry")
@@ -91,7 +94,10 @@ class ClusterPrimaryFailureTest {
         .orElseThrow();
   }
 
-  /** Acquires one lock per shard, partitioned by whether {@code server} stores it. */
+  /**
+   * Acquires one lock per shard. The result maps {@code true} to the leases that {@code server}
+   * stores, and {@code false} to the others.
+   */
   private Map<Boolean, List<Lease>> acquireOneLockPerShard(String prefix, RedisServer server)
       throws Exception {
     List<Lease> onServer = new ArrayList<>();
@@ -175,7 +181,9 @@ class ClusterPrimaryFailureTest {
       }
       case RESTARTED -> {
         primary.kill();
-        primary.restartWithData(); // Only the cluster configuration is on its disk.
+        primary
+            .restartWithData(); // The server has saved only its cluster configuration, so it
+                                // restarts without keys.
       }
     }
     await().atMost(TIMEOUT).until(() -> noneHeld(leases.get(true)));

@@ -89,7 +89,8 @@ class ClusterTest {
   void close() throws Exception {
     b.close();
     a.close();
-    // A restarted primary may be about to become a replica, which cannot migrate slots.
+    // Wait first: a restarted primary may be about to become a replica, and a replica rejects the
+    // commands that abandon a slot migration.
     cluster.awaitHealthy();
     cluster.primaries().forEach(server -> SlotMigration.abandon(server, SESSION_TABLE));
   }
@@ -340,7 +341,8 @@ class ClusterTest {
     RedisServer to = otherPrimary(from);
     SlotMigration migration = cluster.slotMigration(SESSION_TABLE, from, to).begin();
     migration.migrateKeys(KEYS.lock(lock(name)).forRequests());
-    // Some of the keys do not exist, but neither node can rule out that the other node has them.
+    // The release names several keys, of which some do not exist. During a migration, neither node
+    // can rule out that the other has them, so Redis replies TRYAGAIN.
     assertThatThrownBy(() -> a.release("r1", name))
         .isInstanceOf(StoreUnavailableException.class)
         .hasMessageContaining("TRYAGAIN");

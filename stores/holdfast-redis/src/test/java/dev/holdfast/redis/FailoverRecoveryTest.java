@@ -41,7 +41,11 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Session recovery when the server process changes, with all, some or none of its data. */
+/**
+ * Session recovery when the server process changes, with all, some or none of its data. The client
+ * opens a new session and moves to it the requests that it still tracks (set here with {@code
+ * setKnown}); untracked requests are released.
+ */
 class FailoverRecoveryTest {
 
   private static final Duration TIMEOUT = Duration.ofSeconds(10);

@@ -26,7 +26,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A server whose {@code maxmemory} is used up by locks recovers without an operator. */
+/**
+ * A server whose {@code maxmemory} is used up by locks recovers without an operator: clients sweep
+ * (delete) the dead locks that expired sessions left behind.
+ */
 class FullServerRecoveryTest {
 
   private static final int LOCKS = 2_000;
@@ -90,8 +93,8 @@ class FullServerRecoveryTest {
         RawRedis raw = server.raw();
         LockClient client = lenientBuilder(server.uri()).connect()) {
       client.lock("held").lock();
-      // Give one dead lock a large key, so that a single sweep step frees enough memory even on a
-      // slow machine.
+      // Give one dead lock a large key, so that deleting this lock alone frees enough memory. A
+      // slow machine may not sweep more in time.
       try (Peer peer = Peer.connect(server.uri() + Peer.LONG_TIMEOUT, "killed")) {
         peer.request(Peer.tryOnceRequest("r", "dead"));
         raw.command("SETRANGE", "{hf:0}:h:dead", Long.toString(4 * EXCESS_BYTES), "x");

@@ -34,7 +34,9 @@ class FullServerTest {
   private static final String LIMIT = "maxmemory 8mb";
   private static final Duration TTL = Duration.ofSeconds(12);
 
-  /** A lock name that maps to shard 9 in a Cluster. */
+  /**
+   * A lock name that maps to shard 9 in a Cluster, and so to the slot of {@link #SHARD_HASH_TAG}.
+   */
   private static final String NAME = "orders";
 
   private static final String SHARD_HASH_TAG = "{hf:9.42}";

@@ -21,7 +21,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Commands from an old connection that the server executes after a newer one has attached. */
+/**
+ * A command that was delayed on an old connection has no effect if the server executes it after the
+ * session has moved to a newer connection.
+ */
 class LateCommandTest {
 
   private static final Duration TIMEOUT = Duration.ofSeconds(10);

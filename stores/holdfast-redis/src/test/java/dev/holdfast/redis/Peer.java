@@ -26,8 +26,8 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
 
 /**
- * A test client that uses the SPI directly, as the engine does: a store, one session, and a log of
- * the session's events.
+ * A test client that uses the store SPI directly, in place of the lock engine behind {@code
+ * LockClient}. It has a store, one session, and a log of the session's events.
  */
 final class Peer implements AutoCloseable {
 
@@ -122,7 +122,11 @@ final class Peer implements AutoCloseable {
         .until(() -> request(request), reply -> reply != null);
   }
 
-  /** Makes the calls on the network thread, so that all are pending before the first is sent. */
+  /**
+   * Makes the calls on the network thread, so that all are pending before the first is sent. They
+   * run in the callback of a no-op command, whose reply the paused server withholds until the
+   * callback is registered.
+   */
   <T> T callOnNetworkThread(RawRedis raw, Supplier<T> calls) throws Exception {
     raw.resetStats();
     raw.command("CLIENT", "PAUSE", "20000", "WRITE");

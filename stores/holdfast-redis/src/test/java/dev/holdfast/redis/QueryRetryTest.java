@@ -104,7 +104,10 @@ class QueryRetryTest {
     }
   }
 
-  /** Uses a second client, because the holder could reply from its local state. */
+  /**
+   * Uses a second client, because the client that holds the lock could reply from its local state
+   * without querying Redis.
+   */
   private static void assertRetried(
       String uri, List<TcpProxy> proxies, String queryName, Function<LockClient, Object> query) {
     try (LockClient client = LockClient.connect(uri)) {

@@ -292,7 +292,8 @@ class ReconnectTest {
   @Test
   void attachWithALostReply_isRetried() throws Exception {
     peer.request(waitingRequest("r1", "n"));
-    // The first request that contains the session id is the subscription; the second is the attach.
+    // The first request that contains the session id is the subscription. The second attaches the
+    // session to the new connection.
     FaultTrap lost =
         proxy.dropReply(MessageMatcher.containing(peer.session().id()).nth(2), AfterDrop.CUT);
     proxy.cut();

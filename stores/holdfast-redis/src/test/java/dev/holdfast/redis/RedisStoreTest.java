@@ -30,7 +30,10 @@ import org.junit.jupiter.params.Parameter;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** The SPI operations of two clients, without network faults. */
+/**
+ * Tests the store SPI operations with two clients, without network faults. The SPI's {@code settle}
+ * starts the lease time of a granted request, and {@code Party} identifies a holder or waiter.
+ */
 @ParameterizedClass
 @EnumSource(RedisVersion.class)
 class RedisStoreTest {

@@ -20,7 +20,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The Redis topologies for the contract suite. Their state is inspected through raw connections.
+ * The Redis topologies on which the store contract tests run. Their state is inspected through raw
+ * connections; {@code docs/protocol/redis.md} describes the key names and value formats.
  */
 public abstract sealed class RedisUnderTest implements StoreUnderTest {
 
@@ -175,14 +176,16 @@ public abstract sealed class RedisUnderTest implements StoreUnderTest {
   }
 
   /**
-   * Omits the records of dead sessions that are listed in the sweep index. Such records have no
-   * effect, and are documented to remain until the next request or the sweep removes them.
+   * Omits the keys of dead sessions that are listed in the sweep index, the list of resources that
+   * the background cleanup (the sweep) checks. Such keys have no effect, and are documented to
+   * remain until the next request or the sweep removes them.
    */
   @Override
   public List<String> leftovers() {
     return onEachPrimary(
         raw -> {
-          // The session table also holds the sweep index, so reading it per key would be quadratic.
+          // Cache the live sessions. Their Redis hash also holds the sweep index, so reading it
+          // once per key would be quadratic.
           Map<String, List<String>> liveSessionsByTable = new HashMap<>();
           return keys(raw, "*").stream()
               .filter(
@@ -224,7 +227,7 @@ public abstract sealed class RedisUnderTest implements StoreUnderTest {
     };
   }
 
-  /** The record of an ended round has a count of zero. */
+  /** A latch has ended if the third field of its value, the count, is zero. */
   private static boolean hasEnded(RawRedis raw, String latch) {
     Object text = raw.command("GET", latch);
     return text == null || text.toString().split(" ", 4)[2].equals("0".repeat(16));

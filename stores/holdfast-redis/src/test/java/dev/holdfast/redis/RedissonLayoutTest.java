@@ -41,7 +41,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Faults and administration with {@code layout=redisson}. Raw commands imitate a Redisson client.
+ * Faults and administration with {@code layout=redisson}, in which a request acquires first
+ * Holdfast's own (native) lock and then the Redis hash that Redisson uses as its lock. Raw commands
+ * imitate a Redisson client.
  */
 class RedissonLayoutTest {
 
@@ -167,7 +169,8 @@ class RedissonLayoutTest {
   @Test
   void delayedAcquire_doesNotOverwriteTheNextHolder() throws Exception {
     try (Peer peer = Peer.connect(uri, "a")) {
-      // Loads the script.
+      // Acquire another lock first, so that the server has cached the script before the delayed
+      // call.
       peer.request(Peer.tryOnceRequest("r0", "other"));
       HeldRequest delayed = proxy.hold(MessageMatcher.containing("holdfast hf r1"));
       peer.session().request(Peer.waitingRequest("r1", "n"));

@@ -16,7 +16,10 @@ import java.time.Duration;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** With {@code layout=redisson}, the lock's hash survives failovers and slot migrations. */
+/**
+ * With {@code layout=redisson}, a held lock is also stored as a Redis hash in Redisson's format.
+ * That hash survives failovers and slot migrations.
+ */
 @Tag("slow")
 class RedissonLayoutTopologyTest {
 

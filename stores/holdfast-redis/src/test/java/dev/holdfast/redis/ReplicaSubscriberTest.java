@@ -18,7 +18,11 @@ import org.junit.jupiter.params.Parameter;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Replicas forward messages to their own subscribers, which the primary does not count. */
+/**
+ * A replica forwards published messages to its own subscribers, but the primary does not count
+ * those subscribers. The primary therefore skips a waiter that is subscribed only at a replica, and
+ * must not publish a grant to it.
+ */
 @ParameterizedClass
 @EnumSource(RedisVersion.class)
 class ReplicaSubscriberTest {

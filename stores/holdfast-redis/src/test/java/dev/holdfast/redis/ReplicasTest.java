@@ -177,8 +177,8 @@ class ReplicasTest {
   }
 
   /**
-   * Two concurrent calls for one request occur when a grant message coincides with the waiter's
-   * periodic poll.
+   * In production, one request is sent twice concurrently when its grant message coincides with the
+   * waiter's periodic poll.
    */
   @Test
   void grantReleasedForLackOfReplicas_isNotConfirmedByAConcurrentCall() throws Exception {

@@ -7,9 +7,9 @@ import org.junit.platform.suite.api.ConfigurationParameter;
 import org.junit.platform.suite.api.ExcludeClassNamePatterns;
 
 /**
- * Runs the contracts with {@code minReplicas=1}. The model comparison is excluded because it
- * expects an immediate notification of every grant, whereas here a grant that is released before
- * the replicas confirm it is never delivered.
+ * Runs the store contract tests with {@code minReplicas=1}. {@code ModelContract}, which compares
+ * the store with a reference model, is excluded: it expects an immediate notification of every
+ * grant, whereas here a grant that is released before the replicas confirm it is never delivered.
  */
 @SessionContracts
 @ConcurrentContracts

@@ -35,8 +35,8 @@ class SentinelTest {
   @BeforeAll
   static void start() {
     RedisVersion.DISTRIBUTION.assumeAvailable();
-    // The failure detection timeout must exceed both the pauses of a loaded machine and the command
-    // timeout.
+    // The sentinels' failure detection timeout must exceed both the pauses of a loaded machine and
+    // the client's command timeout.
     group =
         RedisSentinel.builder()
             .sentinelPassword("s3ntinel")

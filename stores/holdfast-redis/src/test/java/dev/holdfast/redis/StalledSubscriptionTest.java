@@ -78,7 +78,8 @@ class StalledSubscriptionTest {
       assertThat(lease.isHeld()).isTrue();
     }
 
-    // The probe that accompanies each renewal detects the stall.
+    // Each session renewal also probes the pub/sub connection. The probe detects the stall, and the
+    // client replaces both connections.
     await().atMost(TIMEOUT).until(() -> proxy.connectionsAccepted() == 4);
     client.lock("second").acquire(TIMEOUT).close();
     long messages = proxy.pushes();

@@ -26,13 +26,19 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Clients remove the keys of dead sessions, even for lock names that they never use. */
+/**
+ * Clients remove the keys of dead sessions in the background (the sweep), even for lock names that
+ * they never use.
+ */
 class SweepTest {
 
   private static final String SESSION_TABLE = "{hf:0}:s";
   private static final Duration TIMEOUT = Duration.ofMinutes(1);
 
-  /** The keys that a sweep must keep: an open latch round and a semaphore's permit count. */
+  /**
+   * The keys that a sweep must keep: a latch that has not reached zero, and a semaphore's permit
+   * count.
+   */
   private static final List<String> PERMANENT = List.of("d:open", "m:permits");
 
   @ParameterizedTest

@@ -9,7 +9,7 @@ import dev.holdfast.testing.server.RawRedis;
 import dev.holdfast.testing.server.RedisServer;
 import java.time.Duration;
 
-/** Helpers shared by the tests of connection setup. */
+/** Test helpers that configure clients, send raw Redis commands and check that locking works. */
 final class TestClients {
 
   static final Duration WAIT_TIMEOUT = Duration.ofSeconds(30);

@@ -101,7 +101,8 @@ class TlsTest {
   @Test
   void clientKey_isNotEncryptedForEachConnection() throws Exception {
     TestCertificates files = startServer("IP:127.0.0.1", true);
-    // An unknown algorithm makes the slow key encryption of a PKCS12 key store fail if it runs.
+    // A PKCS12 key store encrypts each key that is added, which is slow. With an unknown algorithm,
+    // any such encryption fails the test.
     String algorithm = "keystore.pkcs12.keyProtectionAlgorithm";
     System.setProperty(algorithm, "unknown");
     try {

@@ -1,26 +1,32 @@
 package dev.holdfast.tck;
 
-/** An optional feature of a store. */
+/**
+ * An optional feature of a lock store. Each {@link StoreUnderTest} declares its capabilities, and a
+ * contract test is skipped if the store lacks a capability that the test {@link Needs}.
+ */
 public enum Capability {
   /** Waiters queue in the store in FIFO order. */
   QUEUE,
   /**
-   * Each request has its own place (position) in the store's queue, even within one session, and
-   * holders are notified when a waiter arrives.
+   * Each request has its own position in the store's queue, even if several come from one session.
+   * Holders are notified when a waiter arrives.
    */
   PLACES,
-  /** A release notifies the next waiter, without polling. */
+  /** A release sends a message that notifies the next waiter, so waiters need not poll. */
   HANDOFF_MESSAGE,
   /** The store tracks sessions, so any client can identify a holder. */
   SESSIONS,
   /** Operators can list and revoke leases. */
   OPERATOR,
-  /** A session can be ended without its client's knowledge: {@link StoreUnderTest#endSession}. */
+  /** Tests can end a session without notifying its client: {@link StoreUnderTest#endSession}. */
   END_SESSION,
-  /** When a session ends, the store grants its locks to the next waiters without polling. */
+  /**
+   * When a session ends, the store serves the queue immediately: it grants the session's locks to
+   * the next waiters, which need not poll.
+   */
   SERVES_AT_END,
   /**
-   * Tests can make the store forget a lock, by deleting its record without notifying the holder:
+   * Tests can simulate data loss, by deleting a lock's stored state without notifying the holder:
    * {@link StoreUnderTest#forget}.
    */
   FORGET,
@@ -37,9 +43,9 @@ public enum Capability {
   /** The store supports countdown latches. */
   LATCHES,
   /**
-   * The store's contention flags are exact, not conservative: a successful release reports whether
-   * another request holds the resource, and the next grant reports whether other requests are
-   * waiting.
+   * The store reports contention exactly and never overestimates it. The response to a successful
+   * release says whether another request holds the resource, and the next grant says whether other
+   * requests are waiting.
    */
   EXACT_RELEASE
 }

@@ -9,9 +9,10 @@ import org.junit.platform.suite.api.SelectPackages;
 import org.junit.platform.suite.api.Suite;
 
 /**
- * Runs only the session contracts. Use it for a variant of a store that already passes {@link
- * StoreContracts}, if the variant differs only behind the SPI. As with {@link StoreContracts}, the
- * annotated class is empty and names the store in a configuration parameter.
+ * Runs only the contract tests in {@code dev.holdfast.tck.session}, which call the store SPI
+ * directly, without a lock client. Use it for a variant of a store that already passes the full
+ * {@link StoreContracts} suite, if only the SPI implementation differs. As with {@link
+ * StoreContracts}, the annotated class is empty and names the store in a configuration parameter.
  */
 @Target(ElementType.TYPE)
 @Retention(RetentionPolicy.RUNTIME)

@@ -31,9 +31,10 @@ public interface StoreUnderTest extends AutoCloseable {
   Set<Capability> capabilities();
 
   /**
-   * Lists the remaining lock data: holders, queues and anything else not documented as permanent.
+   * Lists the lock data that remains in the store, for leak checks: holders, queues and any other
+   * data that is not documented as permanent.
    *
-   * @return a description of each record; empty when nothing is left
+   * @return a description of each stored item, such as a key or node; empty when nothing is left
    */
   List<String> leftovers();
 
@@ -52,7 +53,7 @@ public interface StoreUnderTest extends AutoCloseable {
   void endSession(String sessionId);
 
   /**
-   * Deletes a lock's record, including its holder and queue.
+   * Simulates data loss by deleting a lock's stored state, including its holder and queue.
    *
    * @param resource the lock
    */
@@ -70,10 +71,11 @@ public interface StoreUnderTest extends AutoCloseable {
   }
 
   /**
-   * Counts the sessions that the store will notify when a latch's round ends.
+   * Counts the sessions that the store will notify when a countdown latch reaches zero or is
+   * deleted. Stores with {@link Capability#LATCHES} must implement this method.
    *
    * @param latch the latch
-   * @return the number of live sessions that await it
+   * @return the number of live sessions that await the latch
    */
   default int awaiting(ResourceId latch) {
     throw new UnsupportedOperationException("needed by " + Capability.LATCHES);

@@ -15,7 +15,10 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
-/** A store session in virtual time, for single-threaded tests. */
+/**
+ * Connects to a store and opens a session in virtual time, for single-threaded tests. The shorthand
+ * methods request the lock named {@code k}.
+ */
 public final class VirtualSession {
 
   public static final Duration TTL = Duration.ofSeconds(30);
@@ -36,7 +39,10 @@ public final class VirtualSession {
     this.session = await(store.openSession(0, ttl, log));
   }
 
-  /** Runs the due tasks, which must complete the stage without time passing. */
+  /**
+   * Runs the due tasks and returns the stage's result. The stage must complete without time
+   * passing.
+   */
   public <T> T await(CompletionStage<T> stage) {
     CompletableFuture<T> future = stage.toCompletableFuture();
     time.runDueTasks();

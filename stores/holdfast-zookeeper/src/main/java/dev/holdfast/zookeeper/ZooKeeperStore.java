@@ -31,7 +31,13 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletionStage;
 
-/** A ZooKeeper server or ensemble as a lock store. Thread-safe. */
+/**
+ * A ZooKeeper server or ensemble as a lock store. Thread-safe.
+ *
+ * <p>With {@code layout=curator}, it supports only exclusive locks: {@link #sharesUnits}, which
+ * reports support for shared locks, semaphores and latches, is false, and {@link #elsewhere}
+ * supplies the advice for the resulting error message.
+ */
 final class ZooKeeperStore implements LockStore {
   private final ZooKeeperOptions options;
   private final StoreContext context;

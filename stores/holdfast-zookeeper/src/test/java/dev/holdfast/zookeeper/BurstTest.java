@@ -72,8 +72,8 @@ class BurstTest extends ServerFixture {
   }
 
   /**
-   * Each release makes the client read a queue, and the engine's flow control does not limit those
-   * reads.
+   * Each release makes the waiting client read a queue. The client's limit on requests in flight
+   * does not cover those reads, so they could delay its renewals.
    */
   @Test
   void manyHandoffsOverSlowLink_doNotStarveRenewals() throws Exception {

@@ -24,7 +24,10 @@ import org.apache.zookeeper.ZooKeeper;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Checks which nodes remain in the tree, and for how long. */
+/**
+ * Checks that unused nodes are eventually removed from ZooKeeper, and that their removal does not
+ * break locking.
+ */
 class CleanupTest extends ServerFixture {
   @Test
   void emptyParents_areRemoved() throws Exception {

@@ -29,7 +29,8 @@ public final class InProcessServer extends ZooKeeperServer implements AutoClosea
     super(folder.toFile(), folder.toFile(), 100);
     this.folder = folder;
     setMaxSessionTimeout(86_400_000);
-    // A server id above 127 makes session ids negative. The ensembles cover positive ones.
+    // A server id above 127 makes session ids negative. Tests that use an ensemble cover positive
+    // ids.
     setCreateSessionTrackerServerId(200);
     connections =
         ServerCnxnFactory.createFactory(
@@ -61,7 +62,10 @@ public final class InProcessServer extends ZooKeeperServer implements AutoClosea
     observer = next;
   }
 
-  /** Holds back the next transaction, until the result is run. */
+  /**
+   * Holds back the next transaction. The future completes when it arrives, with a task that lets
+   * the server process it.
+   */
   public CompletableFuture<Runnable> delayNextTransaction() {
     delayed = new CompletableFuture<>();
     return delayed;

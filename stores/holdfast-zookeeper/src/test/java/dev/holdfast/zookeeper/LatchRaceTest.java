@@ -11,7 +11,10 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Tests a latch round that ends just before or after the transaction that registers a waiter. */
+/**
+ * Tests a latch that reaches zero or is deleted just before or after the transaction that registers
+ * a waiter.
+ */
 final class LatchRaceTest extends ServerFixture {
   private final DistributedCountDownLatch otherClientLatch = client().countDownLatch("l");
   private CompletableFuture<Void> awaited;

@@ -27,7 +27,10 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** The cost and the correctness of queues that are too long to list for each waiter. */
+/**
+ * Tests the cost and correctness of queues that are so long that the client caches their child list
+ * instead of reading it for each waiter.
+ */
 @Timeout(300)
 class LongQueueTest extends ServerFixture {
   private static final Duration LONG_WAIT = Duration.ofMinutes(4);

@@ -20,7 +20,11 @@ import org.apache.zookeeper.data.ACL;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Three clients in one queue: the third expects a signal from the second. */
+/**
+ * Tests the release signal: a marker node that a holder creates and deletes as it releases, so that
+ * the next waiter can acquire without listing the queue. Three clients queue for one lock, and the
+ * third watches for the signal of the second.
+ */
 class ReleaseSignalTest extends ServerFixture {
   private final LockClient secondClient = client();
   private final List<Integer> allRequests = recordRequests();

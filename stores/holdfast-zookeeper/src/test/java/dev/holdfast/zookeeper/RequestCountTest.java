@@ -17,7 +17,10 @@ import java.util.concurrent.CompletableFuture;
 import org.apache.zookeeper.ZooDefs.OpCode;
 import org.junit.jupiter.api.Test;
 
-/** Counts the server requests of an uncontended acquisition and of a handoff. */
+/**
+ * Counts the server requests of an uncontended acquisition and of a handoff. Also tests the fast
+ * path for a lock with a single client, which creates its node without a transaction or a listing.
+ */
 class RequestCountTest extends ServerFixture {
   @Test
   void freeLock_costsOneRequestToAcquireAndOneToRelease() throws Exception {
@@ -45,8 +48,8 @@ class RequestCountTest extends ServerFixture {
       assertThat(watchers().get(path("k") + "/" + queue.get(i - 1).name()))
           .containsExactly(queue.get(i).session());
     }
-    // Three predecessors, two release signals, and two nodes for each of the four sessions. The
-    // count would include any child watches.
+    // Watches on three predecessors, two release signal nodes, and two notification nodes for each
+    // of the four sessions. The count would include any child watches.
     await(() -> server.tree().getWatchCount() == 3 + 2 + 4 * 2);
 
     List<Integer> requests = recordRequests();

@@ -60,12 +60,14 @@ public abstract class ServerFixture {
   }
 
   /**
-   * Acquires and releases lock "k" twice with no other transaction in between, and returns it. Its
-   * next acquisition then uses a plain create. The client must be the server's only client.
+   * Acquires and releases lock "k" twice with no other transaction in between, and returns it. The
+   * client then assumes that the lock is uncontended, and its next acquisition uses a single create
+   * instead of a transaction. The client must be the server's only client.
    */
   protected final DistributedLock lockAcquiredTwice(LockClient client) throws InterruptedException {
     client.lock("other").acquire(WAIT).close();
-    // The session that tested the connection is closed in the background.
+    // Waits until the temporary session with which the client tested its connection has been closed
+    // in the background.
     await(() -> server.getZKDatabase().getSessionWithTimeOuts().size() == 1);
     DistributedLock lock = client.lock("k");
     lock.acquire(WAIT).close();

@@ -23,7 +23,10 @@ import org.apache.zookeeper.Op;
 import org.apache.zookeeper.ZooDefs;
 import org.junit.jupiter.api.Test;
 
-/** Counters, epochs, timeouts and buffers at their limits. */
+/**
+ * Tests ZooKeeper's sequence counters, leader epochs, session timeouts and reply buffers at their
+ * limits.
+ */
 class ServerLimitsTest extends ServerFixture {
   @Test
   void counterOverflow_keepsTheQueueInOrder() throws Exception {

@@ -77,7 +77,8 @@ class SessionLossTest extends ServerFixture {
     long session = EntryName.parse(children(path("k")).get(0)).orElseThrow().session();
     CompletableFuture<Lease> other = client().lock("k").acquireAsync(WAIT);
     awaitChildren(path("k"), 2);
-    // The client abandons its session, while the server keeps its lock node.
+    // Deleting the session node makes the client abandon its session, while the server keeps that
+    // session's lock node.
     rawClient().delete("/hf/session/" + NodePaths.sessionId(session), -1);
     await(() -> !old.isHeld());
     CompletableFuture<Lease> reacquired = client.lock("k").acquireAsync(WAIT);

@@ -16,8 +16,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests failures of the plain create and delete requests that are used while a lock has a single
- * client.
+ * Tests failures on the fast path for a lock with a single client, which sends individual create
+ * and delete requests instead of transactions.
  */
 class WriteFailureTest extends ServerFixture {
   private final TcpProxy proxy = proxy();
@@ -47,7 +47,8 @@ class WriteFailureTest extends ServerFixture {
       lock.unlock();
     } catch (ReleaseUnknownException slowReconnect) {
       await(() -> client.status().sessions().get(0).attached());
-      // Reports the outcome of the same release.
+      // The first unlock() had an unknown outcome. Calling it again reports the outcome of that
+      // same release.
       lock.unlock();
     }
     assertThat(lost).isTrue();

@@ -29,7 +29,10 @@ import org.apache.zookeeper.ZKUtil;
 import org.apache.zookeeper.ZooDefs;
 import org.apache.zookeeper.ZooKeeper;
 
-/** A chroot for the contract suite. Concurrent tests share the servers. */
+/**
+ * Runs the store contract suite against ZooKeeper. Each instance has its own chroot; concurrent
+ * tests share the servers.
+ */
 public abstract sealed class ZooKeeperUnderTest implements StoreUnderTest {
   /** A standalone server. */
   public static final class Single extends ZooKeeperUnderTest {
@@ -119,8 +122,8 @@ public abstract sealed class ZooKeeperUnderTest implements StoreUnderTest {
   }
 
   /**
-   * Ignores empty containers, permits nodes and a latch's last round, which are documented to
-   * remain.
+   * Lists the nodes that remain in the store. Ignores empty containers, permits nodes and the state
+   * of a finished latch, which are documented to remain.
    */
   @Override
   public List<String> leftovers() {
@@ -135,7 +138,10 @@ public abstract sealed class ZooKeeperUnderTest implements StoreUnderTest {
     return leftovers;
   }
 
-  /** Also removes empty containers, which keeps the next walk short. */
+  /**
+   * Adds the leftover nodes below a path. Also removes empty containers, which keeps the next
+   * traversal short.
+   */
   private void collectLeftovers(String path, List<String> leftovers) {
     List<String> children = list(path);
     for (String child : children) {

@@ -18,7 +18,10 @@ import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** The command line of {@code dev/bench}. */
+/**
+ * The command line of {@code dev/bench}. A case is one workload on one store, and a contestant is
+ * one lock implementation. In each round, every contestant runs for one time slice (a "turn").
+ */
 @Command(
     name = "dev/bench",
     sortOptions = false,

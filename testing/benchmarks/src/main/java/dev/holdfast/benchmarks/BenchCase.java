@@ -28,8 +28,13 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The benchmark cases and their target ratios, in running order. Consecutive cases on one store
- * reuse its server and client JVMs, so each store starts with the case that warms them up fastest.
+ * The benchmark cases, in running order. Each names a store, a workload, and the libraries to
+ * compare with; the number in {@code versus} is the target ratio of Holdfast's throughput to that
+ * library's. {@code OWN_KEY_n} gives each of n threads its own lock, {@code ONE_…} shares one lock,
+ * {@code …_CALM} runs at low load, and {@code …_HELD_n} holds the lock for n ms.
+ *
+ * <p>Consecutive cases on one store reuse its server and client JVMs, so each store starts with the
+ * case that warms them up fastest.
  */
 @SuppressWarnings("ImmutableEnumChecker") // The fields are records and an unmodifiable list.
 public enum BenchCase {
@@ -87,7 +92,10 @@ public enum BenchCase {
     this.comparisons = List.of(comparisons);
   }
 
-  /** The cases of docs/performance.md. The others diagnose late watch events in etcd. */
+  /**
+   * The cases of docs/performance.md. The {@code ETCD_HELD} cases are left out, because they only
+   * diagnose late watch events in etcd.
+   */
   static List<BenchCase> published() {
     Set<BenchCase> diagnostic = Set.of(ETCD_HELD_5, ETCD_HELD_50, ETCD_HELD_150);
     return Arrays.stream(values()).filter(benchCase -> !diagnostic.contains(benchCase)).toList();

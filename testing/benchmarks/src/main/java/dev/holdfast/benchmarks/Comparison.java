@@ -4,7 +4,8 @@ import dev.holdfast.benchmarks.contestant.ContestantKind;
 import java.util.OptionalDouble;
 
 /**
- * A reported ratio: Holdfast's cycles per second divided by a peer's.
+ * A reported ratio: Holdfast's acquire-release cycles per second divided by those of a peer, that
+ * is, another lock library.
  *
  * @param target the lowest ratio that we aim for, if any
  */

@@ -10,12 +10,12 @@ import java.util.Optional;
  * The configuration of a benchmark run.
  *
  * @param cases the cases, in running order
- * @param contestants the selected contestants; empty for each case's defaults
+ * @param contestants the lock implementations to measure; empty for each case's defaults
  * @param slice how long each contestant runs per round
  * @param rounds the number of rounds
  * @param warmUp the warm-up time per contestant; empty to run until its JIT compiler is idle
  * @param locks how many locks are held in the many-locks case
- * @param sweepWait how long that case waits for their keys to be deleted
+ * @param sweepWait how long the many-locks case waits for the keys of released locks to be deleted
  * @param recoveryTtl the session TTL of a holder that is killed
  * @param jvmsMax the maximum number of processes per contestant in a case
  * @param redis the redis-server executable

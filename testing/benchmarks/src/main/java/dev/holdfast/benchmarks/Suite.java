@@ -17,7 +17,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Runs the cases in sequence, and saves the results after each. Not thread-safe. */
+/**
+ * Runs the benchmark cases in sequence, and saves the results after each. A contestant is one of
+ * the lock implementations that a case compares. Not thread-safe.
+ */
 final class Suite {
 
   private final Settings settings;

@@ -28,7 +28,10 @@ final class Columns {
   private static final Pattern WIDE =
       Pattern.compile("[" + WIDE_RANGES.replaceAll("(\\w+)\\s*", "\\\\x{$1}") + "]");
 
-  /** Combining marks, and the vowels and final consonants of decomposed Hangul. */
+  /**
+   * Characters without width: combining marks, and the vowels and final consonants of decomposed
+   * Hangul.
+   */
   private static final Pattern ZERO_WIDTH =
       Pattern.compile("[\\p{Mn}\\p{Me}\\x{1160}-\\x{11FF}\\x{D7B0}-\\x{D7FF}]");
 

@@ -16,7 +16,10 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 
-/** {@code doctor}: prints the findings by server, and a verdict. */
+/**
+ * {@code holdfast doctor}: checks whether the store is safe for locks, and prints the findings by
+ * server, followed by a verdict.
+ */
 public final class DoctorTask implements AdminCommand.Task {
 
   private final Optional<Duration> ttl;
@@ -30,7 +33,7 @@ public final class DoctorTask implements AdminCommand.Task {
 
   @Override
   public void configure(LockClientBuilder builder) {
-    // Connection errors and warnings belong in the report.
+    // Connection errors and warnings should appear as findings, so connect lazily and mute the log.
     builder.lazyConnect(true);
     AdminCommand.muteLog();
     ttl.ifPresent(builder::sessionTtl);

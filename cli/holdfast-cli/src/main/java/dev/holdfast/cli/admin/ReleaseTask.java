@@ -13,10 +13,15 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.OptionalLong;
 
-/** {@code release}: revokes leases. */
+/**
+ * {@code holdfast release}: revokes one lease of a lock, or the leases of all its current holders.
+ */
 public final class ReleaseTask implements AdminCommand.Task {
 
-  /** The token that a store reports for a lock that another program acquired. */
+  /**
+   * The token that a store reports for a lock acquired by a program other than Holdfast, which has
+   * no fencing token.
+   */
   private static final Long NO_TOKEN = 0L;
 
   private final String name;
@@ -81,8 +86,9 @@ public final class ReleaseTask implements AdminCommand.Task {
   }
 
   /**
-   * Whether the holder is another program. Holdfast clients always have a name, although plain
-   * locks do not store it.
+   * Whether one of the given leases is held by a program other than Holdfast. Such a holder has no
+   * client name, whereas Holdfast clients are always reported with one, even in the {@code
+   * redis-plain} format that does not store it.
    */
   private static boolean isOtherProgram(LockView.Holder holder, List<Long> tokens) {
     return holder.party().client().isEmpty()

@@ -60,8 +60,9 @@ final class Screen implements AutoCloseable {
   }
 
   /**
-   * Runs stty, because Java 17 cannot query the terminal size. stty queries the terminal on its
-   * standard input.
+   * Runs stty, because Java 17 cannot query the terminal size. stty measures the terminal on its
+   * standard input, so the shell connects our standard output there, and the result is read from
+   * standard error.
    */
   private static Optional<Size> querySize() throws InterruptedException {
     try {
@@ -97,7 +98,7 @@ final class Screen implements AutoCloseable {
     }
   }
 
-  /** Returns whether the screen is still open. */
+  /** Redraws if the size has changed, and returns whether the screen is still open. */
   private synchronized boolean resize(Optional<Size> measured) {
     if (measured.isPresent() && !measured.get().equals(size)) {
       size = measured.get();

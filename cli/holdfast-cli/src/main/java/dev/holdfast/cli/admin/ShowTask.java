@@ -11,7 +11,10 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
 
-/** {@code show}: prints the holders and waiters of one name. */
+/**
+ * {@code holdfast show}: prints the holders and waiters of the lock, semaphore or latch with a
+ * given name.
+ */
 public final class ShowTask implements AdminCommand.Task {
 
   private final String name;
@@ -78,7 +81,10 @@ public final class ShowTask implements AdminCommand.Task {
     command.print("  token     " + holder.fencingToken());
   }
 
-  /** Describes a permit count or a shared hold; empty for an exclusive one. */
+  /**
+   * Describes how much a holder or waiter requested: a permit count for a semaphore, "shared" for a
+   * read lock, and nothing for an exclusive lock.
+   */
   private static String formatUnits(LockKind kind, int units) {
     if (kind == LockKind.SEMAPHORE) {
       return ", permits: " + units;

@@ -14,7 +14,10 @@ import java.util.Optional;
 /** {@code ls --watch}: lists the locks repeatedly, until a signal arrives or the reader exits. */
 public final class WatchTask implements AdminCommand.Task {
 
-  /** Limits the time spent listing to about 10%, regardless of the size of the store. */
+  /**
+   * The pause is this many times as long as a listing, so that listing takes about 10% of the time
+   * however large the store is.
+   */
   private static final int PAUSE_FACTOR = 9;
 
   private final String pattern;
@@ -30,7 +33,8 @@ public final class WatchTask implements AdminCommand.Task {
 
   @Override
   public void configure(LockClientBuilder builder) {
-    // Nothing is held, and closing the client on Ctrl-C would be displayed as an outage.
+    // The client holds no locks, so it needs no shutdown hook. The hook would close it on Ctrl-C,
+    // which would be displayed as an outage.
     builder.shutdownHook(false);
   }
 

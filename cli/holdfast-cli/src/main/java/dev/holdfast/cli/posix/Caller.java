@@ -14,8 +14,9 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The process state that the CLI inherited from its caller. The start script records it in {@code
- * HOLDFAST_CALLER_} variables, because both the shell and the JVM change it.
+ * The descriptors, environment and signal settings that the CLI inherited from the process that
+ * started it (the caller). The start script records them in {@code HOLDFAST_CALLER_} variables,
+ * because both the shell and the JVM change them.
  *
  * <p>A <em>raw</em> string has one character per byte, so it keeps bytes that are not valid text.
  */

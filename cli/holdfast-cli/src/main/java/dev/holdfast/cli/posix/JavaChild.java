@@ -4,7 +4,10 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Map;
 
-/** The fallback without {@link Libc}: a child that inherits only the standard streams. */
+/**
+ * A child process started with {@link ProcessBuilder}, for systems where {@link Libc} is
+ * unavailable. It inherits only the standard streams.
+ */
 record JavaChild(Process process) implements Child {
 
   static Child start(List<String> argv, Map<String, String> environment) throws IOException {

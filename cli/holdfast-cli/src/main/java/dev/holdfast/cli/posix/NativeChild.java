@@ -2,7 +2,10 @@ package dev.holdfast.cli.posix;
 
 import dev.holdfast.cli.report.ExitCode;
 
-/** A child that {@link Spawn} started. */
+/**
+ * A child process started with {@code posix_spawnp} by {@link Spawn}, and controlled through the C
+ * library.
+ */
 final class NativeChild implements Child {
 
   private final Libc libc;
@@ -31,7 +34,10 @@ final class NativeChild implements Child {
     }
   }
 
-  /** Also reaps any other child that exits, because as pid 1 this process adopts all orphans. */
+  /**
+   * Also reaps any other child that exits, because this process adopts all orphans when it is pid 1
+   * of a container.
+   */
   @Override
   public int waitFor() {
     int[] status = new int[1];

@@ -10,9 +10,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Starts a command with the descriptors, environment and signal settings of our caller, all of
- * which {@link ProcessBuilder} would change. Falls back to {@link ProcessBuilder} where native
- * calls are unavailable.
+ * Starts a command with the descriptors, environment and signal settings that the CLI itself
+ * inherited, all of which {@link ProcessBuilder} would change. Falls back to {@link ProcessBuilder}
+ * where the C library cannot be called.
  *
  * <p>Used by the main thread only.
  */
@@ -42,7 +42,7 @@ public final class Posix implements AutoCloseable {
       Libc loaded = Libc.load();
       parentDeathPipe = loaded.pipe()[0];
       quitPipe = caller.isRecordedByStartScript() ? new QuitPipe(loaded, onQuit) : null;
-      loaded.call("signal", SIGCHLD, SIG_DFL); // Ignoring it would discard exit codes.
+      loaded.call("signal", SIGCHLD, SIG_DFL); // Ignoring SIGCHLD would discard exit codes.
       for (int signal = 1; signal <= Long.SIZE; signal++) {
         if ((caller.ignoredSignals() & (1L << (signal - 1))) != 0
             && !JVM_RESERVED_SIGNALS.contains(signal)) {
@@ -107,7 +107,8 @@ public final class Posix implements AutoCloseable {
       quitPipe.close();
     }
     while (libc != null && libc.call("waitpid", -1, new int[1], WNOHANG) > 0) {
-      // In a container without an init process, nothing else would reap the idle shells.
+      // Reaps the shells from startIdleShell. In a container without an init process, nothing else
+      // would.
     }
   }
 }

@@ -1,6 +1,6 @@
 package dev.holdfast.cli.posix;
 
-/** The signals that a run receives or sends. */
+/** The signals that {@code holdfast run} receives or sends. */
 public enum Signal {
   HUP(1),
   INT(2),
@@ -31,7 +31,7 @@ public enum Signal {
     return (set & (1L << (number - 1))) != 0;
   }
 
-  /** Whether this signal aborts a run whose command has not started yet. */
+  /** Whether this signal makes {@code holdfast run} exit while it is still waiting for the lock. */
   public boolean abortsLockWait() {
     return this != USR1 && this != USR2 && this != CONT && this != WINCH;
   }

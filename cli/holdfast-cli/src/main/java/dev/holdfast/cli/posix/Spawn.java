@@ -9,8 +9,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * One call of {@code posix_spawnp}. Strings are {@linkplain Caller raw}, and bit N - 1 of a signal
- * set stands for signal N.
+ * The arguments of one {@code posix_spawnp} call. Strings have one character per byte, so that
+ * bytes that are not valid text survive. Bit N - 1 of a signal set stands for signal N.
  *
  * @param descriptors maps each descriptor of the child to ours; all others are closed
  * @param ignoredSignals signals that are not reset to their default action
@@ -29,10 +29,16 @@ record Spawn(
   private static final int ENOEXEC = 8;
   private static final int SIGSET_WORDS = 16;
 
-  /** Larger than either opaque structure in glibc and musl. */
+  /**
+   * Larger than the opaque {@code posix_spawnattr_t} and {@code posix_spawn_file_actions_t} of both
+   * glibc and musl.
+   */
   private static final int STRUCTURE_BYTES = 1_024;
 
-  /** Covers the descriptors that other threads open between the listing and the spawn. */
+  /**
+   * How many descriptors above the highest open one are closed too, because other threads may open
+   * more before the spawn.
+   */
   private static final int DESCRIPTOR_MARGIN = 128;
 
   /** Starts the process and returns its pid. */

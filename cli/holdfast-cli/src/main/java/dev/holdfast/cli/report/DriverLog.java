@@ -7,8 +7,8 @@ import java.util.logging.Logger;
 import java.util.logging.SimpleFormatter;
 
 /**
- * Configures java.util.logging, which the store drivers use, on its first use. Driver messages are
- * shown only with {@code --verbose}, because the library already reports what users need to know.
+ * Configures java.util.logging, which the stores' client libraries (drivers) log to. Their messages
+ * are shown only with {@code --verbose}, because Holdfast already reports what users need to know.
  */
 public final class DriverLog {
 

@@ -4,7 +4,7 @@ import java.text.MessageFormat;
 import java.util.ResourceBundle;
 import org.jspecify.annotations.Nullable;
 
-/** Turns the library's log into notices. Thread-safe. */
+/** Forwards log messages to {@link Notices}, which prints them on standard error. Thread-safe. */
 final class NoticeLogger implements System.Logger {
 
   private final String name;

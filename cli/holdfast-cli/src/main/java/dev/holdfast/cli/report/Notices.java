@@ -16,8 +16,9 @@ public interface Notices {
   void embeddedServer(String address, boolean startedHere);
 
   /**
-   * The lock is still held by another client. The view is empty if the store could not be
-   * inspected.
+   * The lock is still held by another client. {@code view} lists its holders and waiters, and is
+   * empty if the store could not be inspected. {@code position} is this client's place in the
+   * queue.
    */
   void waiting(String lock, Duration waited, Optional<LockView> view, OptionalInt position);
 

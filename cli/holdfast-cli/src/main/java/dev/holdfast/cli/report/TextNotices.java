@@ -12,7 +12,7 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.OptionalInt;
 
-/** Human-readable notices. */
+/** Prints the progress of {@code holdfast run} as human-readable lines. */
 public final class TextNotices implements Notices {
 
   private static final Duration LONG_WAIT = Duration.ofSeconds(2);

@@ -35,7 +35,10 @@ public final class ViewJson {
     return fields;
   }
 
-  /** The unit count is omitted for exclusive requests, where it has no meaning. */
+  /**
+   * Adds the number of permits or shares requested. It is omitted for exclusive requests, where it
+   * has no meaning.
+   */
   private static void putUnits(Map<String, Object> fields, int units) {
     if (units != LockView.ALL_UNITS) {
       fields.put("units", units);

@@ -63,7 +63,10 @@ final class ChildCommand {
     return tree.hasEnded();
   }
 
-  /** Sends TERM to the command and its descendants, except those that have already received it. */
+  /**
+   * Sends TERM to the command and its descendants, except those in {@code scope}, which have
+   * received it directly from its sender.
+   */
   void terminate(SignalScope scope) {
     scanDescendants();
     signal(Signal.TERM, scope);
@@ -72,7 +75,7 @@ final class ChildCommand {
 
   /**
    * Sends KILL to the command and its descendants. May miss a process that is being forked, so
-   * callers repeat the call.
+   * callers repeat this until all have ended.
    */
   void kill() {
     tree.scanOnce();

@@ -65,7 +65,7 @@ final class CommandCheck {
     String shown = StoreAddress.redact(command);
     String hint = "";
     if (ASSIGNMENT.matcher(command).lookingAt()) {
-      // The value may be a secret.
+      // Only the variable's name is shown, because its value may be a secret.
       String name = command.substring(0, command.indexOf('='));
       return new Problem(
           ExitCode.NOT_FOUND,

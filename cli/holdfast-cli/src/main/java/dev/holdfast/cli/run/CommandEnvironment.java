@@ -37,7 +37,10 @@ final class CommandEnvironment {
     environment.merge("HOLDFAST_LOCKS", escape(lease.name()) + "=" + token, (a, b) -> a + " " + b);
   }
 
-  /** The tokens with which enclosing runs acquired a lock of this name, in any store. */
+  /**
+   * The fencing tokens with which enclosing {@code holdfast run} processes acquired a lock of this
+   * name, in any store.
+   */
   static List<String> enclosingTokens(Map<String, String> environment, String name) {
     String prefix = escape(name) + "=";
     return Stream.of(environment.getOrDefault("HOLDFAST_LOCKS", "").split(" ", -1))

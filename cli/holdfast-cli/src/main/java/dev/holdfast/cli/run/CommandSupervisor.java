@@ -41,8 +41,8 @@ final class CommandSupervisor {
   private static final int SIGPIPE = 13;
 
   /**
-   * How long to wait for our own TERM handler: a TERM to our process group can end the command
-   * before the handler has run.
+   * How long to wait for the CLI's own TERM handler after the command has ended. A TERM sent to the
+   * whole process group can end the command before that handler has run.
    */
   private static final Duration TERM_HANDLER_WAIT = Duration.ofMillis(200);
 
@@ -127,7 +127,8 @@ final class CommandSupervisor {
       if (commandEnded != null && mayRelease(commandEnded.exitCode())) {
         return commandEnded.exitCode();
       }
-      // Waiting for unkillable processes protects nothing once the store has freed the lock.
+      // Stop waiting for processes that survived KILL once the store has freed the lock. A revoked
+      // lease is not freed until we release it.
       if (survivorsReported
           && lease.lossReason().filter(reason -> reason != LossReason.REVOKED).isPresent()) {
         return ExitCode.LOST.code();

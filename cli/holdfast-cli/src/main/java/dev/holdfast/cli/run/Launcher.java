@@ -13,8 +13,10 @@ import java.util.Map;
 import java.util.function.Consumer;
 
 /**
- * Starts the command so that its descendants can be found and ended. It is prepared before the lock
- * is requested, so that the preparation does not use up the lease.
+ * Starts the command of {@code holdfast run} so that its descendants can be found and ended. It
+ * sets up the marker that they inherit, the watchdog that kills them if the CLI dies, and two idle
+ * "witness" processes that show whether a signal was sent to other processes too. This happens
+ * before the lock is requested, so that it does not use up the lease.
  */
 final class Launcher implements AutoCloseable {
 

@@ -13,14 +13,14 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The first phase of a run: waits until the lock is granted, the request fails, or a signal ends
- * the wait.
+ * The first phase of {@code holdfast run}: waits until the lock is granted, the request fails, or a
+ * signal ends the wait.
  *
  * <pre>
- *   WAITING --granted--> the command is started
- *           --not granted, or store unavailable--> exit
- *           --INT, TERM, HUP, QUIT, ...--> request cancelled --> exit 128 + n
- *           --USR1, USR2, WINCH, CONT--> WAITING (no command to forward them to yet)
+ *  WAITING --granted--> the command is started
+ *          --not granted, or store unavailable--> exit
+ *          --INT, TERM, HUP, QUIT, ...--> request cancelled --> exit 128 + n
+ *          --USR1, USR2, WINCH, CONT--> WAITING (no command to forward them to yet)
  * </pre>
  */
 final class LockWait {
@@ -66,7 +66,7 @@ final class LockWait {
       } else if (event instanceof RunEvent.Inspected inspected) {
         progress.report(inspected.view(), nowNanos);
       } else if (event instanceof RunEvent.Signalled s && s.signal().abortsLockWait()) {
-        request.cancel(false); // The library releases a grant that races with this.
+        request.cancel(false); // The library releases a lock granted during the cancellation.
         return new Stopped(ExitCode.ofSignal(s.signal().number()));
       }
     }

@@ -9,7 +9,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** Detects a run that requests the lock of an enclosing run. */
+/**
+ * Detects a {@code holdfast run} that requests a lock which an enclosing {@code holdfast run}
+ * holds. Waiting for that lock would deadlock.
+ */
 final class NestedRun {
 
   private NestedRun() {}
@@ -48,7 +51,8 @@ final class NestedRun {
   private static boolean holderAwaitsThisProcess(
       LockView.Holder holder, Map<String, String> environment) {
     long holderPid = holder.party().pid();
-    // The plain Redis format does not store the pid.
+    // The redis-plain format reports the pid as 0, so the holder is then identified through the
+    // environment.
     return Ancestors.inForegroundOf(
         pid -> holderPid == 0 ? ProcessMarker.isEnclosingRun(pid, environment) : pid == holderPid);
   }

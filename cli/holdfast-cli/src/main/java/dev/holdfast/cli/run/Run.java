@@ -145,8 +145,9 @@ public final class Run {
   }
 
   /**
-   * If the lease time exceeds the session TTL, {@code remaining()} reflects only the session, which
-   * will be renewed. The lease time less 1% for clock drift is reported instead.
+   * The value of {@code HOLDFAST_EXPIRES_IN}. If the lease time exceeds the session TTL, {@code
+   * remaining()} reflects only the session, which will be renewed. The lease time less 1% for clock
+   * drift is reported instead.
    */
   private Optional<Duration> expiresIn(Lease lease, LockClient client) {
     return options

@@ -6,8 +6,8 @@ import dev.holdfast.cli.posix.Signal;
 import java.util.Optional;
 
 /**
- * An input to the main thread's event loop. All events pass through one queue to that thread, so
- * the state of a run is never changed concurrently.
+ * An input to the event loop of {@code holdfast run}. All events pass through one queue to the main
+ * thread, so the loop's state is never changed concurrently.
  */
 sealed interface RunEvent {
 

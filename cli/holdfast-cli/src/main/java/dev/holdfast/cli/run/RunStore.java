@@ -9,7 +9,8 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The store of a run: the configured address, or else a reference to the shared embedded server.
+ * The store that {@code holdfast run} uses: the configured address, or else the embedded Redis that
+ * the user's commands share.
  */
 final class RunStore implements AutoCloseable {
 

@@ -17,8 +17,8 @@ import java.util.function.Supplier;
  *
  * <p>Senders such as {@code timeout} and systemd signal our pid first and the other processes next.
  * Each signal is therefore delayed for a short window, and then compared with the signals received
- * by two {@link dev.holdfast.cli.tree.SignalWitness} processes: one in our process group, and one
- * outside it.
+ * by two witnesses. A {@linkplain dev.holdfast.cli.tree.SignalWitness witness} is an idle process
+ * that only collects signals; one is in our process group, and one outside it.
  *
  * <p>Used by the main thread only.
  */
@@ -42,7 +42,8 @@ final class SignalRelay {
   SignalRelay(Supplier<OptionalLong> groupWitness, Supplier<OptionalLong> outsideWitness) {
     this.groupWitness = groupWitness;
     this.outsideWitness = outsideWitness;
-    reset(); // Warms up reset(), which must be fast just after the command starts.
+    reset(); // Loads the classes that reset() needs; its next call, just after the command starts,
+             // must be fast.
   }
 
   /** Discards what the witnesses received before the command started. */

@@ -80,7 +80,9 @@ final class WaitProgress {
     return Duration.ofNanos(nowNanos - startNanos);
   }
 
-  /** Finds our request by pid, since a process has only one request per name. */
+  /**
+   * Finds this process's queue position by pid, since a process has only one request per lock name.
+   */
   private static OptionalInt queuePosition(List<LockView.Waiter> queue) {
     long pid = ProcessHandle.current().pid();
     for (int i = 0; i < queue.size(); i++) {

@@ -12,18 +12,20 @@ import java.util.concurrent.TimeUnit;
  * has ended.
  *
  * <p>The number is passed in two ways, because either copy can be lost. An environment variable
- * survives nested runs. The soft {@code RLIMIT_LOCKS}, which Linux does not enforce, survives
- * {@code env -i} and programs that overwrite their environment with a process title.
+ * survives a nested {@code holdfast run}, which overwrites the limit. The soft {@code RLIMIT_LOCKS}
+ * limit, which Linux does not enforce, survives {@code env -i} and programs that overwrite their
+ * environment with a process title.
  *
  * @param id the random number
- * @param cliStartTime the start time of the CLI; older processes need not be examined
+ * @param cliStartTime the start time of the CLI in clock ticks since boot; older processes need not
+ *     be examined
  */
 public record ProcessMarker(long id, long cliStartTime) {
 
   private static final String PREFIX = "HOLDFAST_RUN_";
   private static final long PROBE_SECONDS = 10;
 
-  /** A marker for one run. */
+  /** Creates a marker for one {@code holdfast run}. */
   public static ProcessMarker create() {
     return new ProcessMarker(
         new SecureRandom().nextLong(1L << 61, 1L << 62),
@@ -35,7 +37,7 @@ public record ProcessMarker(long id, long cliStartTime) {
     return PREFIX + id;
   }
 
-  /** The value of the variable. */
+  /** The value of the environment variable: the CLI's pid. */
   public String value() {
     return Long.toString(ProcessHandle.current().pid());
   }
@@ -50,7 +52,8 @@ public record ProcessMarker(long id, long cliStartTime) {
   }
 
   /**
-   * The arguments to prepend to a command to set the limit; empty if this system does not allow it.
+   * The arguments to prepend to a command to store the number in {@code RLIMIT_LOCKS}; empty if
+   * this system does not allow it.
    */
   public List<String> commandPrefix() throws InterruptedException {
     List<String> prefix = List.of(UtilLinux.path("prlimit"), "--locks=" + id + ":", "--");

@@ -13,9 +13,10 @@ import java.util.StringJoiner;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The processes of one command: those with its {@link ProcessMarker}, their descendants, and all
- * processes found by earlier scans. Process groups are not used, so the command stays in the
- * terminal's foreground job, which it may share with the rest of a pipeline.
+ * The processes of one {@code holdfast run} command: those that inherited its {@link ProcessMarker}
+ * (a random number), their descendants, and all processes found by earlier scans of {@code /proc}.
+ * Process groups are not used, so the command stays in the terminal's foreground job, which it may
+ * share with the rest of a pipeline.
  *
  * <p>Used by the main thread only.
  */
@@ -26,11 +27,14 @@ public final class ProcessTree {
 
   private static final long PAUSE_MAX_MILLIS = 1_000;
 
-  /** Children inherit their parent's role. */
+  /** How a process is treated when the command is stopped. Children inherit their parent's role. */
   private enum Role {
     /** Signalled and awaited. */
     COMMAND,
-    /** The watchdog of a nested run: only awaited, because it has a tree of its own to kill. */
+    /**
+     * The watchdog of a nested {@code holdfast run}: awaited but not signalled, because it must
+     * kill that run's processes.
+     */
     WATCHDOG,
     /**
      * An embedded Redis that a nested run started: neither signalled nor awaited, because other
@@ -49,7 +53,8 @@ public final class ProcessTree {
   private Map<Long, TrackedProcess> trackedProcesses = new LinkedHashMap<>();
 
   /**
-   * The pids in the previous listing of {@code /proc}. A scan skips them unless they are members.
+   * The pids in the previous listing of {@code /proc}. A scan skips them unless they belong to the
+   * tree.
    */
   private Set<Long> examinedPids;
 

@@ -7,7 +7,10 @@ final class Reaper {
 
   private Reaper() {}
 
-  /** Takes the two numbers of the marker, followed by the last snapshot of the tree. */
+  /**
+   * The arguments are the id and start time of the {@link ProcessMarker}, followed by the pid and
+   * start time of each known process.
+   */
   public static void main(String[] arguments) throws InterruptedException {
     ProcessMarker marker =
         new ProcessMarker(Long.parseLong(arguments[0]), Long.parseLong(arguments[1]));

@@ -26,8 +26,9 @@ public final class Watchdog implements AutoCloseable {
   static final List<String> COMMAND = List.of("/bin/sh", "-c", "eval \"$SCRIPT\"", "lock-watchdog");
 
   /**
-   * The environment variables that the watchdog inherits. The marker of an enclosing run is
-   * excluded, because that run's watchdog would otherwise kill this watchdog.
+   * The environment variables that the watchdog inherits. The {@link ProcessMarker} variable of an
+   * enclosing {@code holdfast run} is excluded, because that run's watchdog would otherwise kill
+   * this watchdog.
    */
   private static final Set<String> INHERITED =
       Set.of("PATH", "LD_LIBRARY_PATH", "LANG", "LC_ALL", "LC_CTYPE");

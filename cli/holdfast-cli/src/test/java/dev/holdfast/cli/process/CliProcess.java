@@ -27,7 +27,10 @@ final class CliProcess {
 
   static final Duration TIMEOUT = Duration.ofSeconds(30);
 
-  /** An address suffix, needed because the JVMs of several tests may start at once. */
+  /**
+   * A suffix for store URLs. Connecting can be slow, because the JVMs of several tests may start at
+   * once.
+   */
   static final String LONG_CONNECT_TIMEOUT = "?connectTimeout=30s";
 
   private final ChildProcess process;
@@ -92,7 +95,8 @@ final class CliProcess {
       Files.copy(Path.of("src/main/sh/holdfast"), script);
       List<String> options = new ArrayList<>(jvmOptions);
       options.addAll(ClassArchive.options());
-      // This option would override the start script's own class list recording.
+      // The test's class list option would override the one that the start script passes to the
+      // JVM.
       options.removeIf(option -> option.startsWith("-XX:DumpLoadedClassList"));
       options.replaceAll(option -> '"' + option + '"');
       environment.put(
@@ -157,7 +161,7 @@ final class CliProcess {
       return this;
     }
 
-    /** The notices of a run with {@code --json}. */
+    /** Parses the JSON events that {@code --json} prints on standard error. */
     List<Map<String, Object>> events() {
       return err.lines().map(Json::object).toList();
     }

@@ -112,7 +112,8 @@ class ContentionTest {
     CliProcess holder = start("echo pid $$ ready; exec sleep 600", "--ttl", "12s");
     holder.awaitOut("ready");
     long commandPid = Long.parseLong(holder.out().strip().replaceAll("[^0-9]", ""));
-    // The waiter polls too rarely for this test, so it must wake when the holder's session expires.
+    // With a TTL of 1h the waiter rarely polls, so it acquires in time only if it wakes when the
+    // holder's session expires.
     CliProcess waiter = start("echo in", "--ttl", "1h");
     waiter.awaitErr("waiting for 'demo'");
     holder.kill();

@@ -31,7 +31,10 @@ class InheritanceTest {
         .inScript(script);
   }
 
-  /** Runs the script twice: with Holdfast as {@code "$@"}, and with {@code env}. */
+  /**
+   * Runs the script twice and compares the output: with Holdfast as {@code "$@"}, and with {@code
+   * env}, which runs a command unchanged.
+   */
   private void assertSameOutputWithoutHoldfast(String script) throws IOException {
     CliProcess.Result result =
         script("f() {\n" + script + "\n}; f \"$@\" >a; f env >b; test -s a && diff a b | cat -v")
@@ -102,7 +105,8 @@ class InheritanceTest {
 
   @Test
   void classArchive_doesNotDelayTheCommand() throws IOException {
-    // This java wrapper delays building the archive until the second command has ended.
+    // The start script builds a class data sharing archive in the background. This java wrapper
+    // stalls that build until the second command has ended.
     String script =
         """
         mkdir -m 700 cache; export XDG_CACHE_HOME=$PWD/cache

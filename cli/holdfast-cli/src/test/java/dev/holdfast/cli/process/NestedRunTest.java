@@ -16,7 +16,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A run whose command runs {@code holdfast run} with the same name. */
+/** A {@code holdfast run} whose command starts another {@code holdfast run} for the same lock. */
 @Tag("slow")
 class NestedRunTest {
 

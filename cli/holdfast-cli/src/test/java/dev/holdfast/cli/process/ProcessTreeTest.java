@@ -21,8 +21,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * The command's descendants end before the next holder acquires the lock. They all inherit one file
- * lock, so the kernel reports whether any of them is left.
+ * The command's descendants end before the next holder acquires the lock. They all inherit a {@code
+ * flock} on the file {@code alive}, so that file stays locked while any of them is left.
  */
 @Tag("slow")
 class ProcessTreeTest {
@@ -131,8 +131,8 @@ class ProcessTreeTest {
   }
 
   /**
-   * If the server stopped earlier, a new embedded server would grant the lock while the tree still
-   * runs.
+   * If the embedded Redis stopped earlier, its replacement would grant the lock while the command's
+   * processes still run.
    */
   @Test
   void lastClientKilled_embeddedServerRunsUntilTheTreeHasEnded() throws Exception {
@@ -187,7 +187,8 @@ class ProcessTreeTest {
   @ValueSource(ints = {3, 141})
   void normalExit_killsNothing(int code) throws Exception {
     run("sh work child & started child; exit " + code).run().expect(code);
-    // The server ends only after the watchdog.
+    // The embedded Redis stops only after the watchdog has exited, so any kill would have happened
+    // by then.
     Polling.until(
         CliProcess.TIMEOUT,
         () -> !Files.exists(folder.resolve("state/run")),

@@ -161,7 +161,8 @@ class LeaseMonitorTest {
   @Test
   void systemSuspend_awaitsConfirmationForAtMostASecond() {
     LeaseMonitor monitor = newMonitor(Duration.ofSeconds(5));
-    lease.remaining = Duration.ZERO; // With no loss reason, this means that the session is suspect.
+    lease.remaining =
+        Duration.ZERO; // With no loss reason, this indicates a possible system suspend.
     assertThat(monitor.check(nowNanos)).isEqualTo(SAFE);
     nowNanos += Duration.ofMillis(999).toNanos();
     assertThat(monitor.check(nowNanos)).isEqualTo(SAFE);

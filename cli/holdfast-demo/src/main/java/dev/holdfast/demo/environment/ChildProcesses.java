@@ -55,7 +55,7 @@ public final class ChildProcesses implements AutoCloseable {
   private static List<String> commandPrefix() {
     List<String> prefix = new ArrayList<>(ParentDeathSignal.commandPrefix(System.getenv()));
     if (!prefix.isEmpty()) {
-      // Like setpriv, this is part of util-linux.
+      // setsid is available if setpriv is, because both are part of util-linux.
       prefix.add("setsid");
     }
     return prefix;
@@ -66,7 +66,7 @@ public final class ChildProcesses implements AutoCloseable {
     return folder;
   }
 
-  /** Starts a program. The wrappers exec it, so the returned pid is the program's own. */
+  /** Starts a program. setpriv and setsid exec it, so the returned pid is the program's own. */
   synchronized Process start(ProcessBuilder builder) throws IOException {
     if (closed) {
       throw new DemoFailedException("the demo is shutting down", true);

@@ -11,8 +11,8 @@ import java.util.List;
 import org.h2.tools.Server;
 
 /**
- * An in-memory H2 database with the counter, served to the workers on the loopback address. It
- * requires a password, and clients cannot create other databases.
+ * An in-memory H2 database with the counter that a demo's workers increment under the lock, served
+ * on the loopback address. It requires a password, and clients cannot create other databases.
  */
 public final class Database implements AutoCloseable {
 

@@ -19,8 +19,9 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The store, database and workers for one variant of a demo. All but the database are child
- * processes, and all are stopped on close. Used by the main thread only.
+ * The store, database and workers for one variant of a demo, that is, for one lock implementation.
+ * All but the database are child processes, and all are stopped on close. Used by the main thread
+ * only.
  */
 public final class DemoEnvironment implements AutoCloseable {
 
@@ -111,7 +112,10 @@ public final class DemoEnvironment implements AutoCloseable {
     return proxy;
   }
 
-  /** Starts recording the lock's holder in a store, as a lane of the timeline. */
+  /**
+   * Starts polling a store for the lock's holder, which is drawn in the given lane (row) of the
+   * timeline.
+   */
   public void pollHolder(String lane, String uri) {
     closeables.push(
         variant().isNaive()

@@ -12,7 +12,10 @@ import java.util.List;
 import java.util.Objects;
 import java.util.function.Supplier;
 
-/** Polls a store for the lock's holder on its own thread, and records each change. */
+/**
+ * Polls a store for the lock's holder on its own thread, and records each change in a lane (row) of
+ * the demo's timeline.
+ */
 final class HolderPoller implements AutoCloseable {
 
   private static final long POLL_MILLIS = 15;

@@ -46,7 +46,7 @@ public final class EventLog {
   }
 
   /**
-   * Waits for an event of one of the given types in a lane.
+   * Waits for an event of one of the given types in a lane, that is, from one process or server.
    *
    * @throws DemoFailedException on timeout
    */
@@ -78,7 +78,7 @@ public final class EventLog {
     return (int) events.stream().filter(event -> event.type() == type).count();
   }
 
-  /** Waits until there are {@code count} events of a type, in any lanes. */
+  /** Waits until there are {@code count} events of a type, from any process or server. */
   public synchronized void awaitCount(EventType type, int count, Duration timeout)
       throws InterruptedException {
     long endNanos = System.nanoTime() + timeout.toNanos();

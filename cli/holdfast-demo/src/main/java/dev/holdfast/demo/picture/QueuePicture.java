@@ -5,10 +5,11 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * Draws the result of the queue demo: a bar for each command rate, and a dot for each handoff.
+ * Draws the result of the queue demo: a bar for each lock implementation's Redis command rate, and
+ * a dot for the latency of each handoff.
  *
  * @param title the picture's title
- * @param allSeries one per variant, the naive one first
+ * @param allSeries one per lock implementation, the naive SET NX lock first
  */
 public record QueuePicture(String title, List<Series> allSeries) {
 

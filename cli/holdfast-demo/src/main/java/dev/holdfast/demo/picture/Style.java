@@ -1,8 +1,14 @@
 package dev.holdfast.demo.picture;
 
 /**
- * The style sheet of all pictures. It includes a white background, so that they are legible on dark
- * pages.
+ * The style sheet of all SVG pictures. It includes a white background, so that they are legible on
+ * dark pages.
+ *
+ * <p>The classes {@code waits}, {@code believes} (assumes that it holds the lock), {@code stopped}
+ * and {@code holderN} style bars, and {@code both} shades an overlap of two holders. {@code
+ * damages} marks a write that loses an update, and {@code turned} a request that was not granted.
+ * {@code half} is a panel's heading, {@code in} a label inside a bar, and {@code ground} the
+ * background.
  */
 final class Style {
 

@@ -96,8 +96,8 @@ public final class SvgPicture {
       String label = mark.label();
       double width = label.length() * CHAR_WIDTH;
       double labelX = x(mark.time()) - width / 2;
-      // Adjacent loss marks share one label, drawn to their left because a new lease may start to
-      // their right.
+      // Adjacent "lease lost" and "write rejected" marks share one label, drawn to their left
+      // because a new lease may start to their right.
       if (i + 1 < lane.marks().size() && shareLabel(mark, lane.marks().get(i + 1))) {
         i++;
         Mark last = lane.marks().get(i);
@@ -129,7 +129,7 @@ public final class SvgPicture {
     svg.rect(left, middle - BAR_HEIGHT / 2, Math.max(width, 1), BAR_HEIGHT, style(bar));
     double text = bar.label().length() * CHAR_WIDTH;
     if (text < width) {
-      // Placed at the start of the bar, which no other bar covers.
+      // The label is placed at the start of the bar, because another bar may cover the rest.
       svg.text(left + Math.min(width, text + 14) / 2, middle + 4, "in", bar.label());
     }
   }

@@ -16,7 +16,8 @@ import java.util.List;
  * lock, assuming that it is left over from the crash, although another worker holds it by then.
  *
  * <p>The "restarted" process is started in advance, so that the picture does not depend on JVM
- * startup time.
+ * startup time. The worker command {@code round N} increments the counter under the lock, working
+ * for N ms; with {@code wait}, the write is delayed until {@code go}.
  */
 final class CrashScenario implements FailureScenario {
 

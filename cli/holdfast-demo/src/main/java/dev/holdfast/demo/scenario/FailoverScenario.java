@@ -20,6 +20,9 @@ import java.util.List;
 /**
  * The primary dies before the lock is replicated, and the replica is promoted. The holder A
  * reconnects to the new primary later than B, since real clients never all reconnect at once.
+ *
+ * <p>The worker command {@code round N} increments the counter under the lock, working for N ms;
+ * with {@code wait}, the write is delayed until {@code go}.
  */
 final class FailoverScenario implements FailureScenario {
 

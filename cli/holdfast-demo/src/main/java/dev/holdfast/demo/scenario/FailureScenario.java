@@ -6,7 +6,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 
-/** The script of a failure demo. All variants run the same script with different locks. */
+/** The script of a failure demo. It is run once per variant, that is, per lock implementation. */
 interface FailureScenario {
 
   /** The scenario's name on the command line. */

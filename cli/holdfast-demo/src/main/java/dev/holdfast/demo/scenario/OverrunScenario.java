@@ -10,7 +10,11 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 
-/** The work takes three times the TTL. */
+/**
+ * The work takes three times the TTL, so a lock without renewal expires while its holder is still
+ * working. The worker command {@code round N} increments the counter under the lock, working for N
+ * ms.
+ */
 final class OverrunScenario implements FailureScenario {
 
   @Override

@@ -13,6 +13,9 @@ import java.util.List;
 /**
  * The holder is paused between checking the lock and writing. It resumes after its lease has
  * expired, and writes without noticing the pause.
+ *
+ * <p>The worker command {@code round N} increments the counter under the lock, working for N ms;
+ * with {@code wait}, the write is delayed until {@code go}.
  */
 final class PauseScenario implements FailureScenario {
 

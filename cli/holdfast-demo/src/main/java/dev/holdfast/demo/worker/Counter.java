@@ -12,8 +12,8 @@ import java.sql.Statement;
  * The protected resource: a counter in a database, which workers read and later write back
  * incremented. Not thread-safe.
  *
- * <p>With the guard, each transaction first checks the lease's fencing token. Once a holder has
- * read the counter, writes with older tokens are therefore rejected.
+ * <p>If {@code guarded}, each transaction first checks the lease's fencing token with {@link
+ * JdbcGuard}. Once a holder has read the counter, writes with older tokens are therefore rejected.
  */
 final class Counter implements AutoCloseable {
 

@@ -15,7 +15,9 @@ interface DemoLock extends AutoCloseable {
   /** Releases the lock, ignoring failures. */
   void release();
 
-  /** Cleans up after a restart, as tutorials for this kind of lock recommend. */
+  /**
+   * Cleans up after the worker's restart. The naive lock deletes its key, as tutorials recommend.
+   */
   void cleanUpAfterRestart();
 
   @Override

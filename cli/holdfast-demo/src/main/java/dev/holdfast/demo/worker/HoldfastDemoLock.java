@@ -65,7 +65,8 @@ final class HoldfastDemoLock implements DemoLock {
     if (!refusalReported) {
       refusalReported = true;
       String message = String.valueOf(refused.getMessage()).lines().findFirst().orElse("");
-      // Skip the lock's name and the address at the start of the message.
+      // The demo's only refusal concerns minReplicas. Skip the lock's name and the address that
+      // precede that word.
       int reasonStart = Math.max(0, message.indexOf("minReplicas"));
       reporter.report(EventType.NOT_GRANTED, message.substring(reasonStart));
     }

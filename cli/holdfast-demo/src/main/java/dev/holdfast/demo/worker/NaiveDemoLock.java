@@ -35,7 +35,8 @@ final class NaiveDemoLock implements DemoLock {
           return;
         }
       } catch (RedisException e) {
-        // The server may be silent. Retry on a new connection until the failover has completed.
+        // The server may have stopped responding. Retry on a new connection until the failover has
+        // completed.
         disconnect();
       }
       Thread.sleep(RETRY_MILLIS);

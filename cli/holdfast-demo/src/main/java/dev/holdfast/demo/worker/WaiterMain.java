@@ -32,7 +32,7 @@ public final class WaiterMain {
       }
       warmUp(options);
       reporter.report(EventType.READY);
-      System.in.read(); // Blocks until all processes are ready.
+      System.in.read(); // The demo sends a line when all processes are ready.
       threads.forEach(Thread::start);
       for (Thread thread : threads) {
         thread.join();

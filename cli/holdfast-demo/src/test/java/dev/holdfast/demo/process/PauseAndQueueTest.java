@@ -11,7 +11,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The pause demo with and without the guard, the queue demo, and Ctrl-C. */
+/**
+ * Tests the pause demo with and without the database's fencing token check (the guard), the queue
+ * demo, and Ctrl-C.
+ */
 @Tag("slow")
 class PauseAndQueueTest {
 

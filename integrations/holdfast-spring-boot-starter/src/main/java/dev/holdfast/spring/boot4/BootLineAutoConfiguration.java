@@ -5,7 +5,7 @@ import dev.holdfast.spring.boot.HoldfastConfigurationException;
 import org.springframework.boot.SpringBootVersion;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 
-/** Fails startup if this starter does not match Spring Boot's major version. */
+/** Fails startup if this starter, which is for Spring Boot 4, is used with Spring Boot 3. */
 @AutoConfiguration(before = HoldfastAutoConfiguration.class)
 public class BootLineAutoConfiguration {
 

@@ -49,7 +49,10 @@ class ActuatorTest {
       return new SimpleTracer();
     }
 
-    /** Boot creates this handler only for the tracers that it supports. */
+    /**
+     * Declared here because Spring Boot creates this handler only for the tracers that it supports,
+     * which exclude {@code SimpleTracer}.
+     */
     @Bean
     DefaultTracingObservationHandler spans(SimpleTracer tracer) {
       return new DefaultTracingObservationHandler(tracer);

@@ -10,7 +10,10 @@ import dev.holdfast.testing.server.RedisServer;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
-/** Spring Boot 4 brings Lettuce 7, whose resolver and handshake differ from those of Lettuce 6. */
+/**
+ * Tests connecting with the Lettuce version that Spring Boot manages. Boot 4 uses Lettuce 7, whose
+ * DNS resolver and handshake differ from those of Lettuce 6.
+ */
 class DriverVersionTest {
 
   @Test

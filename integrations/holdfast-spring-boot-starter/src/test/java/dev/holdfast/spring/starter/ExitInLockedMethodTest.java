@@ -16,8 +16,8 @@ import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
 import org.springframework.boot.builder.SpringApplicationBuilder;
 
 /**
- * A locked method that calls {@code System.exit} waits for Spring's shutdown hook, so the hook must
- * not wait for that method.
+ * {@code System.exit} blocks until Spring's shutdown hook has finished. If a locked method calls
+ * it, the hook must not wait for that method, or the two would deadlock.
  */
 @Tag("slow")
 class ExitInLockedMethodTest {

@@ -26,7 +26,10 @@ class RedisTransactionAndPipelineTest {
   @EnableAutoConfiguration
   static class Application {}
 
-  /** Acquires a free lock and tries a busy one, between commands whose replies are deferred. */
+  /**
+   * Acquires a free lock and fails to acquire a held one, while Spring Data Redis defers its
+   * replies in a transaction or pipeline.
+   */
   private record LockingCallback(LockClient locks, boolean transaction)
       implements SessionCallback<Object> {
     @Override

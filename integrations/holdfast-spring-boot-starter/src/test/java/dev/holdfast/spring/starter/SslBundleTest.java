@@ -49,7 +49,7 @@ class SslBundleTest {
         Files.write(certificates.serverKey(), Files.readAllBytes(renewed.serverKey()));
         Files.write(
             certificates.serverCertificate(), Files.readAllBytes(renewed.serverCertificate()));
-        // Redis reads all of its files again when one setting changes.
+        // Changing one TLS setting makes Redis reload all of its certificate and key files.
         raw.command("CONFIG", "SET", "tls-ca-cert-file", renewed.caCertificate().toString());
         Files.write(certificates.caCertificate(), Files.readAllBytes(renewed.caCertificate()));
         Files.write(certificates.clientKey(), Files.readAllBytes(renewed.clientKey()));

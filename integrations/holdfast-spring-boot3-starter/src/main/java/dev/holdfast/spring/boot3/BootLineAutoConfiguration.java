@@ -5,7 +5,9 @@ import dev.holdfast.spring.boot.HoldfastConfigurationException;
 import org.springframework.boot.SpringBootVersion;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 
-/** Fails startup if this starter does not match Spring Boot's major version. */
+/**
+ * Fails startup if this starter, which is for Spring Boot 3, is used with another major version.
+ */
 @AutoConfiguration(before = HoldfastAutoConfiguration.class)
 public class BootLineAutoConfiguration {
 

@@ -5,7 +5,9 @@ import java.time.Duration;
 import java.time.temporal.ChronoUnit;
 import java.util.Objects;
 
-/** Decides when the locks of one registry expire. Thread-safe. */
+/**
+ * Determines the time to live (TTL) of the locks of one {@link HoldfastLockRegistry}. Thread-safe.
+ */
 final class Expiry {
 
   /** The TTL of a lock that is held until it is unlocked. */
@@ -34,7 +36,7 @@ final class Expiry {
     return defaultTtl;
   }
 
-  /** Returns the TTL to apply when an owner requests {@code ttl}. */
+  /** Returns the requested {@code ttl}, or {@link #NEVER} if automatic renewal is on. */
   Duration effectiveTtl(Duration ttl) {
     if (ttl.isNegative()) {
       throw new IllegalArgumentException(

@@ -8,8 +8,9 @@ import java.util.ConcurrentModificationException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One thread's ownership of a lock. Confined to that thread, except that other threads may check
- * its age and whether it has ended.
+ * One thread's ownership of a {@link HoldfastLockRegistry} lock: its lease, reentrant hold count
+ * and time to live (TTL). Confined to that thread, except that other threads may check its age and
+ * whether it has ended.
  */
 final class Hold {
 
@@ -30,8 +31,8 @@ final class Hold {
   private long resumeTtlAtCount;
 
   /**
-   * An earlier, superseded hold that the thread has not unlocked. It becomes current again when
-   * this hold is unlocked.
+   * The thread's earlier hold of this lock, which expired or was lost and has not been unlocked. It
+   * becomes current again when this hold is unlocked.
    */
   private @Nullable Hold previous;
 
@@ -41,7 +42,7 @@ final class Hold {
   Hold(Lease lease, Duration ttl, @Nullable Hold previous) {
     this.lease = lease;
     this.previous = previous;
-    // A lease that has already ended is reported at unlock.
+    // If the lease has already ended, unlock() reports that.
     boolean unused = expireAfter(ttl);
   }
 
@@ -111,8 +112,9 @@ final class Hold {
   }
 
   /**
-   * Records that the owner is being notified of a loss through an exception. A lease whose validity
-   * is merely unconfirmed does not count, because its loss must still be reported later.
+   * Records that the owner is about to receive an exception for the lost lock. Has no effect while
+   * the lease is only in doubt (the store has not confirmed it), because a later loss must still be
+   * reported.
    */
   void observeLoss() {
     lossObserved = lease.lossReason().isPresent();

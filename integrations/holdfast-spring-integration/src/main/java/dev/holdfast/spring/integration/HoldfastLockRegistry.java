@@ -98,8 +98,8 @@ public final class HoldfastLockRegistry implements ExpirableLockRegistry, Renewa
   }
 
   /**
-   * Discards the records of locks that were lost or have expired, and that their threads have not
-   * unlocked. The registry keeps no other state for locks that are not held.
+   * Discards the registry's bookkeeping for locks that were lost or have expired, and that their
+   * threads have not unlocked. The registry keeps no other state for locks that are not held.
    *
    * @param age the minimum time since their acquisition, in milliseconds
    */
@@ -109,7 +109,8 @@ public final class HoldfastLockRegistry implements ExpirableLockRegistry, Renewa
   }
 
   /**
-   * Restarts a lock's TTL. Has no effect on a lock without one, which the client renews.
+   * Restarts a lock's TTL. Has no effect on a lock without a TTL, because the client renews such a
+   * lock automatically.
    *
    * @param lockKey the key of a lock that the calling thread owns
    * @throws IllegalStateException if the thread does not own the lock, or has lost it

@@ -5,7 +5,10 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** The holds of all threads in one registry, including lost locks that have not been unlocked. */
+/**
+ * Tracks which threads own which locks of one {@link HoldfastLockRegistry}, with one {@link Hold}
+ * per thread and lock name. Includes lost locks that have not been unlocked.
+ */
 final class Holds {
 
   private final Map<Owner, Hold> holds = new ConcurrentHashMap<>();

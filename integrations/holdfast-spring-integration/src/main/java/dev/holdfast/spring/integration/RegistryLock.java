@@ -13,8 +13,9 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.dao.CannotAcquireLockException;
 
 /**
- * A lock of the registry. It uses a {@link Lease} handle because its expiry must be adjustable. A
- * lease has no owner thread or hold count, so the registry's {@link Holds} tracks both.
+ * A reentrant lock returned by {@link HoldfastLockRegistry}. It is built on a {@link Lease}, whose
+ * expiry can be changed while the lock is held. A lease has no owner thread or hold count, so the
+ * registry's {@link Holds} tracks both.
  */
 class RegistryLock implements Lock {
 

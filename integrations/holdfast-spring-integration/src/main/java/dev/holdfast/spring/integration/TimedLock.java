@@ -14,7 +14,10 @@ final class TimedLock extends RegistryLock implements DistributedLock {
     super(lock, holds, expiry);
   }
 
-  /** Returns a plain {@link Lock}, so that callers can be loaded without this class. */
+  /**
+   * Creates a lock. The return type is {@link Lock}, so that the JVM can verify the calling class
+   * without loading this one.
+   */
   static Lock of(dev.holdfast.DistributedLock lock, Holds holds, Expiry expiry) {
     return new TimedLock(lock, holds, expiry);
   }

@@ -7,7 +7,10 @@ import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.context.annotation.Bean;
 
-/** Fails startup if {@code holdfast.enabled=false} would let fenced methods run unfenced. */
+/**
+ * Fails startup if {@code holdfast.enabled=false} would let a {@code @Locked(fenced = true)} method
+ * commit without its lock and fencing-token check.
+ */
 @AutoConfiguration(after = HoldfastAutoConfiguration.class)
 @ConditionalOnMissingBean(LockedChecks.class)
 public class HoldfastDisabledAutoConfiguration {

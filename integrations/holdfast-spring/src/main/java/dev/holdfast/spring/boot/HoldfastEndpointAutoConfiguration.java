@@ -20,7 +20,8 @@ public class HoldfastEndpointAutoConfiguration {
   public HoldfastEndpointAutoConfiguration() {}
 
   @Bean
-  // Not on the class, because all of a class's conditions are loaded before the first is evaluated.
+  // This condition is on the method because Spring loads all class-level conditions before it
+  // evaluates any, which would fail without Actuator.
   @ConditionalOnAvailableEndpoint(endpoint = LocksEndpoint.class)
   @ConditionalOnMissingBean
   LocksEndpoint holdfastLocksEndpoint(LockClient client) {

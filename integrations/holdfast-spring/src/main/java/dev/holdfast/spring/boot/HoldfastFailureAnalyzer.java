@@ -10,7 +10,7 @@ import org.springframework.boot.diagnostics.FailureAnalyzer;
 import org.springframework.core.annotation.Order;
 
 /** Explains startup failures caused by Holdfast, and how to fix them. */
-@Order(0) // Before Boot's analyzers, which print property values.
+@Order(0) // Before Boot's analyzers, which print property values that may contain passwords.
 public final class HoldfastFailureAnalyzer implements FailureAnalyzer {
 
   /** Called by Spring Boot. */

@@ -5,9 +5,10 @@ import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.boot.context.properties.bind.DefaultValue;
 
 /**
- * The properties {@code holdfast.fencing.*}.
+ * The properties {@code holdfast.fencing.*}, for {@code @Locked(fenced = true)} methods.
  *
- * @param maxWait The longest wait of a fenced method for its guard row, or for a read replica.
+ * @param maxWait The longest wait of a fenced method for the database row that stores its lock's
+ *     fencing token, or for a read replica to catch up.
  * @param idleTimeout How long a fenced transaction may be idle before the database ends it; 0 for
  *     no limit.
  */

@@ -7,7 +7,8 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
 /**
  * The properties {@code holdfast.jdbc.*}.
  *
- * @param initializeSchema When to create the guard table for fenced methods.
+ * @param initializeSchema When to create the guard table, in which fenced methods store their
+ *     locks' fencing tokens.
  */
 @ConfigurationProperties("holdfast.jdbc")
 public record HoldfastJdbcProperties(@DefaultValue("embedded") InitializeSchema initializeSchema) {}

@@ -134,7 +134,7 @@ public record HoldfastProperties(
   public enum LockNames {
     /** Names are not tagged. */
     NONE,
-    /** The tag is the name's group. */
+    /** The tag is the group that holdfast.metrics.groups assigns to the name. */
     GROUP,
     /** The tag is the name itself. Use only with few distinct names. */
     ALL

@@ -42,7 +42,8 @@ public class LocksEndpoint {
   }
 
   /**
-   * Returns this process's leases and waiters, or the store's view of one name.
+   * Returns this process's leases and waiters, or the holders and waiters of one name as the store
+   * reports them.
    *
    * @param name the name of a lock; null for all locks of this process
    * @return a map for JSON; null if the lock has no holder or waiter
@@ -120,7 +121,8 @@ public class LocksEndpoint {
         view.holders(),
         it -> {
           Map<String, Object> holder = identityJson(it.party());
-          // Other clients that share the store's format may not record the time.
+          // The epoch means unknown: another library's client that uses the same store may not
+          // record when it acquired the lock.
           if (!it.since().equals(Instant.EPOCH)) {
             holder.put("since", it.since().toString());
           }

@@ -12,10 +12,10 @@ import org.springframework.boot.context.properties.bind.Bindable;
 import org.springframework.boot.context.properties.source.ConfigurationPropertyName;
 
 /**
- * Handles values under one prefix that Spring Boot cannot convert. It parses durations such as
- * {@code 1m30s}, and redacts a store address that was given for the wrong property, because Boot's
- * failure report prints the value. A converter is not used, because it would also affect the
- * application's own properties.
+ * Handles the property values under one prefix that Spring Boot fails to convert. It parses
+ * durations such as {@code 1m30s}. If a store address was given for the wrong property, it redacts
+ * the password, because Boot's failure report prints the value. This is a bind handler rather than
+ * a converter, because a converter would also affect the application's own properties.
  */
 final class PropertyBinding extends AbstractBindHandler {
 

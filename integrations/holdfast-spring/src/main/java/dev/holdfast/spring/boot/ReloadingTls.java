@@ -17,8 +17,9 @@ import org.springframework.boot.ssl.SslBundles;
 import org.springframework.boot.ssl.SslManagerBundle;
 
 /**
- * Key and trust manager factories that follow the reloads of an SSL bundle. Stores get new managers
- * from them for every connection.
+ * Key and trust manager factories that follow the reloads of an SSL bundle. The lock client gets
+ * new managers from these factories for every connection, so new connections use the reloaded
+ * certificates.
  */
 final class ReloadingTls {
 
@@ -46,7 +47,8 @@ final class ReloadingTls {
     Factories initial = Factories.of(bundle);
     ReloadingTls tls = new ReloadingTls(initial);
     if (registry != null) {
-      // Connection details provide the bundle but not its name.
+      // Spring's connection details provide the bundle but not its name, so search the registry for
+      // it.
       for (String name : registry.getBundleNames()) {
         if (registry.getBundle(name).equals(bundle)) {
           registry.addBundleUpdateHandler(name, updated -> tls.reload(name, updated));

@@ -36,8 +36,9 @@ final class StoreChoice {
     }
 
     /**
-     * Sets the layout option. A store that lacks this option rejects the address. The in-memory
-     * store is exempt, because tests substitute it for Redis.
+     * Sets the address's {@code layout} option, which selects Holdfast's own or Redisson-compatible
+     * Redis keys. Stores without this option reject such an address. An in-memory address is left
+     * unchanged, because tests substitute it for Redis.
      */
     Store withLayout(HoldfastProperties.@Nullable Layout layout) {
       StoreAddress address = parse(url);

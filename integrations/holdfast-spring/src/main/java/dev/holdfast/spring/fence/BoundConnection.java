@@ -11,9 +11,10 @@ import org.springframework.jdbc.datasource.DataSourceUtils;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
- * Provides fenced connections for a data source that the application uses without its proxy. This
- * holder is bound to the thread between the transactions of a fenced call, so that {@code
- * JdbcTemplate} and other users of {@link DataSourceUtils} obtain their connection from it.
+ * Provides fenced connections (proxies that check the fencing token before each commit) when the
+ * application uses a data source directly instead of through its fencing proxy. This holder is
+ * bound to the thread between the transactions of a {@code @Locked(fenced = true)} call, so that
+ * {@code JdbcTemplate} and other users of {@link DataSourceUtils} obtain their connection from it.
  * Confined to that thread.
  */
 final class BoundConnection extends ConnectionHolder {
@@ -25,7 +26,7 @@ final class BoundConnection extends ConnectionHolder {
     super(handle);
     this.source = source;
     this.handle = handle;
-    // Forces a transaction manager to open its own connection.
+    // Makes a transaction manager open its own connection instead of reusing this holder's.
     setSynchronizedWithTransaction(true);
   }
 

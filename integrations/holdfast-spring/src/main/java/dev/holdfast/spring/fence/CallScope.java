@@ -11,8 +11,9 @@ import org.springframework.transaction.TransactionStatus;
 import org.springframework.transaction.support.DefaultTransactionDefinition;
 
 /**
- * The scope of one fenced call. It installs the call's {@link Fence} on the thread, and ensures
- * that no transaction of the call stays open after it ends. Confined to the calling thread.
+ * Sets up and cleans up one call of a {@code @Locked(fenced = true)} method. It makes the call's
+ * state, its {@link Fence}, current on the thread, and ensures that no transaction of the call
+ * stays open after the call ends. Confined to the calling thread.
  */
 final class CallScope implements AutoCloseable {
 
@@ -56,8 +57,9 @@ final class CallScope implements AutoCloseable {
     for (FencedManager manager : fence.setup.managers()) {
       if (manager.proxyBypassable
           && propagation == TransactionDefinition.PROPAGATION_NOT_SUPPORTED) {
-        // Suspend the caller's transaction here. If the transaction advice did so, there would be
-        // no chance to bind a connection afterwards.
+        // Suspend the caller's transaction now, so that a fenced connection can be bound to the
+        // thread below. If Spring's transaction advice suspended it later, there would be no hook
+        // for that.
         TransactionStatus nonTransactionalScope = manager.manager.getTransaction(NO_TRANSACTION);
         cleanupSteps.push(() -> manager.manager.commit(nonTransactionalScope));
       }

@@ -7,9 +7,10 @@ import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The strategy for verifying a call's tokens in a database. {@link ConnectionFence} calls these
- * methods on the application's thread and connection, and checks the leases itself. A rejection is
- * thrown as the result of {@link Fence#reject}.
+ * The strategy for verifying the fencing tokens of a {@code @Locked(fenced = true)} call in a
+ * database. {@link ConnectionFence} calls these methods on the application's thread and connection,
+ * and checks the leases itself. To reject a call, an implementation throws the exception that
+ * {@link Fence#reject} returns.
  */
 interface CommitCheck {
 
@@ -31,9 +32,9 @@ interface CommitCheck {
    * The first use of a connection in a call.
    *
    * @param readOnly whether the application has set the connection's read-only flag
-   * @param routedBy the lazy data source that chose this connection for a read-only transaction, if
-   *     any. The connection may then lead to a replica, which must not be written to even if it
-   *     accepts writes
+   * @param routedBy the lazy data source (one that picks its database at the first statement) that
+   *     chose this connection for a read-only transaction, if any. The connection may then lead to
+   *     a replica, which must not be written to even if it accepts writes
    * @param isWrite whether the pending statement is classified as a write
    */
   record FirstUse(
@@ -52,19 +53,22 @@ interface CommitCheck {
   void beforeRouting(Fence fence, DataSource source) throws SQLException;
 
   /**
-   * Records the tokens, which fences off earlier holders. The connection has no open transaction
-   * before or after this call.
+   * Records the tokens, so that earlier holders can no longer commit. The connection has no open
+   * transaction before or after this call.
    */
   Access recordTokens(Fence fence, FirstUse use) throws SQLException;
 
-  /** Fences off earlier holders within a transaction that has switched to another schema. */
+  /**
+   * Like {@link #recordTokens}, but inside an open transaction that has switched to another schema.
+   */
   void recordTokensInTransaction(Fence fence, Connection connection) throws SQLException;
 
   /**
    * Verifies the tokens, and blocks later holders until the transaction ends.
    *
-   * @param skipRowUpdate whether a call's guard row must not be modified, because this transaction
-   *     may be read-only, or the change would make another transaction of the call fail
+   * @param skipRowUpdate true for a call whose guard row, which stores its lock's highest token,
+   *     must be locked but not modified: this transaction may be read-only, or the change would
+   *     make another transaction of the call fail
    */
   void beforeCommit(Fence fence, Connection connection, Predicate<Fence> skipRowUpdate)
       throws SQLException;

@@ -10,8 +10,10 @@ import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks the transactions of one connection. In a fenced call, it fences off earlier holders before
- * the first statement, and runs the {@link CommitCheck} before every commit. Like the connection,
+ * Tracks the transactions of one connection. During a fenced call (a call of a
+ * {@code @Locked(fenced = true)} method, represented by a {@link Fence}), it records the fencing
+ * tokens in the database's guard table before the first statement, so that earlier lock holders can
+ * no longer commit. It then runs the {@link CommitCheck} before every commit. Like the connection,
  * it is used by one thread at a time.
  */
 final class ConnectionFence {
@@ -24,7 +26,10 @@ final class ConnectionFence {
   /** Whether the application, rather than the pool, has set the read-only flag. */
   boolean readOnly;
 
-  /** The lazy data source that has chosen this connection for a read-only transaction. */
+  /**
+   * The lazy data source (one that picks its database at the first statement) that has chosen this
+   * connection for a read-only transaction.
+   */
   @Nullable DataSource routedBy;
 
   /**
@@ -35,7 +40,7 @@ final class ConnectionFence {
 
   private Access access = Access.UNGUARDED;
 
-  /** The combined kind of the open transaction's statements. */
+  /** The most conservative {@link SqlKind} among the open transaction's statements. */
   private SqlKind transactionKind = SqlKind.NONE;
 
   /** Whether the open transaction began within a Spring transaction, which will end it. */
@@ -94,8 +99,8 @@ final class ConnectionFence {
     }
     if (fence != null && !isCallersTransaction(fence)) {
       owningCall = fence;
-      // Skip settings: they lock no rows, and SET TRANSACTION must be the transaction's first
-      // statement.
+      // Do not set the idle timeout before a SET statement: it locks no rows, and SET TRANSACTION
+      // must be the transaction's first statement.
       if (idleTimeoutReset == null && !kind.isSetting() && access != Access.UNGUARDED) {
         idleTimeoutReset = Fence.callUnfenced(() -> fence.setup.limitIdleTime(connection));
       }
@@ -124,7 +129,8 @@ final class ConnectionFence {
     }
     if (kind == SqlKind.SCHEMA_SWITCH || kind == SqlKind.LOCAL_SCHEMA_SWITCH) {
       if (owningCall != null && transactionKind.mayWrite()) {
-        // At commit time, this schema's guard table will no longer be accessible.
+        // Verify now, because the current schema's guard table will no longer be accessible at
+        // commit time.
         verifyOrRejectCall(owningCall, false);
       }
       callWithRecordedTokens = null;
@@ -280,7 +286,8 @@ final class ConnectionFence {
           && owningCall.callChain.contains(fence)
           && connection.getTransactionIsolation() > Connection.TRANSACTION_READ_COMMITTED;
     } catch (SQLException failure) {
-      // That transaction can no longer commit.
+      // The other connection is broken, so its transaction can no longer commit and its snapshot
+      // does not matter.
       return false;
     }
   }
@@ -377,8 +384,9 @@ final class ConnectionFence {
     } else if (!returnedNormally) {
       rollBackQuietly();
     } else if (inCallback || !transactionKind.writes()) {
-      // A possible write that is not a definite write is a query outside a transaction, on a pool
-      // without auto-commit.
+      // Without a definite write, the transaction contains only queries that call functions, run
+      // outside a Spring transaction on a pool with auto-commit off. Commit them as auto-commit
+      // would.
       commitOrRejectCall(fence);
     } else {
       rollBackQuietly();

@@ -8,8 +8,8 @@ import org.springframework.util.ClassUtils;
 import org.springframework.util.function.SingletonSupplier;
 
 /**
- * Proxies the data sources of an application that has a fenced method, and leaves those of other
- * applications alone. Thread-safe.
+ * Proxies the application's data sources so that commits can be checked against fencing tokens, but
+ * only if the application has a {@code @Locked(fenced = true)} method. Thread-safe.
  */
 public final class DataSourcePostProcessor implements BeanPostProcessor {
 

@@ -18,7 +18,10 @@ import org.springframework.jdbc.datasource.TransactionAwareDataSourceProxy;
 import org.springframework.jdbc.datasource.lookup.AbstractRoutingDataSource;
 import org.springframework.util.ClassUtils;
 
-/** Makes a data source return {@linkplain FencedConnection fenced connections}. Immutable. */
+/**
+ * Makes a data source return {@linkplain FencedConnection fenced connections}, which check the
+ * lock's fencing token before each commit. Immutable.
+ */
 final class DataSourceProxy implements MethodInterceptor {
 
   private final DataSource target;
@@ -102,7 +105,8 @@ final class DataSourceProxy implements MethodInterceptor {
     factory.setProxyTargetClass(canSubclass(target));
     factory.addInterface(FencedDataSource.class);
     factory.addAdvice(new DataSourceProxy(target, replacesBean));
-    // With Devtools, the application's classes are in a child of our loader.
+    // With Spring Boot Devtools, the application's classes are in a child of Holdfast's class
+    // loader.
     ClassLoader loader = target.getClass().getClassLoader();
     return (DataSource)
         factory.getProxy(

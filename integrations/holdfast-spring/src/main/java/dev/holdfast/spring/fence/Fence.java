@@ -21,7 +21,12 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.dao.DataAccessException;
 import org.springframework.transaction.TransactionException;
 
-/** One call of a fenced method and the outcome of its transactions. Confined to its thread. */
+/**
+ * The state of one call of a fenced method ({@code @Locked(fenced = true)}): its lease, its
+ * connections and the outcome of its transactions. Such a call may commit only while its fencing
+ * token is the highest in the lock's guard row, a row in the application's database. Confined to
+ * its thread.
+ */
 final class Fence {
 
   /** JDBC work. */
@@ -54,7 +59,9 @@ final class Fence {
   /** The open connections that the outermost call has used. Another thread may close one. */
   final Set<ConnectionFence> connections;
 
-  /** The unfinished Spring transactions, innermost first. Shared by the chain. */
+  /**
+   * The unfinished Spring transactions, innermost first. Shared by all calls in {@link #callChain}.
+   */
   final Deque<FencedManager.OpenTransaction> openTransactions;
 
   /** The guard row as this call last saw it in a writable database. */
@@ -128,7 +135,10 @@ final class Fence {
     callChain.forEach(fence -> fence.reachedCommit = true);
   }
 
-  /** Throws unless every lock of the chain is held and none of their calls has been rejected. */
+  /**
+   * Throws unless this call and all enclosing fenced calls still hold their locks and have not been
+   * rejected.
+   */
   void requireLeases() {
     for (Fence fence : callChain) {
       fence.throwIfRejected();

@@ -16,9 +16,9 @@ import org.springframework.jdbc.datasource.ConnectionProxy;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
- * Reports a connection's statements and commits to its {@link ConnectionFence}. Where data sources
- * wrap each other, the innermost proxy reports and the others only delegate. Like the connection,
- * it is used by one thread at a time.
+ * A connection proxy that reports statements and commits to its {@link ConnectionFence}, which
+ * checks the lock's fencing token. Where data sources wrap each other, the innermost proxy reports
+ * and the others only delegate. Like the connection, it is used by one thread at a time.
  */
 final class FencedConnection implements InvocationHandler {
 
@@ -81,7 +81,10 @@ final class FencedConnection implements InvocationHandler {
     return transactionCompleted;
   }
 
-  /** Unlike {@link #resolveFence}, this leaves a lazy connection unopened. */
+  /**
+   * Returns the current fence. Unlike {@link #resolveFence}, this leaves a lazy connection
+   * unopened.
+   */
   ConnectionFence fence() {
     return fence;
   }
@@ -115,7 +118,8 @@ final class FencedConnection implements InvocationHandler {
               && (fence.readOnly
                   || TransactionSynchronizationManager.isCurrentTransactionReadOnly());
       if (call != null && routed) {
-        // This may become a replica's connection. Record the tokens before it is opened.
+        // The lazy data source may choose a read replica, where tokens cannot be written. Record
+        // them on the primary first.
         call.requireLeases();
         Fence.runUnfenced(() -> call.setup.check().beforeRouting(call, source));
       }

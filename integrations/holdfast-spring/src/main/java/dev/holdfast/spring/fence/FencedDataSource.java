@@ -5,8 +5,9 @@ import org.springframework.aop.RawTargetAccess;
 import org.springframework.core.InfrastructureProxy;
 
 /**
- * Implemented by the proxy of a data source whose connections are fenced. As an infrastructure
- * proxy, it shares transactions with code that uses the original.
+ * Implemented by a data source proxy whose connections check the lock's fencing token before each
+ * commit. As an infrastructure proxy, it shares transactions with code that uses the original data
+ * source.
  */
 public interface FencedDataSource extends InfrastructureProxy, RawTargetAccess {
 

@@ -14,9 +14,11 @@ import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
- * Listens to one JDBC or JPA transaction manager, and tracks a fenced call's open transactions.
- * Connection proxies normally do the fencing. If the data source is not a proxied bean, this class
- * fences the work that bypasses the proxies. Immutable; runs on the transaction's thread.
+ * Listens to one JDBC or JPA transaction manager, and tracks the open transactions of a
+ * {@code @Locked(fenced = true)} call. Connection proxies normally do the fencing, that is, they
+ * check the lock's fencing token before each commit. If the data source is not a proxied bean, this
+ * class does that for the work that bypasses the proxies. Immutable; runs on the transaction's
+ * thread.
  */
 final class FencedManager implements TransactionExecutionListener {
 
@@ -50,8 +52,8 @@ final class FencedManager implements TransactionExecutionListener {
   }
 
   /**
-   * Fences off earlier holders now, if the JPA provider could read before the first transaction
-   * records the tokens.
+   * Records the fencing tokens now, if the JPA provider could read before the first transaction
+   * records them. Otherwise an earlier holder could still commit after that read.
    *
    * @param expectsQueries whether the method may query this database outside a transaction
    */
@@ -150,7 +152,8 @@ final class FencedManager implements TransactionExecutionListener {
     if (connection == null) {
       return;
     }
-    // Spring has no callback after it has unbound the transaction's connection.
+    // Rebind the non-transactional connection when this connection is released, because Spring has
+    // no callback after it has unbound a transaction's connection.
     connection.onRelease(openTransaction::resumeBoundConnection);
     if (TransactionSynchronizationManager.isSynchronizationActive()) {
       TransactionSynchronizationManager.registerSynchronization(openTransaction);

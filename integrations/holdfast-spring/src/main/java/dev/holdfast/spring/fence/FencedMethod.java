@@ -11,7 +11,11 @@ import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.annotation.AnnotationTransactionAttributeSource;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
-/** Runs a method so that every commit on its thread is fenced. Immutable. */
+/**
+ * Runs a {@code @Locked(fenced = true)} method so that every commit on its thread is fenced: it
+ * succeeds only if the lock is still held and the database has accepted no higher fencing token.
+ * Immutable.
+ */
 public final class FencedMethod {
 
   /** The method, including its transaction advice. */
@@ -109,7 +113,8 @@ public final class FencedMethod {
     }
     checkCallersTransaction();
     if (joinsCallersTransaction()) {
-      // The test decides the outcome of its transaction, after the lock's release.
+      // Only a test-managed transaction can be joined here. The test commits or rolls it back after
+      // the lock's release, so there is no commit to check.
       return body.run();
     }
     Fencing.Setup setup = fencing.setup(methodName);

@@ -16,8 +16,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Proxies a statement, and checks the fence before anything that the statement commits. Like its
- * connection, it is used by one thread at a time.
+ * Proxies a statement, so that the lock's fencing token is checked before anything that the
+ * statement commits. Like its connection, it is used by one thread at a time.
  */
 final class FencedStatement implements InvocationHandler {
 
@@ -61,7 +61,8 @@ final class FencedStatement implements InvocationHandler {
     if (args != null && args[0] instanceof String sql) {
       kind = fence.kindOf(sql);
       concurrencyIndex = 2;
-      // Check now, not only at execution: binding a large object already writes.
+      // Record the fencing token now, not only at execution, because binding a large object to a
+      // parameter already writes to the database.
       fence.ensureFenced(kind);
     }
     boolean updatable =

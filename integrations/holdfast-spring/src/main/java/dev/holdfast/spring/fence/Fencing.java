@@ -34,8 +34,9 @@ import org.springframework.transaction.support.AbstractPlatformTransactionManage
 import org.springframework.transaction.support.TransactionSynchronizationUtils;
 
 /**
- * Attaches fencing to an application's transaction managers. Created for the first fenced method,
- * so other applications are left untouched. Thread-safe.
+ * Attaches fencing, the check of a lock's fencing token before each commit, to an application's
+ * transaction managers. Created for the first {@code @Locked(fenced = true)} method, so
+ * applications without one are left untouched. Thread-safe.
  */
 public final class Fencing {
 
@@ -94,7 +95,10 @@ public final class Fencing {
     return known == null ? attach(methodName) : known;
   }
 
-  /** Creates the guard table in the primary database, so that a failure shows at startup. */
+  /**
+   * Creates the guard table, which stores the fencing tokens, in the primary transaction manager's
+   * database, so that a failure shows at startup.
+   */
   void prepare(String methodName) {
     FencedManager primary = setup(methodName).primary();
     InitializeSchema mode = schemaInitialization();
@@ -109,7 +113,8 @@ public final class Fencing {
         guardTable().create(connection);
       }
     } catch (SQLException | RuntimeException failure) {
-      // A router throws an unchecked exception if no request has chosen its database.
+      // A routing data source throws an unchecked exception at startup, because no request has
+      // selected a database yet.
       if (mode == InitializeSchema.ALWAYS && failure instanceof SQLException) {
         throw new DataAccessResourceFailureException(
             "Could not initialize the guard table (holdfast.jdbc.initialize-schema)", failure);

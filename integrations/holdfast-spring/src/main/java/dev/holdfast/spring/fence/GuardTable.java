@@ -12,12 +12,17 @@ import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Verifies tokens against the table of a {@link JdbcGuard}. It caches nothing about a database,
- * because one data source may lead to several. Immutable.
+ * Verifies fencing tokens against the table of a {@link JdbcGuard}, which has one row per lock with
+ * the highest accepted token. Each {@link Fence} is one call of a {@code @Locked(fenced = true)}
+ * method. Nothing about a database is cached, because one data source may lead to several.
+ * Immutable.
  */
 final class GuardTable implements CommitCheck {
 
-  /** A lock's row; {@code checks} is 0 if it is missing. */
+  /**
+   * A lock's row: its highest accepted token, and {@code checks}, a modification counter that is 0
+   * if the row is missing.
+   */
   record Row(long token, long checks, boolean serverIsReadOnly) {}
 
   private static final int MAX_ATTEMPTS = 3;

@@ -26,9 +26,9 @@ final class Jpa {
   private Jpa() {}
 
   /**
-   * Proxies the data source of an entity manager factory, in case it is not a bean. A lazy data
-   * source is proxied even if no fenced method is known yet, because it cannot be fenced
-   * afterwards.
+   * Proxies the data source of an entity manager factory, in case it is not a bean. A {@code
+   * LazyConnectionDataSourceProxy} is proxied even if no {@code @Locked(fenced = true)} method is
+   * known yet, because its commits could not be intercepted later.
    */
   static void proxyDataSourceOfFactory(Object bean, Supplier<Boolean> hasFencedMethod) {
     if (bean instanceof LocalContainerEntityManagerFactoryBean factory) {

@@ -14,9 +14,9 @@ import org.springframework.jdbc.datasource.lookup.AbstractRoutingDataSource;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
- * Prevents a fenced call from reading replica data that predates its lock. The token is recorded on
- * the primary after every earlier holder's commit, so a replica that has the token has those
- * commits too. Runs on the calling thread.
+ * Prevents a {@code @Locked(fenced = true)} call from reading database replica data that predates
+ * its lock. The fencing token is recorded on the primary after every earlier holder's commit, so a
+ * replica that has the token has those commits too. Runs on the calling thread.
  */
 final class Replicas {
 
@@ -32,8 +32,9 @@ final class Replicas {
    * already.
    */
   static void recordIfNeeded(GuardTable table, Fence fence, DataSource source) throws SQLException {
-    // A second connection to the primary could deadlock the pool. An exclusive holder can detect on
-    // the replica whether it recorded its token in the right database; a reader cannot.
+    // Avoid a second connection to the primary, which could deadlock the pool. With several
+    // primaries, the token may have gone to the wrong one. An exclusive holder notices that when
+    // its token does not reach the replica; a read-lock holder cannot, so it always records again.
     boolean connectedToPrimary =
         fence.recordedRow != null
             && fence.connections.stream().anyMatch(ConnectionFence::isWritable);
@@ -60,7 +61,7 @@ final class Replicas {
 
   private static void recordTokensOnPrimary(GuardTable table, Fence fence, DataSource source)
       throws SQLException {
-    // Routers commonly choose the replica by this flag.
+    // Clear the read-only flag, because routing data sources commonly use it to choose a replica.
     boolean readOnly = TransactionSynchronizationManager.isCurrentTransactionReadOnly();
     TransactionSynchronizationManager.setCurrentTransactionReadOnly(false);
     try (Connection connection = source.getConnection()) {
@@ -126,8 +127,9 @@ final class Replicas {
   }
 
   /**
-   * A reader records no token, so it waits for the last writer's commit, which increments {@code
-   * checks}.
+   * An exclusive holder waits for its own token. A read-lock holder stores no token, so it waits
+   * until the replica's row has the primary's token and {@code checks} counter, which each writer's
+   * commit increments.
    */
   private static boolean hasCaughtUp(Fence fence, Row replica) {
     Row primary = fence.recordedRow;

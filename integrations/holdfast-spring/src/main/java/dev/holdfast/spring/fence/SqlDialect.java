@@ -9,7 +9,10 @@ import java.sql.Statement;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
-/** The session settings and error codes that fencing needs from each database. */
+/**
+ * The database-specific session settings and error codes that are needed to check fencing tokens
+ * before a commit.
+ */
 enum SqlDialect {
   POSTGRESQL("pg_is_in_recovery() OR current_setting('default_transaction_read_only') = 'on'") {
     @Override

@@ -6,15 +6,17 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * What a statement may do, classified by its keywords. The syntax of literals and comments differs
- * by database, so words inside them are never ignored: at worst they make the classification more
- * conservative.
+ * What an SQL statement may do, classified by its keywords. A more conservative kind assumes more
+ * side effects. The syntax of literals and comments differs by database, so words inside them are
+ * never ignored: at worst they make the classification more conservative.
  */
 @SuppressWarnings("EnumOrdinal") // The constants are ordered from least to most conservative.
 enum SqlKind {
   /** No statement. */
   NONE,
-  /** Selects another schema for the session, which may have another guard table. */
+  /**
+   * Selects another schema for the session. That schema may have its own table of fencing tokens.
+   */
   SCHEMA_SWITCH,
   /** Changes a setting. */
   SETTING,
@@ -113,8 +115,8 @@ enum SqlKind {
 
   private static SqlKind ofQuery(String sql, int start) {
     SqlKind kind = READ;
-    // A write keyword in an apparent literal counts only as a possible write: the query must still
-    // run on a replica.
+    // A write keyword that seems to be inside a string literal counts only as a possible write, so
+    // that such a query is still allowed on a read replica.
     boolean quoted = false;
     Matcher tokens = TOKEN.matcher(sql).region(start, sql.length());
     String previous = "";
@@ -125,7 +127,8 @@ enum SqlKind {
       }
       String word = tokens.group(1) == null ? ";" : tokens.group(1).toLowerCase(Locale.ROOT);
       if (WRITE_WORDS.contains(word)) {
-        // FOR UPDATE writes nothing, but its locks end with the transaction.
+        // FOR UPDATE writes nothing, but its row locks end with the transaction, so it counts as a
+        // possible write.
         boolean lockingClause =
             (previous.equals("for") || previous.equals("key")) && !isSetStatement(sql, start);
         if (!quoted && !lockingClause) {

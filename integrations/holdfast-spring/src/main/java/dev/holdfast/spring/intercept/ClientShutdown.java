@@ -6,9 +6,9 @@ import org.springframework.beans.factory.config.DestructionAwareBeanPostProcesso
 import org.springframework.beans.factory.support.AbstractBeanDefinition;
 
 /**
- * Shuts a {@link LockClient} bean down gracefully just before Spring closes it, which would release
- * locks that are in use. This runs after dependent beans are destroyed, so their destroy methods
- * can still acquire and release.
+ * Shuts a {@link LockClient} bean down gracefully just before Spring closes it, because closing
+ * alone would release locks that are still in use. This runs after dependent beans are destroyed,
+ * so their destroy methods can still acquire and release locks.
  */
 public final class ClientShutdown implements DestructionAwareBeanPostProcessor {
 

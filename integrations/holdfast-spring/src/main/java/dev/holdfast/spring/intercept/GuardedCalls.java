@@ -36,7 +36,10 @@ public final class GuardedCalls implements SmartLifecycle {
    */
   private record RunningCall(long startNanos, @Nullable Thread thread) {
 
-    /** False if this call is itself stopping the application, and so cannot finish first. */
+    /**
+     * False if this call's thread is itself stopping the application: waiting for the call would
+     * then deadlock.
+     */
     boolean canFinish() {
       return thread == null
           || (thread != Thread.currentThread()

@@ -56,7 +56,8 @@ final class LockName {
    * Parses a template.
    *
    * @param methodName the method, for messages
-   * @param rejectAmbiguous whether ambiguous values are rejected instead of logged
+   * @param rejectAmbiguous whether to reject, instead of log, values that name the same lock only
+   *     if all callers pass them in the same form, such as an unsorted set
    * @throws LockedDeclarationException if it is malformed, or refers to an unknown parameter
    */
   LockName(
@@ -231,8 +232,8 @@ final class LockName {
         problem -> {
           throw new IllegalArgumentException(messagePrefix(part) + subject + problem);
         };
-    // An ambiguous name is kept unchanged: changing it would split the lock during a rolling
-    // deploy.
+    // Only warn, and do not normalize the name: during a rolling deploy, old and new instances
+    // would then use different locks.
     Consumer<String> warn =
         problem -> {
           if (!warned.getAndSet(true)) {

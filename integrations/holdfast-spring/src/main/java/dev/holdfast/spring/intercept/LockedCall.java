@@ -62,8 +62,9 @@ record LockedCall(
 
   /** Invokes the method under a lease that an outer call has acquired. */
   @Nullable Object proceedReentrant(Lease lease) throws Throwable {
-    // Refresh the entities if the outer call is not fenced: an earlier holder can still commit
-    // until a fenced call has recorded the token.
+    // If this method is fenced (its commits check the fencing token) and the outer call is not,
+    // reload the cached JPA entities: an earlier holder can still commit until the token is
+    // recorded in the database.
     return run(lease, method.fenced() != null && !FencedMethod.isFenced(lease, method.exclusive()));
   }
 
@@ -79,7 +80,8 @@ record LockedCall(
   }
 
   /**
-   * The refresh reads from the database like the method itself, so it must run inside the fence.
+   * Reloads the cached entities if requested, then invokes the method. The reload reads from the
+   * database, so in a fenced call it must run under the same token checks as the method.
    */
   private @Nullable Object invokeMethod(boolean refresh) throws Throwable {
     if (!refresh || !method.refreshEntities()) {

@@ -64,7 +64,7 @@ public final class LockedChecks implements SmartInitializingSingleton {
   }
 
   /**
-   * Finds a fenced method without relying on any Holdfast bean.
+   * Finds a {@code @Locked(fenced = true)} method without relying on any Holdfast bean.
    *
    * @param beans all beans
    * @return the method, for a message; empty if there is none
@@ -117,13 +117,15 @@ public final class LockedChecks implements SmartInitializingSingleton {
     }
     checkSelfCalls(type, unfenced, false);
     checkSelfCalls(type, fenced.keySet(), true);
-    // A lazy bean is prepared by its first call, when its migrations have run.
+    // Skip lazy beans: their first call prepares the fencing table, after the database migrations
+    // have run.
     if (instance != null
         && !(instance instanceof FactoryBean)
         && !(unfenced.isEmpty() && fenced.isEmpty())
         && !isMock(instance)) {
       checkAdvice(beanName, instance, type, !fenced.isEmpty());
-      // A method reference would link FencedMethod, which needs the optional spring-tx.
+      // A loop, because a method reference would load FencedMethod, which needs the optional
+      // spring-tx.
       for (FencedMethod method : fenced.values()) {
         method.prepare();
       }
@@ -147,7 +149,10 @@ public final class LockedChecks implements SmartInitializingSingleton {
     }
   }
 
-  /** A bypassed lock fails startup for a fenced method, and is a warning for others. */
+  /**
+   * Reports a way to bypass the lock: fails startup for a fenced method, and logs a warning for
+   * others.
+   */
   private void report(boolean fenced, String problem) {
     if (fenced) {
       throw FencedMethod.unfenceableError("A method", problem);

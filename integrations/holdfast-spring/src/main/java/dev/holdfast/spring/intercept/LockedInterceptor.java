@@ -173,8 +173,8 @@ public final class LockedInterceptor implements MethodInterceptor {
   /**
    * Releases the lease.
    *
-   * @param failure the method's exception, to which a loss is added as suppressed; null if it
-   *     succeeded
+   * @param failure the method's exception, to which a {@code LockLostException} is added as
+   *     suppressed; null if the method succeeded
    */
   void release(LockedCall call, Lease lease, @Nullable Throwable failure) {
     try {

@@ -11,7 +11,7 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The parsed and validated annotation of one method.
+ * The parsed and validated {@code @Locked} annotation of one method.
  *
  * @param methodName the method, for messages
  * @param name the lock name template
@@ -28,7 +28,8 @@ import org.jspecify.annotations.Nullable;
  * @param leaseParameter the index of the parameter that gets the lease; -1 for none
  * @param result the kind of return type
  * @param client the name of the client bean; empty for the only one
- * @param fenced fences the method's transactions; null if it is not fenced
+ * @param fenced checks the fencing token before each of the method's commits; null unless the
+ *     annotation sets {@code fenced}
  */
 record LockedMethod(
     String methodName,

@@ -80,7 +80,8 @@ public final class LockedMethods {
     if (onMethod != null
         || !Modifier.isPublic(method.getModifiers())
         || method.isSynthetic()
-        // Logging the object calls toString, which must not wait for the lock.
+        // A class-level annotation does not apply to Object's methods: logging calls toString,
+        // which must not wait for the lock.
         || ReflectionUtils.isObjectMethod(method)) {
       return onMethod;
     }

@@ -18,8 +18,9 @@ import org.springframework.expression.spel.ast.Ternary;
 import org.springframework.util.ObjectUtils;
 
 /**
- * Finds the values that an expression concatenates, where null or an empty string would go
- * unnoticed. SpEL has no hook for intermediate results, so they are evaluated a second time.
+ * Finds the values that a SpEL expression in a lock name concatenates, so that they can be
+ * validated: a null or empty operand would go unnoticed in the result. SpEL has no hook for
+ * intermediate results, so the operands are evaluated a second time.
  */
 final class NameOperands {
 
@@ -98,7 +99,8 @@ final class NameOperands {
     try {
       action.accept(node.getValue(state));
     } catch (EvaluationException notEvaluable) {
-      // The whole expression succeeded, so it never reached this operand.
+      // The whole expression evaluated without error, so its evaluation never reached this failing
+      // operand.
     }
   }
 

@@ -21,7 +21,10 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.ObjectUtils;
 
-/** Checks that a value identifies a lock, with the same text in every process. */
+/**
+ * Checks that a value used in a lock name is not missing, and formats to the same text in every
+ * process.
+ */
 final class NameValueValidator {
 
   /** The output of Object.toString for an array, a lambda, or (group 1) a possible class name. */

@@ -25,8 +25,8 @@ final class ReactiveCalls {
   private static final String OBSERVATION_KEY = "micrometer.observation";
 
   /**
-   * A Reactor context key that marks work under a lock, whose nested calls are admitted during
-   * shutdown.
+   * A Reactor context key that marks work running under a lock. Nested {@code @Locked} calls from
+   * such work are still allowed during shutdown.
    */
   private static final String UNDER_LOCK_KEY = "holdfast.locked";
 

@@ -69,12 +69,18 @@ final class Releases {
         : failure;
   }
 
-  /** Whether the store has a minimum hold time for a method that never started. */
+  /**
+   * Whether the lock was acquired with a minimum hold time ({@code atLeast}), but the method never
+   * started. The store would otherwise keep the lock for work that did not run.
+   */
   static boolean mustCancelMinimumHold(GuardedCalls calls, LockedCall call, Lease lease) {
     return call.lockWithMinimumHold().isPresent() && calls.heldFor(lease).isEmpty();
   }
 
-  /** Schedules the release if the client has to enforce the rest of a minimum hold time. */
+  /**
+   * If the store does not enforce the minimum hold time, schedules the release for when that time
+   * has passed. Returns whether it did.
+   */
   private static boolean scheduleDelayedRelease(GuardedCalls calls, LockedCall call, Lease lease) {
     if (call.lockWithMinimumHold().isPresent()) {
       return false;
@@ -91,7 +97,8 @@ final class Releases {
   private static void reportReleaseFailure(
       LockedCall call, RuntimeException releaseFailure, @Nullable Throwable failure) {
     boolean lost = releaseFailure instanceof LockLostException;
-    // A fenced call's commits are valid, and an exception could make the caller repeat them.
+    // A fenced method's commits were each checked against the fencing token, so they are valid. An
+    // exception could make the caller repeat them.
     boolean logsLoss = call.method().onLost() == OnLost.LOG || call.method().fenced() != null;
     // If the release's outcome is unknown, the lock was still held until the work ended, so the
     // call has not failed.

@@ -34,7 +34,7 @@ final class SelfCalls {
    */
   static List<String> find(Class<?> type, Set<String> signatures) {
     Set<String> targets = new HashSet<>(signatures);
-    // A generic supertype calls the erased signature.
+    // Also match bridge methods, because code in a generic supertype calls the erased signature.
     for (Method method : ReflectionUtils.getAllDeclaredMethods(type)) {
       if (signatures.contains(signature(BridgeMethodResolver.findBridgedMethod(method)))) {
         targets.add(signature(method));
@@ -91,7 +91,8 @@ final class SelfCalls {
           new ClassReader(bytes).accept(this, ClassReader.SKIP_FRAMES);
         }
       } catch (IOException | RuntimeException unreadable) {
-        // The class file is newer than Spring's ASM supports, so skip the check.
+        // The class file cannot be read or parsed, for example because it is newer than Spring's
+        // ASM supports. Skip the check.
         return;
       }
       if (canReachBeanInstance) {
@@ -126,7 +127,8 @@ final class SelfCalls {
         @Nullable String signature,
         String @Nullable [] exceptions) {
       if (!canReachBeanInstance || (access & (Opcodes.ACC_BRIDGE | Opcodes.ACC_STATIC)) != 0) {
-        // A bridge only forwards to the overriding method, and a static method has no this.
+        // A bridge method only forwards to the overriding method. Static methods and static nested
+        // classes have no reference to the bean.
         return null;
       }
       return new MethodVisitor(SpringAsmInfo.ASM_VERSION) {

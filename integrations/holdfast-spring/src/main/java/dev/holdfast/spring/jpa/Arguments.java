@@ -7,7 +7,10 @@ import java.util.Set;
 import org.hibernate.Hibernate;
 import org.jspecify.annotations.Nullable;
 
-/** The arguments of a locked method, which it can modify without loading them. */
+/**
+ * The objects passed to a {@code @Locked} method, compared by identity. The method can modify an
+ * entity or collection argument directly, without loading it again under the lock.
+ */
 final class Arguments {
 
   private final @Nullable Object[] arguments;

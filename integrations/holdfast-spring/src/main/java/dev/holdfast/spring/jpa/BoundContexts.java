@@ -17,7 +17,11 @@ import org.springframework.orm.jpa.EntityManagerFactoryUtils;
 import org.springframework.orm.jpa.EntityManagerHolder;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
-/** Refreshes the entity managers that Spring has bound to the thread. */
+/**
+ * Reloads the entities of the entity managers that Spring has bound to the thread. Runs after a
+ * {@code @Locked} method has acquired its lock, so that the method does not see data that was
+ * loaded before the lock.
+ */
 final class BoundContexts {
 
   private static final Logger LOGGER = System.getLogger(PersistenceContexts.class.getName());
@@ -31,7 +35,10 @@ final class BoundContexts {
 
   private BoundContexts() {}
 
-  /** Returns an action to run when the method has ended. */
+  /**
+   * Refreshes the entity managers. Returns an action to run when the {@code @Locked} method has
+   * ended.
+   */
   static Runnable refresh(
       String methodName, @Nullable Object[] arguments, boolean suspendsTransaction) {
     if (REFRESHING.get() != null) {
@@ -69,7 +76,7 @@ final class BoundContexts {
       String methodName,
       @Nullable Object[] arguments,
       List<Runnable> afterCall) {
-    // Unlike unwrap, this does not fail for another provider.
+    // Unlike unwrap, getDelegate does not fail if the JPA provider is not Hibernate.
     Object provider = manager.getDelegate();
     try {
       if (!HIBERNATE_PRESENT || !SessionRefresh.supports(provider)) {

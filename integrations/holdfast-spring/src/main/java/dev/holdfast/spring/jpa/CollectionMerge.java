@@ -15,12 +15,14 @@ import org.hibernate.persister.collection.CollectionPersister;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Merges one collection with its rows: reloads it if they have changed, then reapplies the caller's
- * additions and removals.
+ * Merges a Hibernate collection with its database rows after a lock is acquired: reloads it if the
+ * rows have changed, then reapplies the caller's unflushed additions and removals. It compares
+ * three versions: {@code loaded} (the session's snapshot), {@code current} (in memory) and {@code
+ * stored} (in the database).
  *
- * <p>The owner gets a new collection object, as it does from {@code EntityManager.refresh}, because
- * the caller may be iterating over the old one. Only a collection that is an argument of the call
- * is refilled in place.
+ * <p>The owning entity gets a new collection object, as it does from {@code EntityManager.refresh},
+ * because the caller may be iterating over the old one. Only a collection that is an argument of
+ * the {@code @Locked} method is refilled in place.
  */
 final class CollectionMerge {
 
@@ -63,7 +65,8 @@ final class CollectionMerge {
   private boolean isReplaced() {
     ManagedEntity owner = collection.owner();
     Object value = instance.getValue();
-    // An enhanced entity does not hold a lazy collection before the first access.
+    // A bytecode-enhanced entity does not reference a lazy collection before the first access, so a
+    // missing reference alone does not mean that it was replaced.
     return (instance.wasInitialized() || owner.referencedWhenLoaded(value))
         && !owner.references(value);
   }
@@ -104,8 +107,8 @@ final class CollectionMerge {
   }
 
   /**
-   * Changes that were queued before an inverse collection was initialized are in its snapshot,
-   * although they are not in the database.
+   * Returns the snapshot without the changes that Hibernate queued before an inverse collection was
+   * initialized. The snapshot includes those changes, although they are not in the database.
    */
   private List<Element> withoutQueuedChanges(List<Element> snapshot) {
     List<Element> loaded = new ArrayList<>(snapshot);
@@ -158,8 +161,8 @@ final class CollectionMerge {
       storedChanges.addAll(Elements.minus(loaded, stored));
       return storedChanges.stream().noneMatch(it -> hasKey(added, it) || hasKey(removed, it));
     }
-    // Removing the same value on both sides conflicts, because each side may have replaced it with
-    // an edited value.
+    // It is a conflict if both the caller and another writer removed the same value, because each
+    // may have replaced it with an edited value.
     return collection.elementType().isEntityType() || Elements.minus(removed, stored).isEmpty();
   }
 

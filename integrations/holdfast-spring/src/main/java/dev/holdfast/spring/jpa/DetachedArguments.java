@@ -13,9 +13,9 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.util.ReflectionUtils;
 
 /**
- * Finds detached entity arguments that would overwrite another holder's update if the method saved
- * them. They cause only a warning, because the method may use only their id, or may intend to
- * replace the row.
+ * Finds detached entities among the arguments of a {@code @Locked} method that would overwrite
+ * another lock holder's update if the method saved them. They cause only a warning, because the
+ * method may use only their id, or may intend to replace the row.
  */
 final class DetachedArguments {
 
@@ -46,7 +46,10 @@ final class DetachedArguments {
     return argument.getClass().isAnnotationPresent(Entity.class);
   }
 
-  /** The class of an argument that has an id, no version and no context; null if there is none. */
+  /**
+   * Returns the class of an entity argument that has an id, has no {@code @Version}, and is not
+   * managed by any of the entity managers; null if there is none.
+   */
   static @Nullable Class<?> find(@Nullable Object[] arguments, List<EntityManager> contexts) {
     for (Object argument : arguments) {
       if (argument != null

@@ -10,7 +10,10 @@ import org.hibernate.metamodel.mapping.ForeignKeyDescriptor;
 import org.hibernate.metamodel.mapping.ManagedMappingType;
 import org.jspecify.annotations.Nullable;
 
-/** Fetch joins for the to-one associations that Hibernate would load with a query for each row. */
+/**
+ * Builds HQL fetch joins for an entity's eager to-one associations, which Hibernate would otherwise
+ * load with one query per row.
+ */
 final class EagerJoins {
 
   private static final int MAX_DEPTH = 4;

@@ -13,7 +13,10 @@ import org.hibernate.collection.spi.PersistentCollection;
 import org.hibernate.persister.collection.CollectionPersister;
 import org.jspecify.annotations.Nullable;
 
-/** Reads every kind of collection, and its snapshot, as a list of comparable elements. */
+/**
+ * Reads every kind of Hibernate collection, and its snapshot, as a list of elements that can be
+ * compared.
+ */
 final class Elements {
 
   /**
@@ -21,7 +24,8 @@ final class Elements {
    *
    * @param index the position or the map key; null for sets and bags
    * @param value the element itself
-   * @param comparisonKey equal for rows with the same stored values
+   * @param comparisonKey the keys of the index and the value; equal for rows with the same stored
+   *     values
    */
   record Element(@Nullable Object index, Object value, List<@Nullable Object> comparisonKey) {}
 

@@ -11,8 +11,9 @@ import org.hibernate.type.Type;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Merges one entity with its row. Each attribute has three values: {@code loaded} when the session
- * last read or wrote it, {@code current} in the entity, and {@code stored} in the database.
+ * Merges one Hibernate entity with its database row after a lock is acquired, keeping the caller's
+ * unflushed changes. Each attribute has three values: {@code loaded} when the session last read or
+ * wrote it, {@code current} in the entity, and {@code stored} in the database.
  */
 final class EntityMerge {
 
@@ -68,7 +69,8 @@ final class EntityMerge {
       throw entity.conflict("has unflushed changes, but its row has been deleted");
     }
     if (arguments.contains(entity.instance)) {
-      // Once it is detached, the method's changes to it would be dropped without an error.
+      // A deleted entity is detached, so the method's changes to this argument would be dropped
+      // without an error.
       throw entity.conflict("is an argument, but its row has been deleted");
     }
   }
@@ -151,7 +153,10 @@ final class EntityMerge {
     }
   }
 
-  /** Identical changes conflict too: both sides may have added 1 to the same balance. */
+  /**
+   * Throws if both the caller and another writer changed the attribute. Identical changes conflict
+   * too: each may have added 1 to the same balance.
+   */
   private void checkMergeable(
       String name,
       Type type,

@@ -54,18 +54,19 @@ record ManagedCollection(
     return persister.getRole().substring(entityName.length() + 1);
   }
 
-  // Deprecated since 6.0, but still in 7, and the mapping model has no counterpart of a Type.
+  // Deprecated since Hibernate 6.0 but still present in 7; its newer mapping model has no
+  // equivalent of Type.
   @SuppressWarnings("removal")
   CollectionType type() {
     return persister.getCollectionType();
   }
 
-  @SuppressWarnings("removal") // As above.
+  @SuppressWarnings("removal") // Same reason as for type().
   Type elementType() {
     return persister.getElementType();
   }
 
-  @SuppressWarnings("removal") // As above.
+  @SuppressWarnings("removal") // Same reason as for type().
   Type indexType() {
     return persister.getIndexType();
   }

@@ -15,7 +15,10 @@ import org.hibernate.type.ComponentType;
 import org.hibernate.type.Type;
 import org.jspecify.annotations.Nullable;
 
-/** An entity in the caller's session, with Hibernate's bookkeeping for it. */
+/**
+ * A JPA entity in the Hibernate session of a locked method's caller, with Hibernate's bookkeeping
+ * for it. Used to update the entity to the current database state after the lock is acquired.
+ */
 final class ManagedEntity {
 
   final SessionImplementor session;
@@ -47,7 +50,10 @@ final class ManagedEntity {
             + "', which has also changed in the database since it was loaded");
   }
 
-  /** Sets an attribute, and the value that the next flush compares it with. */
+  /**
+   * Sets an attribute's current value, and its loaded value, against which the next flush checks
+   * for changes.
+   */
   void set(int attribute, @Nullable Object value, @Nullable Object loadedValue) {
     persister.setValue(instance, attribute, value);
     Object[] loadedState = entry.getLoadedState();

@@ -1,6 +1,8 @@
 package dev.holdfast.spring.jpa;
 
-/** An entity cannot be brought up to date without losing a change. */
+/**
+ * Thrown if a JPA entity cannot be updated to the current database state without losing a change.
+ */
 final class MergeConflictException extends Exception {
 
   private static final long serialVersionUID = 1L;
@@ -8,7 +10,10 @@ final class MergeConflictException extends Exception {
   private final String entityName;
   private final transient Object id;
 
-  /** {@code problem} continues a sentence whose subject is the entity. */
+  /**
+   * Creates an exception whose message is the entity's name and id followed by {@code problem},
+   * such as "has been deleted".
+   */
   MergeConflictException(String entityName, Object id, String problem) {
     super(entityName + " with id " + id + " " + problem, null, false, false);
     this.entityName = entityName;

@@ -6,8 +6,9 @@ import org.hibernate.engine.spi.SessionImplementor;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
- * Provides the session's own connection, in the caller's transaction or else in a short new one.
- * PostgreSQL cannot read a {@code @Lob} without a transaction.
+ * Provides a Hibernate session's connection for reading, inside the caller's transaction or else
+ * inside a short new one. The transaction is needed because PostgreSQL cannot read a {@code @Lob}
+ * without one.
  */
 final class ReadTransaction implements AutoCloseable {
 
@@ -28,7 +29,8 @@ final class ReadTransaction implements AutoCloseable {
     if (restoreAutoCommit) {
       connection.setAutoCommit(false);
     } else if (ownsTransaction) {
-      // In a pool without auto-commit, an earlier lazy load has left its snapshot open.
+      // Without auto-commit, an earlier lazy load may have left a transaction open. End it, so that
+      // the reads do not see its old snapshot.
       connection.rollback();
     }
   }

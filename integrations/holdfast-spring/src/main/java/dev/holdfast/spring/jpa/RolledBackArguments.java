@@ -13,8 +13,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Makes it safe to retry a locked method that has an entity as its argument. A rollback detaches
- * the entity but does not undo the method's changes to it. A retry would apply those changes twice,
- * and to state from before the lock, so it receives a freshly loaded entity instead.
+ * the entity but does not undo the method's changes to it. A retry with that entity would apply the
+ * changes twice, on top of stale state, so the retry receives a freshly loaded entity instead.
  */
 final class RolledBackArguments {
 
@@ -35,7 +35,10 @@ final class RolledBackArguments {
 
   private RolledBackArguments() {}
 
-  /** Replaces, in the array, the entities that the rollback of an earlier call has detached. */
+  /**
+   * Replaces each argument that an earlier call's rollback has detached with a freshly loaded
+   * entity. Modifies the array.
+   */
   static void reloadDetached(Object hibernateSession, @Nullable Object[] arguments)
       throws MergeConflictException {
     SessionImplementor session = (SessionImplementor) hibernateSession;

@@ -19,8 +19,9 @@ import java.util.Date;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Recognizes differences that were caused by the column rather than by another writer. A session
- * remembers the value that it wrote, which the column may have rounded or padded.
+ * Detects whether a value differs from the stored one only because the database column rounded or
+ * padded it. Hibernate remembers the exact value that it wrote, so such a difference would
+ * otherwise be mistaken for another writer's change.
  */
 final class Rounding {
 
@@ -51,7 +52,8 @@ final class Rounding {
         return true;
       }
     }
-    // The column may not keep the offset.
+    // Equal instants count as the same value, because the column may not store the time zone
+    // offset.
     return error.isZero();
   }
 

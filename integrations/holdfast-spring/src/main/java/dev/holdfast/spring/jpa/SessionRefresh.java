@@ -17,8 +17,9 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
- * Refreshes one Hibernate session by a three-way merge of the loaded state, the entities' current
- * state and the database state.
+ * Refreshes the entities of one Hibernate session by a three-way merge of their state when loaded,
+ * their state in memory and their state in the database. A {@code providerSession} parameter is the
+ * JPA provider's session behind an {@code EntityManager}.
  *
  * <p>Hibernate's own refresh would cost a query for each entity, discard unflushed changes, and
  * cascade to children that are changed or not yet inserted.
@@ -126,14 +127,16 @@ final class SessionRefresh {
       throws MergeConflictException {
     stored.read(entities);
     Values values = new Values(session, stored);
-    // Every conflict is found before anything is changed.
+    // Constructing a merge detects its conflicts, so all conflicts are found before any entity is
+    // changed.
     List<EntityMerge> merges = new ArrayList<>();
     for (ManagedEntity entity : entities) {
       merges.add(new EntityMerge(entity, stored, values, arguments));
     }
     merges.forEach(EntityMerge::detachIfDeleted);
     merges.forEach(EntityMerge::applyToAttributes);
-    // Sets hash their elements, which must be up to date by now.
+    // Collections come after attributes, because a Set hashes its elements, whose hash codes may
+    // depend on their attributes.
     merges.forEach(EntityMerge::applyToCollections);
     merges.forEach(EntityMerge::notifyListeners);
   }

@@ -26,8 +26,10 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.util.ReflectionUtils;
 
 /**
- * The current database state, loaded as copies into a temporary session on the caller's connection.
- * Costs one query for each entity type and for each role of an initialized collection.
+ * The current database state of the entities in a caller's Hibernate session. The rows are loaded
+ * as separate entity instances ("copies") into a temporary session on the caller's connection.
+ * Costs one query for each entity type, and one for each collection attribute (a "role" in
+ * Hibernate) that the caller has initialized.
  */
 final class StoredState implements AutoCloseable {
 
@@ -71,7 +73,8 @@ final class StoredState implements AutoCloseable {
   void read(List<ManagedEntity> entities) {
     temporarySession.setCacheMode(CacheMode.IGNORE);
     temporarySession.setFetchBatchSize(FETCH_BATCH_SIZE);
-    // Only a writable entity keeps its loaded state from before its @PostLoad methods ran.
+    // Load the copies as writable: only then does Hibernate keep their state from before any
+    // @PostLoad method changed it.
     temporarySession.setDefaultReadOnly(false);
     boolean filtered = copyFilters();
     readEntities(entities);
@@ -93,7 +96,10 @@ final class StoredState implements AutoCloseable {
     return entry != null && entry.getPersister() == entity.persister ? entry : null;
   }
 
-  /** The attributes of an entity whose row exists, including the lazy ones that it has loaded. */
+  /**
+   * Returns the stored attribute values of an entity whose row exists, including the lazy
+   * attributes that the caller's instance has loaded.
+   */
   Object[] attributes(ManagedEntity entity, EntityEntry entry, Object[] loaded) {
     Object copy = context.getEntity(entry.getEntityKey());
     EntityPersister persister = entity.persister;
@@ -152,7 +158,7 @@ final class StoredState implements AutoCloseable {
     }
     types.forEach(
         (type, entitiesOfType) -> {
-          // Some may have been loaded through an earlier type's fetch joins.
+          // Skip the entities that the fetch joins of an earlier query have already loaded.
           entitiesOfType.removeIf(entity -> rowExists(entity.entry.getEntityKey()));
           select(type, EagerJoins.of(type), entitiesOfType);
         });

@@ -17,9 +17,10 @@ import org.hibernate.type.Type;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Compares values of the caller's session with those of the stored copies, and transfers them to
- * that session. Never relies on {@code equals} of entities or embeddables, and loads nothing to
- * compare.
+ * Compares and converts entity attribute values between two Hibernate sessions: that of a locked
+ * method's caller, and the temporary one in which {@link StoredState} loads fresh copies from the
+ * database. Never relies on {@code equals} of entities or embeddables, and a comparison never
+ * triggers loading.
  */
 final class Values {
 
@@ -44,7 +45,10 @@ final class Values {
     return type.isEntityType() || type.isAnyType();
   }
 
-  /** Collections always compare as equal, because they are merged separately. */
+  /**
+   * Whether two values would be stored identically. Collections always compare as equal, because
+   * they are merged separately.
+   */
   boolean same(Type type, @Nullable Object one, @Nullable Object other) {
     return one == other || Objects.equals(comparisonKey(type, one), comparisonKey(type, other));
   }
@@ -128,7 +132,7 @@ final class Values {
   /**
    * Converts a stored value to the form in which the caller's session would load it.
    *
-   * @param replaced the value that it replaces, whose collections are kept
+   * @param replaced the attribute's current value in the caller's session; its collections are kept
    * @param owner the entity or embeddable that has the attribute
    */
   @Nullable Object toCallerValue(

@@ -1,8 +1,8 @@
 /**
- * Brings the JPA persistence contexts of a thread up to date when it has acquired a lock. Not
- * public API.
+ * Refreshes a thread's JPA persistence contexts after the thread has acquired a lock. Not public
+ * API.
  *
- * <p>One binary serves Hibernate 6.6 and 7, so this package may call only those methods of
+ * <p>The same jar supports Hibernate 6.6 and 7, so this package may call only those methods of
  * Hibernate's API and SPI that have the same signature in both.
  */
 @NullMarked

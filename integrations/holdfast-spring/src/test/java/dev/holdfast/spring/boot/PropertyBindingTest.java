@@ -93,8 +93,8 @@ class PropertyBindingTest {
   }
 
   /**
-   * Returns the report that Boot would choose, among the analyzers that need no constructor
-   * arguments.
+   * Returns the startup failure description that Spring Boot would print. Skips the failure
+   * analyzers that need constructor arguments.
    */
   private static String report(Throwable failure) {
     return SpringFactoriesLoader.forDefaultResourceLocation()

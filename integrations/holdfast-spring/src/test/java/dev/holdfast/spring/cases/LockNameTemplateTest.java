@@ -27,6 +27,10 @@ import org.springframework.stereotype.Component;
 
 /**
  * Each form of lock name template evaluates as documented, never to the expression's source text.
+ *
+ * <p>A value in a lock name is <i>stable</i> if its text is the same in every process, unlike an
+ * identity hash code. An <i>ambiguous</i> value, such as an {@code Optional} or a {@code HashSet},
+ * is probably a mistake and causes a warning.
  */
 class LockNameTemplateTest {
 

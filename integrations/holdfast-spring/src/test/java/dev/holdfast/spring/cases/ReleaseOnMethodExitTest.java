@@ -15,7 +15,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * With every option except a minimum hold, the lock is released when the method returns or throws.
+ * The lock is released when a {@code @Locked} method returns or throws, with every option except
+ * {@code atLeast} (the minimum hold time).
  */
 class ReleaseOnMethodExitTest {
 

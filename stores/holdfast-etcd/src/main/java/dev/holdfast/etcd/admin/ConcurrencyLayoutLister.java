@@ -19,8 +19,9 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Lists locks in the concurrency layout, where an entry is any key that ends with its own lease id.
- * Each lock found is then read separately, because the keys of different locks may be interleaved.
+ * Lists locks in the concurrency layout (the key layout of {@code etcdctl lock}), where a lock
+ * request is any key that ends with its own lease id. Each lock found is then read separately,
+ * because the keys of different locks may be interleaved.
  */
 public final class ConcurrencyLayoutLister {
 

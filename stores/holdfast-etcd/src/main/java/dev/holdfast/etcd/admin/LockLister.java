@@ -22,8 +22,8 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Lists the resources in use. Keys are read in key order, which keeps each resource's keys
- * together. The cursor is the first key of the next page.
+ * Lists the resources in use: first locks, then semaphores, then latches. Keys are read in key
+ * order, which keeps each resource's keys together. The cursor is the first key of the next page.
  */
 public final class LockLister {
 

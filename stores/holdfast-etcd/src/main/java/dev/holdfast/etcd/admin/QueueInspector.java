@@ -24,7 +24,11 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongFunction;
 import java.util.stream.Stream;
 
-/** Reads queues and builds their views, with one TTL query per holding session. */
+/**
+ * Reads the queues of locks and semaphores, and converts them to {@link LockView}s. A queue has one
+ * entry (etcd key) for each holder or waiter. The remaining TTL is queried once per etcd lease that
+ * a holder uses.
+ */
 public final class QueueInspector {
   private final Cluster cluster;
   private final long deadlineNanos;
@@ -74,8 +78,8 @@ public final class QueueInspector {
   private CompletableFuture<QueuePrefix> readOldest(ResourceId resource, int maxEntries) {
     QueueLayout layout = new QueueLayout(cluster.keys(), resource);
     KeyRange range = layout.range();
-    // The permits key is read separately: it may have been created after the entries, and so not be
-    // among the oldest keys.
+    // A semaphore's number of permits is stored in a key of its own. That key is read separately,
+    // because it may be newer than the entries and so not be among the oldest keys.
     List<Op> reads =
         layout.isSemaphore()
             ? List.of(

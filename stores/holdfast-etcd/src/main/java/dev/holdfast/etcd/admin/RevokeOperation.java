@@ -19,7 +19,11 @@ import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 
-/** Writes a revocation notice under the holder's lease, provided that its entry still exists. */
+/**
+ * Revokes a held lock by writing a revocation notice: a key that the holder's session watches. The
+ * notice is attached to the holder's etcd lease, and is written only if the holder's queue entry
+ * still exists.
+ */
 public final class RevokeOperation {
 
   private final Cluster cluster;
@@ -32,7 +36,10 @@ public final class RevokeOperation {
     this.deadlineNanos = cluster.rpcClient().deadline();
   }
 
-  /** Revokes the grant with this sequence. */
+  /**
+   * Revokes the grant whose queue entry has the create revision {@code sequence}, after ending any
+   * minimum hold on it.
+   */
   public CompletableFuture<RevokeAnswer> run(long sequence, OptionalLong token, boolean force) {
     RevocationValue notice =
         new RevocationValue(resource, token, force, EntryValue.partyOf(cluster.context(), "", ""));
@@ -60,7 +67,10 @@ public final class RevokeOperation {
             });
   }
 
-  /** Returns the entry to its holder's session, or deletes it if the holder is gone. */
+  /**
+   * Ends a minimum hold, which keeps a lock held for a minimum time even after its release. Moves
+   * the entry back to the etcd lease of its holder's session, or deletes it if the holder is gone.
+   */
   private CompletableFuture<Boolean> endMinimumHold(QueueEntry entry) {
     MinimumHoldLeases leases = new MinimumHoldLeases(cluster, deadlineNanos);
     if (entry.owner() == 0) {

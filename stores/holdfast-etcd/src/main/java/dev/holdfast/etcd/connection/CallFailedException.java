@@ -37,7 +37,8 @@ public final class CallFailedException extends RuntimeException {
   }
 
   /**
-   * Whether a retry may succeed, later or at another member. The outcome of this call is unknown.
+   * Whether a retry may succeed, later or at another cluster member. The failed call may or may not
+   * have taken effect.
    */
   public static boolean isTransient(Throwable failure) {
     CallFailedException failed = from(failure);
@@ -57,7 +58,10 @@ public final class CallFailedException extends RuntimeException {
         && failed.description().contains("lease not found");
   }
 
-  /** Whether etcd is at its quota. The write that exceeds it fails this way but takes effect. */
+  /**
+   * Whether etcd has reached its storage quota. The write that first exceeds the quota reports this
+   * error, but still takes effect.
+   */
   public static boolean isQuotaExceeded(Throwable failure) {
     CallFailedException failed = from(failure);
     return failed != null && failed.description().contains("space exceeded");

@@ -35,10 +35,10 @@ public final class Cluster {
   private final Watches watches;
   private final CallLimiter backgroundCalls = new CallLimiter();
 
-  // Written once, by the network thread that completes the check.
+  // Written once, by the network thread that completes check().
   private volatile List<String> warnings = List.of();
 
-  /** Does not connect yet. */
+  /** Creates the cluster handle without connecting. */
   public Cluster(EtcdOptions options, EtcdErrors errors, StoreContext context) {
     this.options = options;
     this.context = context;
@@ -142,7 +142,7 @@ public final class Cluster {
     return warnings;
   }
 
-  /** Checks every member in the address. */
+  /** Runs health checks on every cluster member that the store address lists. */
   public CompletionStage<List<StoreFinding>> diagnose(Duration ttl) {
     return new EtcdDoctor(options, context, errors, members)
         .run(keys.session(0), ttl, new WatchProbe(this));

@@ -149,7 +149,9 @@ final class Connector {
   }
 
   /**
-   * Races the routes; the first to complete its handshakes wins. Confined to the serial executor.
+   * One connection attempt. Tries the endpoint's routes (one per IP address) in parallel, with
+   * staggered starts; the first to complete its handshakes is used. Confined to the serial
+   * executor.
    */
   private final class Attempt {
 
@@ -174,7 +176,7 @@ final class Connector {
       Collections.rotate(candidates, -firstRouteIndex);
       Runnable timeOut = () -> fail(new CallFailedException(Status.DEADLINE_EXCEEDED));
       deadline = context.scheduler().schedule(() -> runIfPending(timeOut), timeout.toNanos());
-      // The losers need no discarding here, because end() shuts them down.
+      // The race needs no callback for the channels that lose, because end() shuts them down.
       var race =
           new StaggeredRace<>(
               candidates,
@@ -271,7 +273,8 @@ final class Connector {
       if (replaced != null) {
         replaced.shutdown();
       }
-      // Another attempt is needed only if this route fails, so that attempt tries it last.
+      // The next attempt happens only if this route fails, so move this route to the end of the
+      // order.
       firstRouteIndex += startedChannels.indexOf(channel) + 1;
       startedChannels.remove(channel);
       end();

@@ -22,8 +22,9 @@ import java.util.concurrent.TimeoutException;
 import java.util.stream.Stream;
 
 /**
- * Checks every member in the address, and the cluster as a whole. Each instance is used once. Runs
- * on the network, resolver and timer threads.
+ * Runs the health checks of {@code LockClient.diagnose}: on every cluster member that the store
+ * address lists, and on the cluster as a whole. Each instance is used once. Runs on the network,
+ * resolver and timer threads.
  */
 final class EtcdDoctor {
 
@@ -61,7 +62,8 @@ final class EtcdDoctor {
 
   private CompletionStage<List<StoreFinding>> check(
       Member member, String readableKey, Duration ttl) {
-    // Uses a separate login: the shared one could be in progress at a member that is down.
+    // Logs in separately, because the client's shared login could be stuck at a member that is
+    // down.
     RpcClient memberClient =
         new RpcClient(options, context, members, new Login(options, context, errors));
     // Needs no synchronization, because the stages run sequentially.
@@ -117,8 +119,8 @@ final class EtcdDoctor {
   }
 
   /**
-   * Checks that every member has the key. Unrelated servers that were started with identical flags
-   * have the same cluster id, but not the same keys.
+   * Checks that every healthy member has the key that the watch probe just wrote. Comparing cluster
+   * ids is not enough: unrelated servers that were started with identical flags have the same id.
    */
   private CompletionStage<Void> readFromAllMembers(String key) {
     List<CompletableFuture<Void>> reads = new ArrayList<>();

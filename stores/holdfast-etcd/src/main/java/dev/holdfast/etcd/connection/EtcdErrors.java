@@ -16,8 +16,8 @@ import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Translates failed calls into Holdfast exceptions: unavailable if the failure is transient, and
- * refused if it needs intervention.
+ * Translates failed calls into Holdfast exceptions: {@link StoreUnavailableException} if the
+ * failure is transient, and {@link StoreRefusedException} if an operator must intervene.
  */
 public final class EtcdErrors {
 
@@ -75,7 +75,7 @@ public final class EtcdErrors {
     }
     CallFailedException failed = CallFailedException.from(cause);
     if (failed == null) {
-      // A response that no known etcd version sends.
+      // Not a gRPC failure: for example, a malformed response.
       return refused(String.valueOf(cause.getMessage()), lockName, cause);
     }
     if (isProtocolMismatch(failed)) {
@@ -206,7 +206,9 @@ public final class EtcdErrors {
         "etcd at " + hosts + " refused: " + detail, lockName, options.address(), cause);
   }
 
-  /** A request that the client rejects itself, without a refusal from etcd. */
+  /**
+   * Returns the error for a request that the client rejects itself, without a refusal from etcd.
+   */
   public StoreRefusedException invalidRequest(String detail, String lockName) {
     return new StoreRefusedException(detail, lockName, options.address(), null);
   }

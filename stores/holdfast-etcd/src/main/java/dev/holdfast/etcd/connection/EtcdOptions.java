@@ -59,8 +59,8 @@ public final class EtcdOptions extends StoreOptions {
   }
 
   /**
-   * In the concurrency layout the prefix is simply prepended to lock names, so it has fewer
-   * restrictions.
+   * Validates the key prefix. The concurrency layout simply prepends the prefix to lock names, so
+   * there it may be empty or end with a slash.
    */
   private static String prefix(String text, boolean concurrencyLayout) {
     boolean printable = text.matches("[!-~]{0," + MAX_PREFIX_LENGTH + "}");
@@ -81,7 +81,10 @@ public final class EtcdOptions extends StoreOptions {
     return endpoints;
   }
 
-  /** Whether the keys follow etcd's own lock recipe, which other programs also use. */
+  /**
+   * Whether the address selects the <i>concurrency layout</i>: the keys of etcd's Go concurrency
+   * package, which {@code etcdctl lock} also uses.
+   */
   public boolean concurrencyLayout() {
     return concurrencyLayout;
   }

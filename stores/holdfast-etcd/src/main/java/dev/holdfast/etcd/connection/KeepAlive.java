@@ -6,8 +6,9 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Renews a lease once. A deposed leader that was paused may report a live lease as expired, so that
- * response is verified against the session's key, and the renewal is retried on the next member.
+ * Renews a session's etcd lease once. A former cluster leader that resumes after a pause may
+ * wrongly report a live lease as expired. An expiry is therefore verified by reading the session's
+ * key; if the key still exists, the renewal is retried on the next cluster member.
  */
 public final class KeepAlive {
 

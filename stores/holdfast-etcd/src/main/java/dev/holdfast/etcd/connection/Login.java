@@ -102,7 +102,8 @@ final class Login {
       return new CallFailedException(
           Status.UNAVAILABLE.withDescription("the credentials supplier has not returned yet"));
     }
-    // A retry at another member must not join this login, but a late token is still useful.
+    // Detach the slow login, so that a retry at another member starts its own. If it succeeds later
+    // and no other login has started, its token is used after all.
     if (current.compareAndSet(attempt, null)) {
       var unused = attempt.token().thenRun(() -> current.compareAndSet(null, attempt));
     }

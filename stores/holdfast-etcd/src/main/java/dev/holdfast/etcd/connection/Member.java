@@ -46,7 +46,7 @@ final class Member {
     this.time = context.time();
   }
 
-  /** Its host and port. */
+  /** Returns the member's host and port. */
   String name() {
     return name;
   }
@@ -142,7 +142,10 @@ final class Member {
     return call;
   }
 
-  /** Replaces gRPC's deadline, which cannot be extended. Fires on the network thread. */
+  /**
+   * A call timeout that is extended while the member is still replying to earlier calls. gRPC's own
+   * deadline cannot be extended. Fires on the network thread.
+   */
   private final class ExtensibleTimeout {
     private final CompletableFuture<?> reply;
     private final long timeoutNanos;

@@ -19,7 +19,10 @@ final class MemberCheck {
 
   private MemberCheck() {}
 
-  /** The status is empty if the user may not read it. */
+  /**
+   * Returns the findings for one member. {@code status} is empty if the etcd user may not call the
+   * Status RPC.
+   */
   static List<StoreFinding> of(String server, Optional<MemberStatus> status, MetricsPage metrics) {
     long quota = metrics.gauge("etcd_server_quota_backend_bytes");
     return List.of(

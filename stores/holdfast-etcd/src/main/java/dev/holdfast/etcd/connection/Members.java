@@ -80,7 +80,8 @@ final class Members {
   }
 
   /**
-   * Rotates renewals over the members, so that one hanging member cannot make the session expire.
+   * Chooses members round-robin for session renewals, so that one unresponsive member cannot make
+   * the session expire.
    */
   Member chooseForRenewal() {
     return members.get(

@@ -12,7 +12,10 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
-/** gRPC descriptors for etcd's methods. Messages pass as bytes; the wire package encodes them. */
+/**
+ * gRPC descriptors for etcd's methods. Messages are passed as raw bytes; the {@code wire} package
+ * does the protobuf encoding.
+ */
 final class Methods {
 
   private static final Set<String> STREAMS = Set.of(Rpcs.KEEP_ALIVE, Rpcs.WATCH);

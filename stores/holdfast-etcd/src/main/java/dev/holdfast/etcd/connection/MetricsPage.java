@@ -14,14 +14,20 @@ import java.util.regex.Pattern;
 import javax.net.ssl.HttpsURLConnection;
 import javax.net.ssl.SSLContext;
 
-/** A member's {@code /metrics}, the only place where etcd before 3.6 reports its quota. */
+/**
+ * The Prometheus {@code /metrics} page of a cluster member. Before 3.6, etcd reports its storage
+ * quota only there.
+ */
 record MetricsPage(String text) {
 
   static final MetricsPage UNAVAILABLE = new MetricsPage("");
 
   private static final int BYTES_MAX = 4 << 20;
 
-  /** Blocks. Sends no password or token, and follows no redirect. */
+  /**
+   * Downloads the page, or returns {@link #UNAVAILABLE} on an I/O error. Blocks. Sends no password
+   * or token, and follows no redirect.
+   */
   static MetricsPage fetch(String server, EtcdOptions options, Optional<TlsManagers> managers) {
     try {
       URI uri = URI.create((options.tls() ? "https://" : "http://") + server + "/metrics");
@@ -58,12 +64,12 @@ record MetricsPage(String text) {
     return ((JdkSslContext) createSslContext.build()).context();
   }
 
-  /** Empty if missing. */
+  /** Returns the server version, or an empty string if the page lacks it. */
   String version() {
     return firstCapturedGroup("etcd_server_version\\{server_version=\"([^\"]+)\"").orElse("");
   }
 
-  /** Zero if missing. */
+  /** Returns the value of a gauge, or zero if the page lacks it. */
   long gauge(String name) {
     return firstCapturedGroup(name + " (-?\\d+(\\.\\d+)?(e\\+\\d+)?)$")
         .map(Double::valueOf)

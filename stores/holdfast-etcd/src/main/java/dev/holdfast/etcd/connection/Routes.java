@@ -104,7 +104,10 @@ final class Routes {
         .toList();
   }
 
-  /** gRPC uses the JVM's HTTPS proxy, which resolves the name itself. */
+  /**
+   * Whether the JVM has an HTTPS proxy for the endpoint. gRPC then connects through the proxy,
+   * which resolves the host name itself.
+   */
   private boolean isProxied() {
     ProxySelector selector = ProxySelector.getDefault();
     return selector != null
@@ -132,7 +135,10 @@ final class Routes {
         .maxInboundMessageSize(MESSAGE_BYTES_MAX);
   }
 
-  /** Files can be missing or half written during a rotation. */
+  /**
+   * Rereads the certificate files. Keeps the previous credentials on failure, because files can be
+   * missing or half written during a certificate rotation.
+   */
   private void reloadCredentials() {
     try {
       credentials = readCredentials();
@@ -166,7 +172,7 @@ final class Routes {
           .ifPresent(it -> tls.trustManager(it.getTrustManagers()));
       tlsManagers.flatMap(TlsManagers::keys).ifPresent(it -> tls.keyManager(it.getKeyManagers()));
       ChannelCredentials newCredentials = tls.build();
-      // gRPC parses the files when it creates a builder.
+      // Creating a builder makes gRPC parse the files, so that invalid ones are detected here.
       var unused = builderForHostName(newCredentials);
       return newCredentials;
     } catch (IOException | IllegalArgumentException e) {

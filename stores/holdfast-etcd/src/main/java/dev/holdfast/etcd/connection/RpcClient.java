@@ -53,7 +53,10 @@ public final class RpcClient {
     return deadlineNanos - context.time().nanos();
   }
 
-  /** Reserves half of the time for another member, if there is one. */
+  /**
+   * Returns the timeout of one attempt. With several members it is half of the total, which leaves
+   * time to try another member.
+   */
   private long attemptTimeoutNanos(Duration total) {
     return members.size() == 1 ? total.toNanos() : total.toNanos() / 2;
   }
@@ -132,7 +135,8 @@ public final class RpcClient {
   private <T> CompletableFuture<T> callMember(
       Member member, Rpc<T> rpc, long timeoutNanos, boolean mayRetryLogin) {
     if (timeoutNanos <= 0) {
-      // Earlier steps have used up the timeout, so this member is not marked as failed.
+      // The caller's deadline passed before anything was sent, so this member is not marked as
+      // failed.
       return CompletableFuture.failedFuture(new CallFailedException(Status.DEADLINE_EXCEEDED));
     }
     long deadlineNanos = context.time().nanos() + timeoutNanos;

@@ -57,7 +57,10 @@ public final class TxnLimit {
             });
   }
 
-  /** The results of independent reads, in order. They may come from different revisions. */
+  /**
+   * Runs independent reads in as many transactions as the limit requires. The results are in order,
+   * but may come from different revisions.
+   */
   public CompletableFuture<List<OpResult>> read(
       List<Op> reads, Function<Rpc<TxnResult>, CompletableFuture<TxnResult>> send) {
     return runWithinLimit(

@@ -8,14 +8,20 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
-/** The etcd releases whose bugs affect locks, according to etcd's CHANGELOG directory. */
+/**
+ * Checks an etcd version against the known bugs that affect locks, as listed in etcd's CHANGELOG
+ * directory.
+ */
 final class VersionCheck {
 
   private static final Pattern VERSION = Pattern.compile("(\\d{1,4})\\.(\\d{1,4})\\.(\\d{1,4}).*");
   private static final int OLDEST_SUPPORTED_MINOR = 4;
   private static final String REMEDY = "Run 3.4.42, 3.5.28, 3.6.9 or a later release.";
 
-  /** {@code fixedIn} has the first good patch release of 3.4, 3.5 and 3.6. */
+  /**
+   * A known bug. {@code fixedIn} lists the first fixed patch release of 3.4, 3.5 and 3.6, in that
+   * order; minor versions beyond the end of the list are not affected.
+   */
   private record Bug(Status status, String effect, List<Integer> fixedIn) {
     boolean affects(int minor, int patch) {
       return minor - OLDEST_SUPPORTED_MINOR < fixedIn.size()

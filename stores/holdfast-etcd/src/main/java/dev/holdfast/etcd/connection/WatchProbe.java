@@ -34,11 +34,12 @@ final class WatchProbe implements Watches.Watcher {
     this.key = cluster.keys().session(lease);
   }
 
-  /** Runs {@code whileStored} with the key, between its write and its removal. */
+  /** Runs the probe. Calls {@code whileStored} with the scratch key while that key exists. */
   CompletionStage<StoreFinding> run(Function<String, CompletionStage<Void>> whileStored) {
     StoreCheck check = new StoreCheck("notifications", "");
     Watches.Watch watch = cluster.watches().watch(KeyRange.of(key), this);
-    // The read reports a missing permission; a refused watch would only be retried.
+    // Read the key first to detect a missing permission. A refused watch would be retried instead
+    // of failing.
     return cluster
         .call(Rpcs.read(Op.getMetadata(key)))
         .thenCompose(done -> cluster.call(Rpcs.grant(lease, LEASE_TTL)))
@@ -83,6 +84,6 @@ final class WatchProbe implements Watches.Watcher {
 
   @Override
   public void onInterrupted() {
-    // A missed event results in a timeout.
+    // Nothing to do: if the event is missed, the probe times out.
   }
 }

@@ -42,8 +42,8 @@ public final class Watches {
   private static final int BACKOFF_DOUBLINGS_MAX = 5;
 
   /**
-   * Lets the backoff after refusals grow to about ten seconds, because each retry costs the server
-   * a password check.
+   * Lets the backoff after refused watches grow to about ten seconds, because each retry logs in,
+   * which costs the server a password check.
    */
   private static final int REFUSAL_DOUBLINGS_MAX = 9;
 
@@ -278,7 +278,8 @@ public final class Watches {
       return;
     }
     if (message.canceled()) {
-      // The server cancelled it, since watches cancelled here are no longer in the map. Restart it.
+      // The server cancelled this watch (a watch that the client cancels is no longer in the map),
+      // so restart it.
       watches.remove(watch.id);
       watch.watcher.onInterrupted();
       assignId(watch);

@@ -30,7 +30,9 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongFunction;
 
 /**
- * The entries of one session: keys attached to its lease, ordered by create revision. Thread-safe.
+ * Stores the queue entries of one session. An entry is the etcd key of a holding or waiting
+ * request; it is attached to the session's lease, and queues are ordered by create revision.
+ * Transactions that create entries are fenced by a {@link SessionEpoch}. Thread-safe.
  */
 public final class EtcdEntryStore implements EntryStore {
   private final Cluster cluster;
@@ -44,7 +46,10 @@ public final class EtcdEntryStore implements EntryStore {
   // The holders whose waiter notification is queued but not yet sent.
   private final Set<RequestId> pendingNotifications = ConcurrentHashMap.newKeySet();
 
-  /** Creates the store for a session whose key was last written at the revision {@code epoch}. */
+  /**
+   * Creates the entry store of a session. {@code epoch} is the revision at which the session's key
+   * was last written.
+   */
   public EtcdEntryStore(Cluster cluster, long lease, long epoch) {
     this.cluster = cluster;
     this.rpcClient = cluster.rpcClient();
@@ -85,7 +90,8 @@ public final class EtcdEntryStore implements EntryStore {
     if (condition != IF_EMPTY || !cluster.keys().isConcurrencyLayout()) {
       return put(layout(resource), text, condition, deadlineNanos);
     }
-    // The range may contain keys that are not entries, so etcd cannot test it for emptiness.
+    // In the concurrency layout (that of etcdctl lock), a lock's key range may contain unrelated
+    // keys, so a transaction cannot test the queue for emptiness. Read the queue first.
     RequestId id = new RequestId(text.request());
     return read(resource, id, deadlineNanos)
         .thenCompose(
@@ -99,7 +105,8 @@ public final class EtcdEntryStore implements EntryStore {
       QueueLayout layout, EntryValue text, long condition, long deadlineNanos) {
     RequestId id = new RequestId(text.request());
     String key = slots.assign(layout.resource(), id);
-    // A waiter in a long queue gets its position from the watch's {@code QueueMirror}.
+    // Skip reading a long queue: the waiter gets its position from the watch's local copy, the
+    // {@code QueueMirror}.
     boolean isLongQueue = condition == ALWAYS && watches.isLongQueue(layout.resource());
     Op queueRead = isLongQueue ? Op.get(layout.permitsKey()) : layout.limitedRead().get(0);
     long[] sentEpoch = new long[1];
@@ -300,7 +307,10 @@ public final class EtcdEntryStore implements EntryStore {
     watches.remove(resource, waiter.id());
   }
 
-  /** False in the concurrency layout, where waiters in other programs do not notify the holder. */
+  /**
+   * Whether a new waiter notifies the holder. False in the concurrency layout, where waiters in
+   * other programs do not.
+   */
   @Override
   public boolean notifiesHolders() {
     return !cluster.keys().isConcurrencyLayout();

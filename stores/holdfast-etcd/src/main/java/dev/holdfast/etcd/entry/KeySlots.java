@@ -9,14 +9,15 @@ import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Assigns keys to a session's requests, and reuses a key once its entry is known to be deleted.
- * etcd keeps deleted keys in its index until compaction and range reads scan them, so unique keys
- * would slow a lock down with every acquisition.
+ * Assigns etcd keys to a session's lock requests. Each key ends with a <i>slot number</i>, which is
+ * reused once the key is known to be deleted. etcd keeps deleted keys in its index until compaction
+ * and range reads scan them, so unique keys would slow a lock down with every acquisition.
  *
  * <p>A key alone therefore does not identify a request: every update or deletion also compares a
  * revision.
  *
- * <p>Thread-safe: a lock's slot numbers change only within {@code compute}.
+ * <p>Thread-safe: a lock's slot numbers change only within the map's atomic {@code compute}
+ * methods.
  */
 public final class KeySlots {
 
@@ -73,7 +74,8 @@ public final class KeySlots {
   }
 
   /**
-   * Makes a request's key reusable. The request must have no entry and must not create one later.
+   * Makes a request's key reusable. The key must not exist in etcd, and the request must not write
+   * it later.
    */
   public void release(RequestId id) {
     Slot slot = assigned.remove(id);

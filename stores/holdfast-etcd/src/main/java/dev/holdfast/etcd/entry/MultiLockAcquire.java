@@ -30,10 +30,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 
 /**
- * Acquires several locks in one transaction, if none of them has another entry. Otherwise the
- * transaction reads the head of each queue, and a second transaction may acquire the locks that
- * precede the first busy lock. The entries share a create revision, which is safe because sequences
- * are compared only within a lock.
+ * Acquires the locks of a multi-lock in one transaction, if none of them has another holder or
+ * waiter. Otherwise the transaction reads the head of each lock's queue, and a second transaction
+ * may acquire the locks that precede the first busy lock. The keys that one transaction writes
+ * share a create revision. This is safe because create revisions, which order a queue, are compared
+ * only within one lock.
  */
 public final class MultiLockAcquire {
   private static final int MAX_ATTEMPTS = 20;
@@ -87,7 +88,7 @@ public final class MultiLockAcquire {
     return results;
   }
 
-  /** Splits a batch that exceeds the transaction limit. */
+  /** Splits a list of requests that exceeds etcd's limit on operations per transaction. */
   private CompletableFuture<List<RequestAnswer>> acquireInTwoParts(int index) {
     return acquireRange(0, index)
         .thenCompose(head -> isRefused(head) ? completedFuture(head) : acquireRemaining(head));

@@ -24,11 +24,11 @@ import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Fences off delayed transactions. Every transaction that creates an entry compares the
- * <i>epoch</i>: the revision at which the session's key was last written. A transaction with an
- * unknown outcome leaves the epoch <i>in doubt</i>. The key is then rewritten before anything else
- * is sent, which <i>raises</i> the epoch, so that copies still in transit have no effect.
- * Thread-safe.
+ * Prevents a session's delayed transactions from taking effect. Every transaction that enqueues a
+ * request compares the <i>epoch</i>: the revision at which the session's key was last written. A
+ * transaction with an unknown outcome leaves the epoch <i>in doubt</i>. The key is then rewritten
+ * before anything else is sent, which <i>raises</i> the epoch, so that the comparison fails for any
+ * transaction still in transit. Thread-safe.
  */
 public final class SessionEpoch {
 
@@ -48,7 +48,7 @@ public final class SessionEpoch {
     this.state = new AtomicReference<>(new State(epoch, false, null));
   }
 
-  /** The value of a session's key. */
+  /** Returns the value to store in a session's key: the current time and the client's identity. */
   public static String sessionRecord(StoreContext context) {
     return new EntryValue(context.time().wallMillis(), EntryValue.partyOf(context, "", ""))
         .format();

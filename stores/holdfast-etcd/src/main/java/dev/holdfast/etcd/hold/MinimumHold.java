@@ -32,10 +32,11 @@ import java.util.function.Function;
 import java.util.function.UnaryOperator;
 
 /**
- * The minimum hold of one request. An etcd key can have only one lease, so the entry is attached to
- * whichever ends later: the session's lease, or a <i>hold lease</i> that lasts for the minimum hold
- * time. A renewal that reaches beyond the hold lease succeeds only once the entry is attached to
- * the session's lease again.
+ * Keeps one granted lock held for a minimum time, even after a release or crash. An etcd key can
+ * have only one lease, so the request's queue entry (its key) is attached to whichever ends later:
+ * the session's lease, or a <i>hold lease</i> that lasts for the minimum hold time. A session
+ * renewal that extends past the hold lease's expiry succeeds only after the entry has moved back to
+ * the session's lease.
  *
  * <p>When etcd has reached its storage quota, it refuses to move entries between leases. A request
  * that cannot return to the session's lease is then lost, and a released request keeps its entry
@@ -257,7 +258,10 @@ public final class MinimumHold {
             });
   }
 
-  /** The request stays tracked, so that a repeated release cannot delete its entry early. */
+  /**
+   * Postpones the release until the minimum hold ends. The request stays tracked, so that a
+   * repeated release cannot delete its entry early.
+   */
   private boolean delayRelease(MinimumHoldLeases leases, QueueEntry entry, Duration remaining) {
     needsSessionLease = entry.session() == store.session();
     if (!releaseDelayed) {
@@ -273,7 +277,10 @@ public final class MinimumHold {
         : session.release(resource, id).toCompletableFuture();
   }
 
-  /** The key stays reserved until the entry is certainly gone. */
+  /**
+   * Schedules the deletion of a detached entry. No other request may reuse its key until the entry
+   * is certainly gone.
+   */
   private CompletableFuture<Boolean> onDetached(MinimumHoldLeases leases, Duration remaining) {
     session.forget(id);
     store.slots().transfer(id, detachedEntryId());

@@ -13,7 +13,11 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
-/** The etcd leases of minimum holds, which are never renewed. One instance serves one operation. */
+/**
+ * Manages the etcd leases of minimum holds. A <i>minimum hold</i> keeps a lock held for a minimum
+ * time, even after a release or crash. For that, the lock's queue entry (its etcd key) is attached
+ * to a <i>hold lease</i> of that length, which is never renewed. One instance serves one operation.
+ */
 public final class MinimumHoldLeases {
 
   private final Cluster cluster;
@@ -50,7 +54,10 @@ public final class MinimumHoldLeases {
                         : failure));
   }
 
-  /** Rewrites an entry under a lease, keeping its place; false if it has changed since the read. */
+  /**
+   * Rewrites an entry and attaches it to a lease, keeping its queue position. Returns false if the
+   * entry has changed since it was read.
+   */
   public CompletableFuture<Boolean> move(QueueEntry entry, EntryValue text, long lease) {
     return applyIfUnchanged(entry, Op.put(entry.key(), text.format(), lease));
   }
@@ -89,8 +96,8 @@ public final class MinimumHoldLeases {
   }
 
   /**
-   * Schedules a cleanup for the end of a hold. etcd rounds lease TTLs up to whole seconds, so the
-   * lease alone would last too long.
+   * Schedules a cleanup for the end of a minimum hold. etcd rounds lease TTLs up to whole seconds,
+   * so the lease alone would last too long.
    */
   void scheduleCleanup(
       Duration remaining, Function<MinimumHoldLeases, CompletableFuture<?>> cleanup) {

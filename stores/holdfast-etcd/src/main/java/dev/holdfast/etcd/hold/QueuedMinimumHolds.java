@@ -19,10 +19,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * The minimum holds of a session in the concurrency layout. A key in that layout is named after its
- * lease and cannot move to another lease, so a hold is a second entry that queues behind its
- * holder. The hold cannot overtake earlier waiters; if there are any, the engine must also delay
- * the release.
+ * Implements a session's minimum holds (which keep a lock held for a minimum time, even after its
+ * release) in the concurrency layout, the key layout of {@code etcdctl lock}. A key in that layout
+ * is named after its lease and cannot move to another lease, so a minimum hold is a second key that
+ * queues behind its holder. That key cannot overtake earlier waiters; if there are any, {@link
+ * #set} returns {@code UNSUPPORTED}, and the client's lock engine must also delay the release.
  *
  * <p>Calls for one request never overlap, so its list of leases needs no synchronization.
  */
@@ -30,7 +31,8 @@ public final class QueuedMinimumHolds {
 
   private final Cluster cluster;
   private final OrderedSession session;
-  // The leases under which a request may have a hold, including writes with an unknown outcome.
+  // For each request, the etcd leases that may carry its minimum hold, including those of writes
+  // with an unknown outcome.
   private final Map<RequestId, List<Long>> holdLeases = new ConcurrentHashMap<>();
 
   public QueuedMinimumHolds(Cluster cluster, OrderedSession session) {
@@ -102,7 +104,7 @@ public final class QueuedMinimumHolds {
             });
   }
 
-  /** Stops tracking a finished request; its hold remains. */
+  /** Stops tracking a finished request; its minimum hold remains in etcd. */
   public void forget(RequestId id) {
     holdLeases.remove(id);
   }

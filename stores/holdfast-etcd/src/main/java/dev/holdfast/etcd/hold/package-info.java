@@ -1,4 +1,7 @@
-/** Minimum holds, which outlive a release or a session. */
+/**
+ * Minimum holds, which keep a lock held for a minimum time, even after its release or the end of
+ * its session.
+ */
 @NullMarked
 package dev.holdfast.etcd.hold;
 

@@ -21,10 +21,13 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
-/** Inspects and lists open latches. */
+/** Inspects and lists open latches: count-down latches whose count is above zero. */
 public final class LatchInspector {
 
-  /** Each key may be a latch, and a transaction has at most 128 operations by default. */
+  /**
+   * Each key on a page may belong to a different latch and so need its own count read, and a
+   * transaction has at most 128 operations by default.
+   */
   private static final int KEYS_PER_PAGE = 100;
 
   private final Cluster cluster;
@@ -63,7 +66,8 @@ public final class LatchInspector {
     ResourceId lastLatch = null;
     for (KeyValue stored : found.keys()) {
       lastLatch = cluster.keys().resourceOf(ResourceKind.LATCH, stored.key());
-      // The record is a latch's first key, so it is on the first page that contains the latch.
+      // A latch's state key sorts first among its keys, so it is on the first page that contains
+      // the latch.
       if (stored.key().equals(cluster.keys().latch(lastLatch).stateKey())
           && pattern.matches(lastLatch.name())) {
         openLatches.put(lastLatch, LatchValue.parse(stored.value()));

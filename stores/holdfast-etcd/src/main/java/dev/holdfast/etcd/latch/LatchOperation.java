@@ -185,7 +185,7 @@ public final class LatchOperation {
                 response.succeeded() ? applied(LatchState.NONE) : retry(delete, attemptsLeft));
   }
 
-  /** Registers a waiter for the open round, and writes its key unless it exists. */
+  /** Registers a waiter for the open round, and writes the waiter's key unless it exists. */
   private CompletableFuture<LatchAnswer> await(
       LatchRequest request,
       LatchSnapshot snapshot,
@@ -222,7 +222,8 @@ public final class LatchOperation {
   public CompletableFuture<ReleaseAnswer> cancelAwait(RequestId id) {
     latches.removeWaiter(latch, id);
     String waiterKey = keys.waiterKey(id);
-    // Fence first: a delayed write would recreate the key.
+    // Invalidate the session's delayed transactions first (see SessionEpoch), because one of them
+    // could recreate the key.
     return store
         .epoch()
         .current(deadlineNanos)

@@ -10,18 +10,19 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The state of a latch at one revision.
+ * The state of a count-down latch at one revision. A <i>round</i> lasts from setting the count
+ * until it reaches zero, and is numbered by the revision at which it started.
  *
- * @param openRound the number of the open round; 0 if there is none
+ * @param openRound the number of the round in progress; 0 if there is none
  * @param endedRevision the revision at which the last completed round was recorded; 0 if unknown
- * @param text the record of the open round, or else of the completed one
- * @param countDowns how often the open round was counted down
+ * @param text the stored value of the open round, or else of the last completed round
+ * @param countDowns the number of countdowns in the open round
  */
 record LatchSnapshot(long openRound, long endedRevision, LatchValue text, long countDowns) {
 
   private static final LatchValue EMPTY = new LatchValue(0, 0, 0, new RequestId(""));
 
-  /** Appends the reads of a latch. */
+  /** Returns the given operations, followed by the three reads that {@link #of} decodes. */
   static List<Op> reads(LatchKeys keys, Op... precedingOps) {
     List<Op> ops = new ArrayList<>(List.of(precedingOps));
     ops.add(Op.get(keys.stateKey()));
@@ -30,7 +31,7 @@ record LatchSnapshot(long openRound, long endedRevision, LatchValue text, long c
     return ops;
   }
 
-  /** Decodes the results of those reads, which start at the given index. */
+  /** Decodes the results of {@link #reads}, which start at the given index. */
   static LatchSnapshot of(List<OpResult> ops, int index) {
     OpResult openRoundResult = ops.get(index);
     OpResult endedRoundResult = ops.get(index + 1);
@@ -57,7 +58,7 @@ record LatchSnapshot(long openRound, long endedRevision, LatchValue text, long c
     return openRound > 0 && countDowns >= text.count();
   }
 
-  /** The record to write when the open round completes. */
+  /** The value to store when the open round completes. */
   LatchValue completedRoundValue() {
     return new LatchValue(openRound, firstConsecutiveRound(), text.count(), text.startedBy());
   }

@@ -25,8 +25,9 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Notifies this client's waiters when a round of one latch ends. A read after each start of the
- * watch finds missed events. All state is confined to the serial executor.
+ * Notifies this client's waiters when a <i>round</i> of one latch (the time from setting its count
+ * until it reaches zero) ends. The latch is read after each start of the watch, to detect missed
+ * events. All state is confined to the serial executor.
  */
 final class LatchWatch implements Watches.Watcher {
 
@@ -40,7 +41,10 @@ final class LatchWatch implements Watches.Watcher {
   private final Map<RequestId, Waiter> waiters = new LinkedHashMap<>();
   private @Nullable Watch watch;
 
-  /** Identifies the reads that belong to the current watch. */
+  /**
+   * Incremented whenever the watch starts or is interrupted, so that reads for an earlier watch are
+   * not retried.
+   */
   private int generation;
 
   private boolean closed;
@@ -128,14 +132,17 @@ final class LatchWatch implements Watches.Watcher {
     cluster.schedule(() -> serial.run(() -> read(forGeneration)), RETRY_NANOS);
   }
 
-  /** Reports rounds that reached zero. A deleted round is found by the next poll. */
+  /**
+   * Notifies the waiters of rounds that reached zero. A waiter whose latch was deleted detects that
+   * at its next poll.
+   */
   private void onRead(TxnResult response) {
     LatchSnapshot snapshot = LatchSnapshot.of(response.results(), 0);
     if (snapshot.needsCompletion()) {
       cluster
           .runInBackground(
               () -> latches.completeRound(latch, snapshot, cluster.rpcClient().deadline()))
-          // On failure, the next reader completes it.
+          // On failure, the next client that reads the latch completes the round.
           .exceptionally(failure -> false);
     }
     LatchState state = snapshot.state();
@@ -147,8 +154,8 @@ final class LatchWatch implements Watches.Watcher {
   public void onEvents(long revision, List<Event> events) {
     serial.run(
         () -> {
-          // Writes are handled first: a completed round writes its end marker and deletes its
-          // record in one transaction, and must not be reported as deleted.
+          // Writes are handled first: completing a round writes the "ended" key and deletes the
+          // state key in one transaction, which must not be reported as a deletion of the latch.
           events.stream().filter(event -> !event.deleted()).forEach(this::onWritten);
           events.stream().filter(Event::deleted).forEach(event -> onStateKeyDeleted(event.key()));
           events.stream().filter(Event::deleted).forEach(event -> onWaiterKeyDeleted(event.key()));

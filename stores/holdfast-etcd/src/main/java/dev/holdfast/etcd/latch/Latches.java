@@ -8,14 +8,16 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 
-/** A client's latch state: one watch per awaited latch, and the retention lease. Thread-safe. */
+/**
+ * A client's state for count-down latches: one watch per awaited latch, and the etcd lease under
+ * which the results of completed latches are retained. Thread-safe.
+ */
 public final class Latches {
 
   private final Cluster cluster;
   private final RetentionLease retention;
   private final Map<ResourceId, LatchWatch> watches = new ConcurrentHashMap<>();
 
-  /** Starts without watches. */
   public Latches(Cluster cluster) {
     this.cluster = cluster;
     this.retention = new RetentionLease(cluster);

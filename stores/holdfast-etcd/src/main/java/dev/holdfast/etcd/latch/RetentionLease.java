@@ -7,7 +7,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
-/** The lease that lets the records of completed rounds expire. It outlives the client. */
+/**
+ * The etcd lease that retains the result of a latch that has reached zero, for at least a day. It
+ * is never renewed, and outlives the client.
+ */
 final class RetentionLease {
 
   /** The minimum retention. */
@@ -32,7 +35,8 @@ final class RetentionLease {
     Granted fresh = new Granted(lease, cluster.context().time().nanos() + RETENTION.toNanos());
     return cluster
         .rpcClient()
-        // The lease is used for one day, and must retain its last record for one more day.
+        // New results are attached to the lease for one day, and the last of them must be retained
+        // for one more day.
         .callOnce(Rpcs.grant(lease, RETENTION.multipliedBy(2)), deadlineNanos)
         .thenApply(
             seconds -> {

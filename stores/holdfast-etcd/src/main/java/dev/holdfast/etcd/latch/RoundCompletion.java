@@ -13,7 +13,11 @@ import dev.holdfast.etcd.wire.TxnResult;
 import dev.holdfast.spi.ResourceId;
 import java.util.concurrent.CompletableFuture;
 
-/** Completes a round whose count has reached zero, which notifies its waiters. */
+/**
+ * Completes a latch's round (one use of the latch, from setting its count) once the count has
+ * reached zero. One transaction stores the result and deletes the round's keys; waiters observe
+ * that through their watches.
+ */
 final class RoundCompletion {
 
   private final Cluster cluster;
@@ -30,7 +34,10 @@ final class RoundCompletion {
     this.deadlineNanos = deadlineNanos;
   }
 
-  /** False if another client completed it first, or the latch was deleted. */
+  /**
+   * Writes the completion. Returns false if another client completed the round first, or the latch
+   * was deleted.
+   */
   CompletableFuture<Boolean> write(LatchSnapshot snapshot) {
     return write(snapshot, true);
   }
@@ -56,7 +63,8 @@ final class RoundCompletion {
               if (!CallFailedException.isLeaseNotFound(failure)) {
                 return failedFuture(failure);
               }
-              // The retention lease was revoked, not the session's.
+              // The missing lease is the one that retains latch results, so the session is not
+              // affected.
               retention.invalidate(lease);
               String message =
                   "lost the lease for the result of latch '" + latch.name() + "'; retry";

@@ -63,8 +63,8 @@ public final class Keys {
   }
 
   /**
-   * Whether this is the concurrency layout, whose keys other programs also use. Their entries carry
-   * no Holdfast metadata.
+   * Whether this is the concurrency layout, whose keys other programs also use. The keys that those
+   * programs write carry no Holdfast metadata.
    */
   public boolean isConcurrencyLayout() {
     return concurrencyLayout;
@@ -75,7 +75,7 @@ public final class Keys {
     return String.format(Locale.ROOT, "%016x", lease);
   }
 
-  /** The key of a session's record. */
+  /** The key that exists while a session is alive, and identifies its client. */
   public String session(long lease) {
     return sessions + sessionId(lease);
   }
@@ -98,7 +98,8 @@ public final class Keys {
   /** The range of all keys of a session. Session ids have a fixed length. */
   public KeyRange sessionRange(long lease) {
     String sessionKey = session(lease);
-    // '0' follows '/' in ASCII, so the range covers the record and the keys below it.
+    // '0' follows '/' in ASCII, so the range covers the session's key and all keys that extend it
+    // with '/'.
     return new KeyRange(sessionKey, sessionKey + "0");
   }
 

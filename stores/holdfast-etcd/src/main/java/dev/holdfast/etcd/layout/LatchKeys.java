@@ -4,7 +4,8 @@ import dev.holdfast.etcd.wire.KeyRange;
 import dev.holdfast.spi.RequestId;
 
 /**
- * The keys of one latch.
+ * The keys of one count-down latch. A <i>round</i> lasts from setting the count until it reaches
+ * zero, and is <i>open</i> during that time. REQUEST is a request id.
  *
  * <pre>
  * hf/latch/NAME/               the open round; its number is the key's create revision
@@ -31,12 +32,12 @@ public final class LatchKeys {
     return all;
   }
 
-  /** The open round. */
+  /** The key that stores the open round. */
   public String stateKey() {
     return all.first();
   }
 
-  /** The last round that has ended. */
+  /** The key that stores the last completed round. */
   public String endedKey() {
     return all.first() + "ended";
   }

@@ -18,11 +18,13 @@ import java.util.Optional;
 import java.util.stream.IntStream;
 
 /**
- * Builds the reads of one resource's queue, and decodes their results.
+ * Builds the reads of one resource's queue, and decodes their results. The queue has one
+ * <i>entry</i> (etcd key) per holder or waiter. A semaphore also has a <i>permits key</i>, which
+ * stores its number of permits.
  *
  * @param keys the key layout
  * @param resource the lock or semaphore
- * @param range its keys
+ * @param range the resource's keys
  */
 public record QueueLayout(Keys keys, ResourceId resource, KeyRange range) {
   /** An acquire reads at most this many entries; only the watch reads a longer queue. */
@@ -53,12 +55,15 @@ public record QueueLayout(Keys keys, ResourceId resource, KeyRange range) {
     return !isPermits(stored.key()) && keys.isRequest(range, stored);
   }
 
-  /** Appends the read of a short queue. It is unsorted, since sorting makes etcd read all keys. */
+  /**
+   * Returns the given operations, followed by a read of at most {@link #READ_LIMIT} keys. The read
+   * is in key order, because sorting by revision would make etcd read all keys.
+   */
   public List<Op> limitedRead(Op... precedingOps) {
     return append(Op.getRange(range, READ_LIMIT), precedingOps);
   }
 
-  /** Appends the read of the whole queue. */
+  /** Returns the given operations, followed by a read of the whole queue. */
   public List<Op> fullRead(Op... precedingOps) {
     return append(Op.getRange(range, 0), precedingOps);
   }
@@ -70,7 +75,10 @@ public record QueueLayout(Keys keys, ResourceId resource, KeyRange range) {
     return ops;
   }
 
-  /** Finds any one entry, skipping the permits key. If there is an entry, there is a holder. */
+  /**
+   * Reads any one entry; the '!' starts the range just after the permits key. If there is an entry,
+   * there is a holder.
+   */
   public Op anyEntry() {
     return Op.getAny(new KeyRange(range.first() + '!', range.end()));
   }

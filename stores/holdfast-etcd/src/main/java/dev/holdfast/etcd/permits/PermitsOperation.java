@@ -70,7 +70,10 @@ public final class PermitsOperation {
                 });
   }
 
-  /** Best effort: a tombstone that remains counts as "not set". */
+  /**
+   * Deletes the tombstone: the key of a deleted semaphore, which stays until its waiters are
+   * removed. Best effort, because a remaining tombstone is treated as "permits not set".
+   */
   private CompletableFuture<Void> removeTombstone(int attemptsLeft) {
     return read()
         .thenCompose(

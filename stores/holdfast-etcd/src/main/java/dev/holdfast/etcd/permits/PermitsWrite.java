@@ -19,15 +19,18 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
 /**
- * One attempt to write a semaphore's permits, and to remove the waiters whose requests can no
- * longer be satisfied.
+ * One attempt to write a semaphore's number of permits, and to remove the waiters whose requests
+ * can no longer be satisfied.
  *
- * <p>A holder that releases after the queue was read can promote a waiter, whose entry must then
- * not be removed. Range comparisons do not detect deletions, so a reduction compares each holder's
- * key. If those comparisons do not fit into one transaction, the write takes two steps: the first
+ * <p>A holder that releases after the queue was read can turn a waiter into a holder, whose key
+ * must then not be removed. etcd's range comparisons do not detect deletions, so a transaction that
+ * reduces the permits compares each holder's key.
+ *
+ * <p>If those comparisons do not fit into one transaction, the write takes two steps: the first
  * atomically writes the number and reads the queue, and the second records the holders at that
- * revision. In between, a promoted waiter may appear to be waiting. This is safe because no request
- * overtakes it and {@link PermitsValue#uncertainUpTo} protects its entry.
+ * revision. In between, a new holder may appear to be waiting. This is safe because no request
+ * overtakes it, and its key is not removed: {@link PermitsValue#uncertainUpTo} marks the requests
+ * that may already hold permits.
  */
 final class PermitsWrite {
 
@@ -182,7 +185,10 @@ final class PermitsWrite {
     return Op.put(layout.permitsKey(), text.format());
   }
 
-  /** Leaves room for the permits key, or for one level of nesting. */
+  /**
+   * Returns how many waiters one transaction can remove. One operation is reserved for the write of
+   * the permits key, or for the nested transaction around each deletion.
+   */
   private static int batchSize(List<QueueEntry> waiters, int limit) {
     return Math.min(waiters.size(), Math.min(REMOVALS_PER_TXN_MAX, limit - 1));
   }

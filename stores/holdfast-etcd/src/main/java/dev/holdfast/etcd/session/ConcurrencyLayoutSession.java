@@ -22,9 +22,9 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A session in the concurrency layout. An entry's key is named after the session's lease, so etcd
- * can store only one request per session and lock. Further requests wait locally and are enqueued
- * one at a time.
+ * A session in the concurrency layout, the key layout of {@code etcdctl lock}. A request's key is
+ * named after the session's lease, so etcd can store only one request per session and lock. Further
+ * requests wait in a local queue and are sent one at a time.
  */
 final class ConcurrencyLayoutSession implements EntrySession, ExclusiveOnlySession {
 
@@ -123,7 +123,10 @@ final class ConcurrencyLayoutSession implements EntrySession, ExclusiveOnlySessi
             });
   }
 
-  /** Removes a request that has no entry from the local queue, and sends the next request. */
+  /**
+   * Removes a request that is no longer stored in etcd from the local queue, and sends the next
+   * request.
+   */
   private void dequeue(LockQueue lockQueue, ResourceId resource, RequestId id) {
     minimumHolds.forget(id);
     if (id.equals(lockQueue.pendingRelease)) {
@@ -132,7 +135,8 @@ final class ConcurrencyLayoutSession implements EntrySession, ExclusiveOnlySessi
     if (lockQueue.queue.remove(id) == null || lockQueue.queue.isEmpty()) {
       return;
     }
-    // The engine sets the lease time when it receives the grant.
+    // Sent without its lease time (the limit on how long it may hold the lock): the lock engine
+    // sets that with settle() when it receives the grant.
     Request next = lockQueue.queue.values().iterator().next().withoutLeaseTime();
     runSequentially(
             resource,
@@ -150,7 +154,7 @@ final class ConcurrencyLayoutSession implements EntrySession, ExclusiveOnlySessi
     if (answer instanceof RequestAnswer.Granted granted) {
       session.events().onGrant(request.id(), request.resource(), granted.grant());
     } else if (failure != null) {
-      // Makes the engine retry.
+      // Reporting a refusal makes the lock engine resend the request.
       session.events().onRefused(request.id());
     }
   }

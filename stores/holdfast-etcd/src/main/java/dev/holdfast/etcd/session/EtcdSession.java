@@ -56,7 +56,10 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** A session in etcd: a lease and the keys attached to it. Thread-safe. */
+/**
+ * A session in etcd: a lease and the keys attached to it. Each holding or waiting request has one
+ * key, its <i>entry</i>. Thread-safe.
+ */
 final class EtcdSession extends OrderedSession implements EntrySession {
   private static final Logger LOGGER = System.getLogger(EtcdSession.class.getName());
   private static final int RENEWAL_TIMEOUTS_PER_TTL = 6;
@@ -111,7 +114,8 @@ final class EtcdSession extends OrderedSession implements EntrySession {
 
   @Override
   public String keyOf(ResourceId resource, RequestId id) {
-    // A finished request has no entry, so any key fails the comparison.
+    // A finished request no longer has a key. Any key will do then, because the caller's comparison
+    // of its create revision fails.
     return entries.slots().find(id).orElseGet(() -> cluster.keys().request(resource, lease(), 0));
   }
 
@@ -208,9 +212,10 @@ final class EtcdSession extends OrderedSession implements EntrySession {
   }
 
   /**
-   * Deletes an entry, without the fence if etcd has reached its quota. Raising the epoch is a
-   * write, which etcd then refuses. Skipping it is safe for a granted request, because any delayed
-   * enqueue was fenced off before the entry was created.
+   * Deletes an entry. Normally the session's delayed transactions are fenced off first (see {@link
+   * SessionEpoch}), but that takes a write, which etcd refuses at its storage quota. The fence is
+   * then skipped. This is safe for a granted request, because any delayed enqueue was fenced off
+   * before the entry was created.
    */
   private CompletableFuture<ReleaseAnswer> delete(ResourceId resource, RequestId id) {
     return super.remove(resource, id)
@@ -270,7 +275,10 @@ final class EtcdSession extends OrderedSession implements EntrySession {
                 .set(minimum));
   }
 
-  /** Stores a minimum hold, if the request was granted. */
+  /**
+   * Runs {@code write}, which stores a minimum hold, if the request holds its lock; otherwise
+   * returns {@code NOT_HOLDING}.
+   */
   CompletionStage<HoldAnswer> withGrant(
       ResourceId resource, RequestId id, Function<QueueEntry, CompletionStage<HoldAnswer>> write) {
     HoldAnswer notHolding = HoldAnswer.NOT_HOLDING;
@@ -313,7 +321,10 @@ final class EtcdSession extends OrderedSession implements EntrySession {
                 .thenCompose(done -> revokeLeaseUnlessNeeded()));
   }
 
-  /** A lease that still carries a minimum hold is left to expire. */
+  /**
+   * Revokes the session's lease. If it still keeps a lock held for a minimum hold time, it is left
+   * to expire instead.
+   */
   private CompletableFuture<Void> revokeLeaseUnlessNeeded() {
     return minimumHolds.values().stream().anyMatch(MinimumHold::needsSessionLease)
         ? completedFuture(null)

@@ -16,18 +16,23 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs a session's calls one at a time per lock, so that one request's entry is certainly gone
- * before the next request takes its key.
+ * Runs a session's calls one at a time per lock. In the key layout of {@code etcdctl lock}, all
+ * requests of a session for one lock use the same key, so one request's key must be deleted before
+ * the next request writes it.
  */
 final class PerLockSequencer {
 
   /** The pending requests and calls for one lock. */
   static final class LockQueue {
 
-    /** The requests in FIFO order; only the first is stored. Confined to the running call. */
+    /**
+     * The requests in FIFO order; only the first is stored in etcd. Confined to the running call.
+     */
     final Map<RequestId, Request> queue = new LinkedHashMap<>();
 
-    /** The request whose release was attempted. Confined to the running call. */
+    /**
+     * The request whose release was sent but has not succeeded yet. Confined to the running call.
+     */
     @Nullable RequestId pendingRelease;
 
     // Confined to the serial executor.

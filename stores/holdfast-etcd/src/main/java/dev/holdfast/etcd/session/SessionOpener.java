@@ -22,8 +22,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
- * Opens a client's sessions: grants a lease and writes the session's key. After an unknown outcome
- * it retries with a new lease and lets the first lease expire. Thread-safe.
+ * Opens a client's sessions: grants an etcd lease and writes the session's key. If a call fails
+ * with an unknown outcome, it retries with a new lease and lets the first lease expire.
+ * Thread-safe.
  */
 public final class SessionOpener {
 
@@ -32,7 +33,10 @@ public final class SessionOpener {
   private final PendingReleases pendingReleases;
   private final Latches latches;
 
-  /** The sessions record their releases in {@code pendingReleases}. */
+  /**
+   * Creates an opener whose sessions track their in-flight lock releases in {@code
+   * pendingReleases}.
+   */
   public SessionOpener(Cluster cluster, PendingReleases pendingReleases) {
     this.cluster = cluster;
     this.rpcClient = cluster.rpcClient();

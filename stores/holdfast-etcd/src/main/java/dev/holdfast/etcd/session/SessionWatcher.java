@@ -11,7 +11,10 @@ import dev.holdfast.etcd.wire.WatchMessage.Event;
 import dev.holdfast.spi.RequestId;
 import java.util.List;
 
-/** Watches a session's keys for its expiry, for new waiters and for revocations. */
+/**
+ * Watches a session's keys. Detects the session's expiry, and the notices that other clients write
+ * there when they start to wait for one of its locks or revoke one.
+ */
 final class SessionWatcher implements Watches.Watcher {
 
   private final Cluster cluster;
@@ -39,7 +42,7 @@ final class SessionWatcher implements Watches.Watcher {
               }
               response.results().get(1).keys().forEach(this::onRevocationNotice);
             })
-        // The next renewal also detects an expired session.
+        // A failed read is ignored, because the next renewal also detects an expired session.
         .exceptionally(failure -> null);
   }
 

@@ -1,4 +1,7 @@
-/** Sessions in both layouts, assembled from the other packages. */
+/**
+ * etcd sessions: opening, renewal and closing, and the entry points for a session's lock, semaphore
+ * and latch calls.
+ */
 @NullMarked
 package dev.holdfast.etcd.session;
 

@@ -22,14 +22,15 @@ import org.jspecify.annotations.Nullable;
 /**
  * Notifies a single waiter that is queued behind an exclusive request. It watches only that
  * predecessor's key, so a release wakes one client instead of all. Each change of the key costs a
- * read of the queue, since the predecessor may have been cancelled without holding the lock. Keys
- * are reused, so clients that alternate on a lock keep their watches. Confined to the serial
- * executor of {@link QueueWatches}.
+ * read of the queue, since the predecessor may have been cancelled without holding the lock. A
+ * session reuses its key for successive requests, so the watch stays open while two clients take
+ * turns on a lock. Confined to the serial executor of {@link QueueWatches}.
  */
 final class PredecessorWatch {
   /**
-   * Only a waiter that has waited less than this uses a serializable read. After a longer wait, the
-   * grant would need a second, linearizable read to confirm it.
+   * Only a waiter that has waited less than this uses a serializable read (served from one member's
+   * possibly stale state). After a longer wait, the grant would need a second, linearizable read to
+   * confirm it.
    */
   private static final long SERIALIZABLE_READ_MAX_WAIT_NANOS = Duration.ofMillis(80).toNanos();
 
@@ -44,7 +45,10 @@ final class PredecessorWatch {
   private @Nullable KeyWatch watch;
   private boolean readInFlight;
 
-  /** The fallback takes over a waiter that this class can no longer serve. */
+  /**
+   * Creates a watch. {@code fallback} receives any waiter that cannot be served by watching a
+   * single key.
+   */
   PredecessorWatch(
       Cluster cluster, QueueLayout layout, Serial serial, Consumer<QueueEntry> fallback) {
     this.cluster = cluster;

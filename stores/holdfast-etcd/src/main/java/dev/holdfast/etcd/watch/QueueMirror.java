@@ -13,8 +13,9 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * A local copy of one resource's queue, updated from watch events. Confined to the watch's serial
- * executor.
+ * A local copy of the queue of one lock or semaphore, updated from watch events. Each entry is the
+ * etcd key of a holder or waiter; its {@code sequence} is the key's create revision. Confined to
+ * the watch's serial executor.
  */
 final class QueueMirror {
 

@@ -21,9 +21,10 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Mirrors the queue of a resource while a session waits for it, unless a {@link PredecessorWatch}
- * suffices. The watch starts at the current revision, so the queue is read once after each start or
- * reconnect. Confined to the serial executor of {@link QueueWatches}.
+ * Keeps a local copy (the <i>mirror</i>) of a resource's queue while a session waits for it, unless
+ * watching the preceding request's key suffices (see {@link PredecessorWatch}). The watch starts at
+ * the current revision, so the queue is read once after each start or reconnect. Confined to the
+ * serial executor of {@link QueueWatches}.
  */
 final class QueueWatch implements Watches.Watcher {
   private static final long RETRY_NANOS = Duration.ofMillis(50).toNanos();
@@ -41,14 +42,14 @@ final class QueueWatch implements Watches.Watcher {
   private Watches.@Nullable Watch watch;
   private boolean loaded;
 
-  // Whether a waiter was added since the last periodic sweep, and whether any such waiter needed
-  // the mirror.
+  // Whether a waiter was added since the last periodic sweep (cancelUnusedWatches), and whether any
+  // such waiter needed the mirror.
   private boolean usedSinceSweep;
   private boolean mirrorUsedSinceSweep;
 
   // Incremented on each invalidation, so that the response to an older read is discarded.
   private int generation;
-  // The last generation for which the watch has started.
+  // The last generation for which a read of the queue was requested.
   private int requestedGeneration;
   private boolean readInFlight;
   private int failures;
@@ -70,8 +71,8 @@ final class QueueWatch implements Watches.Watcher {
   void add(QueueEntry waiter, QueueSnapshot snapshot, Observer newObserver) {
     observer = newObserver;
     usedSinceSweep = true;
-    // Not in the concurrency layout, where the first waiter may be another program, which does not
-    // enforce the holder's lease time.
+    // The concurrency layout (that of etcdctl lock) always needs the mirror: the first waiter may
+    // be another program, which does not enforce the holder's time limit.
     if (isIdle() && !layout.isSemaphore() && !layout.keys().isConcurrencyLayout()) {
       predecessorWatch.add(waiter, snapshot, newObserver);
     } else {
@@ -175,7 +176,10 @@ final class QueueWatch implements Watches.Watcher {
     }
   }
 
-  /** On a slow link, a long queue may need more than the timeout of a call. Runs on any thread. */
+  /**
+   * Reads the whole queue. The timeout doubles after each failure, because a long queue on a slow
+   * link may need more than the normal timeout. Runs on any thread.
+   */
   private CompletableFuture<TxnResult> readAll(int failedReads) {
     Rpc<TxnResult> read = Rpcs.read(layout.fullRead());
     Duration timeout =

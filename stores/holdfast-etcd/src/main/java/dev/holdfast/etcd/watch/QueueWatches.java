@@ -14,8 +14,9 @@ import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * The queue watches of one session. An idle watch stays open for a few seconds, so that the next
- * waiter can reuse it. Thread-safe: state changes only on the serial executor.
+ * The etcd watches of one session, one for each lock or semaphore that it waits for. An idle watch
+ * stays open for a few seconds, so that the next waiter can reuse it. Thread-safe: state changes
+ * only on the serial executor.
  */
 public final class QueueWatches {
   private static final long SWEEP_INTERVAL_NANOS = Duration.ofSeconds(5).toNanos();
@@ -49,7 +50,7 @@ public final class QueueWatches {
         () -> Optional.ofNullable(watches.get(resource)).ifPresent(watch -> watch.remove(id)));
   }
 
-  /** Whether a queue is known to be too long to read with each poll. */
+  /** Whether a queue is known to be too long to read each time a waiter polls its position. */
   public boolean isLongQueue(ResourceId resource) {
     QueueWatch watch = watches.get(resource);
     return watch != null && watch.isLongQueue();

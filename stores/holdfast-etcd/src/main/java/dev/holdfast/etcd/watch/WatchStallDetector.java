@@ -12,8 +12,8 @@ import java.util.function.BooleanSupplier;
 
 /**
  * Detects a watch that has stopped delivering events. While none arrive, it periodically checks
- * that the holders still exist, and reloads the mirror if one does not. Confined to the watch's
- * serial executor.
+ * that the holders in the <i>mirror</i> (the local copy of the watched queue) still exist in etcd,
+ * and reloads the mirror if one does not. Confined to the watch's serial executor.
  */
 final class WatchStallDetector {
 

@@ -1,6 +1,10 @@
 package dev.holdfast.etcd.wire;
 
-/** A condition of a transaction. For a missing key, the create and mod revisions are 0. */
+/**
+ * A condition of a transaction, encoded as etcd's {@code Compare} message. The numeric literals are
+ * its protobuf field numbers: 5 is {@code create_revision}, 6 is {@code mod_revision} and 64 is
+ * {@code range_end}. For a missing key, both revisions are 0.
+ */
 public final class Compare {
 
   private static final int EQUAL = 0;

@@ -4,7 +4,7 @@ package dev.holdfast.etcd.wire;
  * The response to {@code Cluster/MemberList}.
  *
  * @param cluster the cluster's id
- * @param voters how many members are not learners
+ * @param voters the number of voting members, which excludes learners (non-voting replicas)
  */
 public record Membership(long cluster, int voters) {
 

@@ -1,6 +1,10 @@
 package dev.holdfast.etcd.wire;
 
-/** One operation of a transaction. */
+/**
+ * One operation of a transaction, encoded as etcd's {@code RequestOp} message. The numeric literals
+ * are protobuf field numbers. The constructor's first argument selects the request: 1 is a range
+ * read, 2 a put, 3 a delete and 4 a nested transaction. A read with a limit of 0 is unlimited.
+ */
 public final class Op {
 
   private static final int ASCENDING = 1;

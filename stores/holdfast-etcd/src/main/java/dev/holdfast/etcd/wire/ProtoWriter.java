@@ -19,7 +19,7 @@ final class ProtoWriter {
     return value == 0 ? this : numberEvenIfZero(field, value);
   }
 
-  /** For a member of a {@code oneof}, which must be present even if it is zero. */
+  /** Writes a number even if it is zero, as a field of a protobuf {@code oneof} requires. */
   ProtoWriter numberEvenIfZero(int field, long value) {
     varint((long) field << 3 | VARINT);
     varint(value);

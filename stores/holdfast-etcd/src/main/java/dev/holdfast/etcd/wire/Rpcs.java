@@ -4,7 +4,10 @@ import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.List;
 
-/** Factories for the etcd calls that Holdfast uses. */
+/**
+ * Factories for the etcd calls that Holdfast uses. The numeric literals are protobuf field numbers
+ * from etcd's {@code rpc.proto}.
+ */
 public final class Rpcs {
 
   /** The streaming method that renews a lease. Each call exchanges a single message. */
@@ -36,12 +39,12 @@ public final class Rpcs {
     return txn(List.of(condition), List.of(then), List.of());
   }
 
-  /** Runs operations atomically, with linearizable reads. */
+  /** An unconditional transaction: runs the operations atomically, with linearizable reads. */
   public static Rpc<TxnResult> read(Op... ops) {
     return read(List.of(ops));
   }
 
-  /** Runs operations atomically, with linearizable reads. */
+  /** An unconditional transaction: runs the operations atomically, with linearizable reads. */
   public static Rpc<TxnResult> read(List<Op> ops) {
     return txn(List.of(), ops, List.of());
   }

@@ -4,14 +4,15 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A server message on the watch stream.
+ * A server message on the watch stream: etcd's {@code WatchResponse}. Also encodes the client's
+ * requests on that stream.
  *
- * @param watchId the watch that it belongs to; negative if none
+ * @param watchId the id of the watch that the message belongs to; negative if none
  * @param revision the store revision
  * @param created whether this responds to the creation of the watch
  * @param canceled whether the watch was canceled or refused; a disconnect is not reported this way
- * @param reason the reason for that; may be empty
- * @param events the changes
+ * @param reason the reason for the cancellation; may be empty
+ * @param events the key changes
  */
 public record WatchMessage(
     long watchId,

@@ -37,7 +37,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Known failure modes of lock libraries, tested on etcd. */
+/**
+ * Known failure modes of lock libraries, tested on etcd. An <i>entry</i> is the etcd key of one
+ * holder or waiter in a lock's queue. A {@code Lease} is a held lock, whereas an <i>etcd lease</i>
+ * backs a client's session.
+ */
 @Tag("slow")
 class EtcdCasesTest {
 
@@ -85,7 +89,10 @@ class EtcdCasesTest {
     await().atMost(WAIT).until(() -> LiveThreads.named("holdfast-"), threadsBefore::containsAll);
   }
 
-  /** Deleting the holder's entry passes the lock to the next request. */
+  /**
+   * Deleting the holder's entry passes the lock to the next request. The loss reason {@code
+   * STORE_SAID} means that the store reported the loss.
+   */
   @Test
   void entryDeleted_nextRenewalReportsLoss_andSuccessorIsUnaffected() throws Exception {
     try (LockClient a = client();
@@ -174,7 +181,7 @@ class EtcdCasesTest {
       lock.lockInterruptibly();
       lock.unlock();
     } catch (InterruptedException e) {
-      // Either outcome is valid.
+      // The interrupt may arrive before or after the lock is acquired; both outcomes are valid.
     }
   }
 

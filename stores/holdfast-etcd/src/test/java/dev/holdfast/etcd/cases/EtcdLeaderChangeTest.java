@@ -43,7 +43,7 @@ class EtcdLeaderChangeTest {
       await().atMost(WAIT).ignoreExceptions().until(client.lock("k")::isLocked);
 
       assertThat(client.lock("k").tryLock(Duration.ofSeconds(1))).isFalse();
-      // The new leader grants one TTL plus its election timeout.
+      // The new leader resets every etcd lease to its TTL plus the election timeout.
       assertThat(client.lock("k").remaining()).isLessThan(TTL.multipliedBy(2));
       try (Lease lease = client.lock("k").acquire(WAIT)) {
         assertThat(lease.isHeld()).isTrue();

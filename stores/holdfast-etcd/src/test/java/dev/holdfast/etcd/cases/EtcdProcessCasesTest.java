@@ -58,7 +58,9 @@ class EtcdProcessCasesTest {
     }
   }
 
-  /** All entries of a client are attached to one etcd lease. */
+  /**
+   * The killed client's waiters all expire together, because their queue keys share one etcd lease.
+   */
   @Test
   void killedClientWithManyWaiters_delaysOthersByOneTtl() throws Exception {
     Lease held = client.lock("q").acquire(WAIT);
@@ -70,7 +72,10 @@ class EtcdProcessCasesTest {
     }
   }
 
-  /** etcd has no per-key expiry, so a waiter counts the lease time from its own arrival. */
+  /**
+   * A lease time is a fixed limit on how long a lock is held. etcd has no per-key expiry, so the
+   * waiter enforces the limit, counting from when it joined the queue.
+   */
   @Test
   void deadHolderWithLeaseTime_newWaiterWaitsAtMostThatTime() throws Exception {
     try (LineProcess holder = start("b", "bounded", Duration.ofMinutes(5))) {

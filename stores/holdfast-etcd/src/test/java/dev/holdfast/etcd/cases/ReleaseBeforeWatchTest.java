@@ -31,7 +31,8 @@ class ReleaseBeforeWatchTest {
       waiterClient.lock("other").acquire(WAIT).close();
       network.delay(Direction.TO_SERVER, Duration.ofMillis(300));
       var waiting = waiterClient.lock("k").acquireAsync(WAIT).toCompletableFuture();
-      // The waiter's entry exists; its next message, the watch request, arrives 300 ms later.
+      // Waits for the waiter's queue key. The proxy delays its next message, the watch request, by
+      // 300 ms.
       await().until(() -> server.raw().keys("hf/lock/k/").size() == 2);
       try (var noPolling = time.pauseTimers()) {
         held.close();

@@ -16,7 +16,10 @@ import java.util.HashSet;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-/** Keys are reused, so that the history of a frequently acquired lock does not slow it down. */
+/**
+ * A session reuses its numbered etcd keys (slots) for later requests. etcd indexes deleted keys
+ * until compaction, so a new key per request would slow down a frequently acquired lock.
+ */
 class KeySlotsTest {
 
   private static final Duration WAIT = Duration.ofSeconds(20);

@@ -36,7 +36,11 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** The session epoch fences off delayed transactions. */
+/**
+ * The session epoch fences off delayed transactions. The epoch is the revision of the session's
+ * key, which each request's transaction checks. When a request's outcome is unknown, the epoch is
+ * marked <i>in doubt</i> and is then raised, so that the request fails if it arrives late.
+ */
 class SessionEpochTest {
 
   private static final ResourceId LOCK = new ResourceId(ResourceKind.LOCK, "late");
@@ -54,7 +58,7 @@ class SessionEpochTest {
     EtcdErrors errors = new EtcdErrors(options);
     StoreContext context = new StoreContext("fence", "host", 1, new SystemTime(), timer);
     cluster = new Cluster(options, errors, context);
-    // The first call takes long on a busy machine.
+    // Warms up the connection, because the first call is slow on a busy machine.
     TestSession.await(cluster.check("hf/"));
     session =
         (EtcdSession)
@@ -74,7 +78,9 @@ class SessionEpochTest {
     return TestSession.await(session.entries().epoch().current(cluster.rpcClient().deadline()));
   }
 
-  /** Builds a request's transaction, standing in for a copy that is still in flight. */
+  /**
+   * Builds the transaction that enqueues a request, to simulate one that the network has delayed.
+   */
   private Rpc<TxnResult> delayedEnqueue(RequestId id, long epoch) {
     String key = session.entries().slots().assign(LOCK, id);
     return Rpcs.txn(
@@ -135,7 +141,10 @@ class SessionEpochTest {
         .isEqualTo(new Gone());
   }
 
-  /** The response to a request may arrive before the watch reports the session's expiry. */
+  /**
+   * The response to a request may arrive before the watch reports the session's expiry. {@code
+   * Gone} means that the session has ended.
+   */
   @Test
   void expiredSession_isDetectedBySingleAndMultiLockRequests() {
     EtcdSession single = sessionWithoutWatch();

@@ -14,7 +14,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
-/** Handoffs between clients that each watch one key, with polling turned off. */
+/**
+ * Lock handoffs with polling turned off. Each waiter watches only the key of its predecessor in the
+ * queue.
+ */
 class PredecessorWatchTest {
   private static final Duration WAIT = Duration.ofMinutes(1);
   private static final String EVENTS_METRIC = "etcd_debugging_mvcc_events_total";
@@ -42,7 +45,8 @@ class PredecessorWatchTest {
           long before = server.raw().metric(EVENTS_METRIC);
           leases.get(0).get().close();
           Lease second = leases.get(1).get(30, TimeUnit.SECONDS);
-          // The first waiter's notification of the holder may still have been in transit.
+          // One event is the release. A second may be the first waiter's earlier notice to the
+          // holder that the lock is contended.
           assertThat(server.raw().metric(EVENTS_METRIC) - before).isBetween(1L, 2L);
 
           leases.get(2).cancel(false);

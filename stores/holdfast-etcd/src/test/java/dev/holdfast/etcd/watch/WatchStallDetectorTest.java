@@ -30,7 +30,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Detects a watch that delivers no event although the holder's key was deleted. */
+/**
+ * Tests the detection of a stalled watch: one that delivers no event although the holder's key was
+ * deleted. The detector then reloads the mirror, the client's local copy of the lock's queue.
+ */
 class WatchStallDetectorTest {
 
   private static final ResourceId LOCK = new ResourceId(ResourceKind.LOCK, "silent");
@@ -65,7 +68,7 @@ class WatchStallDetectorTest {
               return () -> timers.remove(task);
             });
     cluster = new Cluster(options, errors, context);
-    // The first call takes long on a busy machine.
+    // Warms up the connection, because the first call is slow on a busy machine.
     TestSession.await(cluster.check("hf/"));
     raw.put(KEY, "", 0);
     long created = raw.keys(KEY).get(0).createRevision();

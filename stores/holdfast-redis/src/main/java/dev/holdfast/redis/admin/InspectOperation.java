@@ -21,6 +21,10 @@ import java.util.concurrent.CompletionStage;
  * Inspects a lock, semaphore or latch. It reads page by page, so that a long queue does not block
  * the server.
  *
+ * <p>A minimum hold keeps a lock unavailable for a set time, even if its holder releases it or
+ * dies. Redis stores it as an extra holder or waiter; this class merges it into the holder that it
+ * belongs to.
+ *
  * <p>Each instance is used once. Replies update its fields one after another.
  */
 final class InspectOperation {
@@ -144,8 +148,8 @@ final class InspectOperation {
     }
     LockView.Holder minimumHold =
         LockRecordParser.minimumHold(request, waiter.units(), waiter.party(), row.remaining());
-    // If a shared holder was omitted, its minimum hold is omitted too. Otherwise the hold would be
-    // shown as having no holder.
+    // If a shared holder was omitted from the reply, omit its minimum hold too. Otherwise the
+    // minimum hold would be shown as if its holder were gone.
     if (!holdersOmitted
         || holders.stream().anyMatch(it -> it.fencingToken() == minimumHold.fencingToken())) {
       minimumHolds.add(minimumHold);

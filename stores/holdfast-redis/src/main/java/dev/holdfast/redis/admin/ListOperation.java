@@ -17,8 +17,9 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 
 /**
- * Lists resources: scans the server's keys, a few hundred at a time, and inspects each record that
- * it finds. Records with a dead holder and no waiters are omitted.
+ * Lists locks, semaphores and latches: scans the server for their state keys, a few hundred keys at
+ * a time, and inspects each resource that it finds. Resources with a dead holder and no waiters are
+ * omitted.
  */
 final class ListOperation {
 
@@ -39,8 +40,9 @@ final class ListOperation {
   /**
    * Reads a page.
    *
-   * @param cursor the connection's epoch and the {@code SCAN} cursor; a cursor is valid on one
-   *     server only, so the scan restarts on a new connection
+   * @param cursor the connection's epoch (a number that increases with each reconnect) and the
+   *     {@code SCAN} cursor; a cursor is valid on one server only, so the scan restarts on a new
+   *     connection
    */
   CompletionStage<ListPage> readPage(String cursor) {
     String epochPrefix = connection.epoch() + " ";

@@ -18,8 +18,9 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 
 /**
- * Revokes a grant: ends its minimum hold, finds its holder by sequence, and records the revocation
- * in the holder's session.
+ * Revokes a grant in three steps: ends its minimum hold (the time for which the lock stays
+ * unavailable even after a release), finds its holder by the grant's sequence number, and records
+ * the revocation in the holder's session.
  *
  * <p>The last two steps are separate calls. If the holder releases between them, its client
  * receives a revocation of a finished request and acknowledges it; no other request is affected.

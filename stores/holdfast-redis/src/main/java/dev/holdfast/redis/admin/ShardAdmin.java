@@ -19,7 +19,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 
-/** The operations on a shard that need no session. Thread-safe. */
+/**
+ * Inspects, lists and revokes the locks of one shard (a partition of the store). These operations
+ * need no session. Thread-safe.
+ */
 public final class ShardAdmin {
 
   final ShardKeys keys;

@@ -21,9 +21,10 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 
 /**
- * Removes the keys that dead sessions have left in a shard. A sweep consists of bounded steps, each
- * of which checks a sample of the shard's resources. The scripts decide which sessions are dead, so
- * any number of clients may sweep at once, and a failed or late step is harmless.
+ * Removes the keys that dead sessions have left in a shard. A sweep consists of bounded steps; each
+ * step checks a random sample of the shard's resources (locks, semaphores and latches). The Lua
+ * scripts decide which sessions are dead, so any number of clients may sweep at once, and a failed
+ * or late step is harmless.
  *
  * <p>Runs on network threads and the timer thread, and never blocks. At most one periodic sweep
  * ({@code sweepRunning}) and one out-of-memory sweep ({@code currentReclaim}) run at a time. A
@@ -154,8 +155,8 @@ public final class ShardSweeper {
   }
 
   /**
-   * Warns only about the first refusal, which needs an operator. Outages are temporary and are
-   * logged elsewhere.
+   * Logs the first refusal by the server as a warning, because an operator must fix it. Outages are
+   * temporary and are logged elsewhere.
    */
   private void logFailure(HoldfastException failure) {
     boolean warn = failure instanceof StoreRefusedException && !warned.getAndSet(true);

@@ -1,4 +1,7 @@
-/** Operations that need no session: inspection, listing, revocation and the sweep. Internal. */
+/**
+ * Operations that need no session: inspection, listing, revocation, and removing the keys of dead
+ * sessions. Internal.
+ */
 @NullMarked
 package dev.holdfast.redis.admin;
 

@@ -18,9 +18,9 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Routes keys by their slot, over the same node connections that the shards use. It connects on
- * demand. The slot map is cached until a connection fails, which {@code MOVED} also causes; callers
- * retry.
+ * Routes keys to Cluster primaries by their slot, over the same node connections that the shards
+ * use. It connects on demand. The slot map is cached until a connection fails or a {@code MOVED}
+ * redirect arrives; callers then retry.
  *
  * <p>Called on any thread. A race can leave an outdated map, which costs one more failed call.
  */

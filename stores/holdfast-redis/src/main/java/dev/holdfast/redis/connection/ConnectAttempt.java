@@ -27,7 +27,7 @@ final class ConnectAttempt {
   private final RedisErrors errors;
   private final CompletableFuture<ShardConnection> result = new CompletableFuture<>();
 
-  // Includes the server's name in messages once the primary is located. Written by a network
+  // Translates failures; its messages name the primary once that is located. Written by a network
   // thread, read by the timer thread.
   private volatile RedisErrors serverErrors;
 
@@ -51,7 +51,8 @@ final class ConnectAttempt {
    * Starts the attempt. Completes with a usable connection, or with the cause of the failure.
    *
    * @param timeout how long the attempt may take
-   * @param driverLoaded the timeout starts when this stage completes; see {@link Dialer#warmedUp}
+   * @param driverLoaded completes when the driver's classes are loaded; the timeout starts only
+   *     then (see {@link Dialer#warmedUp})
    */
   CompletionStage<ShardConnection> start(
       Duration timeout, CompletionStage<Void> driverLoaded, ConnectionFactory factory) {

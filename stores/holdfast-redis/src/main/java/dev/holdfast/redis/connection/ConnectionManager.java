@@ -16,7 +16,9 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Owns all connections of a store: a node connection per server, and a shard connection per shard.
+ * Owns all connections of a store: one physical {@link NodeConnection} per server, and one logical
+ * {@link ShardConnection} per shard (a partition of the lock names), which is multiplexed over the
+ * connection to the shard's primary.
  */
 public final class ConnectionManager {
 
@@ -79,8 +81,8 @@ public final class ConnectionManager {
    * Adds a shard. To be called before connecting.
    *
    * @param slot the Cluster slot of its keys
-   * @param layoutKey the key that stores the layout version
-   * @param layoutVersion the layout version that this client supports
+   * @param layoutKey the key that stores the version of the data format
+   * @param layoutVersion the format version that this client supports
    */
   public ShardReconnector addShard(
       int shard,
@@ -142,7 +144,8 @@ public final class ConnectionManager {
   }
 
   /**
-   * Returns a router for keys that belong to no shard. Must be called after all shards are added.
+   * Returns a router for keys outside Holdfast's shards, such as Redisson's lock hashes. Must be
+   * called after all shards are added.
    */
   public KeyRouter router() {
     return locator instanceof ClusterPrimaryLocator cluster

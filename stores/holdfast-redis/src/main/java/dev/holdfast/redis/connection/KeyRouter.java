@@ -3,7 +3,11 @@ package dev.holdfast.redis.connection;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 
-/** Finds the connection for a key or channel that belongs to no shard. Thread-safe. */
+/**
+ * Finds the connection for a key or channel that may be in any Cluster slot, such as a Redisson
+ * lock's hash. Holdfast's own keys need no router, because each shard has a fixed slot.
+ * Thread-safe.
+ */
 public interface KeyRouter {
 
   /** Returns the connection to the primary that serves a key or channel. */
@@ -14,7 +18,7 @@ public interface KeyRouter {
    */
   CompletionStage<List<ShardConnection>> allPrimaries(boolean refresh);
 
-  /** Outside a Cluster, the only shard's connection serves every key. */
+  /** Returns a router for a store outside a Cluster, where one connection serves every key. */
   static KeyRouter single(ShardReconnector reconnector) {
     return new KeyRouter() {
       @Override

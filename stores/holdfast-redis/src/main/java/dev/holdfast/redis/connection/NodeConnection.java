@@ -42,16 +42,16 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A connection to one server process. It never reconnects and never resends a command; a new
- * instance replaces it. The shard connections of all shards on that server share it, and it closes
- * when the last of them detaches.
+ * A physical connection to one server process. It never reconnects and never resends a command; a
+ * new instance replaces it. All shards on that server multiplex their logical {@link
+ * ShardConnection}s over it, and it closes when the last of them detaches.
  *
- * <p>With RESP3, one {@link DriverChannel} carries both commands and pub/sub messages. With RESP2,
- * a subscribed connection accepts no other commands, so there are two channels, which close
- * together.
+ * <p>With RESP3, one {@link DriverChannel} (a socket) carries both commands and pub/sub messages.
+ * With RESP2, a subscribed connection accepts no other commands, so there are two sockets, which
+ * close together.
  *
- * <p>It fails when a channel closes, a reply times out, a protocol error occurs, or {@link #fail}
- * is called. All its shard connections fail with it. Thread-safe.
+ * <p>It fails when a socket closes, a reply times out, a protocol error occurs, or {@link #fail} is
+ * called. All its shard connections fail with it. Thread-safe.
  */
 public final class NodeConnection {
 
@@ -207,7 +207,7 @@ public final class NodeConnection {
     firstSubscriptionAction.set(action);
   }
 
-  /** Whether commands and messages share one channel. */
+  /** Whether commands and pub/sub messages share one socket. */
   boolean isSingleChannel() {
     return messageChannel == commandChannel;
   }
@@ -358,7 +358,8 @@ public final class NodeConnection {
   /**
    * Completes when enough replicas have every acknowledged write, or at once if none are required.
    *
-   * @param marker a key of a shard on this server, which is written before {@code WAIT}
+   * @param marker names a key on this server that is written first, so that {@code WAIT} has a
+   *     write to wait for
    */
   CompletableFuture<Void> awaitReplication(ReplicaWaitConnection.Marker marker) {
     ReplicationWaiter waiter = replicationWaiter;
@@ -378,7 +379,10 @@ public final class NodeConnection {
             shardedPubSub ? pubSubCommands.ssubscribe(channel) : pubSubCommands.subscribe(channel));
   }
 
-  /** With sharded pub/sub, adds or removes an additional unsharded subscription. */
+  /**
+   * On a server with sharded pub/sub, adds or removes an ordinary {@code SUBSCRIBE} as well, to
+   * receive messages sent with {@code PUBLISH}.
+   */
   CompletableFuture<Void> setUnshardedSubscription(String channel, boolean subscribed) {
     return shardedPubSub
         ? messageChannel.send(
@@ -400,7 +404,7 @@ public final class NodeConnection {
   }
 
   /**
-   * Pings the message channel if it is separate, because its failure would otherwise go unnoticed.
+   * Pings the pub/sub socket if it is separate, because its failure would otherwise go unnoticed.
    * This connection fails if there is no reply.
    */
   CompletableFuture<String> checkMessageChannel() {

@@ -7,7 +7,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 
-/** The node connections of a store: one per server, however many shards are on it. Thread-safe. */
+/**
+ * The physical connections of a store: one per server, however many shards (partitions of the
+ * store) are on that server. Thread-safe.
+ */
 final class NodeConnectionPool {
 
   private final NodeConnector connector;
@@ -36,7 +39,10 @@ final class NodeConnectionPool {
             });
   }
 
-  /** Attaches a shard connection to an additional server, connecting to it if necessary. */
+  /**
+   * Attaches a shard connection to an additional server, such as the target of an {@code ASK}
+   * redirect, connecting to that server if necessary.
+   */
   CompletionStage<NodeConnection> attach(Endpoint server, ShardConnection connection) {
     return getOrConnect(server)
         .thenCompose(

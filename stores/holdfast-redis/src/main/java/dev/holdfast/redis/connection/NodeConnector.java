@@ -80,7 +80,10 @@ final class NodeConnector {
             unusedConnection.fail(new ConnectionDownException("another address answered first")));
   }
 
-  /** All channels of a node connection use the same resolved address. */
+  /**
+   * Connects to one resolved address, so that the command, pub/sub and {@code WAIT} sockets all
+   * reach the same server.
+   */
   private CompletionStage<NodeConnection> connect(Endpoint server, ResolvedUri uri) {
     CompletionStage<NodeConnection> connecting =
         options.protocol() == RedisOptions.Protocol.RESP2

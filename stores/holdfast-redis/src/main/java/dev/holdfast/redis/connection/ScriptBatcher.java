@@ -35,14 +35,16 @@ final class ScriptBatcher implements ScriptRunner {
   private final Queue<QueuedCall> queue = new ConcurrentLinkedQueue<>();
   private final AtomicBoolean drainScheduled = new AtomicBoolean();
 
-  // Until the first call that can be batched, there is no order to keep and the queue is bypassed.
+  // False until the first batchable call. Before that, no queued call can be overtaken, so calls
+  // bypass the queue.
   private volatile boolean queueInUse;
 
   private interface QueuedCall {
     void sendUnbatched(ScriptRunner runner);
   }
 
-  @SuppressWarnings("ArrayRecordComponent") // Never compared.
+  @SuppressWarnings(
+      "ArrayRecordComponent") // Records are never compared, so array identity does not matter.
   private record StringCall(
       Script script, String[] keys, String[] arguments, CompletableFuture<String> reply)
       implements QueuedCall {
@@ -54,7 +56,10 @@ final class ScriptBatcher implements ScriptRunner {
     }
   }
 
-  /** The runner must report failures through its stages, and never throw. */
+  /**
+   * Creates a batcher. {@code unbatchedRunner} must report failures through its stages, and never
+   * throw.
+   */
   ScriptBatcher(ScriptRunner unbatchedRunner, Executor eventLoop) {
     this.unbatchedRunner = unbatchedRunner;
     this.eventLoop = eventLoop;

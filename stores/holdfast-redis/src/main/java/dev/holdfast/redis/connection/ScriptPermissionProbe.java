@@ -8,8 +8,8 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 
 /**
- * Detects early whether a server forbids commands that the scripts of the native layout call. A
- * probe that cannot run proves nothing and is ignored. Runs on network threads.
+ * Detects early whether a server's ACL forbids commands that Holdfast's session and queue scripts
+ * call. A probe that cannot run proves nothing and is ignored. Runs on network threads.
  */
 public final class ScriptPermissionProbe {
 
@@ -21,7 +21,7 @@ public final class ScriptPermissionProbe {
 
   private ScriptPermissionProbe() {}
 
-  /** Fails if TIME is forbidden: no session can be opened without it. */
+  /** Fails if TIME is forbidden, because sessions expire by the server's clock. */
   static CompletionStage<Void> requireTimePermission(
       NodeConnection node, String key, RedisErrors errors) {
     return ifForbidden(
@@ -44,8 +44,8 @@ public final class ScriptPermissionProbe {
 
   /**
    * Warns about missing pub/sub permissions, which would otherwise be noticed only under
-   * contention. Skipped for clients without a session, because read-only users lack these
-   * permissions by design.
+   * contention. Called on the first subscription, so it never runs for read-only users, who open no
+   * session and lack these permissions by design.
    */
   static void checkPubSubPermissions(NodeConnection node, String sessionChannel) {
     // Same slot and ACL pattern as the session's channel, but without a subscriber.

@@ -16,7 +16,7 @@ final class ServerWarnings {
 
   private static final Logger LOGGER = System.getLogger(ServerWarnings.class.getName());
 
-  // Holds maps that are never modified.
+  // Copy-on-write: a published map is never modified.
   private final AtomicReference<Map<Integer, List<String>>> byShard =
       new AtomicReference<>(Map.of());
 

@@ -23,8 +23,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A shard's connection to its primary, multiplexed over a {@link NodeConnection}. Its epoch lets
- * the scripts reject calls from earlier connections. It is never reopened: {@link ShardReconnector}
+ * The logical connection of a shard (a partition of the store) to its primary, multiplexed over a
+ * physical {@link NodeConnection}. Its epoch, a number that increases with each reconnect, lets the
+ * Lua scripts reject calls from earlier connections. It is never reopened: {@link ShardReconnector}
  * replaces it, on the same or a different node connection.
  *
  * <p>It fails when its node connection fails, when the shard moves to another server, or when
@@ -68,7 +69,8 @@ public final class ShardConnection implements ScriptRunner {
   /** Node connections that {@code ASK} redirects have led to. */
   private final Set<NodeConnection> redirectNodes = ConcurrentHashMap.newKeySet();
 
-  // Written once by a network thread, before the connection is published.
+  // A key of the shard that is read to check slot ownership. Written once by a network thread,
+  // before the connection is published.
   private volatile String probeKey = "";
 
   private ShardConnection(
@@ -97,7 +99,7 @@ public final class ShardConnection implements ScriptRunner {
     return epoch;
   }
 
-  /** Identifies a session's calls over this connection. */
+  /** Returns the session id and epoch that the session's script calls carry on this connection. */
   public SessionIdentity caller(String session) {
     return new SessionIdentity(session, epochText);
   }
@@ -266,7 +268,8 @@ public final class ShardConnection implements ScriptRunner {
     if (redirect.isPresent() && redirect.get().permanent() && !isDown()) {
       redirectHandler.onMoved(redirect.get().server());
       fail(new ConnectionDownException("the shard was moved to " + redirect.get().server()));
-      // Other shards have probably moved too, and an idle one would not notice for a long time.
+      // Other shards on this server have probably moved too, and an idle shard would not notice for
+      // a long time.
       node.shardConnections().forEach(ShardConnection::checkSlotOwnership);
     }
   }
@@ -274,7 +277,8 @@ public final class ShardConnection implements ScriptRunner {
   /**
    * Waits until enough replicas have every write that was acknowledged on this connection.
    *
-   * @param markerKey a key of the shard, which is written before {@code WAIT}
+   * @param markerKey a key of the shard that is written first, so that {@code WAIT} has a write to
+   *     wait for
    * @return a stage that fails with {@link TooFewReplicasException} if too few replicas confirm in
    *     time, and with another exception if the outcome is unknown
    */
@@ -301,8 +305,9 @@ public final class ShardConnection implements ScriptRunner {
   }
 
   /**
-   * Like {@link #awaitReplication(String)}, but covers only writes to the given hash. If the hash
-   * has already migrated to another server, waits for that server's replicas.
+   * Like {@link #awaitReplication(String)}, but covers only writes to the given key, which must be
+   * a Redis hash. If the key has already migrated to another server, waits for that server's
+   * replicas.
    */
   public CompletionStage<Void> awaitReplicationOfKey(String key) {
     return awaitReplication(key)
@@ -371,7 +376,7 @@ public final class ShardConnection implements ScriptRunner {
     return readProbeKey(probeKey).thenCombine(found, (text, keys) -> keys);
   }
 
-  /** Like {@link #scan}, for hashes in any slot of the server. */
+  /** Like {@link #scan}, but returns keys of type hash from any slot of the server. */
   public CompletionStage<ScanPage> scanHashes(String cursor, String pattern) {
     return node.scan(cursor, KeyScanArgs.Builder.matches(pattern).type("hash"));
   }

@@ -63,8 +63,8 @@ public final class ShardReconnector {
   private static final int DOUBLINGS_MAX = 6;
 
   /**
-   * The delay after the very first attempt fails. A client that does not retry has time to close
-   * before the second attempt.
+   * The delay after the very first attempt fails. It lets a fail-fast client close before a second
+   * attempt starts.
    */
   private static final long FIRST_RETRY_DELAY_MILLIS = 1_000;
 
@@ -84,12 +84,13 @@ public final class ShardReconnector {
   /**
    * The state of the shard's connection.
    *
-   * @param epoch the epoch of the current or last attempt
-   * @param failures the number of failed attempts since the last stable connection
+   * @param epoch the number of the current or last attempt, counted from 1
+   * @param failures the number of failed attempts and short-lived connections since the last stable
+   *     connection
    * @param attempt completes when the current attempt ends
    * @param connection the connection; null unless connected
    * @param connectedAtNanos when the connection was established
-   * @param failure why the last attempt or connection failed
+   * @param failure the cause of the last failed attempt or lost connection
    */
   private record State(
       Phase phase,
@@ -250,7 +251,8 @@ public final class ShardReconnector {
       boolean newlyRefused =
           cause instanceof StoreRefusedException
               && !(connecting.failure() instanceof StoreRefusedException);
-      // A single failure is either reported to the caller or not worth a warning.
+      // Do not warn about the first failure: the caller of connect() receives it, or it was a brief
+      // interruption of a background reconnect.
       if (backingOff.failures() == FAILURES_BEFORE_WARNING
           || (backingOff.failures() > FAILURES_BEFORE_WARNING && newlyRefused)) {
         LOGGER.log(Level.WARNING, "{0}. Retrying in the background.", cause.getMessage());

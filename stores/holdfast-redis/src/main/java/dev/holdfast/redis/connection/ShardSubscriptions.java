@@ -77,7 +77,10 @@ public final class ShardSubscriptions {
             });
   }
 
-  /** Whether messages may be missed because of {@link #subscribeOrDefer}. */
+  /**
+   * Whether {@link #subscribeOrDefer} is still retrying a subscription, so that messages may be
+   * missed.
+   */
   public boolean hasDeferredSubscriptions() {
     return !deferred.isEmpty();
   }

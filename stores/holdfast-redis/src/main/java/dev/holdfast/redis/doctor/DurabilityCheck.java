@@ -21,10 +21,11 @@ final class DurabilityCheck {
   private DurabilityCheck() {}
 
   /**
-   * Rates persistence.
+   * Rates whether the server's persistence settings keep locks across a restart.
    *
    * @param config the fsync settings; empty if the server forbids CONFIG GET
-   * @param quarantine how long a restarted server grants nothing
+   * @param quarantine how long a restarted Redlock node is excluded from granting locks; zero if it
+   *     is not excluded
    */
   static StoreFinding persistence(
       String server,

@@ -31,8 +31,9 @@ import java.util.function.BiFunction;
 import java.util.function.Supplier;
 
 /**
- * Checks every server of a store. Primaries are reached over the store's own connections, so they
- * pass through {@link ServerCheck} first. Stateless; runs on network threads.
+ * Runs the checks of the {@code holdfast doctor} command on every server of a store. Primaries are
+ * reached over the store's own connections, so they pass through {@link ServerCheck} first.
+ * Stateless; runs on network threads.
  */
 public final class RedisDoctor {
 
@@ -75,7 +76,8 @@ public final class RedisDoctor {
   /**
    * Checks the servers.
    *
-   * @param channel maps a shard and a scratch name to a channel that the user must be able to use
+   * @param channel maps a shard number and a temporary name to a pub/sub channel that the Redis
+   *     user must be allowed to use
    */
   public CompletionStage<List<StoreFinding>> diagnose(
       Limits limits, BiFunction<Integer, String, String> channel) {
@@ -107,14 +109,14 @@ public final class RedisDoctor {
   }
 
   /**
-   * Returns an action that deletes a shard's bookkeeping keys, provided that the doctor's lock test
-   * is the shard's first user.
+   * Returns an action that deletes the shard's session table and layout version after the doctor's
+   * test lock is released. The action does nothing if the shard was in use before the test.
    */
   public CompletionStage<Supplier<CompletionStage<Void>>> prepareCleanup(int shard) {
     return new ScratchCleanup(shards.get(shard), errors).prepareIfShardUnused(keys(shard));
   }
 
-  /** Deletes a scratch key from one server. */
+  /** Deletes a temporary test key from one server. */
   public CompletionStage<Void> delete(int shard, String key) {
     return new ScratchCleanup(shards.get(shard), errors).delete(key);
   }

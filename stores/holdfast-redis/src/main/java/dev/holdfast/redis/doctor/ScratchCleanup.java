@@ -11,13 +11,16 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
-/** Deletes the keys that outlive a scratch lock and its sessions. Runs on network threads. */
+/**
+ * Deletes the keys that remain after {@code holdfast doctor} has tested a temporary (scratch) lock.
+ * Runs on network threads.
+ */
 final class ScratchCleanup {
 
   /**
-   * Deletes nothing if another client has opened a session. The sequence counter may be deleted
-   * only after the server's clock has passed it, because the clock is then the only lower bound on
-   * the next token.
+   * Deletes nothing if another client has opened a session. KEYS[1] is the session table, whose
+   * field {@code #} is the counter behind fencing tokens. A missing counter restarts from the
+   * server's clock in microseconds, so it may be deleted only after the clock has passed it.
    */
   private static final String DELETE_IF_IDLE =
       """

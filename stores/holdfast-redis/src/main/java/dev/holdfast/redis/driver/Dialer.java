@@ -122,7 +122,9 @@ public final class Dialer {
         .toList();
   }
 
-  /** Returns the URI of the same data server with the current credentials. */
+  /**
+   * Returns a URI for the same data server as {@code previous}, with freshly fetched credentials.
+   */
   public CompletionStage<ResolvedUri> refresh(ResolvedUri previous) {
     return credentials(Role.DATA).thenApply(login -> uri(previous.address(), Role.DATA, login));
   }

@@ -110,8 +110,9 @@ public final class DriverChannel {
 
   /**
    * Fails the connection unless the failure is an ordinary error reply. After any other failure,
-   * the next reply could be matched to the wrong command. A replica cannot serve locks, but a new
-   * connection to its address may reach the primary.
+   * the next reply could be matched to the wrong command. An error saying that the server is a
+   * replica also fails the connection, because a new connection to the same address may reach the
+   * primary.
    */
   private Throwable handleFailure(Throwable failure) {
     if (failure instanceof RedisCommandExecutionException && !RedisErrors.isReplicaError(failure)) {

@@ -12,7 +12,7 @@ import java.util.Arrays;
  * takes several objects and buffer writes per argument, and a batch has hundreds of arguments.
  */
 final class EvalCommand<T> extends Command<String, String, T> {
-  /** A type byte, ten digits and CRLF. */
+  /** The longest RESP length header: a type byte, ten digits and CRLF. */
   private static final int HEADER_MAX = 13;
 
   // Written by the constructor only.

@@ -97,7 +97,10 @@ final class HostLookup {
     }
   }
 
-  /** TLS must verify the configured name, not one that the resolver substituted. */
+  /**
+   * Attaches the configured host name to an address, because TLS must verify that name and not an
+   * alias that the resolver substituted.
+   */
   private static InetAddress withHostName(String host, InetAddress address)
       throws UnknownHostException {
     return address instanceof Inet6Address v6 && v6.getScopeId() != 0

@@ -41,7 +41,8 @@ import java.util.concurrent.TimeUnit;
  */
 public final class LettuceDriver {
 
-  // One thread would handle the traffic; with two, a slow handshake cannot delay a renewal.
+  // One thread could handle the traffic, but a second thread keeps a slow handshake from delaying a
+  // session renewal.
   private static final int THREADS = 2;
   private static final Duration KEEP_ALIVE_IDLE = Duration.ofSeconds(10);
   private static final Duration KEEP_ALIVE_INTERVAL = Duration.ofSeconds(3);
@@ -191,8 +192,8 @@ public final class LettuceDriver {
   }
 
   /**
-   * A trimmed runtime may lack the module {@code jdk.net}. A dead connection is then detected by
-   * its next command, such as a renewal.
+   * Whether keep-alive timing can be set, which needs the module {@code jdk.net}. In a trimmed
+   * runtime without it, a dead connection is detected only by its next command, such as a renewal.
    */
   private static boolean canTuneKeepAlive() {
     try {
@@ -203,7 +204,7 @@ public final class LettuceDriver {
     }
   }
 
-  /** The driver reads the files again for each connection. */
+  /** Builds the TLS options. The driver rereads the certificate files for each connection. */
   private SslOptions sslOptions() {
     SslOptions.Builder ssl =
         SslOptions.builder()

@@ -15,8 +15,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A Lettuce client that skips closed connections on shutdown. The base class closes them again and
- * logs a warning for each. This client also creates {@link AsyncConnections}.
+ * A Lettuce client that skips closed connections on shutdown, because the base class would close
+ * them again and log a warning for each. Its connections are {@link AsyncConnections}, which are
+ * faster to create than Lettuce's own.
  */
 public final class QuietClient extends RedisClient {
 

@@ -14,7 +14,11 @@ import io.lettuce.core.protocol.CommandType;
 import java.util.List;
 import java.util.function.Supplier;
 
-/** One call of a script, which can be sent by digest or by text, with or without {@code ASKING}. */
+/**
+ * One call of a Lua script, which can be sent by digest ({@code EVALSHA}) or by text ({@code
+ * EVAL}). The {@code sendAsking} methods precede it with {@code ASKING}, as a Cluster requires
+ * after an {@code ASK} redirect.
+ */
 public final class ScriptCall<T> {
 
   private final Script script;

@@ -91,8 +91,8 @@ final class SilenceDetector {
       onSilence.run();
       return;
     }
-    // Stop only after a whole interval without commands. Otherwise every command would have to wake
-    // the scheduler's thread.
+    // Stop the timer only after a whole interval without commands. Otherwise every command would
+    // have to wake the scheduler's thread.
     boolean idle = replies == commands && commands == sentAtLastCheck;
     lastCheckNanos = nowNanos;
     repliedAtLastCheck = replies;

@@ -20,7 +20,7 @@ import java.util.regex.Pattern;
 
 /**
  * Explains why a server cannot be reached and what to check. The driver's own messages contain
- * class names and other noise, so they are kept only as the cause.
+ * class names and other noise, so the driver's exception is kept only as the cause.
  */
 final class ConnectErrorMessages {
 

@@ -18,8 +18,9 @@ import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Translates driver and server failures into Holdfast's exceptions: unavailable if the failure is
- * temporary, and refused if an operator must act. Immutable.
+ * Translates driver and server failures into Holdfast's exceptions: {@link
+ * StoreUnavailableException} if the failure is temporary, and {@link StoreRefusedException} if an
+ * operator must act. Immutable.
  */
 public final class RedisErrors {
 
@@ -144,7 +145,7 @@ public final class RedisErrors {
         || error.startsWith("ERR max number of clients");
   }
 
-  /** Returns the error for stored data that has another layout version. */
+  /** Returns the error for data that was stored in another version of Holdfast's format. */
   public StoreRefusedException layoutMismatch(String key, String stored, String supported) {
     return refused(
         "the layout stored under its key '%s' is '%s' and this library supports '%s'; use the same"
@@ -208,7 +209,10 @@ public final class RedisErrors {
     };
   }
 
-  /** Errors of commands inside a script carry no error code. */
+  /**
+   * Derives advice from the message text, for errors without a specific code, such as those of
+   * commands inside a script.
+   */
   private static String adviceWithoutCode(String error) {
     if (error.contains("executing the script can't") || error.contains("ACL failure in script")) {
       return PERMISSIONS_ADVICE;
@@ -226,7 +230,10 @@ public final class RedisErrors {
     return error.contains("DB index") ? "; check the database number of the address" : "";
   }
 
-  /** Returns the error for a shard that has no sequence number left. */
+  /**
+   * Returns the error for a shard that has used up its grant sequence numbers, from which fencing
+   * tokens are derived.
+   */
   public StoreRefusedException sequenceExhausted(String name) {
     return refused("no sequence number below 2^53 is left; use another ?prefix=", name, null);
   }

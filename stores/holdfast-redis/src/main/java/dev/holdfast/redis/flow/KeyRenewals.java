@@ -21,7 +21,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Renews a session in which each lock has its own key, whose TTL must be extended. A renewal is one
  * pass over all keys, with a bounded number of commands in flight. Only one pass runs at a time.
- * The engine retries a slow renewal, so all renewals requested during a pass share the next pass.
+ * The lock client retries a slow renewal, so all renewals requested during a pass share the next
+ * pass.
  *
  * <p>The duration of each pass determines the capacity: how many locks the session can renew in
  * time. A burst of acquires could exceed the capacity between two periodic passes, so an extra pass
@@ -151,8 +152,8 @@ public final class KeyRenewals<T> {
     }
 
     private void advance() {
-      // Continue after a failure, so that the other keys do not expire. Stop after many, which
-      // indicate an outage.
+      // Continue after a failure, so that the other keys do not expire. Stop after many failures,
+      // which indicate an outage.
       while (inFlight < IN_FLIGHT_MAX && failures < IN_FLIGHT_MAX && remaining.hasNext()) {
         T lock = remaining.next();
         inFlight++;

@@ -1,4 +1,7 @@
-/** Paces the renewals of layouts that have one expiring key per lock. Internal. */
+/**
+ * Paces lock renewals in the storage formats that have one expiring key per lock, such as
+ * Redlock's. Internal.
+ */
 @NullMarked
 package dev.holdfast.redis.flow;
 

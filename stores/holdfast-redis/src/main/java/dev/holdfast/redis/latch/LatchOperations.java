@@ -12,7 +12,10 @@ import dev.holdfast.spi.ResourceId;
 import java.util.concurrent.CompletionStage;
 import java.util.function.LongConsumer;
 
-/** The latch operations of a session. A script is repeated while it reports remaining work. */
+/**
+ * The count-down latch operations of a session. A Lua script does a bounded amount of work per
+ * call, so it is repeated until it reports that it has finished.
+ */
 public final class LatchOperations {
 
   private final ShardKeys shardKeys;
@@ -36,7 +39,10 @@ public final class LatchOperations {
         .thenApply(this::observeRound);
   }
 
-  /** Rounds and grants are numbered by the same counter. */
+  /**
+   * Reports the latch's round number to the sequence observer. A round is one use of a latch, from
+   * setting its count until it ends; rounds and lock grants are numbered by the same counter.
+   */
   private LatchAnswer observeRound(LatchAnswer answer) {
     if (answer instanceof LatchAnswer.Applied applied) {
       sequenceObserver.accept(applied.state().round());

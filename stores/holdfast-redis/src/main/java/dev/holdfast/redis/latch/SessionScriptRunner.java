@@ -10,7 +10,8 @@ import java.util.function.BiFunction;
 public interface SessionScriptRunner {
 
   /**
-   * Runs a script, and repeats it while it reports remaining work.
+   * Runs a Lua script. A script does a bounded amount of work per call, so it is repeated until it
+   * reports that it has finished.
    *
    * @param lockName the resource that error messages name; empty if none
    * @param ifEnded the result if the session has ended

@@ -1,7 +1,7 @@
 package dev.holdfast.redis.layout;
 
 /**
- * The {@code KEYS} arguments of the scripts for one latch.
+ * The {@code KEYS} arguments of the Lua scripts for one count-down latch.
  *
  * @param shard the keys of its shard
  * @param name the latch's name

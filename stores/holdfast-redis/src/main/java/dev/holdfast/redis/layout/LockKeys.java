@@ -3,7 +3,8 @@ package dev.holdfast.redis.layout;
 import dev.holdfast.spi.ResourceKind;
 
 /**
- * The keys of one lock or semaphore, and the {@code KEYS} arguments of its scripts.
+ * The Redis keys of one lock or semaphore, and the {@code KEYS} arguments of its Lua scripts. A
+ * shared holder holds a read lock or semaphore permits.
  *
  * @param shard the keys of its shard
  * @param kind whether it is a lock or a semaphore
@@ -33,7 +34,10 @@ public record LockKeys(ShardKeys shard, ResourceKind kind, String name) {
     };
   }
 
-  /** The key that stores a lock's exclusive holder, or a semaphore's permits. */
+  /**
+   * The key of the resource's record: its main key, which stores a lock's exclusive holder or a
+   * semaphore's permits.
+   */
   public String record() {
     return shard.prefixes(kind).record() + name;
   }

@@ -12,8 +12,26 @@ import java.util.Locale;
 import java.util.Optional;
 
 /**
- * Parses the stored entries of holders and waiters for inspection. Only the scripts write them. A
- * shared holder holds a read lock or semaphore permits.
+ * Parses the stored holders and waiters of a lock, for inspection. Only the Lua scripts write them.
+ * The exclusive holder is stored in the lock's main key, its record. Each waiter and each shared
+ * holder (of a read lock or semaphore permits) has an entry in a Redis hash.
+ *
+ * <p>Fields are separated by spaces:
+ *
+ * <ul>
+ *   <li>{@code FLAG}: {@code w} in a record if requests are waiting, {@code f} in a waiter's entry
+ *       if it is fair, otherwise {@code -}.
+ *   <li>{@code BOUND}: when a fixed lease time ends, in Unix milliseconds; zeros for none.
+ *   <li>{@code SEQUENCE}: the grant's number, from which its fencing token is derived.
+ *   <li>{@code REQUEST}, {@code SESSION}: the ids of the request and of its session.
+ *   <li>{@code SINCE}: when the wait began, in Unix milliseconds.
+ *   <li>{@code UNITS}: how many permits or read shares are held or requested; {@code all} for an
+ *       exclusive waiter.
+ *   <li>{@code ABOUT}: the thread name and the caller's note.
+ * </ul>
+ *
+ * <p>A minimum hold, which keeps a lock unavailable for a set time even after its release, is
+ * stored as an extra request.
  */
 public final class LockRecordParser {
 
@@ -40,7 +58,7 @@ public final class LockRecordParser {
     return entry.startsWith("h ");
   }
 
-  /** Returns the grant's sequence from a record or a shared holder's entry. */
+  /** Returns the grant's sequence number from a lock record or a shared holder's entry. */
   public static long sequence(String entry) {
     return Long.parseLong(split(entry, HOLDER_FIELDS)[2]);
   }
@@ -100,7 +118,9 @@ public final class LockRecordParser {
     return request.startsWith(MINIMUM_HOLD_PREFIX);
   }
 
-  /** A minimum hold, with the token and time of the grant that it belongs to. */
+  /**
+   * Returns a minimum hold as a holder, with the token and time of the grant that it belongs to.
+   */
   public static Holder minimumHold(String request, int units, Party party, Duration remaining) {
     return holder(request.substring(MINIMUM_HOLD_PREFIX.length()), units, party, remaining);
   }

@@ -5,8 +5,10 @@ import dev.holdfast.spi.DisplayText;
 import java.util.regex.Pattern;
 
 /**
- * The human-readable descriptions that are stored in Redis and parsed only for inspection: {@code
- * PID HOST NAME} for a client, and thread and note, separated by a tab, for a request.
+ * Formats and parses the description of a {@link Party}: the client and thread that hold, await or
+ * revoke a lock. The descriptions are human-readable, and are parsed only for inspection. A client
+ * is stored as {@code PID HOST NAME}; a request as its thread name and the caller's note, separated
+ * by a tab.
  */
 public final class PartyCodec {
 

@@ -33,7 +33,7 @@ public final class RedisGlob {
 
   /**
    * Returns a glob that matches at least the names that the given pattern matches. It has at most
-   * two stars, because Redis's matching time grows exponentially with their number.
+   * two {@code *} wildcards, because Redis's matching time grows exponentially with their number.
    */
   public static String of(NamePattern names) {
     List<String> literals = literals(names.toString());

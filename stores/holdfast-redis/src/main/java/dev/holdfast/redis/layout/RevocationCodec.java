@@ -10,10 +10,13 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The stored form of a revocation: {@code REQUEST TOKEN RECORD BY}. The token {@code *} matches any
- * token; {@code !} does too, and marks a forced revocation. Whitespace, control characters and
- * {@code %} in the last two fields are percent-escaped, because spaces separate the fields and line
- * feeds separate the revocations of a session.
+ * Formats and parses a stored revocation: {@code REQUEST TOKEN RECORD BY}. The fields are the id of
+ * the revoked request, the fencing token that its grant must have, the Redis key of the lock or
+ * semaphore, and the description of the revoking client.
+ *
+ * <p>The token {@code *} matches any token; {@code !} does too, and marks a forced revocation.
+ * Whitespace, control characters and {@code %} in the last two fields are percent-escaped, because
+ * spaces separate the fields and line feeds separate the revocations of a session.
  */
 public final class RevocationCodec {
 
@@ -29,7 +32,7 @@ public final class RevocationCodec {
    * Formats a revocation.
    *
    * @param force whether the lock is released at once, whatever its current token
-   * @param recordKey the key of the resource's record
+   * @param recordKey the Redis key of the lock or semaphore
    * @param revoker the description of the operator's client
    */
   public static String of(

@@ -10,10 +10,11 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The names of all keys and channels of one shard.
+ * The names of all keys and channels of one shard, a partition of the store. A resource's record is
+ * its main key: it stores a lock's exclusive holder, a semaphore's permits or a latch's state.
  *
- * <p>They begin with a hash tag, which alone determines the Cluster slot. All keys of a script are
- * therefore in one slot, even if a lock's name contains braces.
+ * <p>All names begin with a hash tag, which alone determines the Cluster slot. All keys of a script
+ * are therefore in one slot, even if a lock's name contains braces.
  */
 public final class ShardKeys {
 
@@ -26,7 +27,10 @@ public final class ShardKeys {
    */
   private static final int CLUSTER_SHARDS = 16;
 
-  /** About one candidate tag in sixteen falls in the required slot range. */
+  /**
+   * Bounds the search for a hash tag in {@link #inCluster}. About one candidate in sixteen falls in
+   * the required slot range.
+   */
   private static final int TAG_ATTEMPTS_MAX = 100_000;
 
   private final String tag;
@@ -93,8 +97,9 @@ public final class ShardKeys {
   }
 
   /**
-   * The key of the session table. This hash also contains the index that the sweeper samples and,
-   * in the field {@code #}, the last sequence number.
+   * The key of the session table. This Redis hash also contains an index of resources, which is
+   * sampled to find the keys of dead sessions, and, in the field {@code #}, the sequence number of
+   * the last grant.
    */
   public String sessions() {
     return sessions;
@@ -111,8 +116,8 @@ public final class ShardKeys {
   }
 
   /**
-   * The key that is written before {@code WAIT}. It is the session table, so that during a slot
-   * migration the write reaches the server that executes renewals.
+   * The key that is written so that {@code WAIT} has a write to wait for. It is the session table,
+   * so that during a slot migration the write reaches the server that executes renewals.
    */
   public String replicationMarker() {
     return sessions;
@@ -136,7 +141,10 @@ public final class ShardKeys {
     return new LatchKeys(this, resource.name());
   }
 
-  /** The key of a latch's latest round. */
+  /**
+   * The key of a latch's state in its latest round (one use of the latch, from setting its count
+   * until it ends).
+   */
   String latch(String name) {
     return tag + "d:" + name;
   }
@@ -155,7 +163,7 @@ public final class ShardKeys {
     return kind == ResourceKind.SEMAPHORE ? semaphores : locks;
   }
 
-  /** The resource that a record belongs to. */
+  /** Returns the resource whose record has the given key, or empty for any other key. */
   public Optional<ResourceId> resourceOf(String record) {
     for (ResourceKind kind : List.of(ResourceKind.LOCK, ResourceKind.SEMAPHORE)) {
       String prefix = prefixes(kind).record();

@@ -23,7 +23,10 @@ public final class RedisOptions extends StoreOptions {
     SENTINEL,
     /** A Redis Cluster. */
     CLUSTER,
-    /** Unrelated servers, for plain locks and Redlock. */
+    /**
+     * Unrelated standalone servers that store each lock as one expiring key: the {@code -plain}
+     * schemes and Redlock.
+     */
     INDEPENDENT
   }
 
@@ -123,7 +126,8 @@ public final class RedisOptions extends StoreOptions {
           "minReplicasTimeout requires minReplicas, as in ?minReplicas=1&minReplicasTimeout=1s");
     }
     if (!address.user().isEmpty() && address.password().isEmpty() && !credentialsSupplied) {
-      // The user is not shown, because it may be the password.
+      // The message omits the user name, because it may be a password written without the leading
+      // colon.
       throw new IllegalArgumentException(
           "The address names a user without a password: write USER:PASSWORD@HOST, USER:@HOST for"
               + " one that needs none, or :PASSWORD@HOST for the default user; or use a"

@@ -27,12 +27,12 @@ import java.util.concurrent.ConcurrentHashMap;
  * Restores a client's held and waiting requests after a failover or server restart.
  *
  * <p>Even if the session survived, its latest grants and releases may have been lost. The requests
- * that the client tracks are therefore moved to a new session. The old session is then closed,
- * which invalidates every record that still refers to it.
+ * that the client tracks (each a {@link Known}) are therefore moved to a new session. The old
+ * session is then closed, which invalidates every stored holder and waiter that still refers to it.
  *
  * <p>If the recovery is interrupted, the next attempt opens another session and moves the requests
  * from all earlier sessions. A delayed call from an earlier attempt cannot move a request back,
- * because it does not list the later sessions. Runs on network threads.
+ * because that call does not list the later sessions as sources. Runs on network threads.
  */
 final class FailoverRecovery {
 
@@ -114,7 +114,10 @@ final class FailoverRecovery {
     return CompletableFuture.completedFuture(null);
   }
 
-  /** The server lost a partial release, and still counts the released units as held. */
+  /**
+   * Repeats a partial release of semaphore permits that the server lost, and therefore still counts
+   * as held.
+   */
   private CompletionStage<Void> releaseExcessUnits(SessionIdentity caller, Known request) {
     LockKeys keys = shard.keys.lock(request.resource());
     return LockScripts.shrink(connection, keys, caller, request.id(), request.units())

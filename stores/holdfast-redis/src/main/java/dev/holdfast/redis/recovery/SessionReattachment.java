@@ -18,8 +18,9 @@ import java.util.function.BooleanSupplier;
 
 /**
  * Reattaches a session after a reconnect. On the same server, it renews the session under the new
- * connection's epoch, which fences off the old connection. After a restart or failover the stored
- * session cannot be trusted, so {@link FailoverRecovery} moves its requests to a new one.
+ * connection's epoch (connection number), so that the server rejects delayed calls from the old
+ * connection. After a restart or failover the stored session cannot be trusted, so {@link
+ * FailoverRecovery} moves its requests to a new session.
  *
  * <p>A failed attempt is retried while the connection is up and the session is still attaching to
  * it. The next connection starts over. Runs on network threads and the timer thread.
@@ -48,8 +49,8 @@ public final class SessionReattachment {
 
   private void resumeOnSameServer(SessionState attaching) {
     ShardConnection connection = attaching.connection();
-    // Validity counts from before the subscription is sent. This is safe because it is earlier than
-    // the renewal.
+    // The client counts the session's TTL from now. That is conservative, because the server renews
+    // the session later.
     long sentNanos = shard.storeContext.time().nanos();
     session
         .subscription()

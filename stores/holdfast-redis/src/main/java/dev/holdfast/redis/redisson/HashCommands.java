@@ -18,8 +18,11 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 
 /**
- * The commands on the Redis hashes in which Redisson stores its {@code RLock}s. Thread-safe; stages
- * complete on network threads.
+ * The commands on the Redis hashes in which Redisson stores its {@code RLock}s. With {@code
+ * layout=redisson}, a holder has both that hash and the <i>native</i> lock, which is stored in
+ * Holdfast's own layout. A <i>sequence</i> is the number that identifies one native grant.
+ *
+ * <p>Thread-safe; stages complete on network threads.
  */
 public final class HashCommands {
 
@@ -42,7 +45,10 @@ public final class HashCommands {
    */
   record Attempt(ShardConnection connection, Optional<Duration> holderRemaining) {}
 
-  /** Redisson adds a hash tag unless the name contains an opening brace. */
+  /**
+   * The channel on which Redisson publishes a lock's releases. Redisson wraps the name in a Redis
+   * Cluster hash tag unless it contains an opening brace.
+   */
   static String channel(String name) {
     return "redisson_lock__channel:" + (name.contains("{") ? name : "{" + name + "}");
   }
@@ -97,8 +103,9 @@ public final class HashCommands {
   }
 
   /**
-   * Applies a native revocation to the hash: ends the grant's minimum hold, and deletes the hash if
-   * the grant is no longer held.
+   * Applies a revocation of the native lock to the hash: ends the grant's minimum hold, and deletes
+   * the hash if the grant is no longer held. Completes with {@code reply}, the result of that
+   * revocation.
    */
   public CompletionStage<RevokeAnswer> revoke(String name, long sequence, RevokeAnswer reply) {
     if (sequence == 0) {

@@ -11,9 +11,11 @@ import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The Redisson hash that belongs to one native grant. Each grant gets a new instance, so that
- * delayed commands and replies for an earlier grant cannot affect it. Confined to the session's
- * dispatcher.
+ * The Redis hash of a Redisson {@code RLock}, held on behalf of one grant of Holdfast's own
+ * (native) lock. {@code sequence} is the number of that grant. Each grant gets a new instance, so
+ * that delayed commands and replies for an earlier grant cannot affect it.
+ *
+ * <p>Confined to the session's dispatcher.
  */
 final class HashLease {
 
@@ -49,7 +51,8 @@ final class HashLease {
         .thenCompose(
             attempt -> {
               held = attempt.holderRemaining().isEmpty();
-              // A session renewal that began meanwhile may have skipped this hash.
+              // A session renewal that began during the acquire may have skipped this hash, so
+              // renew it here.
               return renewalCountAtSend == state.renewalCount
                   ? completedFuture(attempt)
                   : renew().thenApply(renewed -> attempt);
@@ -67,7 +70,10 @@ final class HashLease {
     return setExpiry(Expiry.UNCHANGED);
   }
 
-  /** Replaces the minimum hold; returns whether the hash is still held. */
+  /**
+   * Replaces the minimum hold, the time for which the hash remains even if released. Returns
+   * whether the hash is still held.
+   */
   CompletionStage<Boolean> holdAtLeast(Duration minimum) {
     return setExpiry(new Expiry(expiryMillis(), millis(minimum)));
   }

@@ -9,8 +9,9 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Forwards the native session's events on the dispatcher. Grants and reconnects are adapted,
- * because the native session is unaware of the hashes.
+ * Forwards the events of the native session (the wrapped session in Holdfast's own layout) on the
+ * dispatcher. Grants and reconnects are adapted, because each lock also needs the Redis hash of
+ * Redisson's {@code RLock}, which the native session is unaware of.
  */
 final class NativeSessionListener extends ForwardingSessionListener {
 

@@ -20,8 +20,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One request: waits in the native queue, then for Redisson's hash, and is granted once it has
- * both.
+ * One lock request with {@code layout=redisson}. It waits first for the <i>native</i> lock (in
+ * Holdfast's own layout), then for the Redis hash of Redisson's {@code RLock}, and is granted once
+ * it has both.
  *
  * <p>Confined to the session's dispatcher. Attempts and releases run sequentially, so a release
  * never overtakes an attempt that a notification has started.
@@ -60,7 +61,8 @@ final class RedissonRequest {
     this.state = state;
     this.nativeSession = nativeSession;
     this.renewals = renewals;
-    // The lease time must not run while Redisson still has the hash.
+    // The lease time must not run while Redisson still has the hash, so it is applied only after
+    // the grant.
     this.request = request.withoutLeaseTime();
     this.watch = new ReleaseWatch(state, request.resource().name(), this::retryOrVerify);
   }
@@ -79,7 +81,8 @@ final class RedissonRequest {
                 .thenApply(
                     result -> {
                       if (result instanceof RequestAnswer.Granted) {
-                        // Should this fail, the engine's own timer still ends the lease.
+                        // Applies the lease time. If that fails, the engine's own timer still ends
+                        // the lease.
                         leaseTime.ifPresent(this::settle);
                       } else if (!(result instanceof RequestAnswer.Queued)) {
                         cancel();
@@ -195,8 +198,8 @@ final class RedissonRequest {
       renewals.onHeld(this);
       watch.stop();
       watch.schedule(this::watchForcedUnlock, WATCH_DELAY);
-      // Redisson's waiters cannot be observed, so always report contention, which limits local
-      // handoff.
+      // Redisson's waiters cannot be observed, so always report contention. That limits how often
+      // this client hands the lock off between its own threads.
       return completedFuture(new RequestAnswer.Granted(new Grant(current.sequence(), true)));
     }
     return request.mayWait()
@@ -307,7 +310,8 @@ final class RedissonRequest {
         .whenComplete(
             (result, failure) -> {
               if (result == SettleAnswer.NOT_HOLDING) {
-                // Makes the engine release the hash, which NOT_HOLDING alone would not.
+                // The engine sends no release after NOT_HOLDING. Reporting a loss makes it send
+                // one, which deletes the hash.
                 reportLoss();
               }
             });

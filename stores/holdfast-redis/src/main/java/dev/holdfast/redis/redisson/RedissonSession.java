@@ -115,7 +115,8 @@ public final class RedissonSession implements ExclusiveOnlySession {
     return state.callOnDispatcher(
         () -> {
           RedissonRequest trackedRequest = state.requests.get(id);
-          // The request is unknown if a forced revocation is releasing another client's request.
+          // A forced revocation releases another client's request, which this session does not
+          // track. Sequence 0 matches any grant.
           return trackedRequest != null
               ? trackedRequest.release()
               : state

@@ -14,8 +14,8 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 
 /**
- * State shared by a session, its requests and its event listener. Mutable fields are confined to
- * the dispatcher.
+ * State shared by a {@link RedissonSession}, its requests and its event listener. Mutable fields
+ * are confined to the dispatcher, {@code events}, which runs tasks one at a time.
  */
 final class RedissonSessionState {
 
@@ -44,14 +44,17 @@ final class RedissonSessionState {
   }
 
   /**
-   * Like {@link #callOnDispatcher}, for work that the engine did not request. The number in flight
-   * is limited.
+   * Like {@link #callOnDispatcher}, for work that the lock engine did not request. The number of
+   * such calls in flight is limited.
    */
   <T> void runInBackground(Object key, Supplier<CompletionStage<T>> call) {
     backgroundTasks.submit(key, () -> callOnDispatcher(call));
   }
 
-  /** Drops the key's background work unless it has started. */
+  /**
+   * Cancels the task that was passed to {@link #runInBackground} with this key, unless it has
+   * started.
+   */
   void cancelBackgroundTask(Object key) {
     backgroundTasks.cancel(key);
   }

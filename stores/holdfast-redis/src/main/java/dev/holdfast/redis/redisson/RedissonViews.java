@@ -22,7 +22,11 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
-/** Adds Redisson's holders to the views of the native layout. Stateless. */
+/**
+ * Adds Redisson's holders to the results of lock inspections and listings. Redisson stores each
+ * lock in a Redis hash, which inspections of Holdfast's own (<i>native</i>) layout do not see.
+ * Stateless.
+ */
 public final class RedissonViews {
 
   private static final String HASHES_CURSOR_PREFIX = "hashes ";
@@ -61,7 +65,10 @@ public final class RedissonViews {
         listed.view(), 0, 0, listed.omittedWaiters() + head.omittedWaiters(), true);
   }
 
-  /** While Redisson has the hash, the native holder is only the first waiter. */
+  /**
+   * While Redisson holds the lock, the holder of the native lock is still waiting for it, and so is
+   * shown as the first waiter.
+   */
   private static LockView withRedissonHolder(HashScripts.Owner owner, LockView view) {
     var party = new LockView.Party("Redisson " + owner.client(), "", 0, owner.thread(), "");
     Stream<LockView.Waiter> nativeHoldersAsWaiters =
@@ -75,7 +82,10 @@ public final class RedissonViews {
         Stream.concat(nativeHoldersAsWaiters, view.queue().stream()).toList());
   }
 
-  /** Lists Redisson's locks before the native ones, since the engine keeps a name's first entry. */
+  /**
+   * Lists Redisson's locks before the native ones, because the engine keeps only the first result
+   * for each lock name.
+   */
   public CompletionStage<ListPage> list(
       NamePattern pattern, String cursor, Function<String, CompletionStage<ListPage>> nativePage) {
     if (cursor.startsWith(NATIVE_CURSOR_PREFIX)) {

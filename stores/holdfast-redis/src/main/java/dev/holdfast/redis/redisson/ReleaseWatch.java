@@ -8,7 +8,8 @@ import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Wakes a request when Redisson may have deleted the hash. Confined to the session's dispatcher.
+ * Wakes a lock request when Redisson may have released the lock by deleting its Redis hash.
+ * Confined to the session's dispatcher.
  */
 final class ReleaseWatch {
 
@@ -37,11 +38,11 @@ final class ReleaseWatch {
     }
     stop();
     connection = current;
-    // The release may have come before the subscription.
+    // Wakes the request once subscribed, because a release before the subscription would be missed.
     return current.subscriptions().watch(channel, wake).thenRun(wake);
   }
 
-  /** Subscribes on the connection that found the hash busy, and polls. */
+  /** Subscribes on the connection that reported the lock as held, and schedules the next poll. */
   void start(ShardConnection current, Duration holderRemaining) {
     subscribe(current);
     schedule(

@@ -6,8 +6,10 @@ import java.util.concurrent.TimeUnit;
 /**
  * Computes the delay before a contended request retries. Holdfast clients publish their releases,
  * so if the holder is a Holdfast client, the waiter needs a timer only for the key's expiry. Other
- * programs do not publish, so the waiter polls at a fraction of the key's remaining time. After a
- * split vote, the delay is a jittered exponential backoff.
+ * programs do not publish, so the waiter polls at a fraction of the key's remaining time.
+ *
+ * <p>A <i>round</i> is one attempt on all Redlock nodes. After a <i>split vote</i>, a round in
+ * which no client won a quorum, the delay is a jittered exponential backoff.
  *
  * <p>Confined to its request's serial executor.
  */
@@ -48,7 +50,10 @@ final class ContentionBackoff {
     return releasedNodes.cardinality() >= redlock.quorum();
   }
 
-  /** The delay when fewer than a quorum have reported a release, since messages may be lost. */
+  /**
+   * The retry delay when only some nodes, fewer than a quorum, have reported a release. The other
+   * notifications may have been lost.
+   */
   long partialReleaseDelayNanos() {
     return PARTIAL_RELEASE_NANOS;
   }

@@ -31,8 +31,9 @@ final class CounterScan {
   private final String scanCursor;
 
   /**
-   * The cursor holds the node, the number of nodes scanned, the connection's epoch and the SCAN
-   * cursor.
+   * The cursor has four space-separated fields: the node's index, the number of nodes scanned, the
+   * connection's epoch, and the SCAN cursor. The epoch changes with each reconnect, which restarts
+   * the scan of that node.
    */
   CounterScan(RedlockContext redlock, NamePattern pattern, String cursor) {
     String[] fields = (cursor.isEmpty() ? cursor(0, 0, "", START) : cursor).split(" ", -1);

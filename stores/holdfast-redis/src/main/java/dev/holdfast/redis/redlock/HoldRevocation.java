@@ -9,8 +9,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
- * Ends a minimum hold. The plain key format has no way to notify a holder, so a live lease can be
- * revoked only by force.
+ * Revokes a lock's minimum hold, the time for which it stays locked even after its release. The
+ * {@code SET NX PX} key format has no way to notify a holder, so a lease that is still held can be
+ * revoked only by force. The {@code sequence}, the counter value behind the fencing token,
+ * identifies the lease.
  */
 final class HoldRevocation {
 

@@ -9,11 +9,13 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The commands that extend and release one lease. Once a minimum hold has been set, every command
- * includes it, so that it reaches the nodes that have missed or lost it.
+ * The commands that extend and release one lease. Once a minimum hold (a time for which the key
+ * remains even after the release) has been set, every command includes it, so that it reaches the
+ * nodes that have missed or lost it.
  *
  * <p>Immutable, because the release for a disconnected node runs later, on a network thread.
  *
+ * @param sequence the counter value from which the lease's fencing token is derived
  * @param minimumHoldVersion incremented whenever the minimum hold is set; 0 if it never was
  * @param minimumHoldEndNanos when the minimum hold ends
  * @param maxTtlMillis the maximum TTL of the key
@@ -45,8 +47,8 @@ record KeyCommands(
   }
 
   /**
-   * Reverts to an earlier minimum hold, with a new version so that it also replaces the hold that
-   * nodes have already stored.
+   * Reverts to an earlier minimum hold, with a new version so that it also replaces the minimum
+   * hold that nodes have already stored.
    */
   KeyCommands revertedTo(KeyCommands earlier) {
     return minimumHoldVersion == earlier.minimumHoldVersion

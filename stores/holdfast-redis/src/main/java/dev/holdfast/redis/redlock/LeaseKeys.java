@@ -37,8 +37,8 @@ final class LeaseKeys {
   // At most one restoration per node is in flight, so none can arrive after its verification.
   private final BitSet restoringNodes = new BitSet();
   private KeyCommands commands;
-  // The commands with the last confirmed minimum hold. An unconfirmed hold must not outlast the
-  // release.
+  // The commands with the last minimum hold that a quorum confirmed. The release reverts to these,
+  // so that an unconfirmed minimum hold does not keep the lock held.
   private KeyCommands confirmedCommands;
   private boolean released;
 
@@ -73,7 +73,7 @@ final class LeaseKeys {
     return round.value();
   }
 
-  /** The sequence of the lease, if the round was won. */
+  /** The counter value from which the lease's fencing token is derived, if the round was won. */
   long sequence() {
     return round.sequence();
   }
@@ -102,12 +102,16 @@ final class LeaseKeys {
         .start(commands, millis);
   }
 
-  /** Replaces the minimum hold by sending an extension that includes it. */
+  /**
+   * Replaces the minimum hold, the time for which the keys remain even after the release, by
+   * sending an extension that includes it.
+   */
   void holdAtLeast(Duration minimum, Consumer<QuorumExtend.Result> onResult) {
     KeyCommands proposed = commands.withMinimumHold(minimum, validity.ttlMillis());
     commands = proposed;
     if (minimum.isZero()) {
-      // A zero minimum cancels the hold. If the extension fails, the release cancels it instead.
+      // A zero duration cancels the minimum hold. If the extension fails, the release cancels it
+      // instead.
       confirmedCommands = proposed;
     }
     if (!isLive()) {
@@ -164,7 +168,7 @@ final class LeaseKeys {
    */
   private void verify(int index, boolean replied) {
     if (released) {
-      // The release may have overtaken the restoration.
+      // The release may have overtaken the restoration, so delete the restored key.
       var unused = deletions.delete(redlock.nodes().get(index), round, commands::release);
     }
     if (!replied || !isLive()) {

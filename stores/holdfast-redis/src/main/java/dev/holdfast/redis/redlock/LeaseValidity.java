@@ -6,9 +6,10 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * Computes the validity of a lease from the local clock: the time for which its keys are certainly
- * set, limited by its lease time if it has one.
+ * set on a quorum of nodes. It is limited by the <i>lease time</i>, the caller's optional limit on
+ * how long the lock is held.
  *
- * <p>Belongs to one round, and is confined to its request's serial executor.
+ * <p>Belongs to one acquisition attempt (round), and is confined to its request's serial executor.
  */
 final class LeaseValidity {
 

@@ -9,9 +9,9 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The node timeouts of all quorum calls. They have the same duration and so expire in FIFO order,
- * which lets one timer serve them all. A timer per call would wake the timer thread several times
- * for every lock. Thread-safe.
+ * Times out the calls that wait for a quorum of Redlock nodes. All timeouts have the same duration
+ * and so expire in FIFO order, which lets one timer serve them all. A timer per call would wake the
+ * timer thread several times for every lock. Thread-safe.
  */
 final class NodeTimeouts {
 

@@ -9,8 +9,9 @@ import java.util.List;
 import java.util.concurrent.CompletionStage;
 
 /**
- * Tracks the deletions that a request has in flight, over all its rounds, so that "not acquired" is
- * reported only after partial grants are released.
+ * Tracks the key deletions that a lock request has in flight, over all its acquisition attempts
+ * (rounds). A failed round may have set the key on some nodes; "not acquired" is reported only
+ * after those keys are deleted.
  *
  * <p>Confined to its request's serial executor.
  */
@@ -26,7 +27,7 @@ final class PendingDeletions {
     this.serial = serial;
   }
 
-  /** Deletes the key on a node if it has the value of a round. */
+  /** Deletes the key on a node if it still has the value that the given round set. */
   CompletionStage<ReleaseReply> delete(
       RedlockNode node, QuorumAcquire round, RedlockNode.Release release) {
     inFlight++;

@@ -82,7 +82,10 @@ final class QuorumAcquire extends QuorumCall {
     return value;
   }
 
-  /** The highest sequence that a node granted. */
+  /**
+   * The highest sequence that a node granted. The sequence is the counter value from which the
+   * fencing token is derived; nodes with a lower counter are <i>raised</i> to it.
+   */
   long sequence() {
     return votes.sequence();
   }
@@ -154,7 +157,8 @@ final class QuorumAcquire extends QuorumCall {
   void decide() {
     switch (votes.verdict()) {
       case WON -> {
-        // Also updates nodes that have lost their counter, without waiting for them.
+        // Also raises the counters of nodes that are behind, for example after data loss, without
+        // waiting for their replies.
         sendCounterRaises();
         finish(new Result.Won());
       }

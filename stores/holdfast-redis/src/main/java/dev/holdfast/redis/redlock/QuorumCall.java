@@ -38,7 +38,10 @@ abstract sealed class QuorumCall permits QuorumAcquire, QuorumExtend, QuorumInsp
     this.lockName = lockName;
   }
 
-  /** Finishes the call if the replies so far decide it. Runs after each reply, until then. */
+  /**
+   * Finishes the call if the replies so far determine its outcome. Runs after each reply until the
+   * call has finished.
+   */
   abstract void decide();
 
   /** The node timeout has expired before the call finished. */
@@ -89,7 +92,10 @@ abstract sealed class QuorumCall permits QuorumAcquire, QuorumExtend, QuorumInsp
     }
   }
 
-  /** Must precede the delivery of the result. */
+  /**
+   * Marks the call as finished and cancels its timeout. Must be called before the result is
+   * delivered.
+   */
   final void markFinished() {
     finished = true;
     cancelTimeout();

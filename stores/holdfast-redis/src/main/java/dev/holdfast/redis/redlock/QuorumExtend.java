@@ -51,11 +51,12 @@ final class QuorumExtend extends QuorumCall {
   private long stallDeadlineNanos;
 
   /**
-   * Sends nothing yet.
+   * Creates the call; {@link #start} sends it.
    *
-   * @param isUnverified the nodes whose key does not count
-   * @param restore called after success for each node whose key is missing or does not count, also
-   *     if its reply is late
+   * @param isUnverified whether a node's key was restored after a loss and not yet verified, and so
+   *     does not count towards the quorum
+   * @param restore called after success for each node whose key is missing or unverified, even if
+   *     its reply is late
    */
   QuorumExtend(
       RedlockContext redlock,
@@ -123,7 +124,8 @@ final class QuorumExtend extends QuorumCall {
 
   @Override
   void onTimeout() {
-    // A failure would fail the renewal of every lease, so wait out a backlog or a short stall.
+    // Failing this extension would fail the session's renewal, which covers all its leases, so wait
+    // out a backlog or a short stall.
     boolean quorumStillResponsive =
         confirmations + redlock.countResponsive(pending.stream()) >= redlock.quorum();
     boolean withinStallGrace =
@@ -148,7 +150,8 @@ final class QuorumExtend extends QuorumCall {
       finish(new Result.Lost());
     } else if (confirmations + pending.cardinality() < quorum
         && (replies >= quorum || replies + pending.cardinality() < quorum)) {
-      // If a quorum replied, only this lease is lost; otherwise the session is.
+      // The caller needs to know whether a quorum replied: if so, only this lease is at risk;
+      // otherwise the whole session is.
       finish(new Result.Failed(noQuorum(replies), replies >= redlock.quorum()));
     }
   }

@@ -22,7 +22,10 @@ import java.util.function.ToLongFunction;
  */
 final class QuorumInspect extends QuorumCall {
 
-  /** The holder, with the value and sequence of its lease. */
+  /**
+   * The holder, with the key value and the sequence (fencing counter value) of its lease. A minimum
+   * hold keeps the lock held for a set time even after the lease has ended.
+   */
   record HeldLock(
       LockView.Holder holder,
       String value,
@@ -122,7 +125,8 @@ final class QuorumInspect extends QuorumCall {
     String value = matching.get(0).leaseValue();
     Duration minimumHoldRemaining =
         remainingOnQuorum(matching, PlainLockScripts.Holder::minimumHoldMillis);
-    // A hold stores the lease's own sequence; a node's counter may be higher.
+    // A minimum hold stores the lease's own sequence, so prefer nodes that have one; the other
+    // nodes' counters may be higher.
     long sequence =
         matching.stream()
             .filter(entry -> minimumHoldRemaining.isZero() || entry.minimumHoldMillis() > 0)

@@ -11,10 +11,10 @@ import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Deletes a value from every node that may have it. The release is confirmed once a quorum
- * certainly no longer has the value, so that the next acquirer finds the lock free. If fewer nodes
- * reply, it suffices that the remaining ones cannot block a quorum; {@link RedlockNode} retries
- * those later.
+ * Releases a lock by deleting its key from every node that may have the lease's value. The release
+ * is confirmed once a quorum certainly no longer has the value, so that the next acquirer finds the
+ * lock free. If no more replies are expected, nodes that never had the value also count towards
+ * that quorum. {@link RedlockNode} retries the failed deletions later.
  *
  * <p>Confined to its request's serial executor.
  */
@@ -93,7 +93,8 @@ final class QuorumRelease extends QuorumCall {
     int missingReplies =
         redlock.quorum() - (redlock.nodes().size() - releasesSent + confirmedAbsent());
     if (missingReplies > 0 && redlock.countResponsive(pending.stream()) >= missingReplies) {
-      // The engine would repeat a failed release, which only lengthens the nodes' backlog.
+      // The nodes are busy but responsive, so keep waiting. On failure the engine would resend the
+      // release, which only lengthens their backlog.
       restartTimeout();
       return;
     }

@@ -33,11 +33,14 @@ final class QuorumVotes {
     FAILED
   }
 
-  /** The conclusion from the replies so far. */
+  /** The outcome of the round (one acquisition attempt on all nodes), given the replies so far. */
   enum Verdict {
     /** More replies are needed. */
     UNDECIDED,
-    /** A quorum has granted the lock and stores its sequence. */
+    /**
+     * A quorum has granted the lock and stores its sequence, the counter value from which the
+     * fencing token is derived.
+     */
     WON,
     /** Some counters must be raised: see {@link #startRaise}. */
     RAISE,
@@ -150,7 +153,10 @@ final class QuorumVotes {
         || states[node] == State.RAISED;
   }
 
-  /** The granting nodes below the current sequence that were not yet sent a raise to it. */
+  /**
+   * The granting nodes whose counter is below the current sequence, and that have not yet been sent
+   * a command to raise it that far.
+   */
   private List<Integer> nodesToRaise() {
     long sequence = sequence();
     List<Integer> toRaise = new ArrayList<>();

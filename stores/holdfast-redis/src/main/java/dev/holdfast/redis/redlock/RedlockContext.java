@@ -34,7 +34,10 @@ final class RedlockContext {
 
   private static final Logger LOGGER = System.getLogger(RedlockContext.class.getName());
 
-  /** Marks Holdfast's values, whose releases are published. The Lua scripts check it too. */
+  /**
+   * The prefix of the key values that Holdfast writes. It shows waiters that the holder will
+   * publish its release. The Lua scripts check it too.
+   */
   private static final String VALUE_PREFIX = "hf:";
 
   private static final String COUNTER_PREFIX = "holdfast:fence:";
@@ -149,14 +152,15 @@ final class RedlockContext {
     return key;
   }
 
-  /** The key of a lock's sequence counter. */
+  /** The key of a lock's counter, from which fencing tokens are derived. */
   String counterKey(String key) {
     return COUNTER_PREFIX + key;
   }
 
   /**
-   * The key of a minimum hold's state. It has the counter prefix twice, which cannot collide with a
-   * lock's counter because lock keys may not start with that prefix.
+   * The key that stores a lock's minimum hold, the time for which it stays locked even after its
+   * release. It has the counter prefix twice, which cannot collide with a lock's counter because
+   * lock keys may not start with that prefix.
    */
   String holdStateKey(String key) {
     return counterKey(counterKey(key));
@@ -206,7 +210,7 @@ final class RedlockContext {
     return errors.forServer(node.index()).translate(failure, nodes.size() == 1 ? lockName : "");
   }
 
-  /** Creates the exception for a feature that the format does not support. */
+  /** Creates the exception for a feature that the {@code SET NX PX} key format does not support. */
   static StoreRefusedException unsupported(String feature, String lockName, String address) {
     return new StoreRefusedException(
         "Plain and Redlock locks do not support "
@@ -242,8 +246,9 @@ final class RedlockContext {
   }
 
   /**
-   * Warns once if a minimum hold exceeds the restart quarantine. Mutual exclusion is not at risk,
-   * because the lease itself never exceeds the TTL.
+   * Warns once if a minimum hold exceeds the restart quarantine, the time for which a restarted
+   * node cannot vote. Mutual exclusion is not at risk, because the lease itself never exceeds the
+   * TTL.
    */
   void warnIfBeyondQuarantine(String lockName, Duration minimum) {
     Duration quarantine = options.longestTtl();

@@ -14,7 +14,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 
-/** Checks each node, and whether the nodes are independent and can vote. */
+/**
+ * Diagnoses a Redlock store: checks each Redis node, whether the nodes are independent, and whether
+ * enough of them count towards a quorum (can vote).
+ */
 final class RedlockDoctor {
 
   private final RedlockContext redlock;
@@ -78,7 +81,10 @@ final class RedlockDoctor {
     }
   }
 
-  /** Deletes the lock's token counters. On an unreachable node, the counter expires instead. */
+  /**
+   * Deletes the fencing counters of the temporary lock that the diagnosis used. On an unreachable
+   * node, the counter expires instead.
+   */
   CompletionStage<Void> cleanUp(ResourceId testLock) {
     String counter = redlock.counterKey(redlock.key(testLock.name()));
     return Futures.forEach(

@@ -24,7 +24,10 @@ import org.jspecify.annotations.Nullable;
  */
 final class RedlockNode implements ShardReconnector.Listener {
 
-  /** Redis reports its uptime as the difference of two times that are rounded to seconds. */
+  /**
+   * Added to the quarantine, because Redis computes its uptime from times rounded to seconds and so
+   * may overstate it.
+   */
   private static final Duration UPTIME_ROUNDING = Duration.ofSeconds(1);
 
   /** Bounds memory during a long outage. A key that is never released expires. */
@@ -44,7 +47,10 @@ final class RedlockNode implements ShardReconnector.Listener {
   /** A server process, and the latest time at which it can have started. */
   private record ServerProcess(String identity, String runId, long startedNanos) {}
 
-  /** A command that releases one value; idempotent, and may be sent by any thread. */
+  /**
+   * A command that deletes a lock's key if it has one lease's value. Idempotent; may be sent by any
+   * thread.
+   */
   interface Release {
     CompletionStage<ReleaseReply> send(ShardConnection connection);
   }
@@ -56,7 +62,7 @@ final class RedlockNode implements ShardReconnector.Listener {
   private final AtomicInteger backlog = new AtomicInteger();
   private final CallLimiter releaseRetries = new CallLimiter(RETRIES_IN_FLIGHT_MAX);
 
-  /** The values that may still be set on this node, each with its release. */
+  /** Releases to retry after a reconnect, by the key value that may still be set on this node. */
   private final Map<String, Release> deferredReleases = new ConcurrentHashMap<>();
 
   /** Releases that await their reply. */

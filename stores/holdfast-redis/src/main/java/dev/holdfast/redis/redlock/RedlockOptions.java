@@ -12,7 +12,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** A validated Redlock or plain Redis address. */
+/**
+ * The validated options of a {@code redlock://} address (several independent servers) or a {@code
+ * redis-plain://} address (the same key format on one server).
+ */
 final class RedlockOptions {
 
   private static final String PREFIX = "prefix";
@@ -122,7 +125,8 @@ final class RedlockOptions {
   }
 
   /**
-   * Rejects a TTL that the restart quarantine would not cover.
+   * Rejects a TTL above {@code longestTtl}, the time for which a restarted node cannot vote. With a
+   * longer TTL, the node could grant a lock that it has lost but that is still held.
    *
    * @throws IllegalArgumentException if it exceeds {@code longestTtl}
    */

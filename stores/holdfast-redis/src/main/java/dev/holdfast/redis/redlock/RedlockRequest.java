@@ -77,7 +77,8 @@ final class RedlockRequest {
   private final List<CompletableFuture<RequestAnswer>> pendingCalls = new ArrayList<>();
   private Phase phase = Phase.IDLE;
   private @Nullable QuorumAcquire round;
-  // Replaced with each round, so that a lease time never outlives the keys that it was set for.
+  // Replaced with each round (one acquisition attempt on all nodes), so that a lease time from an
+  // earlier round never applies to new keys.
   private LeaseValidity validity;
   // The keys of the last finished round.
   private @Nullable LeaseKeys keys;
@@ -128,7 +129,10 @@ final class RedlockRequest {
     return new RequestAnswer.Granted(new Grant(keys().sequence(), true));
   }
 
-  /** The request retries by itself; the engine's polling is only a fallback. */
+  /**
+   * The result for a waiting request. The request retries by itself, so the engine's poll after a
+   * third of the TTL is only a fallback.
+   */
   private RequestAnswer queuedAnswer() {
     return new RequestAnswer.Queued(0, session.ttl().dividedBy(3));
   }
@@ -288,7 +292,10 @@ final class RedlockRequest {
     return calls;
   }
 
-  /** The engine retries after a backoff, as with any store. */
+  /**
+   * Reports that the round could not run or reached no quorum. The engine retries after a backoff,
+   * as with any store.
+   */
   private void onUnavailable(HoldfastException cause) {
     phase = Phase.IDLE;
     retryScheduler.stop();
@@ -377,7 +384,10 @@ final class RedlockRequest {
         result -> result == RenewResult.LOST ? SettleAnswer.NOT_HOLDING : SettleAnswer.SETTLED);
   }
 
-  /** After {@link SettleAnswer#NOT_HOLDING}, the engine forgets the request without a release. */
+  /**
+   * Releases the keys of a lost lease here, because the engine sends no release after {@link
+   * SettleAnswer#NOT_HOLDING}.
+   */
   private void releaseIfLost(RenewResult result) {
     if (result == RenewResult.LOST) {
       redlock.unregisterHolder(keys().value());

@@ -76,7 +76,7 @@ final class RedlockSession implements ExclusiveOnlySession {
   /** Whether the session was closed, or went a whole TTL without a renewal. Both are final. */
   private boolean hasEnded() {
     if (redlock.now() - renewedNanos.get() > ttl.toNanos()) {
-      // Keys that cannot be released expire.
+      // The result is ignored: a key whose release fails expires by itself.
       events.expire(
           () -> {
             var unused = releaseAll();
@@ -119,7 +119,10 @@ final class RedlockSession implements ExclusiveOnlySession {
     renewals.onHeld(trackedRequest);
   }
 
-  /** Whether acquisitions are refused, because renewals barely keep up. */
+  /**
+   * Whether new acquisitions are refused because the session holds so many locks that its renewals
+   * barely keep up.
+   */
   boolean isOverloaded() {
     return renewals.isOverloaded();
   }
@@ -145,7 +148,7 @@ final class RedlockSession implements ExclusiveOnlySession {
     if (request.units() != Request.ALL) {
       return refuse("shared locks or semaphores", request.resource());
     }
-    // Rejects a reserved name.
+    // Called only to validate the name: throws if the key would have a reserved prefix.
     redlock.key(request.resource().name());
     RedlockRequest trackedRequest =
         requests.computeIfAbsent(

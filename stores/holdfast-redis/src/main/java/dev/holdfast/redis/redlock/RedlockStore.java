@@ -96,7 +96,10 @@ final class RedlockStore implements LockStore {
     return call.compareTo(connectionTimeout) > 0 ? call : connectionTimeout;
   }
 
-  /** Empty, because records need no separate refresh: the session's renewal extends every key. */
+  /**
+   * Empty, because a lock's stored keys need no separate refresh: the session's renewal extends
+   * every key.
+   */
   @Override
   public Optional<Duration> recordTtl() {
     return Optional.empty();
@@ -164,8 +167,8 @@ final class RedlockStore implements LockStore {
         finish();
       } else if (connectedNodes == redlock.quorum()
           || failedNodes == nodes - redlock.quorum() + 1) {
-        // The outcome is known, but the remaining nodes probably follow shortly and should be
-        // counted.
+        // The outcome is known, but waiting one more node timeout lets the remaining nodes connect
+        // and be counted.
         var unused = redlock.schedule(this::finish, options.nodeTimeout());
       }
     }
@@ -188,7 +191,10 @@ final class RedlockStore implements LockStore {
     }
   }
 
-  /** Names the disconnected nodes, if the connected ones do not form a quorum. */
+  /**
+   * Returns an exception that lists the disconnected nodes, if the connected ones do not form a
+   * quorum.
+   */
   @Override
   public Optional<HoldfastException> missing(Duration waited) {
     List<HoldfastException> connectionFailures = new ArrayList<>();
@@ -215,7 +221,8 @@ final class RedlockStore implements LockStore {
           new StoreRefusedException(String.valueOf(tooLong.getMessage()), "", address(), tooLong));
     }
     Duration roundedTtl = Duration.ofMillis(ttl.plusNanos(999_999).toMillis());
-    // Sessions are local, but requests would fail before the first connection.
+    // Opening a session sends nothing, but waits for the initial connection, because requests would
+    // fail before it.
     return connected.handle(
         (done, failure) -> new RedlockSession(redlock, redlock.nextId(), roundedTtl, listener));
   }
@@ -251,7 +258,10 @@ final class RedlockStore implements LockStore {
     return CompletableFuture.failedFuture(RedlockContext.unsupported(feature, lockName, address()));
   }
 
-  /** Releases that a quorum has confirmed may still be in flight to the other nodes. */
+  /**
+   * Waits briefly before disconnecting, because releases that a quorum has confirmed may still be
+   * in flight to the other nodes.
+   */
   @Override
   public CompletionStage<Void> close() {
     closed = true;

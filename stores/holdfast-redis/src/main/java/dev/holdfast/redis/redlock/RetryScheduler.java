@@ -46,7 +46,10 @@ final class RetryScheduler {
     timer.cancel();
   }
 
-  /** Whether a non-waiting request still has time to retry after a split vote. */
+  /**
+   * Whether a non-waiting request still has time to retry after a split vote, in which no client
+   * won a quorum of the nodes.
+   */
   boolean mayRetrySplitVote() {
     return backoff.mayRetrySplitVote();
   }

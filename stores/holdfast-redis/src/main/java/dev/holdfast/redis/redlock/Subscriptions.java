@@ -11,8 +11,9 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Keeps one node subscribed to the channels that have waiters, with few commands in flight. Each
- * task checks for waiters when it runs, so the order of the calls does not matter.
+ * Keeps one Redlock node subscribed to the release channels of the locks that have waiters, and
+ * limits the commands in flight. Each queued task checks for waiters when it runs, so the order of
+ * {@link #add} and {@link #remove} calls does not matter.
  *
  * <p>Thread-safe.
  */
@@ -47,8 +48,8 @@ final class Subscriptions {
           return done.thenAccept(
               active -> {
                 if (active && redlock.now() - deadlineNanos >= 0) {
-                  // The waiter has retried without this subscription, and may have missed a
-                  // release.
+                  // The subscription took longer than the node timeout, so the waiter has already
+                  // retried and may have missed a release since.
                   redlock.onReleased(channel, node.index());
                 }
               });
@@ -59,7 +60,8 @@ final class Subscriptions {
   /** Unsubscribes from a channel that has lost its last waiter. */
   void remove(String channel) {
     limiter.cancel(channel);
-    // A new waiter's task may just have been cancelled.
+    // The cancellation above may have hit the task of a waiter that just arrived, so check for
+    // waiters too.
     if (subscribed.contains(channel) || redlock.hasWaiters(channel)) {
       scheduleSync(channel);
     }
@@ -71,7 +73,7 @@ final class Subscriptions {
   }
 
   private void scheduleSync(String channel) {
-    // Releases were not reported while there was no subscription.
+    // Once subscribed, wake the waiters: they missed any release while there was no subscription.
     limiter.submit(
         channel,
         () ->

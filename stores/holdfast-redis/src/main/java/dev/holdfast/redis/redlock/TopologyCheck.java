@@ -5,7 +5,10 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 
-/** Warns about sets of nodes that tolerate fewer failures than their size suggests. */
+/**
+ * Warns about Redlock setups that tolerate fewer failures than their node count suggests: fewer
+ * than three nodes, an even number, or several nodes on one host.
+ */
 final class TopologyCheck {
 
   private static final int NODES_MIN = 3;

@@ -19,7 +19,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 
-/** A connection that is dedicated to {@code WAIT}. It never reconnects. */
+/**
+ * A connection that is dedicated to Redis's {@code WAIT} command, which blocks until replicas have
+ * the connection's last write. A dummy write, the marker, therefore precedes each {@code WAIT}. The
+ * connection never reconnects.
+ */
 public final class ReplicaWaitConnection {
 
   /**
@@ -91,7 +95,10 @@ public final class ReplicaWaitConnection {
     return cause;
   }
 
-  /** Writes a marker. A replica that has it also has every earlier write. */
+  /**
+   * Performs the marker write. Replication is ordered, so a replica that has this write also has
+   * every earlier write.
+   */
   CompletableFuture<Boolean> writeMarker(Marker marker) {
     return SessionScripts.markWrite(new MarkerRunner(marker.asking()), marker.key())
         .toCompletableFuture();

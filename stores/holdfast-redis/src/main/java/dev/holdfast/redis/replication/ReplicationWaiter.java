@@ -25,20 +25,20 @@ import org.jspecify.annotations.Nullable;
  * Waits until enough replicas have the writes to a server, for all shards on one node connection.
  *
  * <p>{@code WAIT} covers only the last write of its own connection, and blocks the commands behind
- * it. It therefore runs on a separate connection, after a marker write. Replication is ordered, so
- * a replica with the marker has every earlier write of any connection. The marker must be a write:
- * newer servers track a connection's last write rather than its last command, so without a write
- * {@code WAIT} would succeed trivially.
+ * it. It therefore runs on a separate connection, after a dummy write called the marker.
+ * Replication is ordered, so a replica with the marker has every earlier write of any connection.
+ * The marker must be a write: newer servers track a connection's last write rather than its last
+ * command, so without a write {@code WAIT} would succeed trivially.
  *
  * <p>Pending confirmations are batched into rounds of one {@code WAIT} each. One round is in flight
  * at a time, and new confirmations join the next. A round lasts at most until its oldest
- * confirmation times out. The others continue in the next round, so each completes within the
- * timeout plus a round trip.
+ * confirmation times out. The younger confirmations continue in the next round, so each completes
+ * within the timeout plus a round trip.
  *
  * <p>{@code WAIT} blocks even when too few replicas are connected, so each round also queries their
  * number. Normally that query is pipelined with {@code WAIT}. If too few are connected, the
- * connection is closed. Until a round succeeds again, {@code WAIT} is then sent only after the
- * query reports enough replicas.
+ * connection is closed to abandon the blocked {@code WAIT}. Until a round succeeds again, {@code
+ * WAIT} is then sent only after the query reports enough replicas.
  *
  * <p>The state is one immutable record in an atomic reference. Only the round in flight accesses
  * the other mutable fields.

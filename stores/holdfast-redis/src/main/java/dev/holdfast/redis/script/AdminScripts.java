@@ -25,7 +25,7 @@ public final class AdminScripts {
    * A live holder or waiter.
    *
    * @param remaining the time until the holder or waiter expires unless it is renewed
-   * @param text the holder's lock record, or the waiter's queue entry
+   * @param text the holder or waiter as it is encoded in Redis
    * @param request the request id; empty for the exclusive holder
    * @param description the description of the owning client; may be empty
    */
@@ -35,13 +35,16 @@ public final class AdminScripts {
    * One page of a lock's holders and waiters.
    *
    * @param hasMore whether another page follows
-   * @param capacity the total number of units
+   * @param capacity the total number of units (a semaphore's permits, or a lock's shares)
    * @param rows the exclusive holder (first page only), then the shared holders, then the waiters
    *     in order
    */
   public record Page(boolean hasMore, int capacity, List<Row> rows) {}
 
-  /** The first holders and waiters of a lock, with counts of the entries beyond the limit. */
+  /**
+   * The first holders and waiters of a lock, with counts of those that exceed the limit and are
+   * omitted.
+   */
   public record TruncatedListing(
       int omittedHolders, long omittedUnits, int omittedWaiters, int capacity, List<Row> rows) {}
 
@@ -114,7 +117,10 @@ public final class AdminScripts {
         : Optional.empty();
   }
 
-  /** Ends the minimum hold of a grant; false if it has none. */
+  /**
+   * Ends the minimum hold (the time for which a lock stays unavailable even after its release) of
+   * the grant with the given sequence number. The result is false if the grant has none.
+   */
   public static CompletionStage<Boolean> endMinimumHold(
       ScriptRunner runner, LockKeys keys, long sequence) {
     Function<ScriptReply, Boolean> parser = reply -> reply.toBoolean(reply.text(), "ended", "none");

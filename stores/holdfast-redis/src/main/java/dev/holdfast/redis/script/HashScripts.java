@@ -7,7 +7,11 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 
-/** Calls the scripts for the hash in which Redisson stores a lock. */
+/**
+ * Calls the scripts that make Holdfast's locks exclude Redisson clients ({@code layout=redisson}).
+ * Redisson stores a lock as a Redis hash under the lock's name. A request first acquires the lock
+ * in Holdfast's own keys (the native lock), and then acquires that hash.
+ */
 public final class HashScripts {
 
   private HashScripts() {}
@@ -18,10 +22,10 @@ public final class HashScripts {
   /** The request holds the hash. */
   public record Acquired() implements AcquireReply {}
 
-  /** Another holder has the hash, which expires after {@code remaining} unless renewed. */
+  /** Another holder has the Redisson hash, which expires after {@code remaining} unless renewed. */
   public record Busy(Duration remaining) implements AcquireReply {}
 
-  /** The key holds other data. */
+  /** The key contains data that is not a Redisson lock. */
   public record NotALock() implements AcquireReply {}
 
   /** The reply to setting the expiry of the hash. */
@@ -42,10 +46,11 @@ public final class HashScripts {
   }
 
   /**
-   * The expiry to set, in milliseconds.
+   * The expiry to set, in milliseconds. The hash lasts until both the lease and the minimum hold
+   * (the time for which the lock stays unavailable even after its release) have ended.
    *
-   * @param lease the remaining lease time; -1 if unknown
-   * @param minimumHold the minimum hold time; -1 leaves it unchanged
+   * @param lease the remaining lease time; 0 ends the lease; -1 if unknown
+   * @param minimumHold the minimum hold time; 0 removes it; -1 leaves it unchanged
    */
   public record Expiry(long lease, long minimumHold) {
     /** Ends the lease and keeps its minimum hold. */
@@ -60,7 +65,10 @@ public final class HashScripts {
     /** Ends both the lease and the minimum hold. */
     public static final Expiry DELETE = new Expiry(0, 0);
 
-    /** Renews the lease and keeps its minimum hold. */
+    /**
+     * Sets the remaining lease time (0 ends the lease; -1 means unknown) and leaves the minimum
+     * hold unchanged.
+     */
     public static Expiry of(long lease) {
       return new Expiry(lease, -1);
     }
@@ -69,7 +77,10 @@ public final class HashScripts {
   /** A Redisson client's id and thread id, and the time until its lock expires. */
   public record Owner(String client, String thread, Duration remaining) {}
 
-  /** Acquires the hash for a request that was granted the native lock with the given sequence. */
+  /**
+   * Acquires the Redisson hash for a request that holds the native lock. {@code sequence} is the
+   * sequence number of that grant.
+   */
   public static CompletionStage<AcquireReply> acquire(
       ScriptRunner runner, String key, String field, long sequence, long millis) {
     String[] keys = {key};

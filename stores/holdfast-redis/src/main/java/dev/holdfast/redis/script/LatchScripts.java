@@ -17,7 +17,10 @@ public final class LatchScripts {
 
   private LatchScripts() {}
 
-  /** Runs the script that executes a request. */
+  /**
+   * Runs the script for a latch request: await, set the count, count down, delete or inspect. A
+   * request's round identifies one use of the latch, from setting the count until it reaches zero.
+   */
   public static CompletionStage<ScriptResult<LatchAnswer>> execute(
       ScriptRunner runner, LatchKeys latch, SessionIdentity caller, LatchRequest request) {
     Function<ScriptReply, LatchAnswer> parser = LatchScripts::parseAnswer;
@@ -52,7 +55,7 @@ public final class LatchScripts {
         reply.toLong(reply.word(1)), reply.toLong(reply.word(2)), reply.toLong(reply.textFrom(3)));
   }
 
-  /** Removes a waiter. */
+  /** Removes a waiter that no longer awaits the latch. */
   public static CompletionStage<ScriptResult<ReleaseAnswer>> removeWaiter(
       ScriptRunner runner, LatchKeys keys, SessionIdentity caller, RequestId id) {
     return run(

@@ -14,7 +14,10 @@ public final class LockCallBatch {
    */
   public static final int MAX_OPERATIONS = 64;
 
-  /** The number of leading arguments that all operations share: session and epoch. */
+  /**
+   * The number of leading arguments that all calls share: the session id and the epoch (the number
+   * of the session's current connection).
+   */
   private static final int COMMON_ARGUMENTS = 2;
 
   private final List<String> keys = new ArrayList<>();

@@ -26,7 +26,11 @@ import java.util.Locale;
 import java.util.concurrent.CompletionStage;
 import java.util.stream.Stream;
 
-/** Calls the scripts that acquire, change and release a lock or a semaphore's permits. */
+/**
+ * Calls the scripts that acquire, change and release a lock or a semaphore's permits. Amounts are
+ * in units: an exclusive holder has all units of a lock, a reader has one, and a semaphore has one
+ * per permit.
+ */
 public final class LockScripts {
 
   /** The {@code ageMillis} value for a permit change that is known to have been applied. */
@@ -40,7 +44,8 @@ public final class LockScripts {
   /**
    * The reply to a request for several locks.
    *
-   * @param sequences the sequences of the granted locks, in order
+   * @param sequences the sequence number (the basis of the fencing token) of each granted lock, in
+   *     order
    * @param failedIndex the index of the first lock that could not be granted; -1 if all are granted
    * @param held whether the lock at {@code failedIndex} has another live holder; if not, that lock
    *     must be requested separately
@@ -72,7 +77,7 @@ public final class LockScripts {
     Object[] arguments = {
       request.id().value(), encodeThreadAndNote(request), units, waitMode, leaseMillis
     };
-    // Trailing defaults are omitted.
+    // Omit trailing arguments that have the script's default values.
     int count =
         leaseMillis != 0 ? 5 : !waitMode.equals(WAIT) ? 4 : !units.equals(ALL_UNITS) ? 3 : 2;
     return run(
@@ -161,7 +166,10 @@ public final class LockScripts {
         : Stream.of(list.split(",", -1)).map(reply::toSequence).toList();
   }
 
-  /** Releases or cancels a request. The result has a value even if its status is {@code MORE}. */
+  /**
+   * Releases or cancels a request. The result has a value even if the script reached its work limit
+   * and must be repeated (status {@code MORE}).
+   */
   public static CompletionStage<ScriptResult<ReleaseAnswer>> release(
       ScriptRunner runner, LockKeys keys, SessionIdentity caller, RequestId id) {
     return run(
@@ -188,14 +196,17 @@ public final class LockScripts {
     return run(runner, caller, Script.SHRINK_LOCK, parser, keys.forRequests(), id.value(), kept);
   }
 
-  /** Starts the lease time of a granted request. */
+  /** Starts the lease time of a granted request, which the SPI calls settling the request. */
   public static CompletionStage<ScriptResult<SettleAnswer>> settle(
       ScriptRunner runner, LockKeys keys, SessionIdentity caller, RequestId id, long millis) {
     var parser = enumParser(SettleAnswer.class);
     return run(runner, caller, Script.SETTLE_LOCK, parser, keys.forHolders(), id.value(), millis);
   }
 
-  /** Sets the minimum hold of a request; 0 removes it. */
+  /**
+   * Sets the minimum hold of a request: the time for which the lock stays unavailable even after
+   * its release. 0 removes it.
+   */
   public static CompletionStage<ScriptResult<HoldAnswer>> holdAtLeast(
       ScriptRunner runner, LockKeys keys, SessionIdentity caller, RequestId id, long millis) {
     var parser = enumParser(HoldAnswer.class);
@@ -231,8 +242,8 @@ public final class LockScripts {
   }
 
   /**
-   * Changes the permits of a semaphore. The change has been applied even if the status is {@code
-   * MORE}.
+   * Changes the permits of a semaphore. The change has been applied even if the script reached its
+   * work limit and must be repeated (status {@code MORE}).
    *
    * @param ageMillis the time since the change was first sent, or {@link #ALREADY_APPLIED}
    */

@@ -29,7 +29,10 @@ final class LuaSource {
    *     reads
    */
   record Statement(List<Line> lines, Set<String> references) {
-    /** The name that a library statement defines. */
+    /**
+     * Returns the name of the local function or constant that this statement defines. Only for the
+     * statements of library files, which are all definitions.
+     */
     String name() {
       Matcher definition = DEFINITION.matcher(lines.get(0).text());
       if (!definition.lookingAt()) {

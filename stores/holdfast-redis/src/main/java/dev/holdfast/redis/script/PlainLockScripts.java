@@ -11,8 +11,10 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * Calls the scripts of the plain format on one node. A lock is a key with a TTL whose value
- * identifies the lease. A separate counter key holds the node's last sequence number for the lock.
+ * Calls, on one Redis node, the scripts of the plain format: the single-key lock that {@code
+ * redis-plain://} and Redlock use. A lock is a key with a TTL whose value identifies the lease. A
+ * separate counter key holds the node's last sequence number for the lock, from which fencing
+ * tokens are derived.
  */
 public final class PlainLockScripts {
 
@@ -72,20 +74,23 @@ public final class PlainLockScripts {
     NONE
   }
 
-  /** The keys of a lock, and the value and sequence number that identify a lease. */
+  /**
+   * The keys of a lock, and the value and sequence number that identify a lease. The {@code state}
+   * key stores the deadlines of a lease that has a minimum hold.
+   */
   public record LeaseTarget(
       String key, String counter, String state, String value, long sequence) {}
 
   /**
-   * A minimum hold.
+   * A minimum hold: the time for which the lock stays unavailable even after its release.
    *
-   * @param version the version of this hold within its lease; a node keeps the hold with the
-   *     highest version
-   * @param millisLeft the remaining time of the hold; 0 for none
+   * @param version the version of this minimum hold within its lease; a node keeps the highest
+   *     version
+   * @param millisLeft the remaining time of the minimum hold; 0 for none
    * @param maxTtlMillis the upper limit of the key's TTL
    */
   public record MinimumHold(int version, long millisLeft, long maxTtlMillis) {
-    /** An empty hold with the highest version, which overrides any other hold. */
+    /** A minimum hold of zero length with the highest version, which overrides any other. */
     public static final MinimumHold REVOKED = new MinimumHold(Integer.MAX_VALUE, 0, 0);
   }
 

@@ -11,8 +11,9 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * A Lua script, linked with its library functions and ready to send to Redis. The number in the
- * file name is the number of keys that every call passes. Immutable.
+ * A Lua script, ready to send to Redis: the shared library functions that it uses are already
+ * inserted into its text (linked). The number in the file name is the number of keys that every
+ * call passes. Immutable.
  */
 public final class Script {
 
@@ -55,7 +56,10 @@ public final class Script {
   static final Script SWEEP_LOCK = new Script("sweep-lock-5.lua");
   static final Script TAKE_PLAIN = new Script("take-plain-2.lua");
 
-  /** The scripts of the native layout, which are preloaded on each new connection. */
+  /**
+   * The scripts of Holdfast's own key layout, with sessions and queues. They are preloaded on each
+   * new connection.
+   */
   public static final List<Script> NATIVE =
       List.of(
           ACKNOWLEDGE_REVOCATION,
@@ -88,7 +92,10 @@ public final class Script {
           SWEEP_LATCH,
           SWEEP_LOCK);
 
-  /** The scripts of the plain format, which other Redis lock clients use too. */
+  /**
+   * The scripts of the plain format, in which a lock is a single key with a TTL, as in other Redis
+   * lock clients.
+   */
   public static final List<Script> PLAIN =
       List.of(EXTEND_PLAIN, FREE_PLAIN, HOLD_PLAIN, LOOK_PLAIN, RAISE_PLAIN, TAKE_PLAIN);
 

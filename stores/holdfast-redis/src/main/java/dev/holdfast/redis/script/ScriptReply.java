@@ -76,7 +76,7 @@ record ScriptReply(Script script, String text) {
     return Duration.ofMillis(toLong(word));
   }
 
-  /** Parses the sequence of a grant, and checks that it fits in a fencing token. */
+  /** Parses the sequence number of a grant, and checks that it fits in a fencing token. */
   long toSequence(String word) {
     long sequence = toLong(word);
     if (sequence < 1 || sequence > Token.SEQUENCE_MAX) {

@@ -19,7 +19,7 @@ public record ScriptResult<T>(Status status, @Nullable T value) {
     DONE,
     /** The script reached its work limit; repeat the call. */
     MORE,
-    /** No sequence number is left. */
+    /** The sequence numbers, from which fencing tokens are derived, have reached their maximum. */
     EXHAUSTED,
     /** The session has ended. */
     GONE,
@@ -27,7 +27,10 @@ public record ScriptResult<T>(Status status, @Nullable T value) {
     STALE
   }
 
-  /** Runs a script whose first arguments are the caller's session and epoch. */
+  /**
+   * Runs a script whose first two arguments are the session id and the epoch (the number of the
+   * session's current connection).
+   */
   static <T> CompletionStage<ScriptResult<T>> run(
       ScriptRunner runner,
       SessionIdentity caller,
@@ -52,7 +55,7 @@ public record ScriptResult<T>(Status status, @Nullable T value) {
     };
   }
 
-  /** Whether the call must be repeated. */
+  /** Whether the script reached its work limit, so that the call must be repeated. */
   public boolean mustRepeat() {
     return status == Status.MORE;
   }

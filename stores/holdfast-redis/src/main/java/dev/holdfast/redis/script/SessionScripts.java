@@ -11,7 +11,10 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
-/** Calls the scripts that open, renew and close a session, and that write to the session table. */
+/**
+ * Calls the scripts that open, renew and close a session, and that write to the session table (the
+ * Redis hash that lists a shard's sessions).
+ */
 public final class SessionScripts {
 
   private SessionScripts() {}
@@ -23,7 +26,8 @@ public final class SessionScripts {
    * The session is open.
    *
    * @param serverMillis the server time, in Unix milliseconds
-   * @param sweepDue whether any resources are due for a sweep
+   * @param sweepDue whether any locks, semaphores or latches are due for a sweep, which removes
+   *     what dead sessions left behind
    */
   public record Opened(long serverMillis, boolean sweepDue) implements OpenReply {}
 
@@ -45,7 +49,8 @@ public final class SessionScripts {
   /**
    * Opens a session under a fresh id.
    *
-   * @param highestSequence the highest sequence that the client has seen; 0 for none
+   * @param highestSequence the highest grant sequence number that the client has seen, so that
+   *     fencing tokens keep increasing after data loss; 0 for none
    * @param description the human-readable description of the client
    */
   public static CompletionStage<OpenReply> open(
@@ -80,7 +85,8 @@ public final class SessionScripts {
   /**
    * Renews a session and attaches it to the caller's connection.
    *
-   * @param held the requests whose locks are to be verified
+   * @param held the requests that the client believes to be granted; the script verifies that they
+   *     still hold their locks
    */
   public static CompletionStage<ScriptResult<Renewed>> renew(
       ScriptRunner runner, ShardKeys shard, SessionIdentity caller, List<Known> held) {

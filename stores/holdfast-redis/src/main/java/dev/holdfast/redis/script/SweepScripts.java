@@ -7,7 +7,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 
-/** Calls the scripts that find and remove the keys of dead sessions. They need no session. */
+/**
+ * Calls the scripts of the sweep, the background cleanup that finds and removes the keys of dead
+ * sessions. They need no session.
+ */
 public final class SweepScripts {
 
   private SweepScripts() {}

@@ -83,7 +83,7 @@ public final class ServerCheck {
         "Set maxmemory-policy to " + safePolicies() + ".");
   }
 
-  /** A lock that expires by its key's TTL is exposed to the volatile-* policies too. */
+  /** Whether lock keys have a TTL, in which case the volatile-* policies can evict them too. */
   private boolean locksHaveTtl() {
     return options.topology() == Topology.INDEPENDENT || options.redissonLayout();
   }
@@ -116,7 +116,8 @@ public final class ServerCheck {
       return;
     }
     if (options.topology() == Topology.INDEPENDENT) {
-      // No other scheme shares locks with programs that use the plain format.
+      // Suggest no other scheme: only these store a lock as one plain key, which other programs may
+      // rely on.
       throw errors.refused(
           "it runs as a " + mode + "; plain locks and Redlock need standalone servers", "", null);
     }

@@ -7,9 +7,9 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Logs a warning when the server's wall clock jumps relative to the local monotonic clock. Sessions
- * expire by the server's clock, so a forward step can end them early and a backward step can
- * prolong dead ones. The client cannot prevent either.
+ * Logs a warning when the server's wall clock steps (jumps) relative to the local monotonic clock.
+ * Sessions expire by the server's clock, so a forward step can end live sessions early and a
+ * backward step can prolong the sessions of dead clients. The client cannot prevent either.
  */
 public final class ClockStepDetector {
 

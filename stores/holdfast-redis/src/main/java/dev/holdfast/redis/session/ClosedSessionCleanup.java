@@ -26,16 +26,19 @@ import org.jspecify.annotations.Nullable;
  * Removes the keys of locks that were released by closing their session instead of one by one.
  *
  * <p>A temporary session sends a release for each lock, because there may be no other client to
- * sweep the keys. This also grants the locks to requests that queued during the close. The time
- * limit may not suffice for all locks, so locks named in recent {@code wait} messages, which
- * indicate contention, are released first.
+ * remove the leftover keys. This also grants the locks to requests that queued during the close.
+ * The time limit may not suffice for all locks, so contended locks are released first. They are
+ * known from recent {@code wait} messages, which notify a holder that another request has queued.
  *
- * <p>Runs on network threads; the ring buffer and its position are atomic.
+ * <p>Runs on network threads; the ring buffer of messages and its position are atomic.
  */
 public final class ClosedSessionCleanup {
   private static final Logger LOGGER = System.getLogger(ClosedSessionCleanup.class.getName());
 
-  /** Shorter than the time that a closing client waits for its sessions. */
+  /**
+   * Shorter than a closing client's timeout for closing its sessions, so that the cleanup ends
+   * first.
+   */
   private static final Duration TIME_LIMIT = Duration.ofSeconds(2);
 
   private static final int WAIT_MESSAGES_KEPT = 1024;

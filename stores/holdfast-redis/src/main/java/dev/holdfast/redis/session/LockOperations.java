@@ -17,8 +17,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
- * Acquires and releases a session's locks and permits, and sets their lease times and minimum
- * holds. Has no mutable state; runs on any thread.
+ * Acquires and releases a session's locks and permits. Also sets the lease time of a request
+ * granted from the queue ({@code settle}), and a grant's minimum hold: the time for which the lock
+ * stays unavailable even after a release ({@code holdAtLeast}). Has no mutable state; runs on any
+ * thread.
  */
 final class LockOperations {
 
@@ -102,7 +104,10 @@ final class LockOperations {
                     }));
   }
 
-  /** The request ended with the session. Only whether another client holds the lock is unknown. */
+  /**
+   * The session's end has already released the request, so this only queries whether another client
+   * now holds the lock.
+   */
   private CompletionStage<ReleaseAnswer> releaseResultForEndedSession(ResourceId resource) {
     return shard
         .admin

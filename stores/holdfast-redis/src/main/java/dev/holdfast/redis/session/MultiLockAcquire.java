@@ -11,9 +11,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
- * Acquires several locks in one round trip. One script handles locks that are free or have a live
- * holder. It stops at a lock in any other state; that lock is requested individually, and the
- * script continues with the rest.
+ * Acquires several locks, usually in one round trip. One Lua script handles the common cases: a
+ * lock that is free, or held by a live session. The script stops at a lock in any other state, such
+ * as one with a dead holder; that lock is requested individually, and the script is then rerun for
+ * the rest.
  */
 final class MultiLockAcquire {
 
@@ -29,7 +30,7 @@ final class MultiLockAcquire {
     return new Acquisition(requests, allOrNone).acquireRemaining();
   }
 
-  /** The progress of one call. Its steps run sequentially. */
+  /** The progress of one {@code acquire} call. Its script calls run sequentially. */
   private final class Acquisition {
 
     private final List<Request> requests;
@@ -103,7 +104,10 @@ final class MultiLockAcquire {
               });
     }
 
-    /** Stops at a request that was not granted. An all-or-none batch releases its grants. */
+    /**
+     * Stops at a request that was not granted. With {@code allOrNone}, releases the locks acquired
+     * so far.
+     */
     private CompletionStage<List<RequestAnswer>> stopAt(int index) {
       CompletionStage<Boolean> released = CompletableFuture.completedFuture(true);
       for (int i = 0; allOrNone && i < requests.size(); i++) {

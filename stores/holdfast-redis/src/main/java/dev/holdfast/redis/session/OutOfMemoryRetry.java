@@ -15,8 +15,9 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * Sweeps a server that refuses a call for lack of memory, then retries the call once. All calls of
- * a store share the sweeps, and each server is swept at most once per second.
+ * When a server refuses a call for lack of memory, sweeps it (removes the keys of dead sessions)
+ * and retries the call once. All calls of a store share the sweeps, and each server is swept at
+ * most once per second.
  *
  * <p>Runs on network threads and the timer thread, and never blocks.
  */
@@ -79,8 +80,8 @@ public final class OutOfMemoryRetry {
                     ? last
                     : candidate);
     if (current.equals(candidate)) {
-      // Callers wait at most maxWait. A longer sweep continues in the background, but its first
-      // steps have already freed memory.
+      // Callers wait at most maxWait. A longer sweep continues in the background, but has already
+      // freed some memory by then.
       Runnable finish = () -> candidate.finished().complete(finishedSweeps.incrementAndGet());
       Scheduler.Timer timeoutTimer = context.scheduler().schedule(finish, maxWait.toNanos());
       sweepServer

@@ -12,8 +12,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
- * Releases part of a grant's units, and changes the permits of semaphores. A script is repeated
- * while it reports remaining work.
+ * Releases some of the permits that a request holds ({@code shrink}), and changes a semaphore's
+ * total permits. A Lua script does a bounded amount of work per call, so it is repeated until it
+ * reports that it has finished.
  */
 final class PermitOperations {
 
@@ -56,8 +57,8 @@ final class PermitOperations {
   }
 
   /**
-   * The previous call already applied the change. If the semaphore no longer exists, that call or a
-   * later one deleted it, so the change still succeeded.
+   * Adjusts the result of a repeated call. The first call already applied the change, so the change
+   * succeeded even if the semaphore has since been deleted.
    */
   private static PermitsAnswer resultOfRepeatedCall(PermitsAnswer last) {
     return last.outcome() == Outcome.NOT_SET ? new PermitsAnswer(Outcome.CHANGED, 0) : last;

@@ -42,11 +42,24 @@ public final class PushMessages {
   }
 
   /**
-   * Parses a message: {@code grant REQUEST SEQUENCE alone|others RECORD}, {@code grants COUNT
-   * alone|others REQUEST SEQUENCE … RECORD}, {@code wait REQUEST …}, {@code refused REQUEST …},
-   * {@code latch REQUEST ROUND counted|deleted} or {@code revoke REQUEST TOKEN RECORD BY}.
+   * Parses a message and notifies the listener. The messages are:
    *
-   * @return the highest sequence of the grants, or the number of the round
+   * <ul>
+   *   <li>{@code grant REQUEST SEQUENCE alone|others RECORD}: a request was granted.
+   *   <li>{@code grants COUNT alone|others REQUEST SEQUENCE … RECORD}: several requests were
+   *       granted.
+   *   <li>{@code wait REQUEST …}: other requests now wait behind these holders.
+   *   <li>{@code refused REQUEST …}: these waiting requests were refused.
+   *   <li>{@code latch REQUEST ROUND counted|deleted}: an awaited latch has ended.
+   *   <li>{@code revoke REQUEST TOKEN RECORD BY}: the client described by BY revoked a grant.
+   * </ul>
+   *
+   * <p>REQUEST is a request id, SEQUENCE the grant's number, TOKEN its fencing token, RECORD the
+   * lock's Redis key, and ROUND the number of one use of a latch. {@code others} means that more
+   * requests are waiting.
+   *
+   * @return the highest sequence number of the grants, or the latch's round; empty for other
+   *     messages
    */
   public Optional<Long> dispatch(String text) {
     String[] parts = text.split(" ", 2);

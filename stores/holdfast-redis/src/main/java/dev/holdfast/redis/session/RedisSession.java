@@ -38,11 +38,12 @@ import java.util.function.BiFunction;
 import java.util.function.Function;
 
 /**
- * A session in Redis. It sends its calls over the shard connection that it is attached to.
+ * A session in Redis: the expiring registration that owns a client's locks and waiting requests in
+ * one shard. It sends its calls over the shard connection that it is attached to.
  *
  * <p>While it is not attached, calls fail and only the reattachment commands are sent. Every call
- * carries its connection's epoch, so the scripts reject a call that arrives after a newer
- * connection was attached.
+ * carries its connection's epoch, a number that increases with each reconnect, so the scripts
+ * reject a call that arrives after a newer connection was attached.
  *
  * <p>Thread-safe: the state is one immutable record in an atomic reference.
  */

@@ -32,15 +32,16 @@ import org.jspecify.annotations.Nullable;
  * Accepts a session's grants and renewals only once enough replicas have them. Does nothing unless
  * the address sets {@code minReplicas}.
  *
- * <p>A grant that arrives by pub/sub is not reported directly. Instead, the request is polled (sent
- * again), and the grant in the reply is reported once the replicas confirm it. A new primary
- * therefore never confirms a grant that was published by the former primary. A grant that too few
- * replicas have is released before the refusal is reported.
+ * <p>A grant that arrives by pub/sub is not reported directly. Instead, the request is resent, and
+ * the grant in the reply is reported once the replicas confirm it. A new primary therefore never
+ * confirms a grant that was published by the former primary. A grant that too few replicas have is
+ * released before the refusal is reported.
  *
- * <p>The engine is unaware of the poll, so a release by the engine can overtake it. The poll then
- * re-creates the request as an orphan, which has no owner. This class releases an orphan
- * immediately and, if that fails, retries on each reconnect and renewal. Only polls that were sent
- * can create orphans, and the number of polls in flight is bounded.
+ * <p>The engine (the store-independent lock client) is unaware of the resend, so a release by the
+ * engine can overtake it. The resend then re-creates the request as an orphan, which has no owner.
+ * This class releases an orphan immediately and, if that fails, retries on each reconnect and
+ * renewal. Only resends that were actually sent can create orphans, and the number in flight is
+ * bounded.
  *
  * <p>An unconfirmed renewal fails, although it has extended the session on the primary. Replication
  * is ordered, so a replica that has a grant also has all earlier renewals, and the session lives
@@ -56,7 +57,7 @@ public final class ReplicaConfirmation {
   private final Map<RequestId, TrackedRequest> requests = new ConcurrentHashMap<>();
   private final Map<RequestId, Supplier<CompletionStage<?>>> orphans = new ConcurrentHashMap<>();
 
-  /** Polls, keyed by tracked request, and releases of orphans, keyed by request id. */
+  /** Resends, keyed by tracked request, and releases of orphans, keyed by request id. */
   private final CallLimiter backgroundCalls = new CallLimiter(CALLS_IN_FLIGHT_MAX);
 
   private final AtomicLong confirmedRenewalNanos;
@@ -91,7 +92,8 @@ public final class ReplicaConfirmation {
     private final AtomicReference<GrantDecision> decision =
         new AtomicReference<>(GrantDecision.UNDECIDED);
 
-    // Each is written by one thread at a time, in the order of replies and messages.
+    // Each of these two fields is written by one thread at a time, in the order of replies and
+    // messages.
     private volatile boolean contended;
     private volatile @Nullable Throwable refusal;
 
@@ -104,7 +106,10 @@ public final class ReplicaConfirmation {
     }
   }
 
-  /** Must be created before the session is opened, because validity initially counts from now. */
+  /**
+   * Must be created before the session is opened, because the session's TTL is counted from now
+   * until a renewal is confirmed.
+   */
   public ReplicaConfirmation(ShardContext shard) {
     this.shard = shard;
     this.confirmedRenewalNanos = new AtomicLong(shard.storeContext.time().nanos());
@@ -130,8 +135,9 @@ public final class ReplicaConfirmation {
   }
 
   /**
-   * Returns the time from which validity counts after a reattachment. Replicas do not confirm a
-   * reattachment, so if they are required, this is the time of the last confirmed renewal.
+   * Returns the time from which the session's TTL is counted after a reattachment. Replicas do not
+   * confirm a reattachment, so if they are required, this is the time of the last confirmed
+   * renewal.
    */
   public long validityStartNanos(long sentNanos) {
     return shard.requiresReplicas ? confirmedRenewalNanos.get() : sentNanos;
@@ -160,7 +166,8 @@ public final class ReplicaConfirmation {
                     () -> resendToConfirmGrant(session, request, () -> send.apply(0))));
     Throwable refusal = tracked.refusal;
     if (refusal != null) {
-      // A pushed grant was refused and released in the meantime.
+      // Since the engine's last call, too few replicas confirmed a published grant, and the grant
+      // was released.
       tracked.refusal = null;
       return CompletableFuture.failedFuture(refusal);
     }
@@ -176,7 +183,10 @@ public final class ReplicaConfirmation {
             });
   }
 
-  /** Polls a request whose grant was pushed, and reports the confirmed result. */
+  /**
+   * Resends a request whose grant arrived by pub/sub, and reports the result once the replicas
+   * confirm it.
+   */
   private CompletionStage<?> resendToConfirmGrant(
       RedisSession session, Request request, Supplier<CompletionStage<RequestAnswer>> send) {
     SessionState stateAtSend = session.state();
@@ -264,7 +274,8 @@ public final class ReplicaConfirmation {
     TrackedRequest tracked = requests.get(id);
     Throwable rejection = tracked == null ? null : tracked.decision().rejection();
     if (rejection != null) {
-      // This call may have re-created the request.
+      // The request is being released as unconfirmed, but this call may have re-created it, so
+      // release it again.
       return releaseIfUnconfirmed(rejection, release);
     }
     if (!shard.requiresReplicas || !(answer instanceof RequestAnswer.Granted granted)) {

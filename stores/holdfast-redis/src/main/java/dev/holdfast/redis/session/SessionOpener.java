@@ -11,7 +11,10 @@ public final class SessionOpener {
 
   private SessionOpener() {}
 
-  /** Completes once the session is open. If the outcome is unknown, the id must not be reused. */
+  /**
+   * Completes once the session is open. After a failure the session may exist anyway, so the id
+   * must not be reused.
+   */
   public static CompletionStage<Void> open(
       ShardContext shard, ShardConnection connection, String id, Duration ttl) {
     long sentNanos = shard.storeContext.time().nanos();

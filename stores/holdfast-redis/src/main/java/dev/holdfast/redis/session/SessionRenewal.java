@@ -16,7 +16,10 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
-/** Renews a session, and reports the revocations and missing grants that the reply lists. */
+/**
+ * Renews a session. The reply lists pending revocations, and the locks that the client believes it
+ * holds but the server does not; both are reported to the session's listener.
+ */
 final class SessionRenewal {
 
   private static final int REPLY_TIMEOUTS_PER_TTL = 6;
@@ -83,7 +86,7 @@ final class SessionRenewal {
       SessionState state, Renewed renewed, long sentNanos, List<Known> held) {
     shard.clockStepDetector.observe(
         state.connection(), renewed.serverMillis(), sentNanos, shard.storeContext.time().nanos());
-    // Reported first, because a forcibly revoked lease is also listed as missing.
+    // Revocations are reported first, because a forcibly revoked lock is also listed as missing.
     session.messages().reportRevocations(renewed.revocations());
     if (!renewed.missing().isEmpty()) {
       session

@@ -33,7 +33,7 @@ public record SessionState(
 
   /**
    * Limits {@code recoveryIds}. Older ids can be dropped, because their sessions expire before this
-   * many recovery attempts have run.
+   * many further failover recoveries have been attempted.
    */
   private static final int RECOVERY_IDS_MAX = 100;
 

@@ -8,9 +8,10 @@ import java.util.Set;
 import java.util.concurrent.CompletionStage;
 
 /**
- * Subscribes a session to its channel. While the server refuses the subscription for lack of
- * memory, waiters poll more often and holders assume that the lock is contended, which limits local
- * handoff.
+ * Subscribes a session to its pub/sub channel. A server that is out of memory may refuse the
+ * subscription, which is then deferred and retried. Meanwhile, waiters poll more often, and holders
+ * assume that other clients are waiting, which limits how long the lock is passed between this
+ * client's own threads.
  *
  * <p>Has no mutable state; runs on any thread.
  */
@@ -35,7 +36,10 @@ public final class SessionSubscription {
             shard.keys.channel(id), () -> reportMissedMessages(connection, id, beforeAttachNanos));
   }
 
-  /** Adjusts a result if the session may be missing messages. */
+  /**
+   * While a subscription is deferred, messages may be missed, so this marks a grant as contended
+   * and shortens a waiter's polling interval.
+   */
   RequestAnswer adjustForDeferredSubscription(ShardConnection connection, RequestAnswer answer) {
     if (!connection.subscriptions().hasDeferredSubscriptions()) {
       return answer;
@@ -52,8 +56,9 @@ public final class SessionSubscription {
   }
 
   /**
-   * Reports a reconnect, because messages may have been missed, so that the engine resends all
-   * waiting requests. Skipped during a reattachment, which reports a reconnect itself.
+   * Called when a deferred subscription succeeds. Messages may have been missed, so this simulates
+   * a reconnect, which makes the lock client resend all waiting requests. Skipped during a
+   * reattachment, which reports a reconnect itself.
    */
   private void reportMissedMessages(ShardConnection connection, String id, long beforeAttachNanos) {
     long renewedNanos = session.replicaConfirmation().validityStartNanos(beforeAttachNanos);

@@ -15,7 +15,10 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 
-/** The configuration and state that the sessions of a shard share. Thread-safe. */
+/**
+ * The configuration and state that the sessions of a shard (a partition of the store) share.
+ * Thread-safe.
+ */
 public final class ShardContext {
 
   public final ShardKeys keys;
@@ -60,12 +63,15 @@ public final class ShardContext {
     this.currentConnection = currentConnection;
   }
 
-  /** Returns the highest sequence that this client has seen in the shard. */
+  /** Returns the highest grant sequence number that this client has seen in the shard. */
   long highestSequence() {
     return highestSequence.get();
   }
 
-  /** Records a sequence, so that a server that has lost data continues above it. */
+  /**
+   * Records a grant's sequence number. New sessions pass the highest one to the server, so that
+   * fencing tokens keep increasing even if the server has lost its data.
+   */
   public void observeSequence(long sequence) {
     if (sequence > highestSequence.get()) {
       highestSequence.accumulateAndGet(sequence, Math::max);

@@ -27,8 +27,8 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 
 /**
- * One partition of the store, with its own sessions, sequence counter and connection, so that a
- * server failure affects only the shards on that server. A single server has one shard; a Cluster
+ * One partition of the store, with its own sessions, fencing-token counter and connection, so that
+ * a server failure affects only the shards on that server. A single server has one shard; a Cluster
  * has many, which spreads the locks over its primaries.
  */
 public final class RedisShard {

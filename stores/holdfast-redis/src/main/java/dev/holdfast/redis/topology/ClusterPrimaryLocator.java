@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Locates the primaries of a Cluster with {@code CLUSTER SLOTS}.
  *
- * <p>Any server can respond, but its view may be outdated. The slot map is therefore fetched for
+ * <p>Any server can respond, but its slot map may be outdated. The map is therefore fetched for
  * each connection attempt. If the map points to the wrong server, that server replies {@code
  * MOVED}, and the redirect's target is used for the next attempt only.
  */
@@ -119,7 +119,10 @@ public final class ClusterPrimaryLocator implements PrimaryLocator {
     return current;
   }
 
-  /** Shuffled, to spread the load and to avoid always querying the same outdated server first. */
+  /**
+   * Returns the servers to query, shuffled to spread the load and to avoid always querying the same
+   * outdated server first.
+   */
   private List<Endpoint> candidates() {
     Set<Endpoint> all = new LinkedHashSet<>(knownServers);
     all.addAll(seeds);
@@ -134,8 +137,8 @@ public final class ClusterPrimaryLocator implements PrimaryLocator {
 
   private static CompletionStage<SlotMap> clusterSlots(
       RedisAsyncCommands<String, String> commands, Endpoint server) {
-    // On Lettuce's own future type, the CompletionStage methods added after Java 8 return stages
-    // that never complete.
+    // Convert the future first: on Lettuce's own future type, the CompletionStage methods added
+    // after Java 8 return stages that never complete.
     return commands
         .clusterSlots()
         .toCompletableFuture()

@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * <p>A sentinel that is partitioned, or has not yet learned of a failover, reports the former
  * primary. All are therefore queried in parallel, and once a majority has replied, the reply with
  * the highest configuration epoch wins. Without a majority the best available reply is used,
- * because a wrong one costs only a failed connection attempt.
+ * because a wrong address costs only a failed connection attempt.
  */
 public final class SentinelQuorumQuery {
 
@@ -139,8 +139,8 @@ public final class SentinelQuorumQuery {
 
   private CompletionStage<List<String>> sendSentinelCommand(
       RedisAsyncCommands<String, String> sentinel, String subcommand) {
-    // On Lettuce's own future type, the CompletionStage methods added after Java 8 return stages
-    // that never complete.
+    // Convert the future first: on Lettuce's own future type, the CompletionStage methods added
+    // after Java 8 return stages that never complete.
     return sentinel
         .dispatch(
             CommandType.SENTINEL,

@@ -16,8 +16,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
- * Replaces a store's sockets and handshake with simulated routes. All higher layers run the
- * production code.
+ * Replaces a store's sockets and handshake with a simulated network, in which a {@link Route} is
+ * the path to one server. All higher layers run the production code.
  */
 public final class SimulatedConnections
     implements ShardReconnector.ConnectionSource, ShardConnection.RedirectHandler {

@@ -36,7 +36,7 @@ class AsyncConnectionsTest {
   @Test
   void client_buildsNoSynchronousProxy(@TempDir Path folder) throws IOException {
     Path classLoadLog = folder.resolve("classes");
-    // RESP2 opens a connection of each kind.
+    // With RESP2, the client opens both a command connection and a pub/sub connection.
     String uri = server.uri() + "?protocol=resp2&connectTimeout=1m&timeout=30s";
     try (LineProcess child =
         ChildJvm.of(Main.class, uri)

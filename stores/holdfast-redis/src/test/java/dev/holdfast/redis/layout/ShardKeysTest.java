@@ -10,7 +10,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Pins the mapping of names to shards and keys; clients that disagree do not exclude each other.
+ * Pins the mapping of lock names to shards and keys. Clients with different mappings would store
+ * the same lock under different keys, and could both hold it.
  */
 class ShardKeysTest {
 

@@ -11,7 +11,7 @@ import org.junit.platform.suite.api.ExcludeClassNamePatterns;
 @ConfigurationParameter(
     key = StoreUnderTest.PARAMETER,
     value = "dev.holdfast.redis.redisson.RedissonLayoutUnderTest")
-// The excluded contracts expect a grant to report that there are no waiters, but Redisson's waiters
-// cannot be observed.
+// The excluded contract tests expect an uncontended grant to report no waiters. This layout always
+// reports contention, because it cannot observe Redisson's waiters.
 @ExcludeClassNamePatterns(".*\\.(Queue|Request)Contract")
 class RedissonLayoutContractTest {}

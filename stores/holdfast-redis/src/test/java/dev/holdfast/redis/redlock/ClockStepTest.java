@@ -19,7 +19,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The effect of wall-clock steps on a lock over five servers. */
+/**
+ * The effect of wall-clock steps (sudden jumps of a server's clock) on a Redlock lock over five
+ * servers.
+ */
 @Tag("slow")
 class ClockStepTest {
 
@@ -91,7 +94,8 @@ class ClockStepTest {
     try (LockClient a = nodes.connect("&ttl=12s");
         LockClient b = nodes.connect("&ttl=12s")) {
       Lease lease = a.lock("majority").acquire(Duration.ZERO);
-      // A key that is set after the step would last for its full TTL.
+      // Waits for all five keys, because a key that is set after the clock step would last for its
+      // full TTL.
       await().until(() -> nodes.countWithKey("majority") == 5);
       stepClocksOfFirstNodes(3, Duration.ofSeconds(12));
       Optional<Lease> next = b.lock("majority").tryAcquire(Duration.ZERO);
@@ -105,8 +109,8 @@ class ClockStepTest {
   }
 
   /**
-   * A node that lost the key forms a quorum with the two nodes that the holder never acquired. The
-   * restart quarantine prevents this.
+   * A restarted node that lost the key forms a quorum with the two nodes that the holder never
+   * acquired. The restart quarantine prevents this: the node cannot vote for {@code longestTtl}.
    */
   @ParameterizedTest
   @ValueSource(strings = {"60s", "0s"})
@@ -126,7 +130,7 @@ class ClockStepTest {
       for (int node : new int[] {3, 4}) {
         nodes.command(node, "DEL", name);
       }
-      // The first renewal would set the key on the free nodes.
+      // The waits end before the holder's first renewal, which would set its key on the free nodes.
       boolean noQuarantine = longestTtl.equals("0s");
       Duration wait = Duration.ofSeconds(noQuarantine ? 8 : 1);
       assertThat(b.lock(name).tryLock(wait) && lease.isHeld()).isEqualTo(noQuarantine);

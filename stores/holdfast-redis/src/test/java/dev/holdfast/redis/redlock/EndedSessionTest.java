@@ -34,8 +34,8 @@ class EndedSessionTest {
           "");
 
   /**
-   * The result must not be a refusal: that is final, and a caller that waits without a timeout
-   * would mistake its return for success.
+   * The result must be {@code Gone} (session ended), not {@code Refused}. A refusal is final, so a
+   * blocking {@code lock()} would return as if it had acquired the lock.
    */
   @Test
   void sessionClosed_pendingRequestReportsSessionEnded() throws Exception {

@@ -19,7 +19,11 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Two clients never hold a lock together after a round has won and its extension has failed. */
+/**
+ * If the session renews while an acquire is in flight, the new key must be extended before the lock
+ * is granted. These tests make that extension fail, and check that two clients still never hold the
+ * lock together.
+ */
 @Tag("slow")
 class FailedExtensionTest {
 
@@ -60,7 +64,7 @@ class FailedExtensionTest {
       CompletableFuture<Boolean> overlap =
           b.lock(KEY).acquireAsync(WAIT).thenApply(other -> lease.isHeld());
       if (takenOverBySecondCaller) {
-        // Renewals are over a second apart, so these outlast the first caller's lease time.
+        // Renewals are over a second apart, so five of them outlast the first caller's lease time.
         awaitRenewals(5);
         assertThat(overlap).isNotDone();
         lease.close();

@@ -44,8 +44,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * The keys of a lease after renewals, lease times and failed attempts, on one node (the plain lock)
- * and on three. Most tests drive a store session, so that they decide when it renews.
+ * The keys of a lease after renewals, lease times and failed attempts, on one node ({@code
+ * redis-plain://}) and on three. Most tests call a store session directly, so that they control
+ * when it renews. The session's {@code settle} applies a lease time, a fixed limit on how long the
+ * lock is held.
  */
 class LeaseKeysTest {
 
@@ -251,7 +253,8 @@ class LeaseKeysTest {
     deleteKeyOnNodes(0);
     assertThat(get(session.settle(LOCK, ID, WAIT))).isEqualTo(SettleAnswer.NOT_HOLDING);
     assertThat(nodes.countWithKey(KEY)).isZero();
-    // The engine forgets such a request without releasing it.
+    // The lock engine sends no release after NOT_HOLDING, so the session must already have dropped
+    // the request.
     assertThat(renewalReportsLoss()).isFalse();
   }
 
@@ -286,8 +289,8 @@ class LeaseKeysTest {
   }
 
   /**
-   * The first round wins during a renewal, with a lease time above the TTL, but its extension
-   * fails. A later round then acquires the lock.
+   * The first acquisition attempt, with a lease time above the TTL, wins while the session renews.
+   * Its keys must therefore be extended, which fails. A later attempt then acquires the lock.
    */
   private void acquireAfterAFailedExtension(int nodeCount) throws Exception {
     open(nodeCount);

@@ -71,8 +71,8 @@ class LostNodesTest {
   }
 
   /**
-   * The release returns once a quorum confirms it, while a node without the cached script still
-   * needs a second round trip.
+   * A release returns once a quorum confirms it. Closing the client must still wait for the slow
+   * nodes, which need a second round trip because they have not cached the script.
    */
   @Test
   void clientThatClosesAfterARelease_leavesNothingOnSlowNodes() {

@@ -15,7 +15,11 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Minimum holds beyond the contract suite: revocation, other programs and node failures. */
+/**
+ * Tests minimum holds ({@code atLeast}), which keep a lock held for a set time even after its
+ * release. Covers the cases that the contract suite does not: revocation, other programs and node
+ * failures.
+ */
 class MinimumHoldTest {
 
   private static final Duration HOUR = Duration.ofHours(1);

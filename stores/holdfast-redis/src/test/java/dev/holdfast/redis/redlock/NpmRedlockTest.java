@@ -25,7 +25,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Locks are shared with npm's redlock, in both directions, over one node and over five. */
+/**
+ * Holdfast and npm's {@code redlock} package exclude each other on the same lock, over one node and
+ * over five.
+ */
 @Tag("slow")
 @SuppressWarnings("LockNotBeforeTry")
 class NpmRedlockTest {

@@ -2,7 +2,10 @@ package dev.holdfast.redis.redlock;
 
 import dev.holdfast.redis.script.Script;
 
-/** The scripts of the plain format, by which tests recognize commands. */
+/**
+ * The Lua scripts for locks in the plain {@code SET NX PX} format. Tests use their digests to
+ * recognize commands at a proxy.
+ */
 final class PlainScripts {
 
   static final Script ACQUIRE = named("take-plain-2.lua");

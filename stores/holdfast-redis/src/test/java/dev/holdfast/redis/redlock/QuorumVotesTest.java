@@ -39,7 +39,11 @@ class QuorumVotesTest {
     assertThat(votes.sequence()).isEqualTo(5);
   }
 
-  /** Otherwise the late node would count towards a sequence lower than the one that it granted. */
+  /**
+   * A sequence is a node's fencing counter value, and a raise sets a lower counter to the highest
+   * one granted. If the target stayed at 5, the late node would count towards a sequence lower than
+   * the 6 that it granted.
+   */
   @Test
   void higherSequenceDuringARaise_becomesTheNewTarget() {
     QuorumVotes votes = sentToAll(3);

@@ -42,8 +42,8 @@ final class RedlockServers implements AutoCloseable {
   }
 
   /**
-   * Builds an address without a restart quarantine. Unless the options set one, the node timeout is
-   * long enough for a busy machine.
+   * Builds an address with {@code longestTtl=0s}, so that freshly started servers may vote at once.
+   * Unless the options set one, the node timeout is long enough for a busy machine.
    */
   String uri(String options) {
     String hosts =

@@ -52,8 +52,8 @@ class RedlockTest {
   @Test
   void acquireAndRelease_costOneCommandEach_onEachNode() {
     try (LockClient client = nodes.connect("&ttl=60s")) {
-      // The client returns after a quorum. Wait for the other nodes, or their commands would be
-      // counted.
+      // Warms up the script caches. Calls return once a quorum replies, so wait for the other
+      // nodes, or their warm-up commands would be counted.
       client.lock("warm").lock();
       await().until(() -> nodes.countWithKey("warm") == 5);
       client.lock("warm").unlock();

@@ -8,7 +8,10 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.IntStream;
 
-/** Plain and Redlock stores for the contract suite, inspected through direct connections. */
+/**
+ * The {@code redis-plain://} (one server) and {@code redlock://} stores for the contract suite,
+ * inspected through direct connections.
+ */
 public abstract sealed class RedlockUnderTest implements StoreUnderTest {
 
   /** A single Redis server. */
@@ -54,7 +57,10 @@ public abstract sealed class RedlockUnderTest implements StoreUnderTest {
     return EnumSet.of(Capability.FORGET);
   }
 
-  /** Excludes the sequence counters, which are documented to remain for a day. */
+  /**
+   * The lock keys that remain on the nodes. Excludes the fencing counters, which are documented to
+   * remain for a day.
+   */
   @Override
   public List<String> leftovers() {
     return IntStream.range(0, nodes.size())
@@ -63,7 +69,7 @@ public abstract sealed class RedlockUnderTest implements StoreUnderTest {
         .toList();
   }
 
-  /** Every waiting client subscribes to the lock's releases. */
+  /** Counts the subscribers to the lock's release channel, because the nodes store no waiters. */
   @Override
   public int waiting(ResourceId lock) {
     return nodes.subscribers(0, lock.name());

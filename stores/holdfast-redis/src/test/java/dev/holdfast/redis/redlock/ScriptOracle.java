@@ -9,12 +9,14 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Computes the effect of the real scripts on a node, for the exhaustive search. A script's reply
- * depends only on the node's value and sequence, so each combination runs once on a real server and
- * is then cached.
+ * Computes the effect of the real Lua scripts on a Redis node, for the model checker {@link
+ * TokenSearch}. A script's reply depends only on the lock key's value and the node's
+ * <i>sequence</i> (its fencing counter), so each combination runs once on a real server and is then
+ * cached.
  *
- * <p>The model's small sequences are mapped to values ahead of the server's clock. Without a
- * counter, as after data loss, a script uses the clock; that maps to 1, the worst case.
+ * <p>A script that finds no counter, as after data loss, starts from the server's clock. The
+ * model's small sequences are therefore offset to lie above any clock value, and a clock value maps
+ * back to 1, the worst case.
  */
 final class ScriptOracle implements AutoCloseable {
 
@@ -45,7 +47,7 @@ final class ScriptOracle implements AutoCloseable {
     RELEASE
   }
 
-  /** A node's value, empty if none, and its sequence, 0 if none. */
+  /** A node's state: the lock key's value (empty if absent) and its counter (0 if absent). */
   record State(String holder, int sequence) {
     /**
      * Overridden because the search uses it in its state keys, and the generated method is too

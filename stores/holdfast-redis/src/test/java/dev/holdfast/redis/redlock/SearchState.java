@@ -19,7 +19,8 @@ final class SearchState {
   }
 
   /**
-   * A finished lease: its sequence, and a bit mask of its nodes that have kept their data since.
+   * A finished lease: its sequence (fencing counter value), and a bit mask of the nodes that stored
+   * it and have not lost their data since.
    */
   record PastLease(int sequence, int nodes) {}
 
@@ -32,10 +33,13 @@ final class SearchState {
     int nodesWithKeyMask;
     boolean extended;
 
-    /** Whether the current extension started after the restart. */
+    /** Whether the current lease extension started after the simulated node restart. */
     boolean extendingSinceRestart;
 
-    /** A bit mask of the nodes that have confirmed an extension, or a faulty variant's raise. */
+    /**
+     * A bit mask of the nodes that have confirmed a lease extension or, in a deliberately faulty
+     * variant of the algorithm, a counter increase.
+     */
     int acknowledgedNodesMask;
 
     boolean raising;
@@ -86,8 +90,8 @@ final class SearchState {
   int restartsLeft;
 
   /**
-   * A bit mask of the clients that were active at the restart, and have not extended their lease
-   * since.
+   * A bit mask of the clients that were active when a node restarted, and have not extended their
+   * lease since. The restarted node cannot vote until this is zero.
    */
   int unverifiedClients;
 

@@ -17,7 +17,11 @@ import java.util.Set;
 import java.util.function.Consumer;
 
 /**
- * A breadth-first search over every order in which the messages of two clients can reach three
+ * A model checker for Redlock. It checks that a lock never has two holders, and that the
+ * <i>sequence</i>, the counter value behind the fencing token, increases. To <i>raise</i> a node is
+ * to set its counter to the highest sequence that any node granted.
+ *
+ * <p>Searches breadth-first over every order in which the messages of two clients can reach three
  * nodes. One message may be lost, or one node may restart without its data. Messages between a
  * client and a node keep their order. Time does not pass, so no key expires.
  */
@@ -292,8 +296,8 @@ final class TokenSearch {
       return;
     }
     if (result.reply().equals("none")) {
-      // Restores without waiting for the quorum, which covers more interleavings than the real
-      // client can produce.
+      // Restores the missing key without waiting for a quorum, which covers more interleavings than
+      // the real client can produce.
       client.inFlight.get(node).add(new Command(Kind.RESTORE, client.value, client.sequence));
     } else if (!result.reply().equals("other")) {
       client.nodesWithKeyMask |= 1 << node;

@@ -9,9 +9,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Model-checks two clients and three nodes, with the real scripts and the real {@link QuorumVotes}.
- * Tokens must increase between leases that share a node which has kept its data. Plausible but
- * faulty variants must be caught.
+ * Model-checks Redlock with two clients and three nodes, using the real scripts and the real {@link
+ * QuorumVotes}. Fencing tokens must increase between leases that share a node which has kept its
+ * data. Plausible but faulty variants must be caught. The numbers passed to {@code search} are the
+ * nodes' initial fencing counters.
  */
 @Tag("slow")
 class TokenSearchTest {

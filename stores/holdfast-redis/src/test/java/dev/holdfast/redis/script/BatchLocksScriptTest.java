@@ -25,7 +25,9 @@ class BatchLocksScriptTest extends ScriptTestBase {
 
   /**
    * Returns the keys of an operation. An operation is written as a resource name followed by the
-   * script arguments that come after session and epoch. The resource {@code m} is a semaphore.
+   * script arguments that come after session and epoch: {@code "n r"} releases request {@code r} of
+   * lock {@code n}, and {@code "n r t"} acquires it for thread {@code t}. The resource {@code m} is
+   * a semaphore.
    */
   private static String[] keys(String operation) {
     String name = operation.split(" ", 2)[0];
@@ -71,8 +73,9 @@ class BatchLocksScriptTest extends ScriptTestBase {
   }
 
   /**
-   * Returns the replies, keys and index, with times masked. The counter is ahead of the clock, so
-   * sequences are deterministic.
+   * Runs the calls on an empty server, and returns their replies, the stored data and which
+   * resources are listed for cleanup, with times masked. Sequence numbers are deterministic because
+   * the sequence counter is set ahead of the server clock.
    */
   private String runAndDescribeState(Supplier<List<String>> run) {
     fixture.redis().command("FLUSHALL");

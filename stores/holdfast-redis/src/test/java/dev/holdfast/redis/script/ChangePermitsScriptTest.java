@@ -35,7 +35,10 @@ class ChangePermitsScriptTest extends ScriptTestBase {
         Script.CHANGE_PERMITS, keys, session, epoch, id, action, number, Long.toString(ageMillis));
   }
 
-  /** Returns the semaphore's record, with the timestamps of the changes removed. */
+  /**
+   * Returns the semaphore's stored value without timestamps: the permit count, then the ids of its
+   * recent changes, newest first.
+   */
   private String storedValue() {
     return fixture.stringValue(fixture.recordKey()).replaceAll("[0-9]{13}:", "");
   }

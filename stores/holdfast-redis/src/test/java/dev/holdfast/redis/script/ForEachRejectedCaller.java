@@ -8,9 +8,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Runs a test with the session, epoch and expected reply of each caller that a script rejects: a
- * missing session, the ended session {@code expired}, and the live session {@code s} with an old
- * epoch.
+ * Runs a test with the session id, epoch (connection number) and expected reply of each caller that
+ * a script rejects: a missing session, the ended session {@code expired}, and the live session
+ * {@code s} on an outdated connection. Test sessions are stored with epoch 3.
  */
 @Target(ElementType.METHOD)
 @Retention(RetentionPolicy.RUNTIME)

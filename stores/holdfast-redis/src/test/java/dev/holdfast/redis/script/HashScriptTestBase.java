@@ -24,7 +24,10 @@ abstract class HashScriptTestBase extends ScriptTestBase {
     fixture.redis().command("PEXPIRE", "n", "900000");
   }
 
-  /** Asserts a script's reply for each kind of application data, and that the data is intact. */
+  /**
+   * Asserts a script's reply for each kind of application data that is not a Redisson lock, and
+   * that the data stays intact.
+   */
   void assertLeavesNonLockDataIntact(Supplier<Object> script, String reply) {
     for (String write :
         List.of(

@@ -4,7 +4,11 @@ import dev.holdfast.redis.layout.LatchKeys;
 import dev.holdfast.spi.ResourceId;
 import dev.holdfast.spi.ResourceKind;
 
-/** Writes and reads the keys of one latch, on the server of a {@link ScriptFixture}. */
+/**
+ * Writes and reads the keys of one latch, on the server of a {@link ScriptFixture}. A round is one
+ * use of the latch, from setting the count until it reaches zero; consecutive rounds form a series.
+ * Scripts reply with a status, the round, the first round of its series, and the remaining count.
+ */
 final class LatchFixture {
 
   private static final LatchKeys KEYS =
@@ -20,8 +24,8 @@ final class LatchFixture {
   }
 
   /**
-   * Stores an open round numbered 7, in a series that began with round 5, with the given count-down
-   * request ids.
+   * Stores round 7, of a series that began with round 5, with the initial count {@code total} and
+   * the ids of the count-down requests applied so far.
    */
   LatchFixture openRound(int total, String... countDowns) {
     fixture.redis().command("SET", STATE_KEY, "%016d %016d %016d setter".formatted(7, 5, total));

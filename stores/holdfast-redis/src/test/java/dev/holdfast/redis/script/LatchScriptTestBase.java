@@ -4,7 +4,7 @@ import org.junit.jupiter.api.BeforeEach;
 
 /**
  * Base class of the latch script tests. The sessions {@code s} and {@code other} are live, with
- * epoch 3, and the session {@code expired} has ended.
+ * epoch (connection number) 3, and the session {@code expired} has ended.
  */
 abstract class LatchScriptTestBase extends ScriptTestBase {
 

@@ -12,7 +12,10 @@ class MarkWriteScriptTest extends ScriptTestBase {
         .isEqualTo("marked");
   }
 
-  /** Without a write, {@code WAIT} would have nothing to confirm. */
+  /**
+   * The script exists so that a following Redis {@code WAIT} has a write for the replicas to
+   * confirm.
+   */
   @Test
   void eachCall_isAWrite() {
     long before = serverWriteCount();

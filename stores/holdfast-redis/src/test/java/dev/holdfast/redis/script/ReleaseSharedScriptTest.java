@@ -9,7 +9,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** {@code release-lock} for shared holders: readers and semaphore permits. */
+/**
+ * Tests the {@code release-lock} Lua script with shared holders: readers and holders of semaphore
+ * permits.
+ */
 class ReleaseSharedScriptTest extends ScriptTestBase {
 
   private String release(String session, String request) {

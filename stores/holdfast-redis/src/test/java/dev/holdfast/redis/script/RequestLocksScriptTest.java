@@ -13,7 +13,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Requests three locks: {@code a}, the fixture's lock, and {@code z}. */
+/**
+ * Tests the script that requests several locks in one call, with the locks {@code a}, {@code n}
+ * (the fixture's lock) and {@code z}. Mode {@code all} grants all or none; mode {@code some} grants
+ * those before the first unavailable lock.
+ */
 class RequestLocksScriptTest extends ScriptTestBase {
 
   private static final long SEQUENCE_MAX = (1L << 53) - 1;

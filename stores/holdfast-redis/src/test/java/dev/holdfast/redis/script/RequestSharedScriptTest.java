@@ -12,7 +12,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** {@code request-lock} for shared holders: readers and semaphore permits. */
+/**
+ * Tests the {@code request-lock} Lua script with shared holders: readers and holders of semaphore
+ * permits. A request's units are {@code 1} for a reader, {@code all} for a writer, or a number of
+ * permits ({@code free} for all available ones).
+ */
 class RequestSharedScriptTest extends ScriptTestBase {
 
   private String request(String session, String request, String units) {

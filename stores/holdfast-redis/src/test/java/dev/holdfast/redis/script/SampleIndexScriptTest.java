@@ -38,8 +38,9 @@ class SampleIndexScriptTest extends ScriptTestBase {
   }
 
   /**
-   * Older clients read the first 13 digits of each field's value as a deadline, and delete the
-   * field if that deadline has passed.
+   * The sweep index (the list of locks to check for cleanup) shares a Redis hash with the sessions.
+   * Older client versions treat every field as a session: they read the first 13 digits of its
+   * value as a deadline, and delete the field if that has passed. A leading 9 prevents this.
    */
   @Test
   void sweepIndexEntry_appearsUnexpiredToOlderClientVersions() {

@@ -16,8 +16,12 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * A real server for testing one script at a time. State is written and read with plain commands, so
- * that a test does not depend on other scripts.
+ * A real server for testing one script at a time. State is written and read with ordinary Redis
+ * commands, so that a test does not depend on other scripts.
+ *
+ * <p>A record is the main key of a resource: it stores a lock's exclusive holder or a semaphore's
+ * permit count. The sweep index lists the records that the background cleanup (the sweep) checks.
+ * {@code docs/protocol/redis.md} describes the stored formats.
  */
 final class ScriptFixture implements AutoCloseable {
 
@@ -72,7 +76,9 @@ final class ScriptFixture implements AutoCloseable {
         + Long.parseLong(time.get(1).toString()) / 1_000;
   }
 
-  /** Stores a session with a TTL of 30 s, the given remaining time, and epoch 3. */
+  /**
+   * Stores a session with a TTL of 30 s, the given remaining time, and epoch (connection number) 3.
+   */
   ScriptFixture session(String id, long remainingMillis) {
     return session(id, remainingMillis, 30_000);
   }
@@ -112,7 +118,7 @@ final class ScriptFixture implements AutoCloseable {
     return redis.command("HEXISTS", KEYS.sessions(), recordKey).equals(1L);
   }
 
-  /** Returns the records that a sweep step would check. */
+  /** Returns the record keys that the sweep would check next. */
   List<String> dueForSweep() {
     return ((List<?>) run(Script.SAMPLE_INDEX, KEYS.forClosing()))
         .stream().map(String::valueOf).toList();

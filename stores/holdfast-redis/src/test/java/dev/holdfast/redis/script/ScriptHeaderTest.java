@@ -24,7 +24,12 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Checks each script's header comment against its code, so that the header cannot become outdated.
+ * Checks each Lua script's header comment against its code, so that the header cannot become
+ * outdated.
+ *
+ * <p>After the keys and arguments, a header has these sections: "Returns" (the possible replies),
+ * "Complexity", "Called by" (the script's name in Java, from which its test class is named),
+ * "Keeps" (the invariants that it preserves) and "Twice" (the effect of repeating the call).
  */
 class ScriptHeaderTest {
 

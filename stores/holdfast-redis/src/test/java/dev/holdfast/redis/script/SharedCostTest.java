@@ -10,7 +10,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * The number of Redis commands per operation does not grow with the number of holders or waiters.
+ * The number of Redis commands that a script runs per lock operation does not grow with the number
+ * of shared holders (readers) or waiters.
  */
 class SharedCostTest extends ScriptTestBase {
 

@@ -14,7 +14,10 @@ class ShrinkLockScriptTest extends ScriptTestBase {
     return run(Script.SHRINK_LOCK, keys, session, epoch, request, keptUnits);
   }
 
-  /** Shrinks twice, and asserts that the second call changes nothing. */
+  /**
+   * Shrinks a grant, that is, releases all but {@code keptUnits} of its units (permits, or shares
+   * of a lock). Repeats the call and asserts that the repetition changes nothing.
+   */
   private void shrinkTwice(String request, String keptUnits) {
     assertThat(shrink("s", "3", request, keptUnits)).isEqualTo("shrunk");
     assertThat(callExpectingNoChange(() -> shrink("s", "3", request, keptUnits)))

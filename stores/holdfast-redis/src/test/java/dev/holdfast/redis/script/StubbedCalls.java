@@ -19,7 +19,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 
-/** Calls the Java method of a script with a runner that returns a fixed reply. */
+/**
+ * Tests reply parsing without Redis: invokes the Java method that wraps a Lua script, with a {@link
+ * ScriptRunner} that returns a fixed reply.
+ */
 record StubbedCalls(Script expected, String reply) implements ScriptRunner {
 
   private static final ShardKeys SHARD = new ShardKeys("hf", 0);

@@ -13,7 +13,10 @@ class SweepLockScriptTest extends ScriptTestBase {
     fixture.session("s").expiredSession("expired");
   }
 
-  /** Runs the sweep while the server is out of memory, which is when the sweep is needed most. */
+  /**
+   * Runs the sweep, which removes dead holders and waiters, while the server is out of memory. That
+   * is when it is needed most.
+   */
   private Object sweep() {
     fixture.sweepIndexEntry(fixture.recordKey(), 61_000).outOfMemory();
     Object reply = fixture.run(Script.SWEEP_LOCK, fixture.lockKeys().forRequests());

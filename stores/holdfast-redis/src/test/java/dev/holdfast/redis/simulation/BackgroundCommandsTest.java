@@ -277,8 +277,8 @@ class BackgroundCommandsTest {
   }
 
   /**
-   * Asserts the limit for a majority of the nodes. A minority may fall behind, up to the backlog
-   * limit.
+   * Asserts that a majority of the nodes never had more than {@code commands} in flight. A slow
+   * minority may have up to 4096, the client's backlog limit per node.
    */
   private void assertMajorityHadInFlightAtMost(int commands) {
     assertThat(client.routes().stream().filter(route -> route.peakInFlight > commands).count())

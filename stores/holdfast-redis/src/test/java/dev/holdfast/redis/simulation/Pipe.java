@@ -3,7 +3,10 @@ package dev.holdfast.redis.simulation;
 import java.util.ArrayDeque;
 import java.util.Queue;
 
-/** One direction of a connection: delivers in order, at its route's latency and bandwidth. */
+/**
+ * One direction of a simulated connection. Delivers messages in order, in virtual time, with the
+ * latency and bandwidth of its {@link Route}.
+ */
 final class Pipe {
 
   private record Message(long dueNanos, Runnable delivery) {}

@@ -8,9 +8,9 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A model of the plain format's scripts, without minimum holds. Keys must expire in virtual time,
- * which a real server cannot do. {@link PlainServerModelTest} compares the model with a real
- * server.
+ * An in-memory model of the Lua scripts for single-key locks (the plain format, which Redlock also
+ * uses), without support for minimum holds. Keys must expire in virtual time, which a real server
+ * cannot do. {@link PlainServerModelTest} compares the model with a real server.
  */
 final class PlainServerModel extends SimulatedServer {
 

@@ -9,7 +9,10 @@ import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 
-/** The model replies to random commands as the real scripts do, apart from remaining times. */
+/**
+ * {@link PlainServerModel} replies to random commands as the Lua scripts on a real Redis do, apart
+ * from the remaining TTLs.
+ */
 class PlainServerModelTest {
 
   private static final List<String> KEYS = List.of("lock", "counter");

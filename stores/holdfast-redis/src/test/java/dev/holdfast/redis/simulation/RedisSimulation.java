@@ -24,7 +24,10 @@ import java.util.logging.Logger;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
-/** Real clients and stores on simulated routes, all on one thread in virtual time. */
+/**
+ * Runs real clients and stores over a simulated network, all on one thread in virtual time. Each
+ * client has one {@link Route} to each server.
+ */
 final class RedisSimulation implements AutoCloseable {
 
   /** A client with its route to each server. */
@@ -57,7 +60,10 @@ final class RedisSimulation implements AutoCloseable {
                 .toList());
   }
 
-  /** Adds a client. Its address is never dialed. */
+  /**
+   * Adds a client. The address in its URI is a dummy, because simulated connections replace the
+   * real ones.
+   */
   Client connect(String scheme, String options, Duration ttl) {
     String name = "client-" + clients.size();
     List<Route> routes = servers.stream().map(server -> new Route(time, random, server)).toList();
@@ -77,8 +83,8 @@ final class RedisSimulation implements AutoCloseable {
                     .callbackExecutor(time)
                     .shutdownHook(false)
                     .lazyConnect(true));
-    // Use a fixed prefix so that runs are reproducible: request ids determine the iteration order
-    // of hash maps.
+    // Use a fixed request id prefix so that runs are reproducible: request ids determine the
+    // iteration order of hash maps.
     PrivateFields.set(PrivateFields.get(locks, "requestIds"), "prefix", name + ".");
     Client client = new Client(name, locks, routes);
     clients.add(client);

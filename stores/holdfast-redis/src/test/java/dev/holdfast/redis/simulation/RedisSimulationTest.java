@@ -12,9 +12,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * Runs the engine, Redlock's requests and the replica confirmations in virtual time, once for each
- * of many seeds. {@code -Dseed=7} replays a single seed and prints its events; {@code
- * -Dseeds=10000} runs more seeds.
+ * Tests Redlock and {@code minReplicas} clients under random network faults in virtual time, once
+ * for each of many seeds. {@link Workload} checks the guarantees: mutual exclusion, increasing
+ * fencing tokens, and no stuck calls or locks. {@code -Dseed=7} replays a single seed and prints
+ * its events; {@code -Dseeds=10000} runs more seeds.
  */
 @Timeout(value = 10, unit = TimeUnit.MINUTES, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class RedisSimulationTest {
@@ -35,8 +36,8 @@ class RedisSimulationTest {
   }
 
   /**
-   * With this seed, a request that kept its lease time after a failed extension would cause two
-   * holders.
+   * In this seed, extending a lock's keys fails before the grant is delivered. If the request then
+   * still relied on its full lease time, the lock would have two holders.
    */
   @Test
   void failedExtensionBeforeAGrant_keepsTheGuarantees() {
@@ -87,7 +88,8 @@ class RedisSimulationTest {
   }
 
   /**
-   * Sessions must outlive every fault, because a real server does not expire them in virtual time.
+   * Uses a long session TTL, so that sessions outlive every fault: a real server would not expire
+   * them in virtual time.
    */
   private static Workload simulateMinReplicas(long seed, RedisServer redis) {
     try (RedisSimulation sim = new RedisSimulation(seed, time -> List.of(new RealServer(redis)))) {

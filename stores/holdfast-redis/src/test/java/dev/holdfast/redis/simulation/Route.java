@@ -28,7 +28,10 @@ public final class Route {
   /** The longest time that the replica takes to acknowledge a write. */
   Duration replicaLag = Duration.ZERO;
 
-  /** The probability of a {@code NOSCRIPT} reply, which lets later commands overtake the resend. */
+  /**
+   * The probability of a {@code NOSCRIPT} reply. The client must then resend the script, which lets
+   * later commands overtake it.
+   */
   double noScriptRate;
 
   /** The probability that the connection drops between a command and its reply. */

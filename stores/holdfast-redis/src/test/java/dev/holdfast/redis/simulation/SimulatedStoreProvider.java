@@ -10,7 +10,10 @@ import java.util.Set;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
 
-/** Connects a client to a store that the simulation creates. */
+/**
+ * Provides the {@code simulated://} scheme, so that a test can build a {@link LockClient} on a
+ * store that it creates itself. The store factory is passed through a thread-local.
+ */
 public final class SimulatedStoreProvider implements LockStoreProvider {
 
   private static final ThreadLocal<Function<StoreContext, LockStore>> FACTORY = new ThreadLocal<>();

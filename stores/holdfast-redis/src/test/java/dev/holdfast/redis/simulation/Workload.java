@@ -29,7 +29,8 @@ final class Workload {
   private final List<Lease> leases = new ArrayList<>();
   private final Map<String, Long> lastTokens = new HashMap<>();
   private final List<CompletableFuture<?>> calls = new ArrayList<>();
-  // Each request is listed twice: under its lock name and under its client name.
+  // Acquire calls, for cancelling. Each is listed twice: under its lock name and under its client
+  // name.
   private final Map<String, List<CompletableFuture<?>>> requests = new HashMap<>();
   private final List<String> events = new ArrayList<>();
   private int grants;

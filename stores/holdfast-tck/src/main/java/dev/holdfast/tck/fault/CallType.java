@@ -20,15 +20,18 @@ public enum CallType {
   REQUEST_TOGETHER,
   /** {@code StoreSession.release}. */
   RELEASE,
-  /** {@code StoreSession.settle} and {@code StoreSession.holdAtLeast}. */
+  /**
+   * {@code StoreSession.settle}, which starts a grant's fixed lease time, and {@code
+   * StoreSession.holdAtLeast}, which sets its minimum hold time.
+   */
   SETTLE,
-  /** {@code StoreSession.shrink}. */
+  /** {@code StoreSession.shrink}, which releases part of a grant, such as some of its permits. */
   SHRINK,
   /** {@code StoreSession.changePermits}. */
   CHANGE_PERMITS,
   /** {@code StoreSession.latch}. */
   LATCH,
-  /** {@code StoreSession.acknowledge}. */
+  /** {@code StoreSession.acknowledge}, which confirms that a revocation was received. */
   ACKNOWLEDGE,
   /** {@code StoreSession.close}. */
   CLOSE

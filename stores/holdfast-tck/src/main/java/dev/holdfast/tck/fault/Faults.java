@@ -11,8 +11,9 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides which faults occur between clients and a store. Faults scripted for the next calls of a
- * type come first; other calls fail at random, with probabilities that are initially zero.
+ * Decides which network faults occur between clients and a store. A call first uses any fault that
+ * {@link #injectNext} has scripted for its type. Other calls fail at random, with probabilities
+ * that are initially zero. A "message" is a notification that the store pushes to a client.
  * Thread-safe.
  */
 public final class Faults {

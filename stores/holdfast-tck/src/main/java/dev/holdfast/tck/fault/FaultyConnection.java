@@ -141,7 +141,10 @@ final class FaultyConnection {
     context.scheduler().schedule(this::reconnect, RECONNECT_DELAY.toNanos());
   }
 
-  /** Reconnects after a renewal timed out, unless the socket has already been replaced. */
+  /**
+   * Reconnects after a session renewal timed out, unless the unresponsive socket has already been
+   * replaced.
+   */
   private void reconnectIfCurrent(SimulatedSocket unresponsive) {
     mutex.lock();
     try {

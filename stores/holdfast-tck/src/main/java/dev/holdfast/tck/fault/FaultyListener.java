@@ -67,7 +67,8 @@ final class FaultyListener extends ForwardingSessionListener {
 
   @Override
   public void onGone() {
-    // If a disconnect drops this event, the next attach detects that the session has ended.
+    // {@code onGone} means that the store has ended the session. If a disconnect drops this event,
+    // the session check after the reconnect detects the end instead.
     SimulatedSocket socket = store.connection().socket();
     if (socket.state() == SimulatedSocket.State.UP) {
       socket.sendToClient(session::end, Duration.ZERO);

@@ -30,7 +30,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A session over a {@link FaultyStore}'s connection. The listener runs on the scheduler's thread.
+ * A store session whose calls and events pass through a {@link FaultyStore}'s simulated connection.
+ * A disconnect detaches the session, and its calls fail until it is attached again, that is,
+ * verified by a renewal over the new socket. The listener runs on the scheduler's thread.
  */
 final class FaultySession implements StoreSession {
 
@@ -43,7 +45,10 @@ final class FaultySession implements StoreSession {
   /** Requests that the store may still have. Guarded by the mutex. */
   private final Map<RequestId, ResourceId> possiblyStoredRequests = new LinkedHashMap<>();
 
-  /** Requests that the store has lost, not yet reported to the client. Guarded by the mutex. */
+  /**
+   * Held requests that a simulated data loss has removed from the store, not yet reported to the
+   * client. Guarded by the mutex.
+   */
   private final Set<RequestId> unreportedLosses = new HashSet<>();
 
   /** Requests with a call in flight. Guarded by the mutex. */
@@ -283,7 +288,10 @@ final class FaultySession implements StoreSession {
     return discardedRequests.contains(id);
   }
 
-  /** Called with the connection's mutex held. */
+  /**
+   * Marks the session as disconnected and notifies the listener. Called with the connection's mutex
+   * held.
+   */
   void detach(SimulatedSocket nextSocket) {
     if (attached) {
       attached = false;
@@ -291,7 +299,10 @@ final class FaultySession implements StoreSession {
     }
   }
 
-  /** Called with the connection's mutex held. */
+  /**
+   * Makes the next attach simulate a server restart that loses this fraction of the requests.
+   * Called with the connection's mutex held.
+   */
   void scheduleDataLoss(double fraction) {
     lostFraction = fraction;
   }

@@ -22,9 +22,9 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.Supplier;
 
 /**
- * Decorates a store with message loss, delays and disconnects, within the rules of the SPI: calls
- * stay in order on one connection, calls from an old connection have no effect once a new one is
- * attached, and every stage completes. Thread-safe.
+ * Decorates a store with message loss, delays and disconnects. It still obeys the SPI: calls on one
+ * connection stay in order, calls from an old connection have no effect after a reconnect, and
+ * every returned {@code CompletionStage} completes. Thread-safe.
  */
 public final class FaultyStore implements LockStore {
 
@@ -39,7 +39,8 @@ public final class FaultyStore implements LockStore {
   private final StoreContext context;
   private final FaultyConnection connection;
   private final Queue<String> violations = new ConcurrentLinkedQueue<>();
-  // Set by tests, to behave like a store that predates StoreSession.holdAtLeast.
+  // Set by tests, to simulate a store that does not implement minimum hold times
+  // (StoreSession.holdAtLeast).
   volatile boolean lacksMinimumHolds;
 
   /**
@@ -226,8 +227,9 @@ public final class FaultyStore implements LockStore {
   }
 
   /**
-   * Simulates a reconnect to a server that has lost some of this client's requests. They are
-   * released in the real store, and reported as missing when the sessions attach.
+   * Simulates a reconnect to a server that has lost some of this client's requests. Those requests
+   * are released in the real store, and the held ones are reported as missing when the sessions are
+   * verified after the reconnect.
    *
    * @param fraction the probability that each request is lost, from 0 to 1
    */

@@ -41,7 +41,10 @@ final class AwaitContract {
     otherClientLatch.trySetCount(1);
   }
 
-  /** With this TTL, a waiter that depended on polling instead of a notification would time out. */
+  /**
+   * Connects with a long session TTL. Waiters poll every third of the TTL, so the test times out
+   * unless the store notifies them.
+   */
   private static DistributedCountDownLatch connectLatch(ContractFixture fixture) {
     return fixture
         .client(options -> options.sessionTtl(ContractFixture.LONG_TTL))

@@ -20,7 +20,10 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** Latches under lost requests, responses, notifications, connections and sessions. */
+/**
+ * Latches under lost requests, responses, notifications, connections and sessions. A round is one
+ * countdown, from {@code trySetCount} to zero.
+ */
 @ExtendWith(ContractExtension.class)
 @Needs(Capability.LATCHES)
 final class LatchFaultContract {
@@ -47,8 +50,8 @@ final class LatchFaultContract {
   }
 
   /**
-   * Injects a fault into the second latch call. The first call of a latch command only reads the
-   * state.
+   * Injects a fault into the second store call. A method such as {@code countDown} first reads the
+   * latch's state, and changes it with a second call.
    */
   private void injectAfterInitialRead(DeliveryFault fault) {
     network.faults().injectNext(CallType.LATCH, DeliveryFault.NONE);

@@ -16,7 +16,10 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** A latch that was deleted, or whose record the store lost. */
+/**
+ * Awaiting a latch that was deleted, or whose stored state (its record) the store lost. A round is
+ * one countdown, from {@code trySetCount} to zero.
+ */
 @ExtendWith(ContractExtension.class)
 @Needs(Capability.LATCHES)
 final class LatchLossContract {
@@ -29,7 +32,8 @@ final class LatchLossContract {
 
   LatchLossContract(ContractFixture fixture) {
     this.fixture = fixture;
-    // Waiters poll every third of the TTL.
+    // Use a short session TTL: waiters poll every third of the TTL, and only a poll detects a lost
+    // record.
     this.latch =
         fixture
             .client(options -> options.sessionTtl(ContractFixture.SHORT_TTL))

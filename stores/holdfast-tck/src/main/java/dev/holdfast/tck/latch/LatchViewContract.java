@@ -17,7 +17,10 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** How latches appear in {@code list} and {@code inspect}. */
+/**
+ * How latches appear in {@code LockClient.list} and {@code LockClient.inspect}. Both report the
+ * remaining count as the capacity. A round is one countdown, from {@code trySetCount} to zero.
+ */
 @ExtendWith(ContractExtension.class)
 @Needs({Capability.LATCHES, Capability.UNITS})
 final class LatchViewContract {

@@ -15,7 +15,10 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** Setting the count, counting down, and the next round. */
+/**
+ * Setting a latch's count, counting down, and reusing the latch. Each countdown, from {@code
+ * trySetCount} to zero, is called a round.
+ */
 @ExtendWith(ContractExtension.class)
 @Needs(Capability.LATCHES)
 final class RoundContract {

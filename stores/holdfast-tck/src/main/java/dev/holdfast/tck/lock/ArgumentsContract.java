@@ -19,7 +19,7 @@ import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** Argument validation, and saturation of huge durations. */
+/** Invalid arguments are rejected, and huge durations are capped instead of overflowing. */
 @ExtendWith(ContractExtension.class)
 final class ArgumentsContract {
 

@@ -20,7 +20,10 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** Multi-locks whose members belong to different clients and stores. */
+/**
+ * Multi-locks whose members belong to different clients and stores. A multi-lock acquires several
+ * locks, its members, as one.
+ */
 @ExtendWith(ContractExtension.class)
 final class CrossClientMultiLockContract {
 

@@ -18,7 +18,10 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** The lease of a thread that uses {@code lock} or {@code tryLock}. */
+/**
+ * {@code currentLease()}, which returns the lease that the calling thread acquired with {@code
+ * lock} or {@code tryLock}.
+ */
 @ExtendWith(ContractExtension.class)
 final class CurrentLeaseContract {
 

@@ -27,7 +27,10 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** Leader election: at most one candidate leads, and it is notified when its term is lost. */
+/**
+ * Leader election: at most one candidate leads, and the leader is notified when it loses its term.
+ * A term is a lease on the lock that has the election's name.
+ */
 @ExtendWith(ContractExtension.class)
 final class ElectionContract {
 

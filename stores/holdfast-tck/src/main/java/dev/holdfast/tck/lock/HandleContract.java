@@ -21,7 +21,10 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** Lease handles: asynchronous acquisition, and an idempotent close from any thread. */
+/**
+ * Lease handles: the {@code Lease} objects that {@code acquire} returns, which no thread owns. They
+ * can be acquired asynchronously, and closed idempotently from any thread.
+ */
 @ExtendWith(ContractExtension.class)
 final class HandleContract {
 

@@ -16,7 +16,10 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** Interrupts before a call, during a wait, and during a release. */
+/**
+ * Interrupts before a call, during a wait, and during a release. Local waiters are threads of one
+ * client; they share a single request in the store's queue.
+ */
 @ExtendWith(ContractExtension.class)
 final class InterruptContract {
 

@@ -23,7 +23,10 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Leases with a fixed lease time. */
+/**
+ * Leases with a fixed lease time, which expire after that time even though the client keeps
+ * renewing its session.
+ */
 @ExtendWith(ContractExtension.class)
 final class LeaseTimeContract {
 
@@ -132,7 +135,8 @@ final class LeaseTimeContract {
   @ParameterizedTest
   @ValueSource(longs = {500, 1_500})
   void fractionalLeaseTime_isNotRoundedDown(long millis) throws Exception {
-    // The holder's client releases it up to one percent early.
+    // Allow a margin, because the client may end the lease up to one percent early to allow for
+    // clock drift.
     Duration minimum = Duration.ofMillis(millis - 50);
     long startNanos = System.nanoTime();
     assertThat(lock.tryLock(Duration.ofSeconds(5), Duration.ofMillis(millis))).isTrue();

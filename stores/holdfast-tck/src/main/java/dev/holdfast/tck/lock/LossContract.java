@@ -24,7 +24,10 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** Lease loss through session expiry, disconnects and data loss. */
+/**
+ * Lease loss through session expiry, disconnects and data loss. The reason {@code STORE_SAID} means
+ * that the store reported the loss; {@code EXPIRED} means that the client's own deadline passed.
+ */
 @ExtendWith(ContractExtension.class)
 final class LossContract {
 

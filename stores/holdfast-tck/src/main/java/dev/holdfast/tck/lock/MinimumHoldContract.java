@@ -27,8 +27,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
- * Minimum hold times, set with {@link DistributedLock#atLeast}. Skipped for stores without {@code
- * holdAtLeast}.
+ * Minimum holds, set with {@link DistributedLock#atLeast}: the store keeps the lock held for a
+ * minimum time, even if the holder releases it earlier or dies. Skipped for stores that do not
+ * implement {@code StoreSession.holdAtLeast}.
  */
 @ExtendWith(ContractExtension.class)
 final class MinimumHoldContract {
@@ -47,7 +48,8 @@ final class MinimumHoldContract {
   MinimumHoldContract(ContractFixture fixture) {
     this.fixture = fixture;
     this.name = fixture.name();
-    // With this TTL, a waiter that depended on its periodic check would time out.
+    // In a store with a queue, the TTL is long so that waiters poll rarely. A test then times out
+    // unless the waiter wakes when the minimum hold ends.
     this.operator = fixture.client(options -> options.sessionTtl(ttl(fixture)));
     this.client = fixture.client(options -> options.sessionTtl(ttl(fixture)));
     this.lock = client.lock(name);

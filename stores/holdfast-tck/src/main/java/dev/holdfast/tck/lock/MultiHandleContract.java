@@ -25,7 +25,10 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** A multi-lock acquired as one lease handle. */
+/**
+ * A multi-lock acquired with {@code acquire}, which returns one {@code Lease} handle that no thread
+ * owns. The multi-lock's members are the individual locks that it combines.
+ */
 @ExtendWith(ContractExtension.class)
 final class MultiHandleContract {
 

@@ -82,7 +82,10 @@ final class MultiLockContentionContract {
     }
   }
 
-  /** {@code CommandCountTest} checks that this wait sends no commands either. */
+  /**
+   * Checks that the waiting thread does not spin. {@code CommandCountTest} checks that it sends no
+   * store commands while it waits.
+   */
   @Test
   void waiterWithALongLeaseTime_staysParked_untilItAcquires() throws Exception {
     ThreadMXBean threads = ManagementFactory.getThreadMXBean();

@@ -30,7 +30,10 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** A multi-lock owned by a thread, which holds either all members or none. */
+/**
+ * A multi-lock owned by a thread. A multi-lock combines several locks, its members, and the thread
+ * acquires either all of them or none.
+ */
 @ExtendWith(ContractExtension.class)
 final class MultiLockContract {
 
@@ -60,7 +63,7 @@ final class MultiLockContract {
 
   private void assertFree(String... suffixes) throws Exception {
     for (String suffix : suffixes) {
-      // Waits, because the release may run in the background.
+      // Allow a wait, because the multi-lock may release its members in the background.
       assertThat(memberLock(otherClient, suffix).tryLock(LONG_WAIT)).as(suffix).isTrue();
       memberLock(otherClient, suffix).unlock();
     }

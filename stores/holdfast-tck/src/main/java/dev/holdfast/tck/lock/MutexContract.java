@@ -184,7 +184,8 @@ final class MutexContract {
   @Test
   @Tag("slow")
   void releasesRacingWithRequests_alwaysWakeTheWaiter() {
-    // Puts the fallback poll beyond the timeout, so that a missed notification fails the test.
+    // Waiters poll at a fraction of the session TTL. With this TTL no poll happens during the test,
+    // so a missed notification fails it.
     Duration ttl = Duration.ofHours(1);
     List<CompletableFuture<Boolean>> runs = new ArrayList<>();
     for (int seed = 0; seed < 2; seed++) {

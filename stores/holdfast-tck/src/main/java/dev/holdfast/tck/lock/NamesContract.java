@@ -20,7 +20,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** Nearly any name is valid for every primitive, and different names never collide. */
+/**
+ * Nearly any name is valid for every primitive (lock, semaphore and latch), and different names
+ * never collide.
+ */
 @ExtendWith(ContractExtension.class)
 final class NamesContract {
 

@@ -18,7 +18,11 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** A thread whose lock was lost can acquire it again, even without unlocking first. */
+/**
+ * A thread whose lock was lost can acquire it again, even without unlocking first. The thread must
+ * first have observed the loss, for example through {@code isHeldByCurrentThread()} or a {@code
+ * LockLostException}.
+ */
 @ExtendWith(ContractExtension.class)
 final class RelockContract {
 

@@ -69,7 +69,10 @@ final class RenewalContract {
     }
   }
 
-  /** A busy machine can miss so short a deadline. SessionRenewerTest checks the renewals. */
+  /**
+   * On a busy machine a renewal can come too late for this short TTL, so the test accepts a loss,
+   * but only at the lease's deadline. {@code SessionRenewerTest} checks the timing of renewals.
+   */
   @Test
   void leaseWithTheMinimumTtl_isNeverLostBeforeItsDeadline() throws Exception {
     LockClient client = fixture.client(options -> options.sessionTtl(MIN_TTL));
@@ -113,7 +116,8 @@ final class RenewalContract {
       locking.get(10, TimeUnit.SECONDS);
     }
 
-    // A cancelled request that is still in flight writes its record before it can be released.
+    // Wait until no call is in flight: a cancelled request may still reach the store and write data
+    // before it is released.
     await("every record to be gone").until(() -> network.store().isIdle() && nothingIsLeft(client));
     long endNanos = System.nanoTime() + 2 * ttl.toNanos();
     await("two TTLs, or a record")
@@ -136,7 +140,8 @@ final class RenewalContract {
       lock.lockInterruptibly();
       lock.unlock();
     } catch (InterruptedException | LockLostException | ReleaseUnknownException expected) {
-      // A stalled machine can lose the lease or time out its release. Neither may leave a record.
+      // A stalled machine can lose the lease or time out its release. The test checks that no data
+      // remains in the store even then.
     }
   }
 }

@@ -34,8 +34,9 @@ final class RevocationContract {
   private static final Duration LONG_WAIT = Duration.ofSeconds(10);
 
   /**
-   * A client that knows of no remote waiters hands off locally for a third of the TTL, so a long
-   * TTL ensures a local handoff.
+   * In a local handoff, a client passes a lock to its own next waiter without a store call. It does
+   * so for up to a third of the session TTL if no other client waits, so a long TTL ensures a local
+   * handoff.
    */
   private static final Duration LONG_TTL = Duration.ofMinutes(1);
 

@@ -22,7 +22,11 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** A revoked lease is released only when its holder's loss callbacks have finished. */
+/**
+ * After a revocation, the lock is released only when the holder's {@code onLost} callbacks have
+ * finished, so that the holder can stop its work first. Closing the lease, a forced revocation, or
+ * a timeout of half the session TTL ends that wait.
+ */
 @ExtendWith(ContractExtension.class)
 @Needs(Capability.OPERATOR)
 final class RevokedWorkContract {

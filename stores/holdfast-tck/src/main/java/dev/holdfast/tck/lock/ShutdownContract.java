@@ -22,7 +22,11 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** A graceful shutdown never releases a lease whose holder may be working. */
+/**
+ * A graceful shutdown never releases a lease whose holder may be working. During the grace period,
+ * holders may still acquire further (nested) locks. A lease handle, as returned by {@code acquire},
+ * has no owning thread, so any thread may be its holder.
+ */
 @ExtendWith(ContractExtension.class)
 final class ShutdownContract {
 

@@ -29,8 +29,8 @@ final class UnlockContract {
   private static final Duration LONG_WAIT = Duration.ofSeconds(20);
 
   /**
-   * Tests that acquire with this lease time must allow a wait, because the lease can expire before
-   * the response arrives.
+   * Tests that acquire with this lease time must allow a wait: if the lease expires before the
+   * response arrives, the client has to retry.
    */
   private static final Duration SHORT_LEASE_TIME = Duration.ofMillis(200);
 
@@ -73,7 +73,8 @@ final class UnlockContract {
   @Test
   void acquiredByAnotherClient_throwsWithReasonTaken_andLeavesTheNewHolderIntact()
       throws Exception {
-    // The TTL exceeds the lease time, so that no renewal extends the remaining time.
+    // The session TTL exceeds the new holder's lease time, so that no renewal increases remaining()
+    // during the test.
     DistributedLock next =
         fixture
             .client(options -> options.sessionTtl(LONG_WAIT.plusSeconds(10)))

@@ -19,7 +19,10 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** The state of a lock as other clients see it. */
+/**
+ * The state of a lock as other clients see it. {@code party()} describes a holder or waiter: its
+ * client, process, thread and note.
+ */
 @ExtendWith(ContractExtension.class)
 final class ViewContract {
 
@@ -123,7 +126,7 @@ final class ViewContract {
     owned.readLock().unlock();
     owned.writeLock().lock();
     assertHeldElsewhere(observed.writeLock());
-    // The write lock includes the right to read.
+    // The write lock includes the right to read, so the read lock is reported as held too.
     assertHeldElsewhere(observed.readLock());
     owned.writeLock().unlock();
     assertFree(observed.writeLock());

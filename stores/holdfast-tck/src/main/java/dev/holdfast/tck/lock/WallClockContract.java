@@ -18,7 +18,10 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** A client with a wrong wall clock neither steals a lock nor loses one when the clock steps. */
+/**
+ * A client with a wrong wall clock cannot steal a lock, and does not lose its own lock when that
+ * clock jumps (a clock step).
+ */
 @ExtendWith(ContractExtension.class)
 final class WallClockContract {
 

@@ -20,10 +20,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
- * Both locks obey the contracts of {@link ReadWriteLock} and {@link Lock}, as used by code that
- * does not know that they are distributed.
+ * The read lock and the write lock obey the contracts of {@link ReadWriteLock} and {@link Lock}, so
+ * they work in code that does not know that they are distributed.
  */
-// Closing the client releases whatever a failed test still holds.
+// No try/finally is needed: closing the client releases any lock that a failed test still holds.
 @SuppressWarnings("LockNotBeforeTry")
 @ExtendWith(ContractExtension.class)
 @Needs({Capability.UNITS, Capability.QUEUE})
@@ -41,7 +41,7 @@ final class JdkReadWriteContract {
     this.bothLocks = List.of(lock.readLock(), lock.writeLock());
   }
 
-  /** Acquires the write lock in another client, which blocks both modes. */
+  /** Acquires the write lock in another client, which blocks both readers and writers. */
   private Lease acquireRemoteWriter() throws InterruptedException {
     return fixture.client().readWriteLock(fixture.name()).writeLock().acquire(LONG_WAIT);
   }

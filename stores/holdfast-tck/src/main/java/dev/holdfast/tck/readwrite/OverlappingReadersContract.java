@@ -18,7 +18,11 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** Overlapping readers of one client, which share a grant if the store reports waiters. */
+/**
+ * Readers of one client that hold the read lock at the same time. If the store notifies holders of
+ * new waiters, the client lets these readers share one grant from the store. The fencing tokens of
+ * a shared grant have the same sequence number.
+ */
 @ExtendWith(ContractExtension.class)
 @Needs({Capability.UNITS, Capability.QUEUE})
 final class OverlappingReadersContract {

@@ -21,7 +21,10 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** Shared readers and exclusive writers, owned by threads and by handles. */
+/**
+ * Readers share a read-write lock, and writers are exclusive. Covers locks owned by a thread
+ * ({@code lock}) and by a lease handle ({@code acquire}).
+ */
 @ExtendWith(ContractExtension.class)
 @Needs({Capability.UNITS, Capability.QUEUE})
 final class ReadWriteContract {

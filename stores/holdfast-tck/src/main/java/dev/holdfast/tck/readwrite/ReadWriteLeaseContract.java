@@ -23,7 +23,10 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** Readers and writers have independent leases, and tokens increase between conflicting ones. */
+/**
+ * Each reader and writer has its own lease. Fencing tokens increase between leases that exclude
+ * each other, such as a reader's and a later writer's.
+ */
 @ExtendWith(ContractExtension.class)
 @Needs({Capability.UNITS, Capability.QUEUE})
 final class ReadWriteLeaseContract {

@@ -32,7 +32,10 @@ final class AbortedAcquireContract {
   private static final int ROUNDS = 75;
   private static final Duration WAIT = Duration.ofSeconds(5);
 
-  /** Long enough to overlap with an excess holder. */
+  /**
+   * How long each permit is held: long enough that, if the store granted too many permits, their
+   * holders would overlap and be counted.
+   */
   private static final long WORK_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 
   private final ContractFixture fixture;

@@ -36,7 +36,8 @@ final class CapacityContract {
   CapacityContract(ContractFixture fixture) {
     this.fixture = fixture;
     this.semaphore = fixture.client().semaphore(fixture.name());
-    // With a long TTL, a waiter that depended on polling instead of a notification would time out.
+    // Waiters poll at a fraction of the session TTL. If the store notifies waiters, use a long TTL,
+    // so that a missed notification fails the test.
     boolean storeNotifiesWaiters =
         fixture.store().capabilities().contains(Capability.HANDOFF_MESSAGE);
     Duration ttl = storeNotifiesWaiters ? ContractFixture.LONG_TTL : ContractFixture.DEFAULT_TTL;

@@ -195,7 +195,7 @@ final class PermitsReleaseContract {
           .isInstanceOf(LockLostException.class)
           .hasMessageContaining(fixture.name());
     }
-    // The store may expire them a little later than the client does.
+    // The store may expire the permits a little later than the client does.
     await("the expired permits to be free").until(() -> semaphore.availablePermits() == 2);
     kept.forEach(Permits::release);
     assertThat(semaphore.availablePermits()).isEqualTo(4);

@@ -21,7 +21,11 @@ import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** Requesting several locks in one call, with {@code requestTogether}. */
+/**
+ * Requesting a batch of locks in one store call, with {@code StoreSession.requestTogether}. The
+ * store stops at the first lock that it must refuse, so it may return fewer answers than there are
+ * requests.
+ */
 @ExtendWith(ContractExtension.class)
 @Needs(Capability.TOGETHER)
 final class BatchRequestContract {

@@ -15,7 +15,10 @@ import java.time.Duration;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** Inspecting a resource from another session. */
+/**
+ * Inspecting a resource from another session. {@code party()} describes a holder or waiter: its
+ * client, host, process, thread and note.
+ */
 @ExtendWith(ContractExtension.class)
 final class InspectContract {
 

@@ -25,7 +25,14 @@ import java.time.Duration;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** Latches in the store: rounds, count-downs and notifications. */
+/**
+ * Countdown latches, tested through the store SPI. A latch is reusable: each countdown from an
+ * initial count to zero is a numbered round.
+ *
+ * <p>A {@code LatchState} consists of the latest round, the first round since the latch was last
+ * deleted or lost ({@code unbrokenFrom}), and the remaining count. Its {@code standingOf} method
+ * reports whether a round is still counting, has ended or was lost.
+ */
 @ExtendWith(ContractExtension.class)
 @Needs(Capability.LATCHES)
 final class LatchContract {

@@ -24,8 +24,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ArgumentsSource;
 
 /**
- * Sends the same random latch requests, sequentially, to the store and to the reference model. Both
- * must produce the same answers and notifications, apart from their round numbers.
+ * Sends the same random latch requests, sequentially, to the store and to the in-memory {@link
+ * ReferenceModel}. Both must produce the same answers and notifications, except that each numbers
+ * its rounds differently. A round is one countdown from an initial count to zero.
  */
 @ExtendWith(ContractExtension.class)
 @Needs({Capability.LATCHES, Capability.END_SESSION})

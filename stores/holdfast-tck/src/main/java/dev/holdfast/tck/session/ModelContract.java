@@ -47,8 +47,8 @@ final class ModelContract {
   @ArgumentsSource(ModelSeeds.class)
   @Needs(Capability.UNITS)
   void semaphore_matchesTheModel(int seed) {
-    // Requests up to five permits from a capacity that starts at four. Zero requests all available
-    // permits.
+    // Each request is for 0 to 5 permits, where 0 means all available permits. The capacity starts
+    // at 4, so some requests exceed it.
     new ModelRun(fixture, fixture.semaphore(), true, random -> random.nextInt(6))
         .run(new Random(seed), COMMANDS);
   }

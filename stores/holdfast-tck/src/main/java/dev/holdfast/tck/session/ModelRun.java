@@ -26,7 +26,10 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.function.ToIntFunction;
 
-/** One sequence of random commands, compared between a store and the reference model. */
+/**
+ * Sends one series of random commands to both a store and the {@link ReferenceModel}, and compares
+ * their answers, notifications and state after each command.
+ */
 final class ModelRun {
 
   private static final int SESSIONS = 4;
@@ -49,8 +52,10 @@ final class ModelRun {
   /**
    * Prepares a run.
    *
-   * @param allowsSharedHolders whether requests may be for fewer than all units
-   * @param unitsChooser chooses the number of units for the next request
+   * @param allowsSharedHolders whether several requests can hold the resource at once, as with a
+   *     read-write lock or semaphore
+   * @param unitsChooser chooses the size of the next request in units (permits, or shares of a
+   *     lock)
    */
   ModelRun(
       ContractFixture fixture,
@@ -148,7 +153,7 @@ final class ModelRun {
     history.add("request " + request.id() + " for " + request.units() + " -> " + actual);
     assertThat(actual.getClass()).as(this::formatHistory).isEqualTo(expected.getClass());
     if (expected instanceof Granted expectedValue && actual instanceof Granted actualValue) {
-      // A store that cannot tell whether there are waiters must report that there are.
+      // A store that does not know whether there are waiters must report that there are.
       assertThat(actualValue.grant().othersWait() || !expectedValue.grant().othersWait())
           .as(this::formatHistory)
           .isTrue();
@@ -197,7 +202,9 @@ final class ModelRun {
     assertThat(actual).as(this::formatHistory).isEqualTo(expected);
   }
 
-  /** Only shared resources can shrink. */
+  /**
+   * Shrinking releases some of a grant's units, which only read-write locks and semaphores support.
+   */
   private void shrinkOrStartLeaseTime(int sessionIndex, Request request, int remainingUnits) {
     if (remainingUnits == 0 || !allowsSharedHolders) {
       startLeaseTime(sessionIndex, request.id());

@@ -8,9 +8,12 @@ import org.junit.jupiter.params.provider.ArgumentsProvider;
 import org.junit.jupiter.params.support.ParameterDeclarations;
 
 /**
- * Provides the seeds for the model comparisons. The number of seeds is 16, or the value of the
- * suite's configuration parameter {@code tck.modelSeeds}. {@code -Dseeds=N} multiplies the number
- * by N / 300, so it scales with the simulations, which default to 300 seeds.
+ * Provides the random seeds for the tests that compare a store with the {@link ReferenceModel}. The
+ * number of seeds is 16, or the value of the suite's configuration parameter {@code
+ * tck.modelSeeds}.
+ *
+ * <p>The project's simulation tests run {@code -Dseeds=N} seeds, 300 by default. To scale with
+ * them, the number here is multiplied by N / 300.
  */
 final class ModelSeeds implements ArgumentsProvider {
 

@@ -31,7 +31,10 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @Needs({Capability.UNITS, Capability.QUEUE, Capability.HANDOFF_MESSAGE})
 final class PermitsContract {
 
-  /** Exceeds the number of waiters that a store refuses in one batch. */
+  /**
+   * A store may limit how many waiters it refuses in one operation. This number exceeds that limit,
+   * so deleting the semaphore takes several operations.
+   */
   private static final int MANY_WAITERS = 1_300;
 
   private final ContractFixture fixture;

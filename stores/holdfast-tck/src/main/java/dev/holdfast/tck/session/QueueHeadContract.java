@@ -18,7 +18,10 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** {@code inspectHead} lists only the first holders and waiters, but counts all of them. */
+/**
+ * {@code LockStore.inspectHead} lists at most {@code QueueHead.LISTED_MAX} holders and as many
+ * waiters, but counts all of them.
+ */
 @ExtendWith(ContractExtension.class)
 final class QueueHeadContract {
 

@@ -28,7 +28,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** The expected behaviour of a store: the in-memory model with a stopped clock. */
+/**
+ * The expected behaviour of a store, against which tests compare a real store. It runs the
+ * in-memory store's {@link LockSpace} with a stopped clock, so that nothing expires, and records
+ * the notifications for each session.
+ */
 final class ReferenceModel implements SessionNotifier {
 
   private static final Moment NOW = new Moment(0, 1_700_000_000_000L);

@@ -13,7 +13,10 @@ import dev.holdfast.tck.fixture.TestSession;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** Releasing a granted request, and cancelling a queued one. */
+/**
+ * Releasing a granted request, and cancelling a queued request. The boolean in a {@code
+ * ReleaseAnswer} says whether another request holds the lock afterwards.
+ */
 @ExtendWith(ContractExtension.class)
 final class ReleaseContract {
 

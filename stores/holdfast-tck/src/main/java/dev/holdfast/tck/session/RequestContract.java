@@ -30,7 +30,8 @@ final class RequestContract {
     TestRequest request = fixture.session().request();
     Grant grant = request.assertGranted();
     assertThat(grant.sequence()).isPositive().isLessThan(1L << 53);
-    // A store that does not track waiters must report that others wait.
+    // Only a store with PLACES (a queue position for each request) knows that there is no waiter.
+    // Any other store must report that others wait.
     assertThat(grant.othersWait())
         .isNotEqualTo(fixture.store().capabilities().contains(Capability.PLACES));
   }

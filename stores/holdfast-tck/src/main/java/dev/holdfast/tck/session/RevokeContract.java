@@ -19,7 +19,11 @@ import java.util.OptionalLong;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** A revocation is redelivered until it is acknowledged, and does not itself release the lock. */
+/**
+ * Tests revocations, which are an operator's requests that a holder release its lock. A revocation
+ * identifies a grant by its sequence number. It is redelivered until the holder acknowledges it,
+ * and does not itself release the lock.
+ */
 @ExtendWith(ContractExtension.class)
 @Needs(Capability.OPERATOR)
 final class RevokeContract {

@@ -22,7 +22,11 @@ import java.time.Duration;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** Listing readers and permit holders, and revoking one of several. */
+/**
+ * Tests listing the holders of a read lock or semaphore, and revoking one of several. A request is
+ * for a number of units: one for a reader, all for a writer, and one for each permit of a
+ * semaphore.
+ */
 @ExtendWith(ContractExtension.class)
 @Needs({Capability.UNITS, Capability.QUEUE, Capability.HANDOFF_MESSAGE})
 final class RevokeSharedContract {

@@ -22,7 +22,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** Requests for permits, on a semaphore with a capacity of four. */
+/**
+ * Tests requests for permits, on a semaphore with a capacity of four. A drain ({@code
+ * Request.WHAT_IS_FREE}) requests all permits that are available. The SPI calls permits units.
+ */
 @ExtendWith(ContractExtension.class)
 @Needs({Capability.UNITS, Capability.QUEUE, Capability.HANDOFF_MESSAGE})
 final class SemaphoreContract {

@@ -12,7 +12,10 @@ import dev.holdfast.tck.fixture.TestSession;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** The sequence numbers of grants, from which fencing tokens are derived. */
+/**
+ * Tests the sequence numbers that a store assigns to grants. A fencing token combines a grant's
+ * sequence number with a count of the handoffs of that grant within one client.
+ */
 @ExtendWith(ContractExtension.class)
 final class SequenceContract {
 

@@ -18,7 +18,10 @@ import java.time.Duration;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** The life cycle of a session. */
+/**
+ * Tests the life cycle of a session, which owns a client's requests in the store and expires unless
+ * it is renewed within its TTL. The result {@code Gone} means that the session has ended.
+ */
 @ExtendWith(ContractExtension.class)
 final class SessionContract {
 

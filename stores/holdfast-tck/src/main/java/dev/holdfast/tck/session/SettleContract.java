@@ -17,8 +17,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
- * Lease times in the store. For a request that had to queue, the lease time starts when the client
- * calls {@code settle} after the grant.
+ * Tests how the store enforces a lease time, after which a grant expires even if its session is
+ * alive. The lease time of an immediate grant starts at once. For a request that had to queue, the
+ * client starts it after the grant, by calling {@code settle}.
  */
 @ExtendWith(ContractExtension.class)
 final class SettleContract {
@@ -55,7 +56,7 @@ final class SettleContract {
     TestRequest timedRequest = session.requestWithLeaseTime(LONG_LEASE_TIME);
     Duration before = remaining(session);
     // In a store with several servers, the remaining time differs between servers, but by less than
-    // this margin.
+    // 50 ms.
     Duration lowerThreshold = before.minusMillis(50);
     await("time to pass")
         .untilAsserted(() -> assertThat(remaining(session)).isLessThan(lowerThreshold));

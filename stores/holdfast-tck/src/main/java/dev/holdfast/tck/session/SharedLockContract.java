@@ -23,7 +23,11 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** Readers and writers of one lock. A reader requests one unit, and a writer all of them. */
+/**
+ * Tests readers and writers of one lock. A lock's capacity is divided into units: a reader requests
+ * one unit, and a writer all of them. A dead request is one whose session has ended. {@code settle}
+ * starts the lease time of a request that was granted from the queue.
+ */
 @ExtendWith(ContractExtension.class)
 @Needs({Capability.UNITS, Capability.QUEUE, Capability.HANDOFF_MESSAGE})
 final class SharedLockContract {

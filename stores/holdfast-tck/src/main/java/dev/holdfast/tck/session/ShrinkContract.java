@@ -20,8 +20,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
- * Shrinking a grant: downgrading a writer to a reader, or releasing only some of a holder's
- * permits.
+ * Tests shrinking a grant to fewer units. This downgrades a writer (all units of a lock) to a
+ * reader (one unit), or releases some of a holder's permits (one unit each).
  */
 @ExtendWith(ContractExtension.class)
 @Needs({Capability.UNITS, Capability.QUEUE, Capability.HANDOFF_MESSAGE})

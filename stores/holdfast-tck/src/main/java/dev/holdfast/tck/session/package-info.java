@@ -1,4 +1,7 @@
-/** Contract tests for the SPI: sessions, requests and grants, without the engine. */
+/**
+ * Contract tests that call a store's SPI directly, without a {@code LockClient}: sessions, requests
+ * and grants.
+ */
 @NullMarked
 package dev.holdfast.tck.session;
 

@@ -5,8 +5,8 @@ import dev.holdfast.spi.TimeSource;
 import java.time.Duration;
 
 /**
- * The clocks and timer of one simulated machine, which drift against the reference time.
- * Thread-safe.
+ * The clocks and timer of one simulated machine. Its monotonic clock drifts against the reference
+ * time, and its wall clock has a fixed offset. Thread-safe.
  */
 public final class SkewedTime implements TimeSource, Scheduler {
 
@@ -15,7 +15,7 @@ public final class SkewedTime implements TimeSource, Scheduler {
   private final long wallOffsetMillis;
 
   /**
-   * Creates a machine's time.
+   * Creates the clocks of one machine.
    *
    * @param reference the true time
    * @param driftPerMille the drift in parts per thousand; negative for a slow clock

@@ -45,12 +45,15 @@ public final class VirtualTime implements TimeSource, Scheduler, Executor {
 
   private final List<Throwable> failures = new ArrayList<>();
 
-  /** Written only by the thread that advances time. */
+  /** The simulated time since creation. Written only by the thread that advances time. */
   private volatile long elapsedNanos;
 
   private final AtomicLong wallStepMillis = new AtomicLong();
 
-  /** Detects livelocks. Confined to the thread that advances time. */
+  /**
+   * Counts the tasks run since time last advanced, to detect livelocks. Confined to the thread that
+   * advances time.
+   */
   private int tasksAtThisInstant;
 
   /** Creates a clock that runs simultaneous tasks in FIFO order. */
@@ -144,7 +147,9 @@ public final class VirtualTime implements TimeSource, Scheduler, Executor {
     }
   }
 
-  /** Runs the due tasks, and any that they make due, without advancing time. */
+  /**
+   * Runs the due tasks, including any that they schedule without a delay. Does not advance time.
+   */
   public void runDueTasks() {
     advance(Duration.ZERO);
   }

@@ -216,7 +216,10 @@ class FaultyStoreTest {
     assertThat(recordCalls(11)).isEqualTo(recordCalls(11)).isNotEqualTo(recordCalls(12));
   }
 
-  /** Records 100 calls under random faults, and asserts that each completes. */
+  /**
+   * Sends 100 requests under random faults, asserts that each completes, and returns their
+   * completion times and results.
+   */
   private static List<String> recordCalls(long seed) {
     VirtualTime time = new VirtualTime(seed);
     Faults faults = new Faults(seed).loseCalls(0.1, 0.1).delay(Duration.ofMillis(50));

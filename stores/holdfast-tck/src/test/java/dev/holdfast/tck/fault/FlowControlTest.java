@@ -22,7 +22,13 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Counts the calls that the engine sends under load, in virtual time. */
+/**
+ * Tests how a client limits its load on the store, by counting its store calls in virtual time.
+ *
+ * <p>The backlog is the number of unfinished asynchronous operations, and is limited by {@code
+ * maxBacklog}. The call queue holds store calls while too many others are in flight. A request is
+ * unresolved while the client does not know whether the store has it.
+ */
 class FlowControlTest {
 
   private static final Duration LONG = Duration.ofHours(1);

@@ -20,7 +20,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.EnumSource.Mode;
 
-/** The store grants immediately, but its response takes longer than the lease time. */
+/**
+ * Tests late grants: the store grants a lock immediately, but its response takes longer than the
+ * lease time, so the lease has expired when it arrives.
+ */
 class LateGrantTest {
 
   private static final Duration LEASE_TIME = Duration.ofSeconds(1);
@@ -105,7 +108,10 @@ class LateGrantTest {
     assertNotAcquired(acquire(primitive, Duration.ZERO));
   }
 
-  /** A waiting multi-lock starts its lease time once all members are held, so it is never late. */
+  /**
+   * Excludes the multi-lock: if it may wait, it starts its lease time only once all its locks are
+   * held, so its grant is never late.
+   */
   @ParameterizedTest
   @EnumSource(mode = Mode.EXCLUDE, names = "MULTI_LOCK")
   void lateGrant_afterTheWaitTimedOut_isNotAcquired(Primitive primitive) {

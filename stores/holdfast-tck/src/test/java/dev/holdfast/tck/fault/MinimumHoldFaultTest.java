@@ -14,7 +14,11 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** The minimum hold time when the store is slow, fails, or does not support it. */
+/**
+ * Tests the minimum hold when the store is slow, fails, or does not support it. A minimum hold
+ * ({@code atLeast}) keeps a lock held for a given time, even if it is released earlier. The store
+ * calls that set it are counted as {@code CallType.SETTLE}.
+ */
 class MinimumHoldFaultTest {
 
   private static final Duration SHORT = Duration.ofMillis(200);

@@ -15,7 +15,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A partitioned leader is notified of its loss before the store elects another. */
+/**
+ * A partitioned leader is notified that it has lost the leadership before the store elects another
+ * leader.
+ */
 class PartitionedLeaderTest {
 
   private static final Duration TTL = Duration.ofSeconds(30);

@@ -24,7 +24,13 @@ import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** The results that callers get while the store has not confirmed a release or a session. */
+/**
+ * Tests what callers observe while the store has not confirmed a release, a renewal or a minimum
+ * hold ({@code atLeast}, sent as {@code CallType.SETTLE}).
+ *
+ * <p>A step of the wall clock may mean that the machine was suspended, so the client trusts its
+ * session again only after a renewal.
+ */
 class UnconfirmedOperationsTest {
 
   private static final Duration LONG = Duration.ofSeconds(20);

@@ -19,8 +19,9 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /**
- * A thread that waits for a handle it acquired itself is warned only if the wait times out or is
- * unbounded.
+ * A handle (a {@code Lease} from {@code acquire}) is not reentrant, so a thread that requests the
+ * same lock again waits for itself. Because another thread may close the handle, a warning is
+ * logged only if the wait times out or is unbounded.
  */
 class OwnHandleWarningTest {
 

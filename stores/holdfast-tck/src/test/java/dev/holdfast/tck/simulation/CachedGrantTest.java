@@ -11,7 +11,10 @@ import java.time.Duration;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Grants that {@code OrderedSession} derives from a cached copy of the queue. */
+/**
+ * {@code OrderedSession} grants a lock to the first entry in the store's queue. It must not do so
+ * from a cached copy of the queue that may be stale.
+ */
 class CachedGrantTest {
   private static final ResourceId LOCK = VirtualSession.resource("k");
 
@@ -32,7 +35,8 @@ class CachedGrantTest {
     OrderedSession session = (OrderedSession) waiter.session;
     time.advance(Duration.ofSeconds(1));
 
-    // The cache learns that b is first, but not that it was deleted.
+    // Delete a, and then b without a notification. The cache learns that b is first, but not that b
+    // was deleted.
     server.delete(LOCK, entry -> entry.id().value().equals("a"));
     server.entries(LOCK).pollFirstEntry();
     time.runDueTasks();

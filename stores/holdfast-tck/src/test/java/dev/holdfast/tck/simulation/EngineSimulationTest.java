@@ -17,9 +17,12 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * Simulates the engine in virtual time, for many seeds. {@code -Dseed=7} replays one with a trace;
- * {@code -Dseeds=100000} runs more. The tests use a separate thread, whose short stack makes the
- * many exceptions cheaper.
+ * Runs a {@link Simulation} of clients and faults for many seeds, on the in-memory store and on an
+ * {@link EntryServer}, which imitates etcd and ZooKeeper. {@code -Dseed=7} replays one seed with a
+ * trace; {@code -Dseeds=100000} runs more.
+ *
+ * <p>The two multi-seed tests run on a separate thread. The simulation creates many exceptions, and
+ * their stack traces are cheaper on that thread's short stack.
  */
 class EngineSimulationTest {
 
@@ -29,7 +32,10 @@ class EngineSimulationTest {
   private final Logger logger = Logger.getLogger("dev.holdfast");
   private final List<LogRecord> errors = Collections.synchronizedList(new ArrayList<>());
 
-  /** The engine logs each of the many lost sessions. Only errors matter here. */
+  /**
+   * Collects only errors, because the simulation loses many sessions on purpose and the client logs
+   * each loss.
+   */
   private final Handler errorCollector =
       new Handler() {
         @Override

@@ -31,8 +31,9 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
- * A simulated server that stores queue entries in order, like etcd or ZooKeeper, together with its
- * unreliable network. Runs in virtual time.
+ * Simulates, in virtual time, a server like etcd or ZooKeeper and its unreliable network. Each
+ * request for a lock or for permits is stored as an entry in the resource's queue, in order of
+ * creation.
  */
 final class EntryServer implements SimulatedStore {
   static final Map<String, EntryServer> RUNNING = new ConcurrentHashMap<>();
@@ -47,7 +48,10 @@ final class EntryServer implements SimulatedStore {
    */
   final boolean transactional;
 
-  /** Injects a bug for testing the checker: an enqueue returns the queue in reverse order. */
+  /**
+   * Injects a bug for testing {@link InvariantChecker}: an enqueue returns the queue in reverse
+   * order.
+   */
   boolean reversesQueue;
 
   private final String name;
@@ -56,7 +60,7 @@ final class EntryServer implements SimulatedStore {
   private final Map<ResourceId, PermitsValue> permits = new HashMap<>();
   private final Map<ResourceId, Long> lastWriteRevisions = new HashMap<>();
   private final Map<String, Long> partitionedUntilNanos = new HashMap<>();
-  // Cached, because the invariant checker inspects after every event.
+  // Caches the results of inspect(), which the invariant checker calls after every event.
   private final Map<ResourceId, LockView> views = new HashMap<>();
   private long revision = 1;
   private long maxDelayNanos;

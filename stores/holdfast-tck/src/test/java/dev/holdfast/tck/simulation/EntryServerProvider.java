@@ -26,7 +26,10 @@ import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 
-/** Connects {@code entries://NAME} to a running {@link EntryServer}. */
+/**
+ * Provides the store for {@code entries://NAME}, which connects to the running {@link EntryServer}
+ * (a simulated etcd or ZooKeeper) of that name.
+ */
 public final class EntryServerProvider implements LockStoreProvider {
   @Override
   public Set<String> schemes() {
@@ -55,8 +58,8 @@ public final class EntryServerProvider implements LockStoreProvider {
 
     @Override
     public Duration commandTimeout() {
-      // An acquire with a lease time makes two server calls, each with its own timeout. The third
-      // timeout is a margin.
+      // An acquire with a lease time makes two server calls, so allow one timeout for each, and a
+      // third as a margin.
       return EntryServer.TIMEOUT.multipliedBy(3);
     }
 

@@ -17,7 +17,10 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
-/** One session's connection to an {@link EntryServer}. */
+/**
+ * One session's connection to an {@link EntryServer}, a simulated etcd or ZooKeeper that stores
+ * each lock request as a queue entry.
+ */
 final class FakeEntryStore implements EntryStore {
   private record Watch(ResourceId resource, QueueEntry waiter, Observer observer) {}
 
@@ -84,8 +87,8 @@ final class FakeEntryStore implements EntryStore {
   }
 
   /**
-   * Returns the queue as a client would list it. Without transactions, a lock's entries are loaded
-   * only if they have a lease time.
+   * Returns the queue as a client would list it. A non-transactional (ZooKeeper-like) server lists
+   * only entry names, so the content of a lock's entry is included only if it has a lease time.
    */
   private QueueSnapshot listQueue(ResourceId resource) {
     if (server.transactional || resource.kind() == ResourceKind.SEMAPHORE) {

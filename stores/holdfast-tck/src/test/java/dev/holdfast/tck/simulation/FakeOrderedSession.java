@@ -21,7 +21,10 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
-/** An {@link OrderedSession} over a {@link FakeEntryStore}. */
+/**
+ * A session on a simulated etcd or ZooKeeper server. It runs the real queueing logic of {@link
+ * OrderedSession} over a {@link FakeEntryStore}.
+ */
 final class FakeOrderedSession extends OrderedSession {
   final FakeEntryStore entries;
   private final EntryServer server;
@@ -63,8 +66,8 @@ final class FakeOrderedSession extends OrderedSession {
 
   @Override
   public CompletionStage<RenewAnswer> renew(List<SessionListener.Known> held) {
-    // A seventh of the TTL, because FaultyStore drops its own connection if a renewal takes a
-    // sixth.
+    // Time out after a seventh of the TTL, before the FaultyStore that wraps this session does:
+    // FaultyStore drops its connection if a renewal takes a sixth.
     long deadline = server.time.nanos() + ttl.toNanos() / 7;
     revocations().redeliver();
     var heldCheck =
@@ -81,8 +84,8 @@ final class FakeOrderedSession extends OrderedSession {
 
   @Override
   public CompletionStage<PermitsAnswer> changePermits(PermitsChange change) {
-    // Applied directly, without the simulated network, because the simulation's operator relies on
-    // its calls staying in order.
+    // Bypasses the simulated network, which may reorder calls, because the simulation relies on its
+    // permit changes being applied in order.
     return completedFuture(server.changePermits(change));
   }
 

@@ -6,8 +6,9 @@ import java.lang.reflect.Field;
 import java.util.List;
 
 /**
- * Extracts the engine's lease from a handle, so that single-threaded tests can release it
- * asynchronously. The handle's own methods would block the thread that advances time.
+ * Extracts the internal {@link EngineLease} from a handle (a public {@code Lease} or {@code
+ * Permits}) by reflection, so that single-threaded tests can release it asynchronously. The
+ * handle's own methods would block the thread that advances time.
  */
 final class HandleInternals {
 
@@ -17,7 +18,7 @@ final class HandleInternals {
     return (EngineLease) field(handle, "lease");
   }
 
-  /** Returns the handles inside a multi-lock's lease. */
+  /** Returns the leases of the individual locks of a multi-lock. */
   @SuppressWarnings("unchecked") // The field has this type.
   static List<? extends Lease> memberHandles(Lease multiLease) {
     return (List<? extends Lease>) field(multiLease, "leases");

@@ -13,9 +13,10 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Checks a simulation's invariants after every event. While a lease reports that it is held, the
- * store agrees, no conflicting lease is valid, and its token exceeds those of all earlier
- * conflicting leases. Held permits never exceed the semaphore's maximum capacity.
+ * Checks a simulation's invariants after every event. A lease is valid while it reports that it is
+ * held. The store must hold every valid lease, no conflicting lease may be valid, and its token
+ * must exceed those of all earlier conflicting leases. Held permits never exceed the semaphore's
+ * maximum capacity.
  */
 final class InvariantChecker {
 
@@ -28,7 +29,7 @@ final class InvariantChecker {
   private final Map<ResourceId, Long> highestToken = new HashMap<>();
   private final Map<ResourceId, Long> highestExclusiveToken = new HashMap<>();
 
-  /** When each grant was removed by an injected fault, by sequence. */
+  /** When each grant was removed by an injected fault, by the grant's sequence number. */
   private final Map<Long, Long> injectedLossNanos = new HashMap<>();
 
   private final Set<Long> deliveredSequences = new HashSet<>();
@@ -54,7 +55,10 @@ final class InvariantChecker {
     return validLeases;
   }
 
-  /** Exempts a client's leases from the checks, because its session was ended or data was lost. */
+  /**
+   * Records that an injected fault ended a client's session or lost its data. From now on, its
+   * current grants are checked only for detecting the loss within one TTL.
+   */
   void recordInjectedLoss(SimulatedClient client) {
     for (ResourceId resource : store.resources()) {
       LockView view = store.inspect(resource);
@@ -137,8 +141,8 @@ final class InvariantChecker {
   }
 
   /**
-   * A client may miss an injected loss for at most one TTL, the longest time that a session can
-   * stay unconfirmed.
+   * Fails if a lease that an injected fault removed is still valid after one TTL, the longest time
+   * that a client trusts its session without a renewal.
    */
   private void checkInjectedLossIsDetected(TrackedLease lease, long sinceNanos) {
     if (sinceNanos > SimulatedClient.TTL.toNanos() && !isHeldInStore(lease)) {

@@ -23,9 +23,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A seeded, single-threaded simulation in virtual time. Over faulty networks, clients start
- * successive rounds of a latch, count each round down exactly to zero, and await it. A fault phase
- * is followed by a recovery phase.
+ * A seeded, single-threaded simulation of a countdown latch in virtual time. Over faulty networks,
+ * clients run successive rounds: they set the count, count down exactly to zero, and await the
+ * latch. A fault phase is followed by a recovery phase.
  *
  * <p>No await may return before all count-downs of its round have started, which detects a
  * count-down that is applied twice or in the next round. All awaits must return during recovery,

@@ -11,9 +11,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * Simulates latches in virtual time, for many seeds. {@code -Dseed=7} replays one with a trace;
- * {@code -Dseeds=100000} runs more. The test uses a separate thread, whose short stack makes the
- * many exceptions cheaper.
+ * Runs a {@link LatchSimulation} for many seeds. {@code -Dseed=7} replays one seed with a trace;
+ * {@code -Dseeds=100000} runs more.
+ *
+ * <p>The test runs on a separate thread. The simulation creates many exceptions, and their stack
+ * traces are cheaper on that thread's short stack.
  */
 class LatchSimulationTest {
 
@@ -21,7 +23,7 @@ class LatchSimulationTest {
 
   private final Logger logger = Logger.getLogger("dev.holdfast");
 
-  /** The engine would log each of the many lost sessions. */
+  /** The simulation loses many sessions on purpose, and the client would log each loss. */
   @BeforeEach
   void silenceLog() {
     logger.setLevel(Level.SEVERE);

@@ -25,7 +25,11 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Releasing some of the held permits during network faults. */
+/**
+ * Tests releasing some of a lease's permits (units) during network faults. The outcome {@code
+ * SHRUNK} means that such a partial release succeeded, and the loss reason {@code STORE_SAID} that
+ * the store reported the loss.
+ */
 class PartialReleaseTest {
 
   private static final Duration TTL = Duration.ofSeconds(30);

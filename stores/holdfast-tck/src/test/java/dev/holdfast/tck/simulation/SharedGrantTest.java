@@ -18,7 +18,11 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Tests the conditions under which overlapping readers of one client share a single grant. */
+/**
+ * Tests when overlapping readers of one client share a single grant, so that the store sees only
+ * one holder. Each reader still gets its own fencing token, and a grant has a limited number of
+ * them.
+ */
 class SharedGrantTest {
 
   private static final Duration TTL = Duration.ofSeconds(30);

@@ -41,7 +41,10 @@ final class SimulatedClient {
     useDeterministicRequestIds(client, name);
   }
 
-  /** Request ids are random and affect ordering, so a replay needs a fixed prefix. */
+  /**
+   * Replaces the random prefix of a client's request ids with its name. The ids affect ordering, so
+   * a seed is reproducible only with fixed ids.
+   */
   static void useDeterministicRequestIds(LockClient client, String name) {
     try {
       Field ids = client.getClass().getDeclaredField("requestIds");
@@ -65,7 +68,8 @@ final class SimulatedClient {
       DistributedLock lock = randomLock();
       acquireLock(lock);
       if (simulation.usesReadLocksAndSemaphore() && simulation.withProbability(0.3)) {
-        // Overlapping readers share a request or a grant.
+        // Request the same lock again, to cover overlapping readers that share one store request or
+        // grant.
         acquireLock(lock);
       }
     }
@@ -151,8 +155,9 @@ final class SimulatedClient {
   }
 
   /**
-   * Simulates an operator's revocation. At random, it targets either exactly the given lease, or
-   * whichever lease currently uses the same grant.
+   * Simulates an operator's revocation. One grant in the store can serve several leases of a
+   * client, so this targets at random either exactly the given lease, or whichever lease currently
+   * uses its grant.
    */
   private void revoke(TrackedLease held) {
     long token = held.token();

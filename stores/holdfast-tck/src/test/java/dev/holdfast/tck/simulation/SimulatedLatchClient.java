@@ -37,7 +37,10 @@ final class SimulatedLatchClient {
     this.latches = latches(client);
   }
 
-  /** Bypasses the API, whose blocking methods would block the simulation's only thread. */
+  /**
+   * Extracts the client's internal latch registry by reflection, because the public methods would
+   * block the simulation's only thread.
+   */
   private static LatchRegistry latches(LockClient client) {
     try {
       Field field = client.getClass().getDeclaredField("latches");

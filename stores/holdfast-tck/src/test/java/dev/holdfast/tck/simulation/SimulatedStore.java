@@ -5,7 +5,10 @@ import dev.holdfast.memory.MemorySpaceView;
 import dev.holdfast.spi.ResourceId;
 import java.util.List;
 
-/** The store of a simulation, as the invariant checker sees it. */
+/**
+ * Direct access to a simulation's store, bypassing the faulty network, for checking invariants and
+ * ending sessions.
+ */
 interface SimulatedStore {
   String uri();
 

@@ -50,7 +50,10 @@ final class Simulation {
   private final int lockCount;
   private final boolean verbose;
 
-  /** Whether only notifications are lost or duplicated, so that waits have tight bounds. */
+  /**
+   * Whether the only faults are lost or duplicated notifications. If so, the checker also limits
+   * how long a grant may take to reach its client.
+   */
   private final boolean notificationFaultsOnly;
 
   /** Whether clients also use read locks and a semaphore. */
@@ -93,7 +96,8 @@ final class Simulation {
           new SimulatedClient(this, "client-" + i, FaultyNetwork.to(store.uri(), faults), clock));
     }
     if (store instanceof EntryServer server) {
-      // These faults occur below the ordered layer, between the steps of its operations.
+      // Inject the faults in the server's own network, so that they can strike between the server
+      // calls of a single acquire or release.
       server.setFaults(
           randomDuration(
               Duration.ofMillis(notificationFaultsOnly || withProbability(0.5) ? 20 : 600)),
@@ -251,7 +255,11 @@ final class Simulation {
     return Duration.ofNanos((long) (bound.toNanos() * fraction * fraction));
   }
 
-  /** If true, each grant must reach the application as soon as it reaches the client. */
+  /**
+   * Returns whether the only faults are lost or duplicated notifications. If so, clients must avoid
+   * multi-locks, because the checker expects each grant to reach the application as soon as it
+   * reaches the client.
+   */
   boolean hasNotificationFaultsOnly() {
     return notificationFaultsOnly;
   }

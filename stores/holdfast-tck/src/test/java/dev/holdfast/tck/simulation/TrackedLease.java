@@ -19,7 +19,7 @@ final class TrackedLease {
   private final EngineLease lease;
   private final String description;
 
-  /** Whether it was ever seen valid. */
+  /** Whether the invariant checker has ever seen this lease report that it is held. */
   boolean seenValid;
 
   private TrackedLease(
@@ -31,7 +31,7 @@ final class TrackedLease {
     this.description = description;
   }
 
-  /** Tracks a lease, or each member of a multi-lock's lease. */
+  /** Tracks a lease. For a multi-lock, tracks the lease of each of its locks separately. */
   static List<TrackedLease> of(SimulatedClient client, Lease lease, String description) {
     List<? extends Lease> lockLeases =
         lease.members().size() == 1 ? List.of(lease) : HandleInternals.memberHandles(lease);
@@ -74,7 +74,7 @@ final class TrackedLease {
     return lease.queue().release(lease);
   }
 
-  /** Releases one unit asynchronously. */
+  /** Releases one permit asynchronously. */
   CompletableFuture<ReleaseOutcome> releaseOnePermit() {
     CompletableFuture<ReleaseOutcome> release = lease.queue().release(lease, 1);
     if (release == null) {

@@ -89,8 +89,10 @@ public final class Inspector {
   }
 
   /**
-   * Builds the view. ZooKeeper does not reveal when a session expires, so the full session timeout
-   * is shown as the remaining time. For another program's session, this client's timeout is shown.
+   * Builds the inspection result, with each holder's remaining lease time. ZooKeeper does not
+   * reveal when a session expires, so the full session timeout is shown as the remaining time. For
+   * another program's session, this client's timeout is shown. An entry with owner 0 is a minimum
+   * hold that has outlived its holder; the time until it ends is shown.
    */
   private LockView buildView(ResourceId resource, QueueSnapshot queue, Map<String, Node> sessions) {
     long now = calls.clock().millis();

@@ -22,8 +22,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 
 /**
- * Reads one page of the resources in use, by a depth-first walk in name order. The cursor is the
- * last path visited. The steps run one after the other.
+ * Reads one page of the resources in use, by a depth-first walk of the node tree in name order. The
+ * cursor is the last path visited. In the default layout, a resource's path has three segments:
+ * kind, hash bucket and name. Only one node is visited at a time, so the fields need no lock.
  */
 public final class Lister {
   private static final int NODES_PER_PAGE = 200;

@@ -19,8 +19,8 @@ import java.util.concurrent.CompletableFuture;
 import org.apache.zookeeper.Op;
 
 /**
- * Ends a grant's minimum hold and writes a revocation into its holder's session node. Starts over
- * on a conflict.
+ * Revokes one grant: ends its minimum hold, if any, and writes a revocation notice into the node
+ * that its holder's session watches. Starts over if one of these nodes changes concurrently.
  */
 public final class Revoker {
   private final SessionCalls calls;

@@ -21,7 +21,8 @@ import java.util.function.Supplier;
 
 /**
  * Deletes nodes that ZooKeeper cannot expire and that no later request cleans up: minimum holds of
- * closed clients, and ended latches. Visits one bucket per minute, on the timer thread, while the
+ * closed clients, and ended latches. Resource names are spread over hash buckets (see {@link
+ * NodePaths#BUCKETS}). The sweeper visits one bucket per minute, on the timer thread, while the
  * client has a session. A failed deletion is retried in the next pass.
  */
 public final class Sweeper {

@@ -24,7 +24,10 @@ final class Deadlines {
   private final long idleTimeoutNanos;
   private volatile long lastActivityNanos;
 
-  /** A request times out after its deadline, once nothing has arrived for {@code idleTimeout}. */
+  /**
+   * Creates a tracker. An overdue request times out only once no reply or watch event has arrived
+   * for {@code idleTimeout}.
+   */
   Deadlines(StoreContext context, Duration idleTimeout) {
     this.context = context;
     this.idleTimeoutNanos = idleTimeout.toNanos();

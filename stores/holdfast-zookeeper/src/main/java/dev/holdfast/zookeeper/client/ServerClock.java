@@ -6,7 +6,7 @@ import org.apache.zookeeper.data.Stat;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A lower bound of the leader's wall clock, from the timestamps of this session's writes.
+ * A lower bound of the ZooKeeper leader's wall clock, from the timestamps of this session's writes.
  * Thread-safe.
  */
 public final class ServerClock {

@@ -137,7 +137,10 @@ public final class SessionCalls {
     deadlines.recordActivity();
   }
 
-  /** Lets the connected server catch up with the leader, then reads. */
+  /**
+   * Sends a {@code sync}, so that the connected server catches up with the ZooKeeper leader, and
+   * then runs the read.
+   */
   public <T> CompletableFuture<T> syncThenRead(
       long deadlineNanos, Supplier<CompletableFuture<T>> read) {
     return this.<Boolean>send(

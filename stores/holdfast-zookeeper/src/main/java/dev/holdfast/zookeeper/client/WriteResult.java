@@ -6,13 +6,13 @@ import org.apache.zookeeper.OpResult;
 import org.apache.zookeeper.data.Stat;
 
 /**
- * The outcome of a transaction.
+ * The outcome of a ZooKeeper transaction ({@code multi}).
  *
  * @param code {@code OK}, or the conflict that aborted it
  * @param results one result per operation
  */
 public record WriteResult(Code code, List<OpResult> results) {
-  /** Whether it was committed. */
+  /** Whether the transaction was committed. */
   public boolean ok() {
     return code == Code.OK;
   }
@@ -22,7 +22,7 @@ public record WriteResult(Code code, List<OpResult> results) {
     return ((OpResult.SetDataResult) results.get(results.size() - 1)).getStat();
   }
 
-  /** The index of the operation that aborted it; -1 if none did. */
+  /** The index of the operation that aborted the transaction; -1 if none did. */
   public int failedAt() {
     for (int i = 0; i < results.size(); i++) {
       if (results.get(i) instanceof OpResult.ErrorResult error && error.getErr() != 0) {

@@ -22,9 +22,9 @@ import javax.net.ssl.SSLSocket;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends {@code srvr} to servers before a session is opened. The Apache client does not report why
- * it cannot connect: it logs a stack trace per attempt, and spends much of the TTL on a silent
- * server.
+ * Sends ZooKeeper's status command, {@code srvr}, to servers before a session is opened. This is
+ * needed because the Apache client does not report why it cannot connect: it logs a stack trace per
+ * attempt, and spends much of the session timeout on an unresponsive server.
  *
  * <p>Thread-safe. Calls block until they time out or the probe is closed.
  */

@@ -16,15 +16,17 @@ import org.apache.zookeeper.client.HostProvider;
 import org.apache.zookeeper.client.StaticHostProvider;
 
 /**
- * Starts at a server known to be up, then rotates through all. Used by the client's send thread.
+ * Chooses the server for each connection attempt of the Apache ZooKeeper client: first a server
+ * known to be up, then all in rotation. Used by that client's send thread.
  */
 final class ServerRotation implements HostProvider {
 
-  // The Apache client's default is one second per round, in addition to its random backoff of up to
-  // a second.
+  // The pause after all servers have been tried. The Apache client's default is one second, in
+  // addition to its random backoff of up to a second.
   private static final long ROUND_DELAY_MILLIS = 50;
 
-  // A session is renewed three times per timeout, so its leases outlast one stalled attempt.
+  // Limits a connection attempt to a third of the session timeout. A session is renewed three times
+  // per timeout, so its leases then outlast one stalled attempt.
   private static final int ATTEMPTS_PER_SESSION_TIMEOUT_MIN = 3;
 
   private final StaticHostProvider allServers;
@@ -60,7 +62,7 @@ final class ServerRotation implements HostProvider {
   @Override
   public int size() {
     if (!started) {
-      // Connector limits the first connection.
+      // The first attempt needs no limit here, because Connector applies the connect timeout to it.
       return allServers.size();
     }
     long attempts = (grantedMillis() + attemptTimeoutMillis - 1) / attemptTimeoutMillis;

@@ -62,7 +62,8 @@ final class ServerSearch {
     if (reply.serving()) {
       found.complete(reply);
     } else {
-      // Usually a leader election, which is worth waiting for.
+      // A server that is up but not serving is usually in a leader election, which is worth waiting
+      // for.
       synchronized (this) {
         noQuorum = true;
         pendingTasks++;

@@ -105,7 +105,8 @@ public final class SessionHandle {
         .thenApply(
             done -> {
               watcher = stateWatcher;
-              // Cached, because the client resets it when the session expires.
+              // The timeout is cached, because the Apache client resets its own value when the
+              // session expires.
               sessionTimeout = Duration.ofMillis(client.getSessionTimeout());
               if (sessionTimeout.isZero() || !client.getState().isAlive()) {
                 throw failure(Code.SESSIONEXPIRED, "/", "");

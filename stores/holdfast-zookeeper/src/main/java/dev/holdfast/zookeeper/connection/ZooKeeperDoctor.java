@@ -23,7 +23,8 @@ import org.apache.zookeeper.KeeperException.Code;
 import org.apache.zookeeper.ZooDefs;
 
 /**
- * Runs one diagnosis, opening a session on each server. Blocking calls run on dedicated threads.
+ * Checks the health and configuration of the servers for {@code LockClient.diagnose()}, opening a
+ * session on each. An instance runs once. Blocking calls run on dedicated threads.
  */
 final class ZooKeeperDoctor {
 
@@ -187,7 +188,8 @@ final class ZooKeeperDoctor {
         // A write, so that a lagging follower cannot miss the node.
         handle.zk().setData(testNodePath, new byte[0], -1);
       } catch (KeeperException.NoNodeException otherEnsemble) {
-        // Throws if the node is gone because its session expired.
+        // The node may also be missing because its session expired. In that case this delete
+        // throws, which prevents a false finding.
         first.zk().delete(testNodePath, -1);
         return false;
       }

@@ -20,7 +20,8 @@ import org.apache.zookeeper.Op;
 
 /**
  * Executes one latch request: reads the latest round, writes on condition that the round is
- * unchanged, and retries on a conflict.
+ * unchanged, and retries on a conflict. A round is one use of the latch, from setting its count
+ * until the count reaches zero; it is open while the count is positive.
  */
 public final class LatchOperation {
   private final SessionCalls calls;

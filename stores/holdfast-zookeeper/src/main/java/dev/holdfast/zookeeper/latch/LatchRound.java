@@ -21,9 +21,12 @@ import org.apache.zookeeper.CreateMode;
 import org.apache.zookeeper.Op;
 
 /**
- * The latest round of a latch. The round number is the czxid of the state node, and the state
- * node's version is the number of count-downs. A transaction cannot compare a czxid, so it
- * identifies the round by checking a marker node with a unique name.
+ * The latest round of a latch. A round is one use of the latch, from setting its count until the
+ * count reaches zero.
+ *
+ * <p>The round number is the czxid (the ID of the creating transaction) of the latch's state node,
+ * and that node's version is the number of count-downs. A transaction cannot compare a czxid, so it
+ * identifies the round by checking for the round's marker, an empty node with a unique name.
  *
  * @param node the state node
  */
@@ -88,7 +91,10 @@ public record LatchRound(Node node) {
     return sibling("await~" + number() + "~" + NodePaths.escape(id.value()));
   }
 
-  /** The node that makes a count-down idempotent. */
+  /**
+   * The path of the node that records a count-down, so that a retry of the same request is not
+   * counted twice.
+   */
   String countDownPath(RequestId id) {
     return sibling(
         "tally/"

@@ -7,9 +7,13 @@ import java.util.Optional;
 
 /**
  * The name of a queue node, {@code v1~SESSION~UNITS~REQUEST~lock-COUNTER}. It carries enough
- * information to determine the holders from one listing. Any other name that ends in the word
- * {@code lock-COUNTER}, such as one written by Curator or a later Holdfast version, counts as an
- * exclusive request.
+ * information to determine the holders from one listing. SESSION is the session ID in hexadecimal,
+ * or {@code hold} for the persistent node of a minimum hold. UNITS is the requested share of the
+ * resource, such as a number of permits, or {@code all} for exclusive access. REQUEST is the
+ * request ID.
+ *
+ * <p>Any other name that ends in the word {@code lock-COUNTER}, such as one written by Curator or a
+ * later Holdfast version, counts as an exclusive request.
  *
  * @param name the whole name
  * @param id the request ID

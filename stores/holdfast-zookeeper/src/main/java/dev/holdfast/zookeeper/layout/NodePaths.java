@@ -28,7 +28,7 @@ public record NodePaths(String root, boolean curator) {
         : of(resource.kind()) + "/" + bucket(name) + "/" + escape(name);
   }
 
-  /** The parent of the buckets of one kind. */
+  /** The parent of all hash buckets of one resource kind. */
   public String of(ResourceKind kind) {
     return root + "/" + kind.name().toLowerCase(Locale.ROOT);
   }
@@ -48,7 +48,10 @@ public record NodePaths(String root, boolean curator) {
     return sessions() + "/" + sessionId(id);
   }
 
-  /** The node through which waiters notify a session's holders. */
+  /**
+   * The path of the node that waiters write to, to notify a session that one of its locks is
+   * contended.
+   */
   public String contention(long session) {
     return session(session) + "~wait";
   }
@@ -85,7 +88,7 @@ public record NodePaths(String root, boolean curator) {
     }
   }
 
-  /** The low byte of a name's CRC-32, in hexadecimal. */
+  /** The hash bucket of a name: the low byte of its CRC-32, in hexadecimal. */
   public static String bucket(String name) {
     CRC32 crc = new CRC32();
     crc.update(name.getBytes(UTF_8));

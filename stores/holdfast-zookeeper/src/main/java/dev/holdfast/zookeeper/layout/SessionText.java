@@ -10,9 +10,10 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The data of a session node: a header line, then one line per unacknowledged revocation.
+ * The data of the ephemeral node that represents a session: a header line, then one line per
+ * unacknowledged revocation, with the fields of a {@link Notice} separated by spaces.
  *
- * @param header the client and its session timeout
+ * @param header the client's identity and its session timeout, as {@code key=value} pairs
  * @param notices the revocations
  */
 public record SessionText(String header, List<Notice> notices) {

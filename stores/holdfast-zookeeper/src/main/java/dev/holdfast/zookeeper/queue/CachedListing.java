@@ -21,13 +21,14 @@ import java.util.TreeMap;
 import java.util.function.Predicate;
 
 /**
- * The listing of a long queue, kept up to date by checking whether a few nodes still exist (a
- * probe) instead of listing the queue again.
+ * The listing of a long lock or semaphore queue, kept up to date by checking whether a few nodes
+ * still exist (a probe) instead of listing the queue again.
  *
  * <p>New entries join at the tail, so the cache, minus the entries known to be deleted, contains
- * every entry that is ahead of a cached waiter. If a waiter holds according to the cache, it
- * therefore also holds in the real queue. There are two exceptions, and each probe checks for both:
- * a deleted holder has left a minimum hold, or the permits have changed.
+ * every entry that is ahead of a cached waiter. If the cache shows a waiter as granted, it is
+ * therefore also granted in the real queue. There are two exceptions, and each probe checks for
+ * both: a deleted holder has left a minimum hold (a node that keeps the lock reserved after its
+ * release), or the permits have changed.
  *
  * <p>Confined to the serial executor of {@link QueueWatches}.
  */

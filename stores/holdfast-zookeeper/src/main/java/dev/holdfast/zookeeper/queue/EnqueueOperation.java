@@ -37,8 +37,8 @@ final class EnqueueOperation {
   // Twice the size of a typical node name, so that the listing of a full queue still fits into one
   // reply.
   private static final int BYTES_PER_ENTRY = 128;
-  // A semaphore has two children that are not queue entries: the permits node and the instance
-  // marker.
+  // A semaphore has two children that are not queue entries: the permits node, and a marker that
+  // distinguishes it from an earlier semaphore of the same name.
   private static final int OTHER_SEMAPHORE_NODES = 2;
 
   private final SessionCalls calls;
@@ -71,7 +71,7 @@ final class EnqueueOperation {
     this.data = text.format();
     this.parent = calls.paths().of(resource);
     this.prefix = parent + "/" + EntryName.prefix(calls.session(), text.units(), id);
-    // Curator's layout needs the listing to detect an overflow.
+    // Curator's layout needs the listing to detect an overflow of the sequence counter.
     this.needsListing = needsListing || calls.paths().curator();
     this.deadlineNanos = deadlineNanos;
   }
@@ -152,7 +152,11 @@ final class EnqueueOperation {
             });
   }
 
-  /** A plain create costs the server less, and suffices while no other client uses the lock. */
+  /**
+   * Creates the node without a transaction, which costs the server less. If the new node directly
+   * follows this session's previous, already deleted node, no other request is queued and the lock
+   * is granted.
+   */
   private CompletableFuture<Position> createWithoutTransaction(OnlyChild previousNode) {
     return calls
         .append(prefix, data, deadlineNanos)

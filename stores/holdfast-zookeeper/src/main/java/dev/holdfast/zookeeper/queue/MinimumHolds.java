@@ -23,17 +23,19 @@ import org.apache.zookeeper.CreateMode;
 import org.apache.zookeeper.Op;
 
 /**
- * Stores a minimum hold as a persistent hold node next to the holder's ephemeral node. The hold's
- * end time refers to the leader's clock. Both nodes are always written together. Once the holder is
- * gone and the end time has passed, any {@link QueueReader} deletes the hold node. Thread-safe.
+ * Stores minimum holds, which keep a lock unavailable until a given time even if its holder
+ * releases it or crashes. Each is a persistent node (the hold node) next to the holder's ephemeral
+ * node. The end time refers to the ZooKeeper leader's clock. Both nodes are always written
+ * together. Once the holder is gone and the end time has passed, any {@link QueueReader} deletes
+ * the hold node. Thread-safe.
  */
 public final class MinimumHolds {
   private final SessionCalls calls;
   private final Map<RequestId, Scheduler.Timer> cleanups = new ConcurrentHashMap<>();
-  // The end of each hold whose request is not released yet.
+  // The end time of each minimum hold whose request is not released yet.
   private final Map<RequestId, Long> endMillisByRequest = new ConcurrentHashMap<>();
 
-  /** Manages the holds of one session. */
+  /** Manages the minimum holds of one session. */
   public MinimumHolds(SessionCalls calls) {
     this.calls = calls;
   }
@@ -114,7 +116,10 @@ public final class MinimumHolds {
         .thenApply(WriteResult::ok);
   }
 
-  /** The end time of a hold on the leader's clock; {@code Long.MAX_VALUE} if the data has none. */
+  /**
+   * The end time of a minimum hold on the leader's clock; {@code Long.MAX_VALUE} if the data has
+   * none.
+   */
   public static long endMillis(EntryValue text) {
     return text.minimumHold().map(EntryValue.StoredMinimumHold::endsMillis).orElse(Long.MAX_VALUE);
   }

@@ -32,7 +32,10 @@ public final class NodeBudget {
     return Optional.ofNullable(paths.get(id));
   }
 
-  /** Registers a request that has no node yet; false if the session has too many. */
+  /**
+   * Reserves room for the node that a request is about to create; false if the session's limit
+   * would be exceeded.
+   */
   public boolean reserve(RequestId id, String path) {
     unreserve(id);
     int bytes = bytes(path);
@@ -45,7 +48,7 @@ public final class NodeBudget {
     return true;
   }
 
-  /** Unregisters a request that has no node. */
+  /** Releases a request's reservation, once its node is deleted or was never created. */
   public void unreserve(RequestId id) {
     String path = paths.remove(id);
     if (path != null) {

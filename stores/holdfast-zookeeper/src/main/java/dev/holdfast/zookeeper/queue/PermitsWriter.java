@@ -24,8 +24,8 @@ import org.apache.zookeeper.Op;
 /**
  * Applies one change of a semaphore's permits, if possible in one transaction that also removes the
  * waiters that need more permits than remain. If the queue is too busy or too long for that, only
- * the permit count is written and the existing entries are marked as unsettled; such waiters then
- * remove themselves.
+ * the permits node is written, with a note that the existing entries were not checked against the
+ * new count. Waiters that need too many permits then remove themselves.
  */
 public final class PermitsWriter {
   private static final int ATOMIC_ATTEMPTS = 5;
@@ -89,8 +89,8 @@ public final class PermitsWriter {
               deadlineNanos);
     } else {
       int version = stored.get().version();
-      // Node versions restart when a semaphore is deleted and created again, so the instance
-      // markers are checked too.
+      // Node versions restart when a semaphore is deleted and created again, so the transaction
+      // also checks the uniquely named marker node that was created with the semaphore.
       List<Op> ops = new ArrayList<>();
       listing.markers().forEach(marker -> ops.add(Op.check(marker, SessionCalls.ANY_VERSION)));
       ops.addAll(

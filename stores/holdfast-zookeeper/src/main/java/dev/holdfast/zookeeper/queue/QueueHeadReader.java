@@ -50,7 +50,8 @@ public final class QueueHeadReader {
 
   private CompletableFuture<QueuePrefix> load(QueueListing listing, int nodes) {
     List<EntryName> names = listing.names();
-    // After an overflow, the names do not give the order.
+    // After the sequence counter has overflowed, the node names do not give the order, so all nodes
+    // are loaded.
     int end = listing.overflowed() ? names.size() : Math.min(nodes, names.size());
     // A minimum hold has the same counter as its holder. Both are loaded, or the hold would appear
     // to have outlived the holder.

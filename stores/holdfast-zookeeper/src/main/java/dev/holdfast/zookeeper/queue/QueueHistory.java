@@ -9,8 +9,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A session's last observation of each queue, from which it picks the cheapest way to enqueue.
- * Thread-safe; a missing or outdated record costs at most one more round trip.
+ * A session's last observation of each lock's queue, from which it picks the cheapest way to
+ * enqueue. Thread-safe; a missing or outdated observation costs at most one more round trip.
  */
 final class QueueHistory {
   private static final int QUEUES_MAX = 1024;
@@ -73,7 +73,10 @@ final class QueueHistory {
         (same, last) -> last.node().path().equals(path) ? new LastNode(last.node(), true) : null);
   }
 
-  /** Removes the record of a lock's last only child, and returns it if that node is deleted. */
+  /**
+   * Forgets the last {@link OnlyChild} of a lock. Returns it if its node has been deleted, and null
+   * otherwise.
+   */
   @Nullable OnlyChild pollDeletedOnlyChild(ResourceId lock) {
     LastNode last = uncontended.remove(lock);
     return last != null && last.deleted() ? last.node() : null;

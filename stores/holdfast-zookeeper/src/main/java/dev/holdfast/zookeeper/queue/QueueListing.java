@@ -35,8 +35,9 @@ record QueueListing(
   static final String INSTANCE_MARKER_PREFIX = "instance~";
 
   /**
-   * A placeholder for {@link PermitsValue#uncertainUpTo} that marks every entry created before this
-   * write of the permits node. Readers replace it with the zxid of that write.
+   * A placeholder for {@link PermitsValue#uncertainUpTo}, the sequence number up to which entries
+   * were not checked against a reduced permit count. The correct value is the zxid of the write to
+   * the permits node, which the writer cannot know in advance, so readers substitute it.
    */
   static final long WRITE_ZXID_PLACEHOLDER = Token.SEQUENCE_MAX;
 
@@ -127,8 +128,8 @@ record QueueListing(
     EntryValue text = EntryValue.parse(node.text());
     long czxid = node.stat().getCzxid();
     if (name.isMinimumHold()) {
-      // A hold has no session. Its czxid serves as the session ID, so that views can find its
-      // remaining time.
+      // A minimum hold has no session. Its czxid serves as the session ID, under which inspection
+      // finds its remaining time.
       return new QueueEntry(
           new RequestId("hold:" + name.id()),
           path,

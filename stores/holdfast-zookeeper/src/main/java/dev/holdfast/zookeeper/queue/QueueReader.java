@@ -26,8 +26,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads one queue, loading as few nodes as the caller needs, and deletes the expired minimum holds
- * that it finds.
+ * Reads the queue of one lock or semaphore, loading as few nodes as the caller needs. Also deletes
+ * the expired minimum holds that it finds: persistent nodes that kept the lock reserved after its
+ * holder was gone.
  */
 public final class QueueReader {
   private static final int WAITERS_TO_LOAD_MAX = 8;
@@ -161,9 +162,9 @@ public final class QueueReader {
   }
 
   /**
-   * Adds the paths of the nodes whose data determines whether the request holds. A node's name is
-   * enough unless the entry may have shrunk, or may have been granted before the permits were
-   * reduced.
+   * Adds the paths of the nodes whose data determines whether the request is granted. A node's name
+   * is enough unless the entry may have released some of its units, or may have been granted before
+   * the permits were reduced.
    */
   private void addRelevantPaths(QueueSnapshot queue, RequestId request, Set<String> pathsToLoad) {
     Optional<QueueEntry> own = queue.find(request);
@@ -185,8 +186,8 @@ public final class QueueReader {
   }
 
   /**
-   * Returns the expired holds whose holder is gone. While the holder exists, it can still extend
-   * its hold.
+   * Returns the expired minimum holds whose holder is gone. While the holder exists, it can still
+   * extend its minimum hold.
    */
   private List<Node> expiredMinimumHolds(QueueListing listing, Map<String, Node> nodes) {
     List<Node> expired = new ArrayList<>();

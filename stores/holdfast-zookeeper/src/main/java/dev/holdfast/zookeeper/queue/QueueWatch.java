@@ -135,8 +135,8 @@ final class QueueWatch {
       signal = null;
       watchedReads.remove(expected.predecessor());
       markPossiblyDeleted(expected.predecessor());
-      // Reported as not current, because the signal does not prove that the waiter's own node still
-      // exists.
+      // The snapshot is flagged as possibly outdated, because the release signal does not prove
+      // that the waiter's own node still exists.
       observer.onQueue(expected.queueAfterRelease(), false);
     } else if (watchedReads.remove(path) != null) {
       markPossiblyDeleted(path);

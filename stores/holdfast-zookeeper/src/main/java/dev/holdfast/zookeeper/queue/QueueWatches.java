@@ -15,7 +15,8 @@ import org.apache.zookeeper.Watcher;
 import org.apache.zookeeper.Watcher.Event.EventType;
 
 /**
- * The queue watches of one session.
+ * Keeps a {@link QueueWatch} for each lock or semaphore on which a session waits, and routes
+ * ZooKeeper's watch events to it.
  *
  * <p>Thread-safe: state changes only in tasks of the serial executor. All nodes share one watcher
  * object, so that cancelled waits do not accumulate watchers in the Apache client.

@@ -54,7 +54,10 @@ record ReleaseSignal(String predecessor, QueueEntry waiter) {
     return predecessor + SUFFIX;
   }
 
-  /** The queue after the signal. Its tail is unknown. */
+  /**
+   * The queue once the signal has arrived: the waiter is the only holder, and the entries behind it
+   * are unknown.
+   */
   QueueSnapshot queueAfterRelease() {
     return new QueueSnapshot(Request.ALL, Optional.empty(), List.of(waiter), List.of(), 0, true, 0);
   }

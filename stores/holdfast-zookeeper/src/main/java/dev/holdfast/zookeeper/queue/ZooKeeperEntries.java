@@ -24,7 +24,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.apache.zookeeper.Op;
 
 /**
- * One session's queue entries, as ephemeral sequential nodes. Thread-safe.
+ * Stores one session's lock and semaphore requests as queue entries: ephemeral sequential nodes.
+ * Thread-safe.
  *
  * <p>A create whose response was lost cannot take effect after a later {@code sync}: requests on
  * one connection execute in order, and the leader rejects those from a server that the session has
@@ -35,10 +36,10 @@ public final class ZooKeeperEntries implements EntryStore {
   private final NodeBudget budget;
   private final QueueWatches watches;
   private final QueueHistory history = new QueueHistory();
-  // Requests that send a release signal: they had to wait, or may still have to, and their nodes
-  // are unchanged. Only an optimization hint.
+  // Requests whose release sends a ReleaseSignal, which saves the next waiter a listing. They had
+  // to wait, or may still have to, and their nodes are unchanged. Only an optimization hint.
   private final Set<RequestId> signalOnRelease = ConcurrentHashMap.newKeySet();
-  // Holders whose notification is not sent yet.
+  // Holders for which a notification that a waiter has arrived is queued but not sent yet.
   private final Set<RequestId> pendingNotifications = ConcurrentHashMap.newKeySet();
 
   /** Creates the entry store of a session. */

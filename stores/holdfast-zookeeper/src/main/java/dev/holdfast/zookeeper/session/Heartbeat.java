@@ -13,7 +13,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.apache.zookeeper.Op;
 
-/** Renews a session through the quorum. Thread-safe. */
+/**
+ * Renews a session with a write, which succeeds only if a quorum of servers commits it. {@link
+ * LivenessProof} derives from these writes how long the session is certain to last. Thread-safe.
+ */
 final class Heartbeat {
   private final SessionCalls calls;
   private final boolean standalone;
@@ -28,7 +31,7 @@ final class Heartbeat {
 
   /**
    * Creates a heartbeat. The Apache client's pings would keep the session alive forever, so {@code
-   * onIdle} is called to end the session once the engine has stopped renewing it.
+   * onIdle} is called to end the session once no renewal has been sent for a whole session timeout.
    */
   Heartbeat(SessionCalls calls, boolean standalone, Runnable onIdle) {
     this.calls = calls;

@@ -16,9 +16,13 @@ import org.apache.zookeeper.Watcher;
 import org.apache.zookeeper.Watcher.Event.EventType;
 
 /**
- * Watches the two nodes through which other clients notify a session of revocations and new
- * waiters. A read that fails is retried with the next renewal. Any thread may call; the serial
- * executor guards the fields.
+ * Watches the two nodes through which other clients notify a session: the session node receives
+ * revocation notices, and the contention node the ID of a holder that has a new waiter. If several
+ * writes to the contention node are merged into one event, any of the session's locks may be
+ * contended.
+ *
+ * <p>A read that fails is retried with the next renewal. Any thread may call; the serial executor
+ * guards the fields.
  */
 final class Inbox implements Watcher {
   private final SessionCalls calls;

@@ -38,8 +38,8 @@ final class LivenessProof {
   }
 
   /**
-   * Whether a zxid comes from a standalone server, which expires sessions itself. Only standalone
-   * servers use epoch 0.
+   * Whether a zxid (transaction ID) comes from a standalone server, which expires sessions itself.
+   * The upper 32 bits are the leader epoch, which is 0 only on standalone servers.
    */
   static boolean isStandalone(long zxid) {
     return zxid >>> 32 == 0;

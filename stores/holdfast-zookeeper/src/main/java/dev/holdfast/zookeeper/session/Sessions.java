@@ -30,9 +30,10 @@ import org.apache.zookeeper.Watcher;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A store's ZooKeeper sessions. Queries use any open session, so that a client normally has one
- * connection. While no session is open, they share a spare session. Thread-safe: the monitor guards
- * the spare session and its user count.
+ * A store's ZooKeeper sessions. Queries, such as inspection and listing, use any open session, so
+ * that a client normally has one connection. While no session is open, they share a spare session,
+ * which is opened only for them and holds no locks. Thread-safe: the monitor guards the spare
+ * session and its user count.
  */
 public final class Sessions {
   private static final System.Logger LOG = System.getLogger(Sessions.class.getName());
@@ -83,8 +84,9 @@ public final class Sessions {
   }
 
   /**
-   * Translates a failure to create the session's nodes. If local sessions cannot be upgraded, only
-   * the leader returns a specific error; a follower reports the session as expired.
+   * Translates a failure to create the session's nodes. ZooKeeper's local sessions, which exist on
+   * one server only, cannot create ephemeral nodes unless upgrading is enabled. Only the leader
+   * returns a specific error for that; a follower reports the session as expired.
    */
   private HoldfastException registrationFailed(SessionCalls calls, Throwable failure) {
     return CallException.isExpiry(failure) && consecutiveExpiries.incrementAndGet() > 1

@@ -45,7 +45,8 @@ import org.apache.zookeeper.WatchedEvent;
 /** A Holdfast session backed by a dedicated ZooKeeper session. Thread-safe. */
 public final class ZooKeeperSession extends OrderedSession {
   /**
-   * Frequent enough that the time proven by {@link LivenessProof} is always less than half a
+   * Renewals per session timeout in an ensemble. A renewal is proven only by a later one (see
+   * {@link LivenessProof}); at this rate, the last proven renewal is always less than half a
    * timeout old.
    */
   private static final int ENSEMBLE_RENEWALS_PER_TTL = 10;
@@ -220,7 +221,8 @@ public final class ZooKeeperSession extends OrderedSession {
   public CompletionStage<HoldAnswer> holdAtLeast(
       ResourceId resource, RequestId id, Duration minimum) {
     entries.beforeUpdate(id);
-    // Curator would wait forever behind a persistent node.
+    // A minimum hold is a persistent node, which Curator would never delete and would wait behind
+    // forever.
     return calls.paths().curator()
         ? completedFuture(HoldAnswer.UNSUPPORTED)
         : call(

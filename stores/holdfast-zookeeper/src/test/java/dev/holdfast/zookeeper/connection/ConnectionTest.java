@@ -106,7 +106,7 @@ class ConnectionTest {
 
       follower.pause();
       for (int i = 0; i < 5; i++) {
-        // The Apache client alone would wait a third of the TTL for the silent member.
+        // On its own, the Apache client would wait a third of the TTL for the paused server.
         assertCanAcquire(withLongTimeouts(ensemble.uri() + "?ttl=5m"));
       }
 
@@ -127,7 +127,8 @@ class ConnectionTest {
       server.kill();
       await().atMost(WAIT).until(() -> !holder.status().sessions().get(0).attached());
       server.restart();
-      // A release waits for three seconds, and the reconnect can take longer.
+      // Waits for the reconnect first, because it can take longer than the three-second timeout of
+      // the release below.
       await().atMost(WAIT).until(() -> holder.status().sessions().get(0).attached());
 
       try (LockClient other = withLongTimeouts(server.uri()).connect()) {

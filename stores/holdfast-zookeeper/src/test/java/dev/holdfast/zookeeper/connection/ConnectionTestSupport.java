@@ -43,7 +43,9 @@ final class ConnectionTestSupport {
     }
   }
 
-  /** Returns one "check STATUS" per finding. */
+  /**
+   * Diagnoses the store, and returns each finding's check name and status, such as "version OK".
+   */
   static List<String> diagnose(String uri) {
     try (LockClient client = withLongTimeouts(uri).lazyConnect(true).connect()) {
       return client.diagnose().stream().map(found -> found.check() + " " + found.status()).toList();

@@ -17,7 +17,7 @@ import net.jqwik.api.constraints.IntRange;
 import net.jqwik.api.constraints.NotEmpty;
 import org.apache.zookeeper.common.PathUtils;
 
-/** Node names and session data, with generated input. */
+/** Property-based tests of the formats of node names and session data. */
 class LayoutPropertiesTest {
 
   @Property(seed = "1")

@@ -53,7 +53,10 @@ class StoredTreeTest extends ServerFixture {
     }
   }
 
-  /** Each pattern is a path and its data; {@code #} is a number and {@code *} a word. */
+  /**
+   * Asserts the leaf nodes below a parent. Each pattern is a relative path, a space, and the node's
+   * data; {@code #} matches a number and {@code *} a word.
+   */
   private void assertLeaves(String parent, String... patterns) {
     assertThat(leaves(parent).sorted().toArray(String[]::new))
         .zipSatisfy(

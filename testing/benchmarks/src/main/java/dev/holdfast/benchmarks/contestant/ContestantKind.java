@@ -33,10 +33,10 @@ public enum ContestantKind {
   /** Holdfast, with strict FIFO order across all clients. */
   HOLDFAST_FAIR("holdfast-fair", "Holdfast fair()"),
 
-  /** Holdfast, in the plain key format on a single Redis. */
+  /** Holdfast with {@code redis-plain}, which stores a lock as one string key on a single Redis. */
   HOLDFAST_PLAIN("holdfast-plain", "Holdfast redis-plain://"),
 
-  /** Holdfast, with one client per thread, which rules out local handoffs. */
+  /** Holdfast, with one client per thread, so that a lock is never handed off within a client. */
   HOLDFAST_SESSIONS("holdfast-sessions", "Holdfast, a session for each thread"),
 
   /** Holdfast, through {@code acquire()} and {@code Lease.close()}. */

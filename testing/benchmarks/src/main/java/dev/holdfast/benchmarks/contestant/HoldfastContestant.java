@@ -10,7 +10,7 @@ import java.util.concurrent.Callable;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** Holdfast with its defaults. */
+/** The benchmark adapter for Holdfast, with its default settings. */
 public final class HoldfastContestant implements Contestant {
 
   /**
@@ -33,7 +33,8 @@ public final class HoldfastContestant implements Contestant {
 
   /** Adds the options that every benchmark client needs to a server's address. */
   public static String address(String uri) {
-    // Without longestTtl, newly started Redlock nodes would not count towards the quorum.
+    // A restarted Redlock node is left out of the quorum until longestTtl has passed. These nodes
+    // are new and have lost no locks.
     return uri + LONG_CONNECT_TIMEOUT + (uri.startsWith("redlock") ? "&longestTtl=0s" : "");
   }
 

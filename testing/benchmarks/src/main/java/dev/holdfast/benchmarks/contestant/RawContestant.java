@@ -40,7 +40,8 @@ final class RawContestant implements Contestant {
   }
 
   /**
-   * Values are unique per acquisition, as required, without the cost of a random number each time.
+   * Stores a unique value per acquisition, as the recipe requires. A counter avoids the cost of a
+   * random number each time.
    */
   private final class RawLock implements BenchLock {
 

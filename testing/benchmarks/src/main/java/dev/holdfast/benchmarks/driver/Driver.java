@@ -25,14 +25,19 @@ import org.jspecify.annotations.Nullable;
  * prepare CONTESTANT URI PRIMITIVE THREADS KEY HOLD PAUSE
  *                       connect unless connected, and set the {@link Workload}
  * run CONTESTANT START END HOLDS
- *                       run cycles from START to END (monotonic times), and write the holds to
- *                       the file HOLDS unless it is "-"; the result is a {@link SliceResult}
+ *                       acquire and release from START to END (monotonic times), and write
+ *                       the times of each hold to the file HOLDS unless it is "-"; the
+ *                       result is a {@link SliceResult}
  * warm ...              the same, without holding or pausing
  * connect URI           connect a {@link HoldingClient}
  * hold PREFIX COUNT     acquire that many locks; the result is the heap's growth in bytes
- * close                 close the holder; the result is the time that took in nanoseconds
+ * close                 close that client; the result is the time that took in nanoseconds
  * (end of input)        close and exit
  * </pre>
+ *
+ * <p>CONTESTANT is the lock implementation, and PRIMITIVE the kind of lock. KEY is the lock that
+ * all threads share, or "-" for one each. HOLD and PAUSE are the nanoseconds before and after each
+ * release.
  *
  * <p>On an error it replies {@code failed}, with the exception messages on the same line, and
  * exits. Nothing else is written to standard output.

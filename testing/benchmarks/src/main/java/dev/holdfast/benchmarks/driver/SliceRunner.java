@@ -13,7 +13,10 @@ import java.util.Objects;
 import java.util.TreeMap;
 import org.HdrHistogram.Histogram;
 
-/** Runs a workload in time slices. Each slice uses new threads but the same locks. */
+/**
+ * Runs a benchmark workload in time slices, the short periods in which one lock library is
+ * measured. Each slice uses new threads but the same locks.
+ */
 final class SliceRunner {
 
   private static final String WORKER_GROUP = "worker";
@@ -22,7 +25,8 @@ final class SliceRunner {
    * The outcome of one slice.
    *
    * @param result the measurements
-   * @param holds one log per thread; empty if holds were not logged
+   * @param holds for each thread, the times at which it held the lock; empty if they were not
+   *     logged
    */
   record Outcome(SliceResult result, List<HoldLog> holds) {}
 

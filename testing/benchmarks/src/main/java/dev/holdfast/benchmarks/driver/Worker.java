@@ -8,8 +8,8 @@ import org.HdrHistogram.Histogram;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs one thread's cycles during a slice. Its fields are confined to that thread, and are read
- * only after joining it.
+ * Acquires and releases a lock in a loop for one measured period (a slice), and times each cycle.
+ * Its fields are confined to its thread, and are read only after joining it.
  */
 final class Worker implements Runnable {
 

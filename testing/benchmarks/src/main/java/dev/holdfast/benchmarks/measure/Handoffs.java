@@ -7,8 +7,9 @@ import org.HdrHistogram.Histogram;
 /**
  * Measures the latency of lock handoffs between processes.
  *
- * <p>The holds of all threads are merged in time order. Consecutive holds in different processes
- * are a handoff. Overlapping holds violate mutual exclusion, and are counted too.
+ * <p>A hold is the interval in which one thread held the lock. The holds of all threads are merged
+ * in time order. Consecutive holds in different processes are a handoff. Overlapping holds violate
+ * mutual exclusion, and are counted too.
  */
 public final class Handoffs {
 

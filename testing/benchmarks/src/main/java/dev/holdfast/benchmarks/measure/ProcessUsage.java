@@ -4,11 +4,11 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * The resources that a process used in one slice.
+ * The resources that a benchmark process used in one measured time slice.
  *
  * @param cpuNanos CPU time of the whole process
- * @param cpuNanosByGroup CPU time of the Java threads by thread group, excluding the JIT compiler
- *     and garbage collector
+ * @param cpuNanosByGroup CPU time of the Java threads, grouped by their names without numbers;
+ *     excludes the JIT compiler and garbage collector
  * @param allocatedBytes heap that the Java threads allocated
  * @param jitNanos how long the JIT compilers were busy
  */

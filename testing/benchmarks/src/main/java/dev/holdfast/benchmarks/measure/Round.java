@@ -1,7 +1,8 @@
 package dev.holdfast.benchmarks.measure;
 
 /**
- * The measurements of one contestant in one round.
+ * The measurements of one contestant (lock implementation) in one benchmark round. A cycle is one
+ * acquire and one release.
  *
  * @param clients the combined result of its processes
  * @param server the server's resource usage during that time

@@ -12,7 +12,11 @@ import java.util.DoubleSummaryStatistics;
 import java.util.List;
 import org.HdrHistogram.Histogram;
 
-/** Formats the results of one case as text. */
+/**
+ * Formats the results of one benchmark case as text, with a row per contestant (lock
+ * implementation). A cycle is one acquire and one release. "begin-entry" and "end-entry" are the
+ * times from the start and the end of a release to the next holder's acquisition.
+ */
 public final class CaseReport {
 
   private static final List<String> HEADER =

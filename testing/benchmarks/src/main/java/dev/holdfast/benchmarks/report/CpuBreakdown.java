@@ -9,7 +9,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeSet;
 
-/** Formats one contestant's CPU time by server command and by client thread. */
+/**
+ * Formats the CPU time of one contestant (lock implementation) by server command and by client
+ * thread, per acquire-release cycle.
+ */
 final class CpuBreakdown {
 
   private CpuBreakdown() {}

@@ -10,11 +10,12 @@ import java.util.Optional;
 import java.util.stream.IntStream;
 
 /**
- * A measured comparison.
+ * The measured throughput of Holdfast relative to a peer, that is, another lock library.
  *
- * @param holdfast Holdfast's median cycles per second
+ * @param holdfast Holdfast's median acquire-release cycles per second
  * @param peer the peer's median cycles per second
- * @param spread the distribution of the per-round ratios, in which drift between rounds cancels out
+ * @param spread the median and range of the per-round ratios; comparing within a round cancels out
+ *     changes in machine load
  */
 record Ratio(
     BenchCase benchCase, Comparison comparison, double holdfast, double peer, Spread spread) {

@@ -3,8 +3,9 @@ package dev.holdfast.benchmarks.report;
 import java.util.List;
 
 /**
- * Draws each ratio as a bar that starts at 1 on a logarithmic axis. The chart has its own
- * background, because an embedded image cannot detect whether the page around it is light or dark.
+ * Draws each ratio of Holdfast's throughput to another library's (the peer's) as a bar that starts
+ * at 1 on a logarithmic axis. The chart has its own background, because an embedded image cannot
+ * detect whether the page around it is light or dark.
  */
 final class RatioChart {
 

@@ -20,7 +20,10 @@ import java.util.stream.DoubleStream;
 import java.util.stream.Stream;
 import org.HdrHistogram.Histogram;
 
-/** Collects the results of a run into the tables and the chart of docs/performance.md. */
+/**
+ * Collects the benchmark results into the tables and the chart of docs/performance.md. A peer is
+ * another lock library, and a cycle is one acquire and one release.
+ */
 public final class Summary {
 
   private static final int BYTES_PER_LOCK_TARGET = 600;

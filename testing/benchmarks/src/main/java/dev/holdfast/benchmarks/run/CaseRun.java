@@ -17,7 +17,7 @@ import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
 /**
- * Measures all contestants of one case.
+ * Measures all contestants (lock implementations) of one benchmark case.
  *
  * <p>All are started and warmed up first. They then run one at a time, in an order that rotates
  * each round, so that background load affects them equally. A contestant that fails is dropped, and

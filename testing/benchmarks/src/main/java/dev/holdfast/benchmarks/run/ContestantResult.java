@@ -7,11 +7,11 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * The result of one contestant in one case.
+ * The result of one contestant (lock implementation) in one benchmark case.
  *
  * @param kind the contestant
  * @param rounds its measurements; at least one unless it failed
- * @param commandsPerCycle the number of client commands per cycle, by name
+ * @param commandsPerCycle the number of client commands per acquire-release cycle, by name
  * @param failure the error message, if it failed
  */
 public record ContestantResult(
@@ -27,7 +27,8 @@ public record ContestantResult(
   }
 
   /**
-   * Whether the figures can be published: the contestant did not fail, and no two holds overlapped.
+   * Whether the figures can be published: the contestant did not fail, and two threads never held
+   * the lock at once.
    */
   public boolean isValid() {
     return failure.isEmpty() && total().handoffs().overlaps() == 0;

@@ -21,7 +21,10 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 
-/** Drives the processes of one contestant in one case. Not thread-safe. */
+/**
+ * Drives the processes of one contestant (lock implementation) in one benchmark case. They acquire
+ * and release in slices, which are short measured periods. Not thread-safe.
+ */
 final class ContestantRun {
 
   /**

@@ -24,7 +24,10 @@ final class DriverProcess implements AutoCloseable {
   private static final Duration REPLY_TIMEOUT = Duration.ofMinutes(2);
   private static final String DONE = "done ";
 
-  /** The JVM itself may write other lines, as it does when a recording begins. */
+  /**
+   * Matches the driver's replies. The JVM itself may write other lines, for example when a flight
+   * recording begins.
+   */
   private static final Pattern REPLY = Pattern.compile("(done|failed)( .*)?");
 
   private final String name;

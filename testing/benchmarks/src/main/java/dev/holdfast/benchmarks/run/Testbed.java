@@ -15,8 +15,8 @@ import org.jspecify.annotations.Nullable;
 public final class Testbed implements AutoCloseable {
 
   /**
-   * The options of every JVM that runs cycles. Compiler threads must not exit, because their share
-   * of the JIT time would be lost.
+   * The options of every JVM that runs an acquire-release workload. Compiler threads must not exit,
+   * because JIT time is summed over the live ones.
    */
   public static final List<String> COMMON_OPTIONS =
       List.of("-Xms128m", "-Xmx512m", "-XX:-UseDynamicNumberOfCompilerThreads");

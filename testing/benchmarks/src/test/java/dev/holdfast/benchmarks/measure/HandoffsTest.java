@@ -89,7 +89,8 @@ class HandoffsTest {
 
   @Test
   void holdsOfAllThreads_areMergedInTimeOrder() throws IOException {
-    // The order is a1 b1 a2 b2, which has three handoffs.
+    // The threads of processes A and B hold the lock in the order A, B, A, B, which makes three
+    // handoffs.
     Handoffs result = new Handoffs();
     result.add(
         List.of(

@@ -21,10 +21,10 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks the logs of all processes of a run. It is independent of the library and the store, uses
- * only the processes' observations, and reports no violation that a correct lock could produce.
- * {@link ObservedLease} defines when a lease counts as valid, and {@link Violation.Rule} lists the
- * rules.
+ * Checks the {@link HistoryLog} files of all processes of a test run for violations of lock safety.
+ * It is independent of the library and the store, uses only the processes' observations, and
+ * reports no violation that a correct lock could produce. {@link ObservedLease} defines when a
+ * lease counts as valid, and {@link Violation.Rule} lists the rules.
  */
 public final class HistoryChecker {
 

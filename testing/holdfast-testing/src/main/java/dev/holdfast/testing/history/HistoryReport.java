@@ -6,7 +6,8 @@ import java.util.Map;
 import java.util.stream.Collectors;
 
 /**
- * The result of a history check. The counts let a test verify that the check was not vacuous.
+ * The result of a {@link HistoryChecker} run. The counts let a test verify that the check was not
+ * vacuous.
  *
  * @param violations the violated rules; empty if the history is correct
  * @param requests the number of requests
@@ -16,9 +17,10 @@ import java.util.stream.Collectors;
  * @param shared the number of read leases and permits that legally began while others were valid
  * @param exempt the number of leases that a {@link ClockStepWindow} or {@link ForcedSessionEnd}
  *     exempts, wholly or in part
- * @param workIntervals the number of work intervals checked
+ * @param workIntervals the number of checked periods in which a holder worked under its lease
  * @param workOverlaps the number of work intervals that began during conflicting work. This
- *     includes work that continued after its lease had expired, which only a guard can make safe
+ *     includes work that continued after its lease had expired, which is safe only if the protected
+ *     resource checks fencing tokens
  */
 public record HistoryReport(
     List<Violation> violations,

@@ -6,14 +6,18 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * An interval that began while others of the same name were open.
+ * A lease that began while other leases of the same lock or semaphore were still valid. Also used
+ * for the intervals in which their holders worked.
  *
- * @param open the earlier intervals; not empty
- * @param later the interval that began
+ * @param open the earlier leases that were still valid; not empty
+ * @param later the lease that began
  */
 record Overlap(List<ObservedLease> open, ObservedLease later) {
 
-  /** Finds all overlaps, legal or not, among the confirmed intervals of one name. */
+  /**
+   * Finds all overlaps, legal or not, among the intervals of one lock or semaphore. Ignores leases
+   * that were never observed to be valid.
+   */
   static List<Overlap> findAll(List<ObservedLease> intervals) {
     List<Overlap> found = new ArrayList<>();
     List<ObservedLease> open = new ArrayList<>();

@@ -41,8 +41,9 @@ final class TokenRules {
   }
 
   /**
-   * Two confirmed leases that do not overlap were granted in the order in which they were entered,
-   * so their tokens must increase in that order.
+   * A lease is confirmed if it was observed to be valid after its acquisition. Two confirmed leases
+   * that do not overlap were granted in the order in which their acquire calls returned, so their
+   * tokens must increase in that order.
    */
   private void checkIncreasingInAcquisitionOrder() {
     HighestTokens highest = new HighestTokens();

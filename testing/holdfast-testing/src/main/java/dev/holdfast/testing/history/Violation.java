@@ -36,9 +36,9 @@ public record Violation(Rule rule, String message) {
     PERMITS,
 
     /**
-     * The three rules above also apply to the intervals in which holders worked. Each interval ends
-     * no later than the validity deadline that the lease reported before the work, regardless of
-     * what the lease reported afterwards.
+     * {@link #EXCLUSION}, {@link #READ_WRITE} and {@link #PERMITS} also apply to the intervals in
+     * which holders worked. Each interval ends no later than the validity deadline that the lease
+     * reported before the work, regardless of what the lease reported afterwards.
      */
     WORK_OVERLAP,
 

@@ -70,7 +70,10 @@ public final class ChildJvm {
     return this;
   }
 
-  /** Uses the {@link ClassArchive}, which pays off if a module starts ten children or more. */
+  /**
+   * Speeds up the start with a class-data archive ({@link ClassArchive}), which pays off if a
+   * module starts ten child JVMs or more.
+   */
   public ChildJvm withClassArchive() {
     usesClassArchive = true;
     return this;

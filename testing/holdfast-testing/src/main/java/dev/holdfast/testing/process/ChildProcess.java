@@ -16,7 +16,8 @@ public final class ChildProcess {
   private final String name;
 
   /**
-   * Signals are sent through its handle, because {@link Process#destroy} also closes the streams.
+   * Signals are sent through {@link Process#toHandle}, because {@link Process#destroy} also closes
+   * the streams.
    */
   private final Process process;
 

@@ -26,7 +26,10 @@ import java.util.stream.Stream;
  */
 public final class ClassArchive {
 
-  /** Names a folder that lives for one test run. Without it, no archive is built. */
+  /**
+   * The environment variable that names a folder for the archives of one test run. If it is unset,
+   * no archive is built.
+   */
   private static final String FOLDER_VARIABLE = "HOLDFAST_TEST_CLASS_ARCHIVES";
 
   /** The numbers of exited children at which the archive is built or rebuilt. */
@@ -76,7 +79,7 @@ public final class ClassArchive {
     return folder.resolve("archive");
   }
 
-  /** The classes of the current archive. */
+  /** The file that lists the classes in the current archive. */
   private Path archivedClassList() {
     return folder.resolve("archived");
   }

@@ -13,7 +13,10 @@ import java.util.zip.Deflater;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipOutputStream;
 
-/** Replaces the folders of a class path with jars. Several JVMs may do so at once. */
+/**
+ * Replaces the folders of a class path with jars, because a JVM's class-data archive covers only
+ * jars. Several JVMs may do so at once.
+ */
 final class PackedClassPath {
 
   private PackedClassPath() {}
@@ -51,8 +54,8 @@ final class PackedClassPath {
       }
     }
     try {
-      // Unlike a move, a link never replaces an existing jar. A JVM ignores an archive whose jars
-      // have changed.
+      // A JVM ignores a class-data archive whose jars have changed, so an existing jar must not be
+      // replaced. Unlike a move, a link guarantees that.
       Files.createLink(jar, partial);
     } catch (FileAlreadyExistsException packed) {
       // Another JVM has already created the jar.

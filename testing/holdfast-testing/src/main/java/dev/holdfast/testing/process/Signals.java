@@ -68,8 +68,9 @@ final class Signals {
   }
 
   /**
-   * The state letter follows the thread name, which is in parentheses and may contain any
-   * character.
+   * Reads a thread's state letter from its {@code /proc} stat file; {@code T} means stopped, and a
+   * thread that has exited counts as stopped. The letter follows the thread name, which is in
+   * parentheses and may contain any character.
    */
   private static char state(Path stat) throws IOException {
     try {

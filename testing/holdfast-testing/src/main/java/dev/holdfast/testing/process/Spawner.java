@@ -42,7 +42,8 @@ final class Spawner {
   private Spawner() {}
 
   /**
-   * Starts the builder's command. The wrapper execs it, so the pid is that of the command itself.
+   * Starts the builder's command. {@code setpriv} replaces itself with the command, so the pid is
+   * that of the command itself.
    */
   static Process start(ProcessBuilder builder) throws IOException {
     List<String> command = new ArrayList<>(PARENT_DEATH_PREFIX);

@@ -10,7 +10,10 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
-/** The armed traps of a proxy. Thread-safe. */
+/**
+ * The one-shot faults ({@link FaultTrap}) of a proxy that are waiting for a matching message.
+ * Thread-safe.
+ */
 final class ArmedTraps {
 
   private static final Set<FaultTrap.Action> REQUEST_ACTIONS =
@@ -61,7 +64,8 @@ final class ArmedTraps {
   }
 
   /**
-   * Each trap counts every message that it matches. Only the first trap that is due is triggered.
+   * Counts a message against every matching trap, then removes and returns the first trap that has
+   * reached its target count.
    */
   private Optional<FaultTrap> selectTrapToTrigger(
       Set<FaultTrap.Action> actions, @Nullable ProxiedRequest request) {

@@ -48,15 +48,15 @@ public final class FaultTrap {
   }
 
   /**
-   * Counts a message and returns whether the trap is due. Called with the lock of {@link
-   * ArmedTraps} held.
+   * Counts a message, and returns whether the trap has seen enough matching messages to trigger.
+   * Called with the lock of {@link ArmedTraps} held.
    */
   boolean countMessage(@Nullable ProxiedRequest request) {
     if (request != null && !matcher.filter().test(request)) {
       return false;
     }
-    // May become negative: if two traps are due on the same message, only the first is triggered,
-    // and the other keeps counting.
+    // May become negative: if two traps reach zero on the same message, only the first is
+    // triggered, and the other keeps counting.
     matchesUntilTrigger--;
     return matchesUntilTrigger <= 0;
   }

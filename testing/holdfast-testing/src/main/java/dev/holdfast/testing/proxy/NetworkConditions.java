@@ -5,7 +5,10 @@ import java.util.EnumMap;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
-/** The current state of the simulated network. Thread-safe. */
+/**
+ * The delays, bandwidth limit and blocked directions that a proxy currently simulates. A push is a
+ * message that Redis sends without a request. Thread-safe.
+ */
 final class NetworkConditions {
 
   /** State of one direction; immutable and replaced as a whole. */

@@ -6,8 +6,8 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One direction of one connection. A reader thread queues each packet with its due time, and a
- * writer thread forwards it at that time.
+ * Relays one direction of a proxied connection. A reader thread queues each packet with the time at
+ * which the simulated network would deliver it, and a writer thread forwards it at that time.
  */
 final class PacketRelay {
 

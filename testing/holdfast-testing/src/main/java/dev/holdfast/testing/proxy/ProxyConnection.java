@@ -42,7 +42,10 @@ final class ProxyConnection {
   private final List<Thread> threads;
   private final CountDownLatch activeWriters = new CountDownLatch(2);
 
-  /** The connection is being torn down, so black holes no longer hold back its packets. */
+  /**
+   * The connection is being torn down, so its packets are forwarded even in a direction that the
+   * test has blocked.
+   */
   private volatile boolean cut;
 
   /**
@@ -193,7 +196,7 @@ final class ProxyConnection {
 
   /**
    * Closes the client socket now; the server sees the end of stream after the data already sent to
-   * it. Data in flight is lost, unless a request of this connection is held.
+   * it. Data in flight is lost, unless a {@link HeldRequest} is pending on this connection.
    */
   void cut(boolean reset) {
     cut = true;

@@ -2,7 +2,10 @@ package dev.holdfast.testing.proxy;
 
 import java.util.Optional;
 
-/** Forwards replies and pushes to the client, unless a trap drops them. Confined to one thread. */
+/**
+ * Forwards Redis replies and pushes (unsolicited messages) to the client, unless a {@link
+ * FaultTrap} drops them. Confined to one thread.
+ */
 final class ReplySink implements PacketRelay.Sink {
 
   private final ProxyConnection connection;

@@ -3,7 +3,8 @@ package dev.holdfast.testing.proxy;
 import java.util.Optional;
 
 /**
- * Forwards requests to the server, or applies the fault of a matching trap. Confined to one thread.
+ * Forwards requests to the server, or injects the fault of a matching {@link FaultTrap}. Confined
+ * to one thread.
  */
 final class RequestSink implements PacketRelay.Sink {
 
@@ -51,8 +52,8 @@ final class RequestSink implements PacketRelay.Sink {
     switch (trap.action()) {
       case HOLD_REQUEST -> holdBackRequest(trap, request, packet);
       case CUT_AFTER_REQUEST -> {
-        // Discard first, so that even a fast reply is lost; cut last, so that the client notices
-        // only after the request was sent.
+        // Traffic is discarded first, so that even a fast reply is lost. The connection is closed
+        // last, so that the client notices only after the request was sent.
         connection.discardTraffic();
         send(request, packet);
         connection.cut(false);

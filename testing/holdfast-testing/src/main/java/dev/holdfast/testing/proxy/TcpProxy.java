@@ -16,11 +16,13 @@ import java.util.function.UnaryOperator;
  * A fault-injecting TCP proxy between clients and one server.
  *
  * <p>It parses the Redis protocol, so that faults can target individual requests, replies and
- * pushes. {@link #ofBytes} creates a proxy for TLS or other protocols, which supports only
- * network-level faults. Settings apply to current and future connections. Both sides use plain TCP,
- * and data that is held back is later delivered in order.
+ * pushes (unsolicited server messages). Such a fault is a {@link FaultTrap}, which triggers once.
+ * {@link #ofBytes} creates a proxy for TLS or other protocols, which supports only network-level
+ * faults. Settings apply to current and future connections. Both sides use plain TCP, and data that
+ * is held back is later delivered in order.
  *
- * <p>One limitation of a user-space proxy: the kernel still acknowledges black-holed bytes.
+ * <p>One limitation of a user-space proxy: during a {@link #blackHole()}, the kernel still
+ * acknowledges the bytes that are held back.
  *
  * <p>Methods may be called from any thread, but not concurrently.
  */

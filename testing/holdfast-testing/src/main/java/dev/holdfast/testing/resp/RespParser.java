@@ -9,7 +9,7 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Parses one message into Java values.
+ * Parses one Redis protocol (RESP2 or RESP3) message into Java values.
  *
  * <p>All string types, verbatim text and big integers become {@link String} (decoded as UTF-8),
  * integers {@link Long}, doubles {@link Double}, booleans {@link Boolean}, errors {@link

@@ -47,7 +47,8 @@ public enum DatabaseProgram {
           "full_page_writes=off",
           "-c",
           "shared_buffers=16MB",
-          // Keeps the log that a standby needs between its base backup and its first connection.
+          // Keeps the write-ahead log that a standby needs between its base backup and its first
+          // connection.
           "-c",
           "wal_keep_size=64MB");
     }
@@ -139,8 +140,8 @@ public enum DatabaseProgram {
     }
 
     /**
-     * MySQL is installed in the current user's cache folder, which other users may not be able to
-     * read.
+     * The server runs as the current user, because MySQL is installed in that user's cache folder,
+     * which other users may not be able to read.
      */
     @Override
     boolean runsUnprivileged() {

@@ -32,7 +32,8 @@ public final class DatabaseServer implements AutoCloseable {
     this.program = program;
     this.folder = Files.createTempDirectory("holdfast-database-");
     Path data = Files.createDirectory(folder.resolve("data"));
-    // PostgreSQL requires this, and pg_basebackup does not set it.
+    // PostgreSQL requires a data folder that only its owner can access, and pg_basebackup does not
+    // set these permissions.
     Files.setPosixFilePermissions(data, PosixFilePermissions.fromString("rwx------"));
     if (program.runsUnprivileged()) {
       UnprivilegedUser.chown(folder);

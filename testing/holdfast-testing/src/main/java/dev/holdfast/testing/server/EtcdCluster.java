@@ -37,7 +37,8 @@ public final class EtcdCluster implements AutoCloseable {
       peerPorts.add(Ports.free());
       names.add("m" + i + "=" + EtcdServer.peerUrl(peerPorts.get(i)));
     }
-    // A unique token rejects members of another cluster that used these ports before.
+    // A unique cluster token makes etcd reject members of an earlier cluster that used the same
+    // ports.
     List<String> options =
         List.of(
             "--initial-cluster",

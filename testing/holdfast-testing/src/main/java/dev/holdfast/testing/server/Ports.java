@@ -24,12 +24,14 @@ import java.util.concurrent.ThreadLocalRandom;
 public final class Ports {
 
   private static final int PORT_MIN = 10_000;
-  // A Redis Cluster node also listens on its port plus 10,000.
+  // Exclusive upper bound. A Redis Cluster node also listens on its port plus 10,000, which must
+  // lie outside this range.
   private static final int PORT_LIMIT = 20_000;
   private static final int EPHEMERAL_START_DEFAULT = 32_768;
   private static final int ATTEMPTS_MAX = 200;
 
-  // Binding the UDP port of the same number reserves a port until this JVM exits.
+  // Each allocated TCP port is claimed by binding the UDP port of the same number until this JVM
+  // exits. Other test JVMs then fail to claim it.
   private static final Queue<DatagramSocket> RESERVED = new ConcurrentLinkedQueue<>();
 
   private Ports() {}

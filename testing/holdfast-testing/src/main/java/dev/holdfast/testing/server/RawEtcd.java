@@ -21,8 +21,8 @@ import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A client for etcd's JSON gateway that bypasses the library, for tests that inspect stored data or
- * act as an external party.
+ * A client for etcd's JSON gateway that bypasses Holdfast, for tests that inspect stored data or
+ * change it as another program would.
  */
 public final class RawEtcd {
 

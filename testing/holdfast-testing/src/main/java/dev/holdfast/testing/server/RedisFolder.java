@@ -12,7 +12,10 @@ import org.jspecify.annotations.Nullable;
 /** The folder that holds one server's configuration, data and log. */
 final class RedisFolder {
 
-  /** An extra user, so that the harness can connect however a test restricts the other users. */
+  /**
+   * An extra ACL user with all permissions, so that the test fixtures can connect even if a test
+   * restricts the other users.
+   */
   static final String HARNESS_USER = "testing";
 
   static final String HARNESS_PASSWORD = "testing-only";

@@ -4,7 +4,7 @@ import java.math.BigDecimal;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
-/** Parses the output of {@code INFO}. */
+/** Parses the output of Redis's {@code INFO} command. */
 final class RedisInfo {
 
   private static final String STAT_PREFIX = "cmdstat_";
@@ -24,7 +24,10 @@ final class RedisInfo {
     return fields;
   }
 
-  /** From {@code cmdstat_get:calls=3,usec=5,…} to {@code get -> 3}. */
+  /**
+   * Returns the number of calls per command: {@code cmdstat_get:calls=3,usec=5,…} becomes {@code
+   * get -> 3}.
+   */
   static Map<String, Long> calls(Map<String, String> commandStats) {
     Map<String, Long> calls = new LinkedHashMap<>();
     commandStats.forEach(

@@ -197,7 +197,7 @@ public final class RedisServer implements AutoCloseable {
   }
 
   /**
-   * Steps the running server's wall clock. The offset persists across restarts.
+   * Makes the running server's wall clock jump. The offset persists across restarts.
    *
    * @param offset negative to set the clock back
    */

@@ -102,8 +102,9 @@ public final class RedisServerOptions {
     }
 
     /**
-     * Enables {@link RedisServer#stepClock}. Requires the embedded version and libfaketime; see
-     * {@link SteppableClock#assumeAvailable}.
+     * Enables {@link RedisServer#stepClock}, which makes the server's wall clock jump. Requires
+     * {@link RedisVersion#EMBEDDED_6_2} and libfaketime; see {@link
+     * SteppableClock#assumeAvailable}.
      */
     public Builder steppableClock() {
       steppableClock = true;

@@ -14,12 +14,12 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Assumptions;
 
 /**
- * A server's wall clock that can be stepped while the server runs. Its monotonic clock is
- * unaffected.
+ * A test server's wall clock that can be stepped (made to jump) while the server runs. Its
+ * monotonic clock is unaffected.
  *
  * <p>Uses libfaketime, which rereads an offset file whenever the server reads the time. A server
- * whose allocator reads the time before the library is initialized, such as Debian's redis-server,
- * cannot start with it. The embedded server can.
+ * whose memory allocator reads the time before libfaketime is initialized, such as Debian's
+ * redis-server, cannot start with it. {@link RedisVersion#EMBEDDED_6_2} can.
  */
 public final class SteppableClock {
 

@@ -7,10 +7,10 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Runs programs that refuse to run as root when the tests do run as root.
+ * Runs a program as the user {@code nobody} if the tests run as root, because some servers refuse
+ * to run as root.
  *
- * <p>The user {@code nobody} owns no files, so the program's folders must be passed to {@link
- * #chown}.
+ * <p>That user owns no files, so the program's folders must be passed to {@link #chown}.
  */
 final class UnprivilegedUser {
 
@@ -35,7 +35,8 @@ final class UnprivilegedUser {
   /**
    * Wraps a command to run as the user; returns it unchanged unless this JVM runs as root.
    *
-   * <p>Changing the user clears the parent-death signal, so it is set again.
+   * <p>Changing the user clears Linux's parent-death signal, which kills the program when this JVM
+   * dies, so the wrapper sets it again.
    */
   static List<String> command(List<String> command) throws IOException {
     if (!isRoot()) {

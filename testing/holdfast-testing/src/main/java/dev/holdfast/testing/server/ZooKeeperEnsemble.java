@@ -73,13 +73,14 @@ public final class ZooKeeperEnsemble implements AutoCloseable {
         }
       }
     }
-    // A server announces its election address, and its peer would connect to that address directly,
-    // so the announcement is rewritten to the proxy's address. All ports have five digits, so the
-    // message keeps its length.
+    // During an election, a server announces its own election address, and its peer would connect
+    // to that address and bypass the proxy. The announcement is therefore rewritten to the proxy's
+    // address. All ports have five digits, so the message keeps its length.
     for (PeerLink link : links) {
       String direct = HOST + ":" + ports[SIZE + link.from];
       String proxied = HOST + ":" + link(link.to, link.from).orElseThrow().election.port();
-      // Followers connect to a new leader before it is listening.
+      // Followers may connect to a new leader before it is listening, so the proxy waits for the
+      // leader's port.
       link.quorum.awaitServer(Duration.ofSeconds(1));
       link.election.rewriteChunks(
           bytes ->

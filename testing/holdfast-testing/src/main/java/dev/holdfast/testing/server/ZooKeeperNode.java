@@ -46,7 +46,8 @@ public final class ZooKeeperNode implements AutoCloseable {
           "-XX:+UseSerialGC",
           "-XX:-UsePerfData",
           "-XX:TieredStopAtLevel=1",
-          // On few cores, dispatching each request to a worker costs more than processing it.
+          // Disables the server's worker threads: on few cores, dispatching a request to a worker
+          // costs more than processing it.
           "-Dzookeeper.nio.numWorkerThreads=0",
           "-Dzookeeper.commitProcessor.numWorkerThreads=0",
           "-Dzookeeper.jmx.log4j.disable=true",

@@ -17,7 +17,14 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Plants each kind of violation, and checks that exactly that violation is reported. */
+/**
+ * Writes client logs that contain one kind of violation, and checks that exactly that violation is
+ * reported.
+ *
+ * <p>A log line has the fields: time, event, thread, lock name, request number, fencing token,
+ * event-specific detail, and a final dot that marks the line as complete. In a report, {@code a:3}
+ * means line 3 of client a's log.
+ */
 class HistoryCheckerTest {
 
   private static final String LEASE_OF_A =

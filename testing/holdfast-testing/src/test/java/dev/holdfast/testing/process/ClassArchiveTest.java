@@ -23,7 +23,10 @@ class ClassArchiveTest {
 
   @TempDir Path folder;
 
-  /** Loaded from a class path folder. With an argument, it also loads many classes from a jar. */
+  /**
+   * The main class of the child JVM, loaded from a class path folder. With an argument, it also
+   * loads many classes from a jar.
+   */
   public static final class Main {
     public static void main(String[] arguments) {
       if (arguments.length > 0) {
@@ -49,12 +52,18 @@ class ClassArchiveTest {
         .noneMatch(option -> option.contains("SharedArchiveFile"));
   }
 
-  /** Uses a new instance each time, as another test JVM of the module would. */
+  /**
+   * Returns the class data sharing options for the next child JVM. Creates a new {@link
+   * ClassArchive} each time, as another test JVM of the module would.
+   */
   private List<String> nextOptions() {
     return new ClassArchive(folder, CLASS_PATH).nextOptions();
   }
 
-  /** Returns the classes that a child loaded, with their sources. */
+  /**
+   * Runs a child JVM and returns its {@code -verbose:class} output, which lists each loaded class
+   * with its source.
+   */
   private String runChild(String... arguments) {
     List<String> command = new ArrayList<>();
     command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());

@@ -16,7 +16,10 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Tests the faults that target individual messages. */
+/**
+ * Tests the {@link TcpProxy} faults that drop, delay or hold back individual Redis messages. A trap
+ * is a fault that triggers once, on the first matching message.
+ */
 class MessageFaultsTest {
 
   private static final Duration SHORT = Duration.ofMillis(200);

@@ -18,7 +18,10 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Tests the network-level faults. */
+/**
+ * Tests the network-level faults of {@link TcpProxy}. A cut closes connections; a black hole keeps
+ * them open but holds back their traffic.
+ */
 class TcpProxyTest {
 
   private static final Duration SHORT = Duration.ofMillis(200);
@@ -97,7 +100,8 @@ class TcpProxyTest {
       proxy.delay(Direction.TO_SERVER, Duration.ofMillis(150));
       proxy.delay(Direction.TO_CLIENT, Duration.ofMillis(100));
 
-      // If the delays added up, these would exceed the timeout of the test.
+      // If each request's delay were added to that of the previous request, these 2,000 requests
+      // would exceed the test's timeout.
       long start = System.nanoTime();
       for (int i = 0; i < 2_000; i++) {
         redis.send("INCR", "counter");

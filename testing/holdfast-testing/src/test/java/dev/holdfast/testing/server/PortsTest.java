@@ -8,7 +8,8 @@ import org.junit.jupiter.api.Test;
 class PortsTest {
   @Test
   void unboundPort_isNotAllocatedTwice() {
-    // Without reservations, about a dozen of 500 random ports would be duplicates.
+    // {@code Ports.free} reserves each port that it returns. Otherwise, about a dozen of 500 random
+    // ports would be duplicates.
     int[] ports = IntStream.generate(Ports::free).limit(500).toArray();
 
     assertThat(ports).doesNotHaveDuplicates();

@@ -1,6 +1,10 @@
 package dev.holdfast.verification.bank;
 
-/** The account ids, in three groups that never exchange money. */
+/**
+ * The account ids of the bank chaos test, in three groups that never exchange money: shared
+ * accounts, accounts for transfers that are stalled during a fault, and accounts private to one
+ * service instance.
+ */
 final class Accounts {
 
   /** Ids below this are contended by all instances. */
@@ -11,8 +15,9 @@ final class Accounts {
   private Accounts() {}
 
   /**
-   * The first of three accounts for a stalled transfer and its successor. No other traffic touches
-   * them, so the result of a targeted fault does not depend on chance.
+   * Returns the first of three accounts reserved for a transfer that is stalled at a breakpoint,
+   * and for the next transfer from the same payer. No other traffic uses them, so the result of the
+   * fault is deterministic.
    */
   static int firstForStalledTransfer(int index) {
     return SHARED_COUNT + 3 * index;

@@ -10,7 +10,10 @@ import java.util.List;
 import org.springframework.util.FileSystemUtils;
 import picocli.CommandLine;
 
-/** The entry point of {@code dev/chaos spring}. */
+/**
+ * The entry point of {@code dev/chaos spring}, a chaos test that runs money transfers through a
+ * Spring Boot service while it injects faults.
+ */
 public final class BankChaos {
 
   private static final int EXIT_USAGE = 64;

@@ -11,7 +11,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** Sends transfers, each exactly once, and records their outcomes. Thread-safe. */
+/**
+ * The HTTP client of the bank chaos test. Sends each money transfer to a service instance exactly
+ * once, and records its outcome. Thread-safe.
+ */
 final class BankClient {
 
   /** A transfer that was sent. Its outcome future never completes exceptionally. */

@@ -31,7 +31,10 @@ import picocli.CommandLine.Option;
     })
 final class BankOptions {
 
-  /** The size of Hikari's default pool; each stalled transfer occupies one connection. */
+  /**
+   * The maximum number of transfers that can wait at a breakpoint during a fault. Each occupies one
+   * connection, and Hikari's default pool has this many.
+   */
   static final int MAX_STALLED = 10;
 
   @Option(

@@ -16,7 +16,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 
-/** One run: starts the servers and instances, injects faults under load, and audits the result. */
+/**
+ * One run of the bank chaos test: starts Redis, the database and the service instances, injects
+ * faults while clients transfer money, and audits the result. A violation labelled VACUOUS means
+ * that the run did not exercise what it was meant to test.
+ */
 final class BankRun {
 
   private final BankOptions options;
@@ -33,7 +37,7 @@ final class BankRun {
     this.random = new Random(options.seed);
   }
 
-  /** Prints the run's figures and returns the violations. */
+  /** Runs the test, prints its statistics and returns the violations. */
   List<String> run() throws IOException, SQLException {
     try (RedisServer redis = RedisServer.start();
         DatabaseServer server = DatabaseServer.start(options.database.program);

@@ -15,7 +15,10 @@ import org.springframework.dao.DataAccessException;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.SingleConnectionDataSource;
 
-/** Creates the tables and audits them through a direct connection that no fault affects. */
+/**
+ * Creates the tables of the bank chaos test and audits them, through a direct connection that no
+ * injected fault affects.
+ */
 final class Database implements AutoCloseable {
 
   private static final long OPENING_BALANCE = 1_000_000;
@@ -23,8 +26,8 @@ final class Database implements AutoCloseable {
   private static final int QUERY_TIMEOUT_SECONDS = 60;
 
   /**
-   * The pause before each query: MariaDB refreshes its transaction list only if the list has not
-   * been read for 100 ms.
+   * The delay before each query for open transactions. MariaDB refreshes its transaction list only
+   * if the list has not been read for 100 ms.
    */
   private static final Duration TRANSACTION_QUERY_DELAY = Duration.ofMillis(150);
 

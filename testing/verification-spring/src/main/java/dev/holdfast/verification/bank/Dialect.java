@@ -18,7 +18,7 @@ enum Dialect {
 
   final DatabaseProgram program;
 
-  /** Describes the open transactions of other connections. */
+  /** SQL that lists the open transactions of other connections. */
   final String openTransactionsQuery;
 
   Dialect(DatabaseProgram program, String openTransactionsQuery) {

@@ -4,8 +4,8 @@ import dev.holdfast.verification.bank.service.Breakpoint;
 import java.util.Locale;
 
 /**
- * A fault to inject into one instance, and the breakpoint at which that instance's transfers are
- * stalled first.
+ * A fault that the bank chaos test injects into one service instance. Its breakpoint is the point
+ * in a transaction at which some of that instance's transfers wait when the fault begins.
  */
 enum Fault {
   PAUSE(Breakpoint.NONE),

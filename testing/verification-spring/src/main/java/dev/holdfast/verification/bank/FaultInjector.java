@@ -12,11 +12,13 @@ import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 
 /**
- * Injects one fault at a time, and checks what the healthy instances do while it lasts.
+ * Injects one fault at a time into a service instance (the victim), and checks what the healthy
+ * instances do while the fault lasts.
  *
- * <p>A targeted fault first stalls some of the victim's transfers at a breakpoint. Once the
- * victim's session has had time to expire, a healthy instance receives a <i>successor</i> for each
- * stalled transfer: another transfer from the same account.
+ * <p>A fault with a breakpoint first stalls some of the victim's money transfers at that point of
+ * their transactions. Once the victim's lock session has had time to expire, a healthy instance
+ * receives a <i>successor</i> for each stalled transfer: another transfer from the same account.
+ * Each instance must also keep serving its <i>private</i> accounts, which no other instance uses.
  */
 final class FaultInjector {
 
@@ -118,7 +120,8 @@ final class FaultInjector {
     boolean reached =
         Poll.eventually(
             () -> {
-              // A transfer can fail on its way, for example on a connection that was cut earlier.
+              // Resend a transfer that failed before its breakpoint, for example on a connection
+              // that was cut earlier.
               for (int i = 0; i < count; i++) {
                 if (calls.get(i).isDone()) {
                   calls.set(i, stalledTransfer(victim, i, breakpoint));

@@ -15,7 +15,10 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
 
-/** One process of the service, with proxies of its own to Redis and to the database. */
+/**
+ * One process of the bank service under test, with its own fault-injecting TCP proxies to Redis and
+ * to the database.
+ */
 final class Instance implements AutoCloseable {
 
   /** How long a transfer waits for each of its locks. */
@@ -73,7 +76,10 @@ final class Instance implements AutoCloseable {
     port = Integer.parseInt(line.substring(BankApplication.READY.length()));
   }
 
-  /** Empty while the process is down, because another program may have taken its port. */
+  /**
+   * Returns the URI of {@code path} on this instance. Empty while the process is down, because
+   * another program may have taken its port.
+   */
   Optional<URI> uri(String path) {
     int current = port;
     return current == 0
@@ -85,7 +91,10 @@ final class Instance implements AutoCloseable {
     return process.lines().contains(Breakpoint.reachedLine(transferId));
   }
 
-  /** Lets transfers leave their breakpoints. A paused process does so once it continues. */
+  /**
+   * Lets the transfers with ids up to the given one continue from their breakpoints. In a paused
+   * process, this takes effect when the process is resumed.
+   */
   void resumeTransfersUpTo(long transferId) {
     process.send(Long.toString(transferId));
   }

@@ -9,7 +9,11 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
 
-/** The background traffic: client threads with one request in flight each. */
+/**
+ * The background traffic of the bank chaos test: client threads with one money transfer in flight
+ * each. For each service instance, one thread uses two accounts private to that instance, and the
+ * others use the accounts that all instances share.
+ */
 final class Load implements AutoCloseable {
 
   private final BankClient client;
@@ -56,7 +60,7 @@ final class Load implements AutoCloseable {
       int payer = random.nextInt(accountCount);
       int payee = (payer + random.nextInt(1, accountCount)) % accountCount;
       int amount = random.nextInt(1, 1000);
-      // Counted before the flag is read, so that suspend() cannot miss this request.
+      // Increment before reading the suspended flag, so that suspend() cannot miss this request.
       inFlight.incrementAndGet();
       if (!suspended && instance.uri("/").isPresent()) {
         BankClient.Call call =

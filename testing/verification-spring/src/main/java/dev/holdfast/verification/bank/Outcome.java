@@ -4,7 +4,7 @@ import dev.holdfast.LockNotAcquiredException;
 import dev.holdfast.spring.FencedRollbackException;
 
 /**
- * What a client learned about its transfer.
+ * The result of a money transfer, as the HTTP client saw it.
  *
  * @param label {@code acknowledged}, or the failure that the service or the HTTP client reported
  */

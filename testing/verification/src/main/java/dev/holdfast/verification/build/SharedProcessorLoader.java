@@ -7,8 +7,8 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Lets all compilations of one Maven run share their plugin classes. Otherwise javac reloads Error
- * Prone for each compilation, and the JIT-compiled code is lost. See
+ * A class loader that lets all compilations of one Maven run share the classes of javac's plugins.
+ * Otherwise javac reloads Error Prone for each compilation, and the JIT-compiled code is lost. See
  * docs/decisions/0001-maven-and-static-checks.md.
  *
  * <p>dev/test compiles this file alone, before Maven runs, so it may use only the JDK.
@@ -18,7 +18,10 @@ public final class SharedProcessorLoader extends URLClassLoader {
   // Used by Maven's builder threads. The loaders stay open until Maven exits.
   private static final Map<String, ClassLoader> SHARED = new ConcurrentHashMap<>();
 
-  /** Called by javac, which closes this loader but not its parent. */
+  /**
+   * Called by javac, which closes this loader after the compilation. The classes are therefore
+   * loaded by a shared parent loader, which stays open.
+   */
   public SharedProcessorLoader(URL[] path, ClassLoader parent) {
     super(
         new URL[0],

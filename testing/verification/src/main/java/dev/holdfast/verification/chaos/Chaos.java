@@ -17,7 +17,11 @@ import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** The command line of {@code dev/chaos}. */
+/**
+ * The command line of {@code dev/chaos}, which runs lock clients under injected faults and checks
+ * their logs. With {@code --plant}, the run contains a deliberate bug (see {@link PlantedBug}) and
+ * must fail. Leftovers are lock keys that remain in the store after the run.
+ */
 @Command(
     name = "dev/chaos",
     sortOptions = false,

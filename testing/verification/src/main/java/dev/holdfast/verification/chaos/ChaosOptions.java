@@ -7,7 +7,8 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * The configuration of a chaos run.
+ * The configuration of a chaos run, in which worker processes contend for locks while faults are
+ * injected.
  *
  * @param duration the minimum duration of the workload
  * @param seed seeds the faults and the workers' operations
@@ -45,7 +46,8 @@ public record ChaosOptions(
 
   /** Whether the run injects a fault, provided that it applies to the store. */
   boolean injects(FaultKind kind) {
-    // Only another process can acquire the lock of a paused one.
+    // This fault pauses a holder until another process has acquired its lock, so it needs at least
+    // two processes.
     if (kind == FaultKind.PAUSE_BEFORE_WRITE && processes == 1) {
       return false;
     }

@@ -16,11 +16,12 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
- * The result of a run.
+ * The result of a chaos run. A guarded write is a counter update that is protected by a fencing
+ * token.
  *
  * @param options the configuration
  * @param elapsed the time from the first fault to the recovery from the last
- * @param history the result of the history check
+ * @param history the result of checking the workers' event logs
  * @param workerStats the workers' counters; for killed workers, as last reported
  * @param injected how often each applicable fault was completed
  * @param writes the guarded writes of all locks
@@ -46,7 +47,10 @@ record ChaosReport(
    */
   record Writes(long accepted, long rejected, long lost) {}
 
-  /** All failed checks; empty if the run passed. */
+  /**
+   * All failed checks; empty if the run passed. A run also fails, as "vacuous", if it did not
+   * exercise a required primitive or fault.
+   */
   List<String> failures() {
     List<String> failures = new ArrayList<>();
     history.violations().forEach(violation -> failures.add(violation.toString()));
@@ -80,7 +84,10 @@ record ChaosReport(
     return missing;
   }
 
-  /** The run's statistics. The last three lines are a Markdown table. */
+  /**
+   * The run's statistics. Exempt leases are those that the exclusion check skipped because of a
+   * revoked session or a clock step. The last three lines are a Markdown table.
+   */
   List<String> lines() {
     Map<FaultKind, Long> leasesHeldThroughFault = new EnumMap<>(FaultKind.class);
     injected.keySet().stream()

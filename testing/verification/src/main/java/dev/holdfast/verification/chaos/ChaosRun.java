@@ -37,8 +37,8 @@ final class ChaosRun {
   private static final long PROGRESS_NANOS = TimeUnit.SECONDS.toNanos(5);
 
   /**
-   * Added to the TTL when waiting for a dead process to leave the queue, to allow for a slow
-   * machine.
+   * Added to the TTL when waiting for a killed process's lock requests to expire, to allow for a
+   * slow machine.
    */
   private static final Duration ACQUIRE_TIMEOUT_SLACK = Duration.ofSeconds(10);
 
@@ -49,8 +49,8 @@ final class ChaosRun {
   private static final int LEASES_MIN = 3;
 
   /**
-   * Replaces {@link #LEASES_MIN} in a run with a planted bug, which needs more leases to be
-   * exposed.
+   * Replaces {@link #LEASES_MIN} in a run with a planted (deliberate) bug, because exposing the bug
+   * takes more leases.
    */
   private static final int PLANTED_LEASES_MIN = 30;
 
@@ -219,8 +219,8 @@ final class ChaosRun {
   }
 
   /**
-   * Checks that each lock can be acquired again, and returns any keys that then remain apart from
-   * the permanent ones.
+   * Checks that each lock can be acquired again, and returns the holder and waiter keys that still
+   * remain in the store.
    */
   private List<String> leftovers(StoreServers servers) {
     Duration timeout = options.ttl().plus(ACQUIRE_TIMEOUT_SLACK);

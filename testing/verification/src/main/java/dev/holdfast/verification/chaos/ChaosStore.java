@@ -4,8 +4,8 @@ import dev.holdfast.testing.server.RedisVersion;
 import java.time.Duration;
 
 /**
- * The values of {@code --store}. A new store needs a constant here and a {@link StoreServers}
- * implementation.
+ * The stores that {@code dev/chaos --store} can test. A new store needs a constant here and a
+ * {@link StoreServers} implementation.
  */
 public enum ChaosStore {
 
@@ -15,7 +15,9 @@ public enum ChaosStore {
   /** The {@code redis-server} in PATH. */
   REDIS_7_0("redis-7.0", 2),
 
-  /** Plain locks on one Redis 6.2. */
+  /**
+   * One Redis 6.2 with {@code redis-plain://} locks, which are single keys without a waiter queue.
+   */
   REDIS_PLAIN("redis-plain", 2),
 
   /** The {@code redis-server} in PATH behind sentinels. */

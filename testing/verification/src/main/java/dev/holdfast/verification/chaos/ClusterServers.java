@@ -13,8 +13,8 @@ import java.util.Set;
 import java.util.function.BooleanSupplier;
 
 /**
- * A Redis Cluster of three primaries, each with a replica that must confirm grants. Faults target
- * the shard of a lock that the workers use.
+ * A Redis Cluster of three primaries, each with a replica that must confirm lock grants. Faults
+ * target the primary that stores one of the workers' locks.
  */
 final class ClusterServers implements StoreServers {
 
@@ -94,7 +94,8 @@ final class ClusterServers implements StoreServers {
         SlotMigration migration = cluster.slotMigration(shard.sessions(), primary, target);
         String lockKey = shard.lock(new ResourceId(ResourceKind.LOCK, params.lock())).record();
         String firstMigratedKey = params.pick(List.of(shard.sessions(), lockKey));
-        // Sometimes longer than a TTL, so that leases depend on renewals during the migration.
+        // The migration sometimes lasts longer than a session TTL, so that leases survive only if
+        // renewals work during it.
         fault.applyFor(
             params.duration().multipliedBy(3),
             () -> migration.begin().migrateKeys(firstMigratedKey),

@@ -60,7 +60,8 @@ final class EtcdServers implements StoreServers {
     switch (params.kind()) {
       case SERVER_PAUSE -> fault.applyFor(params.duration(), member::pause, member::resume);
       case SERVER_RESTART -> fault.applyFor(params.duration(), member::kill, member::restart);
-      // A request to the leader fails if an election intervenes.
+      // These faults are admin requests to the leader. If an election makes the request fail, the
+      // fault is skipped.
       default -> fault.awaitOrSkip(Duration.ZERO, () -> runAdminOperation(params));
     }
   }
@@ -106,7 +107,7 @@ final class EtcdServers implements StoreServers {
     return Stream.of("hf/lock/", "hf/semaphore/")
         .flatMap(prefix -> leader.raw().keys(prefix).stream())
         .map(RawEtcd.StoredKey::key)
-        // A semaphore's capacity key is permanent.
+        // The key that ends with a slash stores a semaphore's capacity and is permanent.
         .filter(key -> !key.endsWith("/"))
         .toList();
   }

@@ -6,8 +6,8 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * The faults of workers, of their networks and of the servers, in that order. The report prints
- * their names.
+ * The faults that a chaos run injects: into worker processes, into their networks and into the
+ * servers, in that order. The report prints their names. The number is the relative frequency.
  */
 enum FaultKind {
   /** A process is killed and replaced. */
@@ -17,7 +17,8 @@ enum FaultKind {
    */
   TERM(2),
   /**
-   * A process is paused between its validity check and its write, until another holder has written.
+   * A process is paused between checking its lease and writing to the protected counter, until
+   * another holder has written.
    */
   PAUSE_BEFORE_WRITE(6),
   /** A process is paused for longer than its TTL. */
@@ -32,7 +33,7 @@ enum FaultKind {
   CLIENT_SIDE_CUT(2),
   /** All traffic is held back, for up to two TTLs. */
   BLACK_HOLE(3),
-  /** Requests are delivered, but replies and pushes are held back. */
+  /** Requests are delivered, but replies and pushes (Redis pub/sub messages) are held back. */
   BLACK_HOLE_REPLIES(2),
   /** Latency is added in both directions. */
   DELAY(2),
@@ -74,7 +75,10 @@ enum FaultKind {
   PARTITION_FAILOVER(3),
   /** An operator promotes the replica of a healthy primary. */
   MANUAL_FAILOVER(2),
-  /** A lock's slot migrates to another primary, with its keys temporarily split between the two. */
+  /**
+   * The Redis Cluster hash slot of a lock migrates to another primary, with its keys temporarily
+   * split between the two primaries.
+   */
   SLOT_MOVE(5);
 
   /** Faults of workers and their networks, which apply to every store. */

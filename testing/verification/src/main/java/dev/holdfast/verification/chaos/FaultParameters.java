@@ -8,9 +8,9 @@ import java.util.Random;
  * The randomly chosen parameters of one fault.
  *
  * @param kind the kind of fault
- * @param slot the target worker, if the fault has one
- * @param lock the target lock, if the fault has one
- * @param duration the base duration of the fault, up to half a TTL
+ * @param slot runs the target worker process; ignored by faults that target no worker
+ * @param lock the name of the target lock; ignored by faults that target no lock
+ * @param duration the base duration of the fault, up to half a session TTL
  * @param random the source of any further random choices
  */
 record FaultParameters(

@@ -17,8 +17,11 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
 
 /**
- * Chooses random faults and drives them to completion. Confined to one thread, which calls {@link
- * #tick} periodically.
+ * Chooses random faults and drives them to completion. A blocking fault makes a lock unavailable
+ * for about a TTL. A required fault must be completed at least once per run. A breakpoint keeps a
+ * worker thread inside its critical section while a fault is injected.
+ *
+ * <p>Confined to one thread, which calls {@link #tick} periodically.
  */
 final class FaultScheduler {
 
@@ -58,7 +61,8 @@ final class FaultScheduler {
     applicable.removeIf(kind -> !options.injects(kind));
     applicable.forEach(kind -> completed.put(kind, 0L));
     refill();
-    // The required faults come first, so that a short run needs little overtime.
+    // The required faults come first, because the run is extended until all of them have been
+    // completed.
     List<FaultKind> required = new ArrayList<>(missingRequired());
     Collections.shuffle(required, random);
     pending.addAll(0, required);
@@ -124,7 +128,10 @@ final class FaultScheduler {
     }
   }
 
-  /** Adds only the kinds that are no longer pending, so that postponed kinds do not accumulate. */
+  /**
+   * Refills the pending list. Kinds that are still in it are not added, so that postponed kinds do
+   * not accumulate.
+   */
   private void refill() {
     List<FaultKind> additional = new ArrayList<>(FaultKind.weighted(applicable));
     additional.removeAll(pending);
@@ -222,7 +229,8 @@ final class FaultScheduler {
       default -> {
         if (kind.isServerFault()) {
           servers.addFaultSteps(params, fault);
-          // The holder keeps working while the other workers reach the new primary.
+          // Keeps the holder at its breakpoint for half a TTL more, so that it still holds the lock
+          // when the other workers reach the new primary.
           fault.delay(usesBreakpoint ? ttl.dividedBy(2) : Duration.ZERO);
         } else {
           NetworkFaults.start(params, fault);
@@ -248,8 +256,8 @@ final class FaultScheduler {
   }
 
   /**
-   * Pauses a worker just before its write, until another holder has written. The guard must then
-   * reject the paused write, or an update is lost.
+   * Pauses a worker just before it writes the counter, until another holder has written. The
+   * counter's fencing token check must then reject the paused write, or an update is lost.
    */
   private void pauseUntilNextHolderWrites(FaultParameters params, FaultSequence fault) {
     AtomicLong before = new AtomicLong();

@@ -92,7 +92,10 @@ final class FaultSequence {
     return this;
   }
 
-  /** Runs the steps that are due; returns true once, when the fault has finished. */
+  /**
+   * Runs steps until one has to wait. Returns true when the fault has finished or was skipped, and
+   * must not be called after that.
+   */
   boolean advance() {
     while (!steps.isEmpty()
         && steps.getFirst().isDone(Duration.ofNanos(System.nanoTime() - stepStartNanos))) {

@@ -19,7 +19,10 @@ import java.util.stream.Stream;
  */
 public record ProxyNetwork(Map<Integer, TcpProxy> proxies) implements AutoCloseable {
 
-  /** A server in a URI or redirect, in {@code CLUSTER SLOTS}, or in a sentinel's reply. */
+  /**
+   * Matches a server's host and port in a URI or redirect, in {@code CLUSTER SLOTS}, or in a
+   * sentinel's reply.
+   */
   private static final Pattern ADDRESS =
       Pattern.compile("(127\\.0\\.0\\.1(?::|\r\n:|\r\n\\$5\r\n))(\\d{5})");
 
@@ -48,7 +51,10 @@ public record ProxyNetwork(Map<Integer, TcpProxy> proxies) implements AutoClosea
         .getBytes(StandardCharsets.ISO_8859_1);
   }
 
-  /** Replaces servers by their proxies. All ports have five digits, so lengths stay correct. */
+  /**
+   * Replaces each server's port in the text with its proxy's port. All ports have five digits, so
+   * the length prefixes in Redis replies stay correct.
+   */
   public String translate(String text) {
     return ADDRESS
         .matcher(text)
@@ -61,7 +67,10 @@ public record ProxyNetwork(Map<Integer, TcpProxy> proxies) implements AutoClosea
             });
   }
 
-  /** The connected proxies that have carried lock scripts; all if there is none. */
+  /**
+   * The proxies that have an open connection and have forwarded a Redis script call; all proxies if
+   * none has.
+   */
   List<TcpProxy> inUse() {
     List<TcpProxy> used =
         proxies.values().stream()

@@ -8,7 +8,11 @@ import java.util.List;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
 
-/** A single Redis server, with the native layout or plain locks. */
+/**
+ * A single Redis server for a chaos run. The URI scheme selects Holdfast's default locks ({@code
+ * redis}) or single-key locks without a queue ({@code redis-plain}). The static helpers also serve
+ * the other Redis topologies.
+ */
 final class RedisServers implements StoreServers {
 
   private final RedisServer server;
@@ -48,7 +52,10 @@ final class RedisServers implements StoreServers {
     return lockKeys(List.of(server));
   }
 
-  /** The keys of holders and waiters, in either layout. */
+  /**
+   * Returns the keys of lock holders and waiters: the first two patterns match those of the default
+   * locks, and the last one matches single-key locks.
+   */
   static List<String> lockKeys(List<RedisServer> servers) {
     List<String> found = new ArrayList<>();
     for (RedisServer server : servers) {
@@ -78,7 +85,8 @@ final class RedisServers implements StoreServers {
       return;
     }
     fault.run(primary::kill).await("a failover", replaced);
-    // Retried, because an outgoing connection may be using the server's Cluster bus port.
+    // The restart is retried, because an unrelated outgoing connection may temporarily occupy the
+    // server's Cluster bus port.
     fault.await(
         "the former primary to restart",
         () -> {

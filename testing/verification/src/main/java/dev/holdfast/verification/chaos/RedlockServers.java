@@ -80,7 +80,8 @@ final class RedlockServers implements StoreServers {
     RedisServer node = params.pick(nodes);
     switch (params.kind()) {
       case SERVER_PAUSE -> fault.applyFor(params.duration(), node::pause, node::resume);
-      // A paused server cannot shut down.
+      // Another fault may have paused the server, and a paused server cannot shut down for the
+      // restart.
       case SERVER_RESTART -> fault.run(node::resume).run(node::restartWithData);
       case SERVER_DATA_LOSS ->
           fault.awaitOrSkip(Duration.ZERO, this::tryReserveDataLoss).run(node::restartWithoutData);
@@ -90,9 +91,9 @@ final class RedlockServers implements StoreServers {
   }
 
   /**
-   * Records a data loss if one is allowed now. Tokens increase only if consecutive leases share a
-   * node that kept its data. Only a minority of the nodes may therefore lose their data within
-   * three TTLs, during which later leases restore the token counters.
+   * Records a data loss if one is allowed now. Fencing tokens increase only if the quorums of
+   * consecutive leases share a node that kept its data. Only a minority of the nodes may therefore
+   * lose their data within three TTLs, during which later leases restore the nodes' token counters.
    */
   private boolean tryReserveDataLoss() {
     long now = System.nanoTime();
@@ -104,7 +105,7 @@ final class RedlockServers implements StoreServers {
     return true;
   }
 
-  /** Steps the clocks of at least one node, and later restores them, which is also a step. */
+  /** Shifts the clocks of one or more nodes by a random offset, and later shifts them back. */
   private void stepClocks(FaultParameters params, FaultSequence fault) {
     Random random = params.random();
     Duration offset = params.pick(List.of(HOUR, HOUR.negated(), ttl, ttl.negated()));
@@ -117,7 +118,10 @@ final class RedlockServers implements StoreServers {
         () -> stepClocks(stepped, offset.negated()));
   }
 
-  /** A forward step expires held keys early; their holders detect that at the next renewal. */
+  /**
+   * Shifts the clocks. A forward shift expires lock keys early, and their holders detect that only
+   * at the next renewal, so the period is recorded for the history checker.
+   */
   private void stepClocks(List<RedisServer> stepped, Duration offset) {
     long before = System.nanoTime();
     stepped.forEach(node -> node.stepClock(offset));

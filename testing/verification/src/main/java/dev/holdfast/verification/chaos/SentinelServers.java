@@ -52,7 +52,8 @@ final class SentinelServers implements StoreServers {
           () -> replicas.forEach(RedisServer::resume));
       return;
     }
-    // minReplicas=1 does not protect against a former primary that still has a replica.
+    // The former primary is restored only after both replicas have left it. Otherwise a replica
+    // could still confirm its grants, and minReplicas=1 would not prevent a second holder.
     String port = Integer.toString(primary.port());
     Predicate<RedisServer> replicatesFormerPrimary =
         replica -> RedisServers.replication(replica, "master_port").equals(port);

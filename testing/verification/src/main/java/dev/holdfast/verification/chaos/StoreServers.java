@@ -40,7 +40,7 @@ interface StoreServers extends AutoCloseable {
     return List.of();
   }
 
-  /** The periods in which a clock step may have expired leases early. */
+  /** The periods in which a jump of a server's clock may have expired leases early. */
   default List<ClockStepWindow> clockStepWindows() {
     return List.of();
   }

@@ -106,7 +106,10 @@ final class WorkerSlot implements AutoCloseable {
     return currentProcessStats().leases() > 0;
   }
 
-  /** Sets a breakpoint; the returned supplier reports whether a thread has reached it. */
+  /**
+   * Sets a breakpoint, which keeps one worker thread inside its critical section. The returned
+   * supplier reports whether a thread has reached it.
+   */
   BooleanSupplier setBreakpoint(Breakpoint.Location location, String lock, FaultKind kind) {
     int id = ++lastBreakpointId;
     worker.send("break " + id + " " + location + " " + lock + " " + kind);
@@ -117,8 +120,8 @@ final class WorkerSlot implements AutoCloseable {
     try {
       worker.send("continue");
     } catch (UncheckedIOException exited) {
-      // After SIGTERM, the worker exits as soon as its lease is lost. Its exit code is still
-      // checked.
+      // The worker has already exited, which after SIGTERM it does as soon as its lease is lost.
+      // Its exit code is still checked.
     }
   }
 

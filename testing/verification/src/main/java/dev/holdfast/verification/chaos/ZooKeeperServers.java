@@ -83,7 +83,8 @@ final class ZooKeeperServers implements StoreServers {
     try (ZooKeeper client = ensemble.leader().client()) {
       List<String> paths = new ArrayList<>();
       ZKUtil.visitSubTreeDFS(client, "/", false, (code, path, unused, name) -> paths.add(path));
-      // Parents remain until the server reaps them.
+      // Only holder and waiter nodes count. Their empty parent nodes remain until the server
+      // deletes them.
       paths.removeIf(path -> !path.matches("/hf/(lock|semaphore)/.+~lock--?\\d+"));
       return paths;
     } catch (InterruptedException e) {

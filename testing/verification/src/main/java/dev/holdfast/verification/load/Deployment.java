@@ -22,11 +22,12 @@ public interface Deployment extends AutoCloseable {
   void close();
 
   /**
-   * The content of a store.
+   * The keys in a store, by purpose.
    *
-   * @param sessions the keys of sessions and the fixed keys of the layout
+   * @param sessions the keys of client sessions, and the store's permanent bookkeeping keys
    * @param locks the keys of holders, waiters, semaphores and latches, and any unknown key
-   * @param expiring the number of keys that outlive their lock by design and expire later
+   * @param expiring the number of keys, such as fencing token counters, that outlive their lock by
+   *     design and expire later
    */
   record Keys(List<String> sessions, List<String> locks, long expiring) {}
 }

@@ -7,7 +7,8 @@ import java.util.stream.Stream;
 
 /**
  * The stores that the overload tests and {@code dev/soak} run against. A new constant adds a store
- * to both.
+ * to both. The two numbers are the {@linkplain #burstSize() burst size} and the bandwidth of a slow
+ * link in KB/s.
  */
 public enum LoadStore {
   REDIS(() -> RedisDeployment.independent("redis", 1), "", Features.ALL, 4_000, 100),
@@ -16,7 +17,8 @@ public enum LoadStore {
   REDISSON(
       () -> RedisDeployment.independent("redis", 1), "layout=redisson", Features.FAIR, 1_200, 60),
   PLAIN(() -> RedisDeployment.independent("redis-plain", 1), "", Features.LOCKS, 2_000, 60),
-  // With the default longestTtl, newly started servers could not vote for a minute.
+  // Redlock excludes a newly started server from the quorum for longestTtl, which by default would
+  // delay the test by a minute.
   REDLOCK(
       () -> RedisDeployment.independent("redlock", 3), "longestTtl=0s", Features.LOCKS, 1_200, 40),
   ETCD(EtcdDeployment::new, "", Features.ALL, 2_000, 300),
@@ -72,7 +74,9 @@ public enum LoadStore {
     return features.compareTo(needed) >= 0;
   }
 
-  /** The number of requests in the larger run of each overload test. */
+  /**
+   * The number of requests in an overload test. Each test also has a smaller run for comparison.
+   */
   public int burstSize() {
     return burstSize;
   }

@@ -14,7 +14,10 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Redis in any topology and layout. */
+/**
+ * Redis servers for load tests, in any topology (single, Sentinel, Cluster, Redlock) and with any
+ * key layout.
+ */
 final class RedisDeployment implements Deployment {
 
   /** Long enough that a busy machine causes no failover. */
@@ -22,7 +25,10 @@ final class RedisDeployment implements Deployment {
 
   private static final Pattern SHARD_BOOKKEEPING_KEY = Pattern.compile("\\{hf:[\\d.]+}:[sivr]");
 
-  /** Plain locks and Redlock keep the token counter of a name for a day. */
+  /**
+   * The {@code redis-plain} and Redlock stores keep a lock's fencing token counter under this
+   * prefix for a day.
+   */
   private static final String TOKEN_COUNTER_PREFIX = "holdfast:fence:";
 
   private final String uri;
@@ -97,15 +103,16 @@ final class RedisDeployment implements Deployment {
     for (RedisServer server : primaries) {
       try (RawRedis raw = server.raw()) {
         for (String key : strings(raw, "KEYS", "*")) {
-          // A minimum hold's key has the prefix twice. It is removed with its lock, so it counts as
-          // a lock key.
+          // A key with the prefix twice is not a counter: it records a minimum hold time. It is
+          // removed with its lock, so it counts as a lock key.
           if (key.startsWith(TOKEN_COUNTER_PREFIX)
               && !key.startsWith(TOKEN_COUNTER_PREFIX.repeat(2))) {
             expiring++;
           } else if (!SHARD_BOOKKEEPING_KEY.matcher(key).matches()) {
             locks.add(key);
           } else if (key.endsWith(":s") || key.endsWith(":i")) {
-            // These hashes are permanent, so a leak would be in their fields.
+            // The ":s" and ":i" hashes of a shard are never deleted, so their fields are listed to
+            // detect leaks. A field that starts with a brace names a lock key.
             for (String field : strings(raw, "HKEYS", key)) {
               (field.startsWith("{") ? locks : sessions).add(key + " " + field);
             }

@@ -18,7 +18,10 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
-/** One use of a primitive. Most operations use a new name each time. */
+/**
+ * The operations of a soak run. Each uses one primitive once, in most cases under a name that has
+ * not been used before.
+ */
 enum Operation {
   LOCK(Features.LOCKS) {
     @Override
@@ -193,7 +196,10 @@ enum Operation {
   private static final Duration SHORT_HOLD_TIME = Duration.ofMillis(500);
   private static final Duration WAIT = Duration.ofSeconds(3);
 
-  /** Longer than any run, so that anything retained until this timeout is reported as growth. */
+  /**
+   * Longer than any run, so that objects that the client wrongly keeps until this timeout show up
+   * as a leak.
+   */
   private static final Duration LONG = Duration.ofDays(7);
 
   private final Features requiredFeatures;

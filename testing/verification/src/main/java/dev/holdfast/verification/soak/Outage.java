@@ -4,11 +4,11 @@ import dev.holdfast.testing.proxy.TcpProxy;
 import java.time.Duration;
 import java.util.function.Consumer;
 
-/** The network faults, in the order in which a run repeats them. */
+/** The network faults of a soak run, in the order in which the run repeats them. */
 @SuppressWarnings("ImmutableEnumChecker") // The actions have no state.
 enum Outage {
   RESET(Duration.ZERO, TcpProxy::reset),
-  /** Outlasts the sessions, so that every lease is lost. */
+  /** Lasts longer than the session TTL, so that every lease is lost. */
   PARTITION(SoakRun.SESSION_TTL.plusSeconds(2), TcpProxy::blackHole),
   REFUSAL(
       Duration.ofSeconds(2),
@@ -16,7 +16,7 @@ enum Outage {
         proxy.refuse();
         proxy.cut();
       }),
-  /** Outlasts the command timeout. */
+  /** Lasts longer than the command timeout, but not as long as the session TTL. */
   STALL(Duration.ofMillis(2_500), TcpProxy::blackHole),
   SLOW_LINK(Duration.ofSeconds(3), proxy -> proxy.limitBandwidth(2_000));
 

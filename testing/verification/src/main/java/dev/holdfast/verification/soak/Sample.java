@@ -5,14 +5,15 @@ import dev.holdfast.verification.load.MeasuredJvm.Heap;
 import java.util.Set;
 
 /**
- * One measurement, taken between outages while the workers are paused.
+ * One measurement of a soak run, taken between outages while the workers are paused.
  *
  * @param index the sample's position in the run, starting at zero
  * @param work the workload's operation counts since its start
  * @param heap the live heap of the workload's JVM
  * @param threads the number of threads in the workload's JVM
- * @param keys the keys in the store, excluding the expiring keys
- * @param expiringKeys the number of keys that outlive their lock by design and expire later
+ * @param keys the keys in the store, except those counted by {@code expiringKeys}
+ * @param expiringKeys the number of keys, such as fencing token counters, that outlive their lock
+ *     by design and expire later
  */
 record Sample(
     int index, Counts work, Heap heap, long threads, Set<String> keys, long expiringKeys) {}

@@ -36,14 +36,17 @@ record SoakReport(LoadStore store, Duration elapsed, int outages, List<Sample> s
   private static final long THREADS_TOLERANCE = 1;
   private static final long KEYS_TOLERANCE = 5;
 
-  // Each of the two ZooKeeper clients has two caches of up to 1,024 names, which take minutes to
-  // fill.
+  // Each of the two ZooKeeper lock clients has two caches of up to 1,024 lock names. They take
+  // minutes to fill, which must not count as a leak.
   private static final long CACHED_NAMES_MAX = 2 * 2 * 1_024;
   private static final long CACHED_NAME_BYTES = 400;
   private static final Pattern CACHE_TYPES =
       Pattern.compile(".*\\.(ResourceId|QueueHistory\\$.*|ConcurrentHashMap\\$Node)");
 
-  /** The failed checks; empty if the run passes. */
+  /**
+   * The failed checks; empty if the run passes. "VACUOUS" means that the run did too little to
+   * prove anything.
+   */
   List<String> problems() {
     List<String> problems = new ArrayList<>();
     long cached = cachedNamesAdded();
@@ -53,8 +56,8 @@ record SoakReport(LoadStore store, Duration elapsed, int outages, List<Sample> s
         HEAP_BYTES_TOLERANCE + cached * CACHED_NAME_BYTES,
         problems);
     checkGrowth("threads", Sample::threads, THREADS_TOLERANCE, problems);
-    // Redis removes expired records by random sampling, so the number of old keys varies with the
-    // total number of keys.
+    // Holdfast's Redis store removes expired lock keys by random sampling, so the number of old
+    // keys varies with the total number of keys.
     long keys = quarter(2).mapToLong(sample -> sample.keys().size()).max().orElseThrow();
     checkGrowth("old keys", this::oldKeys, KEYS_TOLERANCE + keys / 4, problems);
     Set<String> types = new TreeSet<>(last().heap().instances().values().keySet());
@@ -116,7 +119,7 @@ record SoakReport(LoadStore store, Duration elapsed, int outages, List<Sample> s
 
   /**
    * Counts the keys that also existed a quarter of the run earlier. Newer keys are ignored, because
-   * Redis removes expired records with a delay.
+   * the Redis store removes expired lock keys with a delay.
    */
   private long oldKeys(Sample sample) {
     Sample earlier = samples.get(sample.index() - SAMPLES / 4);

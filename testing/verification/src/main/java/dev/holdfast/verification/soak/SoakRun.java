@@ -55,7 +55,8 @@ final class SoakRun {
       List<Sample> samples = new ArrayList<>();
       long start = System.nanoTime();
       long intervalNanos = duration.toNanos() / SoakReport.SAMPLES;
-      // Time spent sampling counts towards neither countdown.
+      // The time until the next outage and until the next sample. Neither decreases while a sample
+      // is being taken.
       long untilOutageNanos = intervalNanos;
       long untilSampleNanos = intervalNanos;
       int outages = 0;

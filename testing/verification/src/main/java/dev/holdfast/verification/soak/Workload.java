@@ -19,7 +19,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 
-/** The child process: worker threads run random operations on two clients. */
+/** The child process of a soak run: worker threads run random operations on two lock clients. */
 final class Workload {
 
   static final String PAUSE = "pause";
@@ -51,7 +51,10 @@ final class Workload {
     this.plantLeak = plantLeak;
   }
 
-  /** The arguments are the address, the store, the pace and whether to leak. */
+  /**
+   * The arguments are the store address, the {@link LoadStore} name, the mean idle time between
+   * operations, and whether to leak deliberately.
+   */
   public static void main(String[] arguments) throws Exception {
     Thread.setDefaultUncaughtExceptionHandler(
         (thread, failure) -> {

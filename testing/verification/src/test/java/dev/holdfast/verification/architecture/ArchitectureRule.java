@@ -126,7 +126,10 @@ enum ArchitectureRule {
           .dependOnClassesThat(resideInAPackage(Layer.ENGINE).and(not(Layer.engineEntryPoints()))),
       ApiDependingOnEngine.class),
 
-  /** This also keeps driver types out of the signatures of the API and the SPI. */
+  /**
+   * The core module may depend only on the JDK and JSpecify. This also keeps driver types out of
+   * the signatures of the API and the SPI.
+   */
   CORE_NEEDS_ONLY_JAVA(
       classes()
           .that()
@@ -228,8 +231,9 @@ enum ArchitectureRule {
       ContractDependingOnStore.class),
 
   /**
-   * The engine's root package contains the client. It needs a separate rule, because the cycle rule
-   * covers only subpackages.
+   * The engine's root package contains the client, which assembles the engine's subpackages, so
+   * they must not depend on it. The cycle rule cannot check this, because it covers only
+   * subpackages.
    */
   ONLY_THE_CLIENT_ASSEMBLES_THE_ENGINE(
       noClasses()
@@ -271,7 +275,7 @@ enum ArchitectureRule {
         .and(not(sharedParsers()));
   }
 
-  /** Every layer parses and prints addresses and durations with the same code. */
+  /** The address and duration parsers. They are internal classes that every layer may use. */
   private static DescribedPredicate<JavaClass> sharedParsers() {
     return belongToAnyOf(StoreAddress.class, Endpoint.class, DurationText.class);
   }
@@ -280,7 +284,7 @@ enum ArchitectureRule {
     return archRule;
   }
 
-  /** Classes that violate this rule, and not necessarily any other. */
+  /** Fixture classes that deliberately violate this rule. */
   Class<?>[] violatingClasses() {
     return violatingClasses;
   }

@@ -4,7 +4,7 @@ import com.tngtech.archunit.base.DescribedPredicate;
 import com.tngtech.archunit.core.domain.JavaClass;
 import java.util.Map;
 
-/** Classes that are exempt from a rule of their layer, each with the reason. */
+/** Classes that are exempt from an {@link ArchitectureRule}, each with the reason. */
 final class Exemptions {
 
   /** Class name to reason. */

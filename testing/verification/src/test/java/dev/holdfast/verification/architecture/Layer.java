@@ -5,7 +5,10 @@ import com.tngtech.archunit.core.domain.JavaClass;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/** The packages of each layer, as patterns. */
+/**
+ * The packages of each architectural layer, as ArchUnit patterns. {@code STORE_LAYER} is the code
+ * that the store implementations share; {@code STORES} are the implementations themselves.
+ */
 final class Layer {
 
   static final String API = "dev.holdfast";

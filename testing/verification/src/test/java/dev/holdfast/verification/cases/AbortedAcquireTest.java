@@ -19,8 +19,11 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * At whatever step an acquire is aborted, every key that it leaves is either permanent or listed in
- * the index that the sweep uses for cleanup.
+ * Cuts the connection after each script call of an acquire. Every Redis key left behind must be
+ * permanent, or be reachable by the sweep, the background cleanup of abandoned locks. The sweep's
+ * index is in the hash {@code {hf:0}:s}, and lists the main key of each lock ({@code :l:}) or
+ * semaphore ({@code :m:}). Their queue, waiter and holder keys ({@code q}, {@code w}, {@code h})
+ * are found through that key.
  */
 class AbortedAcquireTest {
 
@@ -95,7 +98,7 @@ class AbortedAcquireTest {
           try {
             kind.attempt(client, name);
           } catch (HoldfastException | IllegalMonitorStateException expected) {
-            // Only the keys matter here.
+            // The attempt may fail; only the keys that it leaves matter.
           }
           assertIndexed(fixture);
         }
@@ -108,7 +111,8 @@ class AbortedAcquireTest {
 
   private static void assertIndexed(RedisFixture fixture) {
     try (RawRedis raw = fixture.server().raw()) {
-      // One transaction, because the client may still be cleaning up.
+      // Read the keys and the index in one transaction, because the client may still be cleaning
+      // up.
       raw.command("MULTI");
       raw.command("KEYS", "*");
       raw.command("HKEYS", "{hf:0}:s");

@@ -15,7 +15,7 @@ import java.util.concurrent.ThreadLocalRandom;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Closing a client during a renewal does not hang, and leaks no thread. */
+/** Closing a client while it renews its session does not hang, and leaks no thread. */
 @Tag("slow")
 class CloseDuringRenewalTest {
 

@@ -44,7 +44,10 @@ class ConcurrentFirstRequestsTest {
     }
   }
 
-  /** Counts the sessions. Each session has one entry in the hash of client descriptions. */
+  /**
+   * Counts the sessions. The Redis hash {@code {hf:0}:i} has one field per session, which describes
+   * its client.
+   */
   private static long sessionCount(RawRedis raw) {
     return (Long) raw.command("HLEN", "{hf:0}:i");
   }

@@ -16,7 +16,7 @@ import java.time.Duration;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** A multi-lock whose members are on different primaries of a Cluster. */
+/** Tests a multi-lock whose locks are on different primaries of a Redis Cluster. */
 @Tag("slow")
 class CrossShardMultiLockTest {
 
@@ -49,7 +49,7 @@ class CrossShardMultiLockTest {
       cluster.primaryOf(Shards.key(THIRD_SERVER_SHARD)).orElseThrow().kill();
       assertThatThrownBy(() -> all.tryLock(Duration.ofSeconds(1)))
           .isInstanceOf(StoreUnavailableException.class);
-      // The rollback does not wait for the replies.
+      // The failed attempt releases a and b without waiting for the replies, so poll.
       await().atMost(TestTimeouts.LONG).until(() -> !a.isLocked() && !b.isLocked());
       other
           .multiLock(other.lock(a.name()), other.lock(b.name()))

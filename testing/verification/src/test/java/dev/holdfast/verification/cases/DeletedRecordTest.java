@@ -16,7 +16,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * A holder detects at its next renewal that its record was deleted. The next holder is unaffected.
+ * A holder detects at its next renewal that the lock's record (the Redis key that names the holder)
+ * was deleted. The loss reason is {@code STORE_SAID}: the store reported the loss. The next holder
+ * is unaffected.
  */
 @Tag("slow")
 class DeletedRecordTest {

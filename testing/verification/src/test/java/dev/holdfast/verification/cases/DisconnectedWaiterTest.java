@@ -58,12 +58,12 @@ class DisconnectedWaiterTest {
     }
   }
 
-  /** Another client queues behind the holder, and is disconnected permanently. */
+  /** Locks {@code a}, queues another client behind it, and disconnects that client permanently. */
   private static void lockAndDisconnectAWaiter(
       RedisFixture fixture, DistributedLock a, boolean fair) {
     TcpProxy network = fixture.network();
-    // The non-fair test does not wait for expiry, so use a long TTL to keep the entry until the
-    // next waiter queues.
+    // The non-fair test does not wait for expiry. A long TTL keeps the disconnected client queued
+    // until the next waiter arrives.
     LockClient clientB = fixture.client(network, fair ? TTL : LONG_TTL);
     DistributedLock b = fair ? clientB.fairLock("k") : clientB.lock("k");
     a.lock();

@@ -55,7 +55,8 @@ class FailedCallLeakTest {
           .contains("false", "InterruptedException", ClientClosedException.class.getSimpleName());
 
       RedisFixture.sleep(TTL.multipliedBy(2));
-      // Opening a session removes the dead ones from the session table.
+      // Open a new session, which removes the expired ones from the session table (the Redis hash
+      // {hf:0}:s).
       try (LockClient next = LockClient.connect(fixture.server().uri())) {
         next.lock("other").run(TestTimeouts.LONG, lease -> {});
       }

@@ -11,7 +11,10 @@ import dev.holdfast.verification.scenario.TestTimeouts;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
-/** A grant that races with an interrupt is released immediately. */
+/**
+ * If a thread is interrupted while the store's grant is on its way to the client, the lock is
+ * released immediately.
+ */
 class GrantInterruptRaceTest {
 
   /** Longer than the test's timeout, so that the test fails if the lock is freed only by expiry. */
@@ -32,7 +35,7 @@ class GrantInterruptRaceTest {
                 a.lock("k").lockInterruptibly();
                 return true;
               });
-      // The store has granted the lock, and the reply is held back.
+      // Wait until the store has granted the lock. The proxy still withholds the reply.
       await().atMost(TestTimeouts.LONG).until(() -> !b.lock("k").inspect().holders().isEmpty());
 
       locker.interrupt();

@@ -22,9 +22,9 @@ import org.junit.jupiter.api.Test;
 
 /**
  * A failover promotes a replica that lacks a grant. If clients do not wait for replication, two of
- * them can briefly hold the lock: the former holder is notified once it finds the new primary, and
- * the new holder has the higher fencing token. If a client waits for replication, its acquisition
- * fails instead.
+ * them can briefly hold the lock. The former holder is notified once it finds the new primary
+ * ({@code STORE_SAID}: the store reported the loss), and the new holder has the higher fencing
+ * token. If a client waits for replication ({@code minReplicas}), its acquisition fails instead.
  */
 @Tag("slow")
 class GrantLostInFailoverTest {

@@ -13,7 +13,10 @@ import java.util.concurrent.ThreadLocalRandom;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Interrupts while a request is sent, and again while it is cancelled, leave no queue entry. */
+/**
+ * A thread leaves no request in the store's queue if it is interrupted while it sends the request,
+ * or again while it cancels the request.
+ */
 // Closing the client releases whatever a failed test still holds.
 @Tag("slow")
 @SuppressWarnings("LockNotBeforeTry")
@@ -46,7 +49,7 @@ class InterruptedQueueingTest {
       lock.lockInterruptibly();
       lock.unlock();
     } catch (InterruptedException e) {
-      // Either outcome is valid.
+      // The interrupt may arrive before or after the lock is acquired.
     }
     return true;
   }

@@ -14,8 +14,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * An unlock in an interrupted thread does not release the lock in the store after it was handed off
- * to the next local owner.
+ * An unlock can hand off the lock to another thread of the same client. Even if the unlocking
+ * thread is interrupted, it must not then also release the lock in the store.
  */
 // Closing the client releases whatever a failed test still holds.
 @Tag("slow")

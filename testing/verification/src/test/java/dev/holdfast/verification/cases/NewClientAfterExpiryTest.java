@@ -28,7 +28,8 @@ class NewClientAfterExpiryTest {
           .isEqualTo("true");
       a.process().kill();
       assertThat(existingClient.lock("unexpired").tryLock()).isFalse();
-      // On a stalled machine the short lease may have expired by now, but never early.
+      // On a stalled machine, the lease of "k" may have expired by now. If so, check that its full
+      // lease time has passed.
       if (existingClient.lock("k").tryLock()) {
         assertThat(Duration.ofNanos(System.nanoTime() - startNanos))
             .isGreaterThanOrEqualTo(LEASE_TIME);

@@ -17,8 +17,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Once a renewal finds that the lock's record names another holder, the lease is permanently lost
- * and the client does not reclaim the lock.
+ * Once a renewal finds that the lock's record (its Redis key) names another holder, the lease is
+ * permanently lost and the client does not reclaim the lock.
  */
 @Tag("slow")
 class OverwrittenRecordTest {
@@ -31,7 +31,7 @@ class OverwrittenRecordTest {
   void overwrittenRecord_isDetectedAtTheNextRenewal_andLeftIntact() throws Exception {
     try (RedisFixture fixture = RedisFixture.create()) {
       LockClient a = fixture.client(TTL);
-      // The overwritten record will name this client's session.
+      // The test copies the record of this client's lock over that of "k".
       LockClient other = fixture.client(Duration.ofSeconds(30));
       other.lock("something").acquire(TestTimeouts.LONG);
       RawRedis raw = fixture.raw();

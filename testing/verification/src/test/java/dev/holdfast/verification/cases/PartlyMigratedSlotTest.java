@@ -34,7 +34,7 @@ import org.junit.jupiter.params.Parameter;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** A contended lock has at most one holder while its slot migrates key by key. */
+/** A contended lock has at most one holder while its Redis Cluster slot migrates key by key. */
 @Tag("slow")
 @ParameterizedClass
 @EnumSource(RedisVersion.class)
@@ -101,7 +101,7 @@ class PartlyMigratedSlotTest {
             holdAndUnlock(lock);
           }
         } catch (StoreUnavailableException duringMigration) {
-          // A legitimate failure; the next iteration retries.
+          // Expected during the migration; the next iteration retries.
         }
       }
       return null;

@@ -13,7 +13,10 @@ import java.time.Duration;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** The guard rejects a paused holder's late write, and keeps the next holder's. */
+/**
+ * A holder's process is paused until its lock expires. A counter that checks fencing tokens then
+ * rejects its late write, and keeps the next holder's write.
+ */
 @Tag("slow")
 class PausedWriterTest {
 

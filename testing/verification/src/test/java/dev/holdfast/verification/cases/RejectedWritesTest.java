@@ -36,7 +36,8 @@ class RejectedWritesTest {
       held.lock();
       RawRedis raw = fixture.raw();
 
-      // Nothing listens on this port. A real primary would replace this server's data.
+      // Become a replica of a port where nothing listens, because a real primary would replace this
+      // server's data.
       raw.command("REPLICAOF", "127.0.0.1", "1");
 
       for (int i = 0; i < 5; i++) {
@@ -90,8 +91,8 @@ class RejectedWritesTest {
   }
 
   /**
-   * Asserts that {@code tryLock} throws or succeeds. Returning false would wrongly imply that the
-   * lock has another holder.
+   * Asserts that {@code tryLock} on a free lock throws or succeeds, because false would wrongly
+   * imply another holder. Always returns true.
    */
   private static boolean assertFailsOrAcquires(DistributedLock lock) {
     boolean acquired;

@@ -16,7 +16,7 @@ import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Locks on all shards of a Cluster stay held, even while slots migrate. */
+/** Locks spread over a Redis Cluster stay held, even while slots migrate. */
 @Tag("slow")
 class RenewalDuringMigrationTest {
 

@@ -27,8 +27,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Sentinels and data servers with separate passwords, with and without TLS, and a Cluster with both
- * a password and TLS. The certificates are issued for host names, not IP addresses.
+ * Tests Redis Sentinels and data servers with separate passwords, with and without TLS, and a Redis
+ * Cluster with both a password and TLS. The certificates are issued for host names, not IP
+ * addresses.
  */
 @Tag("slow")
 class SeparateCredentialsTest {

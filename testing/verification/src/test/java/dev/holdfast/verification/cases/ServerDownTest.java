@@ -88,8 +88,8 @@ class ServerDownTest {
   }
 
   /**
-   * Lists the calls to run concurrently. Several use the same lock name, and must throw instead of
-   * reporting the lock as busy because of another local waiter.
+   * Lists the calls to run concurrently. Several use the same lock name, and so wait behind each
+   * other in the client. They must still throw, and not report the lock as busy.
    */
   private static List<FailingCall> failingCalls(LockClient client, List<AutoCloseable> held) {
     DistributedLock lock = client.lock("k");

@@ -32,8 +32,8 @@ class SlowRenewalTest {
   private static final Duration TTL = Duration.ofSeconds(9);
 
   /**
-   * The first delay is below the command timeout of 2 s. The second forces a reconnect, and the
-   * lock would expire unless the renewal is retried.
+   * How long the proxy withholds a renewal. The first delay is below the command timeout of 2 s.
+   * The second forces a reconnect, and the lock would expire unless the renewal is retried.
    */
   private static final List<Duration> DELAYS =
       List.of(Duration.ofMillis(1_500), TTL.multipliedBy(3).dividedBy(4));

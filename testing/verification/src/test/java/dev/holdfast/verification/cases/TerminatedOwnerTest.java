@@ -10,7 +10,10 @@ import java.time.Duration;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** A lock whose thread has ended stays held and is logged. Closing the client releases it. */
+/**
+ * If a thread ends without unlocking, its lock stays held and a warning is logged. Closing the
+ * client releases the lock.
+ */
 @Tag("slow")
 class TerminatedOwnerTest {
 

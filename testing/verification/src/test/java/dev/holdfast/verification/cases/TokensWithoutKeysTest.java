@@ -12,13 +12,19 @@ import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Tokens increase for each of many names, without a permanent key for each name. */
+/**
+ * Fencing tokens increase for each of many lock names, although Redis keeps no permanent key per
+ * name.
+ */
 @Tag("slow")
 class TokensWithoutKeysTest {
 
   private static final int NAMES = 5_000;
 
-  /** The session table, the client descriptions and the layout version. */
+  /**
+   * Redis permanently keeps one key each for the sessions, the client descriptions and the version
+   * of the data format.
+   */
   private static final long PERMANENT_KEY_COUNT = 3;
 
   @Test

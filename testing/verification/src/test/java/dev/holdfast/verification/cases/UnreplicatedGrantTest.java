@@ -23,7 +23,8 @@ class UnreplicatedGrantTest {
       primary.awaitReplicas(1);
       String uri = primary.uri() + "?minReplicas=1&minReplicasTimeout=200ms";
       try (LockClient a = LockClient.connect(uri);
-          // Does not wait for the replica, which may be slow to catch up.
+          // Client b has no minReplicas option, because the resumed replica may be slow to catch
+          // up.
           LockClient b = LockClient.connect(primary.uri())) {
         DistributedLock lock = a.lock("k");
         replica.pause();

@@ -9,7 +9,10 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 
-/** Runs on a JVM that has virtual threads, and starts them by reflection to compile for Java 17. */
+/**
+ * The child process of {@code VirtualThreadsTest}: locks from many virtual threads and prints the
+ * number of failed checks. It starts the threads by reflection, so that it compiles for Java 17.
+ */
 // Closing the client releases whatever a failed test still holds.
 @SuppressWarnings("LockNotBeforeTry")
 final class VirtualThreadsMain {
@@ -69,7 +72,9 @@ final class VirtualThreadsMain {
     }
   }
 
-  /** No other thread inherits the hold of a thread that ended without unlocking. */
+  /**
+   * Checks that no later thread becomes the owner of a lock whose thread ended without unlocking.
+   */
   private void checkOwnershipIsNotInherited() throws Exception {
     startVirtualThread(() -> client.lock("left").lock()).join();
     List<Thread> threads = new ArrayList<>();

@@ -17,7 +17,10 @@ import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Virtual threads own and unlock their locks, and inherit no hold from each other. */
+/**
+ * Virtual threads own and unlock their locks, and never inherit a lock from a thread that has
+ * ended.
+ */
 @Tag("slow")
 class VirtualThreadsTest {
 

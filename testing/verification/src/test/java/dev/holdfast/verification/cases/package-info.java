@@ -1,6 +1,6 @@
 /**
- * Regression tests for failures reported against other lock libraries, which need real processes or
- * network faults. {@code verification/cases.md} is the index.
+ * Regression tests for failures that were reported against other lock libraries. These tests need
+ * real processes or network faults. {@code verification/cases.md} is the index.
  */
 @NullMarked
 package dev.holdfast.verification.cases;

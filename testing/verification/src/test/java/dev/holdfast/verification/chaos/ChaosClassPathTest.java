@@ -12,7 +12,10 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Unlike {@link ChaosTest}, {@code dev/chaos} runs without the test dependencies. */
+/**
+ * Checks that the class path of {@code dev/chaos} is complete. {@link ChaosTest} would not detect a
+ * missing class, because it runs with the test dependencies too.
+ */
 @Tag("slow")
 class ChaosClassPathTest {
 

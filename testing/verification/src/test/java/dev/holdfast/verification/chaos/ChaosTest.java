@@ -27,8 +27,8 @@ import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * A short version of {@code dev/chaos}. To retry a failure, pass its seed to {@code dev/chaos
- * --seed}.
+ * A short version of {@code dev/chaos}. It also verifies that the checks detect each planted
+ * (deliberate) bug. To retry a failure, pass its seed to {@code dev/chaos --seed}.
  */
 @Tag("slow")
 @Timeout(600)
@@ -37,7 +37,10 @@ class ChaosTest {
   @TempDir(cleanup = CleanupMode.ON_SUCCESS)
   Path folder;
 
-  /** Paced runs mostly wait for timeouts, so several fit on one core. */
+  /**
+   * The runs' threads idle between requests and mostly wait for timeouts, so several runs fit on
+   * one core.
+   */
   private final ExecutorService runs = Executors.newFixedThreadPool(3);
 
   @AfterEach
@@ -115,8 +118,9 @@ class ChaosTest {
   }
 
   private DynamicTest withPlantedBug(PlantedBug plantedBug, Consumer<ChaosReport> check) {
-    // After SIGTERM, the holder works for at least a quarter of the TTL. The next holder must
-    // acquire the lock within that time.
+    // CLOSE_ON_TERM is detected only if the next holder acquires the lock while the terminated
+    // holder still works. That work lasts at least a quarter of the TTL, so a longer TTL leaves
+    // enough time.
     Duration ttl = Duration.ofSeconds(plantedBug == PlantedBug.CLOSE_ON_TERM ? 10 : 3);
     return start(
         ChaosReport.label(plantedBug),

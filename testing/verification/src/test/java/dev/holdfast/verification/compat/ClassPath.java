@@ -13,12 +13,15 @@ import java.util.stream.Stream;
 /** Splits the test class path into Holdfast's modules and third-party libraries. */
 final class ClassPath {
 
-  /** Filled by this module's pom. */
+  /** Libraries that only the Spring modules compile against. This module's POM copies them here. */
   private static final Path OPTIONAL_LIBRARIES = Path.of("target/compat/lib");
 
   private ClassPath() {}
 
-  /** The current modules: jars or directories, depending on the Maven phase. */
+  /**
+   * Returns the Holdfast modules of the current build: jars or directories, depending on the Maven
+   * phase.
+   */
   static List<Path> modules() throws IOException {
     List<Path> libraries = libraries();
     return entries().stream()
@@ -40,7 +43,10 @@ final class ClassPath {
     return libraries;
   }
 
-  /** The libraries, preceded by those that only the Spring modules compile against. */
+  /**
+   * Returns the libraries needed to compile Holdfast: the Spring modules' optional ones, followed
+   * by those on the class path.
+   */
   static List<Path> compileLibraries() throws IOException {
     try (Stream<Path> optional = Files.list(OPTIONAL_LIBRARIES)) {
       return Stream.concat(optional, libraries().stream()).toList();

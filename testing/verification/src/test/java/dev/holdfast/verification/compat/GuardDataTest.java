@@ -19,13 +19,17 @@ import org.junit.jupiter.params.Parameter;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Each version reads the other's guard data and rejects tokens that the other has superseded. */
+/**
+ * A guard protects a resource by storing the highest fencing token that it has accepted. Checks
+ * that a released version of Holdfast and the current one read each other's stored tokens, and
+ * reject older ones.
+ */
 @Tag("slow")
 @ParameterizedClass(name = "created by {0}, shared with {1}")
 @MethodSource("pairs")
 class GuardDataTest {
 
-  /** Beyond what a double holds exactly, as real tokens are. */
+  /** Too large for a double to represent exactly, like real tokens. */
   private static final long TOKEN = (1L << 60) + 1;
 
   private interface Write {

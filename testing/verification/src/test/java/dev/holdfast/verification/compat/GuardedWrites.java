@@ -15,12 +15,16 @@ import java.util.List;
 import java.util.function.Function;
 
 /**
- * The guards, which are final classes, behind an interface that {@link Version} can proxy. Each
- * method writes its token as the content and returns the previous content, or "0".
+ * Writes through each kind of fencing-token guard. The guards are final classes, so this interface
+ * gives {@link Version} something to proxy. Each method writes its token as the content and returns
+ * the previous content, or "0".
  */
 public interface GuardedWrites {
 
-  /** Loaded once per version, and so linked against that version's guards. */
+  /**
+   * Loaded by each Holdfast version's class loader, so that the default methods use that version's
+   * guards.
+   */
   final class Linked implements GuardedWrites {}
 
   default String file(Path file, long token) throws IOException {

@@ -3,7 +3,10 @@ package dev.holdfast.verification.compat;
 import dev.holdfast.LockClient;
 import java.time.Duration;
 
-/** Starts two jobs with minimum hold times, and works until it is killed. */
+/**
+ * A child process that acquires two locks, one with a very short and one with a very long minimum
+ * hold ({@code atLeast}), and then blocks until it is killed.
+ */
 public final class JobProcess {
 
   static final Duration TTL = Duration.ofSeconds(5);

@@ -39,7 +39,10 @@ import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** A client of a release and a current one share a store, as in a rolling upgrade. */
+/**
+ * A client of an older Holdfast version and a current client share a store, as in a rolling
+ * upgrade.
+ */
 @Tag("slow")
 class MixedClientsTest {
 
@@ -62,7 +65,10 @@ class MixedClientsTest {
 
   private static final Duration WAIT = Duration.ofSeconds(30);
 
-  /** The TTL puts the fallback poll beyond {@link #WAIT}, so that a missed notification fails. */
+  /**
+   * Waiters also poll, at an interval derived from the TTL. This TTL makes the interval exceed
+   * {@link #WAIT}, so that a missed notification fails the test.
+   */
   private static final String OPTIONS = "?ttl=10m&timeout=30s&connectTimeout=1m";
 
   private static final List<RedisServer> REDIS = new ArrayList<>();
@@ -106,12 +112,18 @@ class MixedClientsTest {
     return pairs(Store.REDIS, Store.ETCD, Store.ZOOKEEPER);
   }
 
-  /** Release 0.1 cannot set a minimum hold, but must respect one. */
+  /**
+   * Excludes version 0.1 as the holder, because it cannot set a minimum hold ({@code atLeast}). As
+   * a waiter, it must still respect one.
+   */
   static Stream<Arguments> minimumHolds() {
     return allStores().filter(arguments -> arguments.get()[1] != Version.V0_1);
   }
 
-  /** The stores that keep a minimum hold after a crash, and that can revoke it. */
+  /**
+   * The stores that keep a minimum hold after its client crashes, and that let an operator revoke
+   * it.
+   */
   static Stream<Arguments> storedMinimumHolds() {
     return storesWithEveryPrimitive().filter(arguments -> arguments.get()[1] != Version.V0_1);
   }
@@ -175,7 +187,8 @@ class MixedClientsTest {
     for (int round = 0; round < 25; round++) {
       try (Lease lease = lock.acquire(WAIT)) {
         assertThat(lastToken.getAndSet(lease.fencingToken())).isLessThan(lease.fencingToken());
-        // A round trip, during which a second holder would replace the token.
+        // Spend a round trip holding the lock. A concurrent holder would overwrite lastToken
+        // meanwhile.
         assertThat(lock.isLocked()).isTrue();
         assertThat(lastToken).hasValue(lease.fencingToken());
       }
@@ -279,7 +292,8 @@ class MixedClientsTest {
     Future<Lease> waiting = b.lock(name).acquireAsync(WAIT);
     awaitWaiters(store, 1);
     if (store == Store.CONCURRENCY_LAYOUT || store == Store.CURATOR_LAYOUT) {
-      // These layouts keep a minimum hold only while its client is open.
+      // These layouts (the data formats of etcd's and Curator's own locks) keep a minimum hold only
+      // while its client is open.
       held.close();
     } else {
       a.close();

@@ -17,7 +17,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** The Redis sweep spares the locks of other versions. Release 0.1 does not maintain its index. */
+/**
+ * The sweep, which removes abandoned locks from Redis, must keep the locks that other Holdfast
+ * versions hold. It finds locks through an index, which version 0.1 does not maintain.
+ */
 @Tag("slow")
 class MixedSweepTest {
 
@@ -33,7 +36,7 @@ class MixedSweepTest {
       Future<Lease> waiting = holder.lock("k").acquireAsync();
       await().until(() -> current.lock("k").inspect().queue().size() == 1);
       first.close();
-      // Closing the lease throws if its record was removed.
+      // Closing the lease throws if the sweep has removed the lock's key.
       try (Lease held = waiting.get(30, TimeUnit.SECONDS)) {
         Object entryBeforeSweep = sweepIndexEntry(redis);
         assertThat(entryBeforeSweep).isNotNull();
@@ -61,7 +64,8 @@ class MixedSweepTest {
       await().until(() -> current.lock("k0").inspect().queue().size() == 1);
       Future<Lease> racing = older.lock("k1").acquireAsync();
       current.close();
-      // The TTL puts the fallback poll beyond these waits.
+      // With this TTL, waiters do not poll within 30 s, so only a notification can complete these
+      // waits.
       queued.get(30, TimeUnit.SECONDS).close();
       racing.get(30, TimeUnit.SECONDS).close();
       assertThat(older.lock("k2").tryAcquire(ZERO)).isPresent();

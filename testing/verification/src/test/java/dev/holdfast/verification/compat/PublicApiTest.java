@@ -27,11 +27,14 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Programs written against each release still link and compile, according to japicmp. */
+/**
+ * Programs written against each released version still link and compile against the current API,
+ * according to japicmp.
+ */
 @Tag("slow")
 class PublicApiTest {
 
-  /** Subpackages are not included. */
+  /** The packages whose API must stay compatible. Subpackages are not included. */
   private static final Set<String> PACKAGES =
       Set.of(
           "dev.holdfast",
@@ -123,7 +126,7 @@ class PublicApiTest {
     return Stream.concat(modules.stream(), libraries.stream()).map(Path::toString).toList();
   }
 
-  /** japicmp reads only archives. */
+  /** Packs the directories into jars, because japicmp reads only archives. */
   private List<JApiCmpArchive> jars(List<Path> entries) throws IOException {
     List<JApiCmpArchive> jars = new ArrayList<>();
     for (Path entry : entries) {
@@ -142,7 +145,7 @@ class PublicApiTest {
 
   /** japicmp's report on the incompatible classes; empty if there are none. */
   private static String incompatibilities(List<JApiClass> api) {
-    // japicmp takes a new annotation element for an abstract method, even if it has a default.
+    // japicmp treats a new annotation element as a new abstract method, even if it has a default.
     api.stream()
         .flatMap(type -> type.getMethods().stream())
         .filter(PublicApiTest::isNewElementWithDefault)

@@ -25,7 +25,10 @@ import javax.tools.StandardJavaFileManager;
 import javax.tools.StandardLocation;
 import javax.tools.ToolProvider;
 
-/** A release, built from git history with javac alone, against the current libraries. */
+/**
+ * A released version of Holdfast, compiled from git history with javac alone, against the current
+ * third-party libraries.
+ */
 enum Release {
   V0_1("dfd9a7705b277ab1ec478b0661cb453a5c96c7d5"),
   V0_2("7b93e17bb7c485799d485cc9024f03fe32da02dd", "holdfast-zookeeper/src/main");
@@ -48,7 +51,7 @@ enum Release {
 
   private final String commit;
 
-  @SuppressWarnings("ImmutableEnumChecker") // Unmodifiable.
+  @SuppressWarnings("ImmutableEnumChecker") // The list is unmodifiable.
   private final List<String> additionalSources;
 
   Release(String commit, String... additionalSources) {
@@ -56,9 +59,12 @@ enum Release {
     this.additionalSources = List.of(additionalSources);
   }
 
-  /** The directory of its classes and resources. Skips the calling test without git history. */
+  /**
+   * Returns the directory of this version's classes and resources, and builds it if necessary.
+   * Skips the calling test if the commit is not in the git history.
+   */
   Path classes() throws IOException, InterruptedException {
-    // A file lock excludes only other JVMs.
+    // Excludes this JVM's other threads; the file lock in buildIfAbsent() excludes only other JVMs.
     synchronized (Release.class) {
       return buildIfAbsent();
     }
@@ -68,7 +74,7 @@ enum Release {
     Path classes =
         CACHE.resolve(commit + "-" + Integer.toHexString(Objects.hash(SOURCES, additionalSources)));
     Files.createDirectories(CACHE);
-    // Test classes run in several JVMs at once.
+    // Lock the cache, because test classes run in several JVMs at once.
     try (FileChannel channel = FileChannel.open(CACHE.resolve("lock"), CREATE, WRITE);
         FileLock lock = channel.lock()) {
       if (!Files.exists(classes)) {

@@ -24,8 +24,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 
 /**
- * The versions that run side by side. Each release has a class loader that sees no current module;
- * proxies expose its objects through the current interfaces. Arguments must be JDK types.
+ * The Holdfast versions that compatibility tests run side by side. Each released version has a
+ * class loader that sees no current module; proxies expose its objects through the current
+ * interfaces. Arguments to the proxies' methods must be JDK types.
  */
 enum Version {
   V0_1,
@@ -53,7 +54,7 @@ enum Version {
         .flatMap(release -> Stream.of(List.of(release, CURRENT), List.of(CURRENT, release)));
   }
 
-  /** Fails for {@link #CURRENT}. */
+  /** Returns the release that this version is built from. Throws for {@link #CURRENT}. */
   Release release() {
     return Release.valueOf(name());
   }
@@ -76,7 +77,7 @@ enum Version {
         proxyIfNeeded(load(GuardedWrites.Linked.class).getConstructor().newInstance());
   }
 
-  /** This version's class of the same name. */
+  /** Loads this version's class with the same name as the given one. */
   Class<?> load(Class<?> type) {
     try {
       return this == CURRENT ? type : loaderOf(release()).loadClass(type.getName());

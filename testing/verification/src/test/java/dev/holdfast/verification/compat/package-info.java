@@ -1,2 +1,5 @@
-/** Compares the current code with the last release: public API, protocols and stored data. */
+/**
+ * Checks that the current code is compatible with the released versions: public API, protocols and
+ * stored data.
+ */
 package dev.holdfast.verification.compat;

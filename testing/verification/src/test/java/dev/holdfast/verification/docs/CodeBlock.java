@@ -5,13 +5,14 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * A fenced code block of a page, with the hidden test comment that precedes it.
+ * A fenced code block of a Markdown page. An HTML comment that starts with {@code test:} may
+ * precede it, to give the documentation tests directives and code that readers do not see.
  *
- * @param page the page that contains it
- * @param line the line number of its opening fence
+ * @param page the page that contains the block
+ * @param line the line number of the opening fence
  * @param language the language tag after the fence
- * @param directives the directives of the hidden comment
- * @param hidden the other lines of the hidden comment
+ * @param directives the directives in the comment's first line, such as {@code exit 1}
+ * @param hidden the other lines of the comment
  * @param lines the visible lines
  */
 record CodeBlock(
@@ -47,7 +48,10 @@ record CodeBlock(
         .orElse(0);
   }
 
-  /** The visible lines, surrounded by the hidden lines before and after the divider. */
+  /**
+   * The code to run. The hidden lines go before the visible lines, except that those after a {@code
+   * ...} line go after them.
+   */
   List<Line> linesWithHidden() {
     int divider = hidden.stream().map(Line::text).toList().indexOf(DIVIDER);
     List<Line> result = new ArrayList<>(divider < 0 ? hidden : hidden.subList(0, divider));

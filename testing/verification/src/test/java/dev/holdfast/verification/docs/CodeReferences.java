@@ -9,10 +9,13 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** Checks that the classes, methods and artifacts that pages mention exist. */
+/** Checks that the classes, methods and artifacts mentioned in the Markdown documentation exist. */
 final class CodeReferences {
 
-  /** Matches names that can only refer to this project's test classes and contracts. */
+  /**
+   * Matches the name of a test class or contract test suite, optionally followed by {@code
+   * #method}.
+   */
   private static final Pattern TEST_CLASS =
       Pattern.compile("([A-Z]\\w*(?:Test|Contract|Contracts))(?:#(\\w+))?");
 

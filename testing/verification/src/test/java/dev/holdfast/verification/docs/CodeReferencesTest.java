@@ -105,7 +105,8 @@ class CodeReferencesTest {
       })
   void everyAddressOption_isInTheReference(String options) {
     String source = Repository.read(options);
-    // The list of all options starts with "ttl".
+    // Each options class declares its supported options in a List.of(...) whose first element is
+    // "ttl".
     Matcher optionList = Pattern.compile("List\\.of\\(\\s*(\"ttl\"[^)]*)\\)").matcher(source);
 
     assertThat(optionList.find()).isTrue();

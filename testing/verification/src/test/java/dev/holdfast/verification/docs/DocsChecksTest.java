@@ -8,7 +8,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Verifies that each documentation check detects a planted error. */
+/** Verifies that each documentation check detects a deliberate error in a sample page. */
 class DocsChecksTest {
 
   @TempDir Path folder;

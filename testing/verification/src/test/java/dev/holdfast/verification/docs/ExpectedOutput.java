@@ -20,7 +20,7 @@ final class ExpectedOutput {
         : List.of();
   }
 
-  /** Whether the printed lines match the expected block. */
+  /** Whether the output matches the expected block, in which {@code …} matches any text. */
   static boolean matches(CodeBlock expected, String output) {
     String pattern =
         expected.lines().stream()

@@ -7,7 +7,7 @@ import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
 /**
- * Checks that the table definitions in the guards' documentation match those that the guards
+ * Checks that docs/guards.md shows exactly the tables that the JDBC guards (fencing token checks)
  * create.
  */
 class GuardPageTest {

@@ -7,8 +7,9 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
 /**
- * Checks that every non-final engine field and non-concurrent collection documents its guard: in a
- * comment above its group of fields, or in the class comment.
+ * Checks that every non-final field and non-concurrent collection of the engine documents its
+ * thread safety ("Guarded by", "Confined to"): in a comment above its group of fields, or in the
+ * class comment.
  */
 class GuardedFieldsTest {
 

@@ -8,12 +8,14 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * A source file assembled from a page's Java block and its continuations.
+ * A source file assembled from a Java block of a Markdown page and the following blocks that are
+ * marked {@code continues}. It may include hidden lines: test code in an HTML comment before a
+ * block.
  *
  * @param location the page and line, for messages
  * @param className the main class
  * @param lines the source lines with their line numbers in the page; 0 for generated lines
- * @param run whether it is run, or only compiled
+ * @param run whether the program is run, or only compiled
  */
 record JavaProgram(String location, String className, List<Line> lines, boolean run) {
 
@@ -45,7 +47,8 @@ record JavaProgram(String location, String className, List<Line> lines, boolean 
 
   /**
    * The programs as a reader would copy them, for compiling only. They have no hidden lines and no
-   * {@code check}. A client is declared if the page's prose names it.
+   * {@code check} method. A client variable {@code locks} is declared if the page's prose mentions
+   * that name.
    */
   static List<JavaProgram> visibleOf(MarkdownPage page) {
     boolean proseMentionsClient =

@@ -88,7 +88,8 @@ final class JavaRunner {
               });
       Thread thread = new Thread(task, "snippet");
       thread.setDaemon(true);
-      // As in a standalone program, for libraries that generate classes.
+      // Libraries that generate classes find the snippet's classes through the context class
+      // loader.
       thread.setContextClassLoader(loader);
       thread.start();
       Object unused = task.get(RUN_TIMEOUT_SECONDS, TimeUnit.SECONDS);

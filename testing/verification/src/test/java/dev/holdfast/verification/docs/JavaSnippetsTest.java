@@ -15,7 +15,8 @@ import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Checks that every Java block compiles, runs, prints the documented output and leaks no threads.
+ * Checks that every Java block in the Markdown documentation compiles, runs, prints the documented
+ * output and leaks no threads.
  */
 @Tag("slow")
 class JavaSnippetsTest {

@@ -10,9 +10,9 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * Creates the build output of {@code ./holdfast} from the jars that the running build has just
- * packaged, because rebuilding them takes minutes. {@code dev/test-launcher} tests the launcher's
- * own build.
+ * Prepares the build output of the {@code ./holdfast} launcher script. The script would build the
+ * CLI from source, which takes minutes, so the jars that the current Maven run has just packaged
+ * are copied instead. {@code dev/test-launcher} tests the script's own build.
  */
 final class LauncherBuild {
 

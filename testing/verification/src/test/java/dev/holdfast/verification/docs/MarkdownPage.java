@@ -96,7 +96,10 @@ record MarkdownPage(String name, List<String> lines, List<CodeBlock> blocks, Lis
     return found;
   }
 
-  /** A single-pass parser. */
+  /**
+   * A single-pass parser. An HTML comment that starts with {@code test:} holds directives and
+   * hidden code lines for the code block that follows it.
+   */
   private static final class Parser {
 
     private final MarkdownPage page;

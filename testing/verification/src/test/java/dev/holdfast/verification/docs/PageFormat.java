@@ -9,11 +9,17 @@ final class PageFormat {
 
   private static final int COLUMNS_MAX = 100;
 
-  /** Every block must declare a language, so that no command goes untested. */
+  /**
+   * Every block must declare a language, because the snippet tests select blocks by language and
+   * would miss an untagged one.
+   */
   private static final List<String> LANGUAGES =
       List.of("java", "kotlin", "sh", "text", "xml", "json", "lua");
 
-  /** The pages whose console transcripts are executed by their store's tests. */
+  /**
+   * The pages that may contain {@code console} blocks. The tests of the Redis and etcd stores
+   * execute those transcripts.
+   */
   private static final Set<String> PROTOCOL_PAGES =
       Set.of("docs/protocol/redis.md", "docs/protocol/etcd.md");
 
@@ -44,7 +50,10 @@ final class PageFormat {
     return problems;
   }
 
-  /** Server output is shown verbatim. */
+  /**
+   * Whether the line is in a {@code console} block. Such blocks show server output verbatim,
+   * including tabs and trailing spaces.
+   */
   private static boolean inTranscript(MarkdownPage page, int line) {
     return page.blocks().stream()
         .filter(block -> block.language().equals("console"))

@@ -7,8 +7,9 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * Extracts the error messages that a page quotes in italics. They are split into constant fragments
- * at punctuation and at variable parts: {@code …}, or one of the example values that the pages use.
+ * Extracts the error messages that a documentation page quotes in italics, so that a test can
+ * search the sources for them. A message is split at punctuation and at its variable parts ({@code
+ * …}, or an example value such as {@code order:42}), and only the constant fragments are returned.
  */
 final class QuotedMessages {
 

@@ -36,7 +36,7 @@ class RedisAclTest {
 
   private static final String SENTINEL_CHANNEL = "&+switch-master";
 
-  /** Returns the arguments of the command in the first block whose first line matches. */
+  /** Returns the words of the first code block on the page whose first line matches. */
   private static List<String> documentedAcl(Predicate<String> firstLine) {
     List<String> lines =
         Repository.page(PAGE).blocks().stream()
@@ -56,7 +56,10 @@ class RedisAclTest {
     return documentedAcl(line -> line.startsWith("ACL SETUSER") && line.contains(SENTINEL_CHANNEL));
   }
 
-  /** Adds the Cluster permissions. As documented, Redis 6.2 does not support the last four. */
+  /**
+   * The documented ACL plus the Cluster permissions. For Redis 6.2, the last four of those are
+   * omitted, because it does not support them.
+   */
   private static List<String> documentedClusterAcl(RedisVersion version) {
     List<String> clusterPermissions = documentedAcl(line -> line.startsWith("+cluster|slots"));
     int unsupportedCount = version == RedisVersion.EMBEDDED_6_2 ? 4 : 0;
@@ -168,7 +171,8 @@ class RedisAclTest {
         RedisServer formerPrimary = group.primary();
         group.failOver();
         awaitClientsDisconnected(formerPrimary);
-        // An acquisition with a short timeout would be refused until the session has been verified.
+        // After a failover, the client first re-checks its session on the new primary. This call
+        // waits for that; a call with a short timeout could fail.
         secondClient.lock("a").acquire().close();
         assertThat(secondClient.lock("b").isLocked()).isTrue();
         exercise(firstClient.lock("c"), secondClient.lock("c"));
@@ -178,7 +182,7 @@ class RedisAclTest {
   }
 
   /**
-   * A lock acquired on the former primary, by a client that has not detected the failover, would be
+   * Waits until the clients have left the former primary, because a lock acquired there would be
    * lost.
    */
   private static void awaitClientsDisconnected(RedisServer formerPrimary) {
@@ -204,7 +208,10 @@ class RedisAclTest {
     assertThat(first.isLocked()).isFalse();
   }
 
-  /** Starts rounds, times out waiting, counts down to zero and deletes the latch. */
+  /**
+   * Sets the latch's count, times out waiting and counts down to zero, twice. Then deletes the
+   * latch.
+   */
   private static void exercise(DistributedCountDownLatch first, DistributedCountDownLatch second)
       throws Exception {
     for (int round = 1; round <= 2; round++) {

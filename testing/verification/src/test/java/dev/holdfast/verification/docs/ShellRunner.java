@@ -76,7 +76,10 @@ final class ShellRunner {
     }
   }
 
-  /** Orphans are no longer descendants of the shell, but they stay in its process group. */
+  /**
+   * Kills the shell's process group. This includes orphaned background jobs, which are no longer
+   * descendants of the shell.
+   */
   private static void killGroup(Process shell) throws IOException, InterruptedException {
     new ProcessBuilder("/bin/bash", "-c", "kill -KILL -- -" + shell.pid())
         .redirectError(ProcessBuilder.Redirect.DISCARD)
@@ -86,7 +89,8 @@ final class ShellRunner {
 
   /** Whether a script's embedded Redis is still running or shutting down. */
   boolean isEmbeddedRedisRunning() {
-    // The "run" folder has a suffix while it is being deleted.
+    // The embedded Redis has a "run" folder in the state folder while it runs. The folder's name
+    // gets a suffix while it is being deleted.
     String[] runFolders =
         folder.resolve("state").toFile().list((state, name) -> name.startsWith("run"));
     return runFolders != null && runFolders.length > 0;

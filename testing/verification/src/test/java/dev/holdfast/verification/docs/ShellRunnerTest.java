@@ -15,7 +15,7 @@ class ShellRunnerTest {
 
     assertThat(result.exitCode()).isEqualTo(3);
     long job = Long.parseLong(result.output().strip());
-    // A zombie has no command.
+    // The killed job may remain as a zombie process, which still has a handle but no command.
     await().until(() -> ProcessHandle.of(job).flatMap(it -> it.info().command()).isEmpty());
   }
 }

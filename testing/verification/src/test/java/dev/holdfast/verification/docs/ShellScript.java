@@ -5,12 +5,13 @@ import java.util.List;
 import java.util.stream.Collectors;
 
 /**
- * A script assembled from a page's shell block and its continuations.
+ * A script assembled from a shell block of a Markdown page and the following blocks that are marked
+ * {@code continues}.
  *
  * @param location the page and line, for messages
- * @param last its last block
- * @param text its lines
- * @param run whether it is run, or only parsed
+ * @param last the script's last block
+ * @param text the script's source
+ * @param run whether the script is run, or only checked for syntax
  * @param exitCode the expected exit code
  */
 record ShellScript(String location, CodeBlock last, String text, boolean run, int exitCode) {

@@ -18,8 +18,9 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Checks that every shell block exits and prints as documented. The launcher runs in a copy of the
- * sources, because it builds them and the outer build is still running.
+ * Checks that every shell block in the Markdown documentation exits and prints as documented. The
+ * {@code ./holdfast} launcher script builds the sources, so it runs in a copy of them, where it
+ * cannot disturb the Maven build that runs this test.
  */
 @Tag("slow")
 class ShellSnippetsTest {

@@ -4,7 +4,10 @@ import dev.holdfast.testing.server.EtcdServer;
 import dev.holdfast.testing.server.RedisServer;
 import org.jspecify.annotations.Nullable;
 
-/** Dedicated servers for a snippet that uses the default addresses. */
+/**
+ * Starts a Redis or etcd server for a documentation snippet that mentions that server's default
+ * localhost address.
+ */
 final class SnippetServers implements AutoCloseable {
 
   static final String DEFAULT_REDIS = "redis://localhost:6379";

@@ -7,7 +7,10 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Checks that every Java block compiles as readers see it, without its hidden test lines. */
+/**
+ * Checks that every Java block in the Markdown documentation compiles as readers see it, without
+ * the test code that is hidden in an HTML comment before the block.
+ */
 class VisibleSnippetsTest {
 
   @TempDir Path folder;

@@ -21,8 +21,9 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.stream.IntStream;
 
 /**
- * Clients that acquire and release locks until closed. Each has one thread with short holds and one
- * with long holds, so that every failover happens while locks have holders and waiters.
+ * Clients that acquire and release locks until closed. Each has one thread that holds locks for
+ * milliseconds and one that holds them for seconds, so that every failover happens while locks have
+ * holders and waiters.
  */
 final class ContendingClients implements AutoCloseable {
 
@@ -43,7 +44,7 @@ final class ContendingClients implements AutoCloseable {
   /**
    * Connects the clients and starts their threads.
    *
-   * @param names the locks for the short holds
+   * @param names the locks that are held only briefly
    */
   ContendingClients(String uri, int count, List<String> names) {
     this.names = names;

@@ -2,7 +2,10 @@ package dev.holdfast.verification.gates;
 
 import java.util.Locale;
 
-/** A build check, with a source file that only this check rejects. */
+/**
+ * A check that the Maven build enforces, with its error message and sample code that only this
+ * check rejects.
+ */
 enum Gate {
   NO_WARNING(
       "found raw type",

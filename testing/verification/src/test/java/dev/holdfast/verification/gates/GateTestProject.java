@@ -12,8 +12,8 @@ import java.util.regex.Matcher;
 import java.util.stream.Stream;
 
 /**
- * A copy of this project's build configuration with generated modules: a valid one, and one that
- * violates each {@link Gate}.
+ * A copy of this project's build configuration with generated modules: one valid module, and for
+ * each build check ({@link Gate}) a module that violates it.
  */
 final class GateTestProject {
 

@@ -15,8 +15,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Builds a project of faulty modules once, with this project's build configuration, and checks the
- * error for each.
+ * Verifies that each build check ({@link Gate}) can fail. Builds a project with one faulty module
+ * per check, using this project's build configuration, and checks each module's error.
  */
 @Tag("slow")
 class GatesTest {

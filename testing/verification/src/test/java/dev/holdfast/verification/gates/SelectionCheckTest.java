@@ -12,7 +12,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Checks that {@code dev/check-selection} fails a run with a misspelled test name. */
+/**
+ * Tests {@code dev/check-selection}, which reads the Surefire reports and fails a Maven run whose
+ * test filter, such as a misspelled {@code -Dtest} name, matched no test.
+ */
 class SelectionCheckTest {
 
   private static final Path SCRIPT = Path.of("../../dev/check-selection").toAbsolutePath();

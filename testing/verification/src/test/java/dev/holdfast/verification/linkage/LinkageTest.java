@@ -26,7 +26,9 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Loads the library in a new class loader for each case. {@code dev/test-dist} tests real packages.
+ * Simulates applications whose packaging has lost classes or {@code META-INF/services} files, by
+ * loading the library in a new class loader for each case. {@code dev/test-dist} tests real
+ * packages.
  */
 @Tag("slow")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
@@ -110,7 +112,10 @@ class LinkageTest {
     }
   }
 
-  /** Stays open, because driver threads still load classes while they shut down. */
+  /**
+   * Hides the classes with a given name prefix, and filters resources of the same name as a fat jar
+   * would. It is never closed, because driver threads still load classes while they shut down.
+   */
   private static final class Loader extends URLClassLoader {
 
     private final String hiddenPrefix;

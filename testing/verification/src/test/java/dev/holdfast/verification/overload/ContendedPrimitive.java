@@ -8,7 +8,7 @@ import dev.holdfast.verification.load.LoadStore.Features;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 
-/** A primitive for which many callers wait. */
+/** The kind of lock or semaphore that many callers wait for in an overload test. */
 enum ContendedPrimitive {
   LOCK,
   FAIR_LOCK,

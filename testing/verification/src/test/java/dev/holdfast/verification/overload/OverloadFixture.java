@@ -23,9 +23,9 @@ import java.util.function.ToLongFunction;
 import java.util.stream.Stream;
 
 /**
- * A store, the {@link OverloadedApplication} behind proxies, and a rival client with a direct
- * connection. Every command and wait checks that the application still holds its unrelated
- * "bystander" lease. Not thread-safe.
+ * A store, the {@link OverloadedApplication} behind proxies, and a second, competing client with a
+ * direct connection. The application holds a "bystander" lease on a lock that the load never
+ * touches; every command and wait checks that this lease is still held. Not thread-safe.
  */
 final class OverloadFixture implements AutoCloseable {
 
@@ -54,7 +54,8 @@ final class OverloadFixture implements AutoCloseable {
       cleanup.push(servers::close);
       network = servers.createNetwork();
       cleanup.push(network::close);
-      // The rival only observes, so a busy machine must not make it fail.
+      // The second client is not under test, so long timeouts keep a busy machine from making it
+      // fail.
       otherClient =
           LockClient.connect(store.address(servers.uri(), "timeout=60s", "connectTimeout=60s"));
       cleanup.push(otherClient::close);
@@ -96,7 +97,10 @@ final class OverloadFixture implements AutoCloseable {
     return network.proxies().values().stream().mapToLong(counter).sum();
   }
 
-  /** Lets the rival acquire a primitive, and returns the action that releases it. */
+  /**
+   * Acquires a primitive with the second client, so that the application has to wait. Returns the
+   * action that releases it.
+   */
   Runnable holdWithOtherClient(ContendedPrimitive primitive) throws InterruptedException {
     return primitive.acquireAll(otherClient, TIMEOUT);
   }
@@ -154,7 +158,8 @@ final class OverloadFixture implements AutoCloseable {
           if (counts.get(OverloadedApplication.PROBES_PENDING) > 0) {
             return false;
           }
-          // Read again, because a snapshot of the counts is not atomic.
+          // Queries the status again: the counts are not read atomically, so the previous reply may
+          // lack a probe that has just completed.
           if (send(Command.STATUS).get(OverloadedApplication.PROBES_SERVED) > before) {
             return true;
           }

@@ -24,8 +24,9 @@ import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Runs every {@link Scenario} on every store at two sizes, and compares the costs. {@code
- * -Dstores=redis,etcd} and {@code -Dscenarios=stall} select some of them.
+ * Runs every {@link Scenario} on every store, first with few and then with many requests, and
+ * compares the costs. The application must keep its "bystander" lease, on a lock that the load
+ * never touches. {@code -Dstores=redis,etcd} and {@code -Dscenarios=stall} select a subset.
  */
 @Tag("slow")
 @Timeout(900)
@@ -61,15 +62,18 @@ class OverloadTest {
    */
   private static final int RECONNECTS_MAX = 10;
 
-  // A ZooKeeper client has two caches of up to 1,024 names, which may be empty or full after the
-  // smaller run.
+  // A ZooKeeper lock client has two caches of up to 1,024 lock names. They may still be filling
+  // during the larger run, which is not a leak.
   private static final long CACHED_NAMES_MAX = 2 * 1_024;
   private static final Pattern CACHE_TYPES =
       Pattern.compile("\\[B|.*\\.(String|ResourceId|QueueHistory\\$.*|ConcurrentHashMap\\$Node)");
 
   private static final Duration SETTLE_TIMEOUT = Duration.ofSeconds(30);
 
-  /** Short, because the bystander lease cannot be renewed meanwhile. */
+  /**
+   * The time for the heap to shrink during an outage. Short, because the bystander lease cannot be
+   * renewed during the outage.
+   */
   private static final Duration OUTAGE_SETTLE_TIMEOUT = Duration.ofSeconds(4);
 
   /** Shared by all scenarios of a store, and recreated after a scenario fails. */
@@ -195,8 +199,8 @@ class OverloadTest {
     scenario.assertOutcomes(outcomes, size);
     long renewals = scenario == Scenario.STALL ? size * elapsed.dividedBy(RENEWAL_INTERVAL) : 0;
     if (RENEW_EACH_LEASE.contains(store) && HOLD_MANY_LEASES.contains(scenario)) {
-      // These stores also renew whenever the number of held leases has doubled, starting at 512,
-      // which only the larger run reaches.
+      // These stores also renew all leases whenever the number of held leases has doubled, starting
+      // at 512. Only the larger run holds that many.
       renewals += 2L * size;
     }
     return new Cost(
@@ -210,8 +214,8 @@ class OverloadTest {
   }
 
   /**
-   * Measures until nothing is retained or the timeout expires, since short timers may still be
-   * pending.
+   * Measures the heap repeatedly until it has no excess objects over the baseline or the timeout
+   * expires, because pending timers may briefly keep objects alive.
    */
   private static Heap settledHeap(
       OverloadFixture fixture,
@@ -250,7 +254,8 @@ class OverloadTest {
       LoadStore store, Scenario scenario, Cost small, Cost large, long connections) {
     String name = store + " " + scenario;
     SoftAssertions softly = new SoftAssertions();
-    // The lower bounds allow for background traffic in runs that send almost nothing.
+    // Math.max sets a floor for the smaller run's cost, so that background traffic cannot fail a
+    // scenario that sends almost nothing.
     softly
         .assertThat(large.commands)
         .as("%s: commands, after %d in the smaller run", name, small.commands)

@@ -29,8 +29,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The child process: one client with default settings, which holds an unrelated "bystander" lease
- * and issues requests on the test's commands. No command waits for the store.
+ * The child process of the overload tests: one client with default settings, which issues lock
+ * requests on the test's commands. It also holds a "bystander" lease on an unrelated lock, which
+ * the load must not cause it to lose. No command waits for the store.
  *
  * <p>The main thread executes the commands. Callback and worker threads access only {@code
  * counters} and {@code held}.
@@ -39,7 +40,8 @@ final class OverloadedApplication {
 
   static final String BYSTANDER = "bystander";
 
-  // Every request counts as PENDING until it has an outcome and its lease is released or kept.
+  // The names of the reported counts. A request counts as PENDING until it has failed, or its lease
+  // has been released or added to the held queue.
   static final String PENDING = "pending";
   static final String REQUESTS = "requests";
   static final String SERVED = "served";
@@ -72,8 +74,8 @@ final class OverloadedApplication {
     HOLD,
     RELEASE,
     /**
-     * Requests new locks without waiting, while the worker threads call {@code tryLock()} on one
-     * shared lock.
+     * Requests new locks without waiting, while all worker threads call {@code tryLock()} on the
+     * same lock name.
      */
     TRY,
     /** Waits for a {@link ContendedPrimitive} until it is granted or {@link #CANCEL} arrives. */
@@ -195,7 +197,8 @@ final class OverloadedApplication {
       lock.unlock();
       return () -> {};
     }
-    // Another worker is trying the same name.
+    // Another worker thread is using the same lock. The exception makes the request count as
+    // cancelled.
     throw new CancellationException();
   }
 

@@ -9,7 +9,10 @@ import dev.holdfast.verification.load.LoadStore.Features;
 import dev.holdfast.verification.overload.OverloadedApplication.Command;
 import java.time.Duration;
 
-/** The overload scenarios. Each sends a number of requests that is proportional to its size. */
+/**
+ * The overload scenarios. Each sends a number of requests that is proportional to its size, while
+ * the application holds a "bystander" lease on an unrelated lock that it must not lose.
+ */
 enum Scenario {
 
   /** Requests many locks with lease times at once, and releases them asynchronously. */
@@ -41,7 +44,9 @@ enum Scenario {
     }
   },
 
-  /** Requests time out in a stall while the client holds many other leases. */
+  /**
+   * Requests time out while the network forwards nothing and the client holds many other leases.
+   */
   STALL {
     @Override
     void run(OverloadFixture fixture, LoadStore store, int size) {
@@ -92,8 +97,8 @@ enum Scenario {
     }
 
     /**
-     * Allows a quarter of the calls (up to eight waves of {@code size} each), because the client
-     * retains a bounded number of requests whose outcome is unknown.
+     * Allows {@code 2 * size} retained objects, a quarter of the up to {@code 8 * size} calls,
+     * because the client keeps a bounded number of requests whose outcome is unknown.
      */
     @Override
     int retainedMax(int size) {
@@ -144,7 +149,10 @@ enum Scenario {
       fixture.send(Command.BLOCKING_BURST, size);
     }
 
-    /** The pool grows with the time that callbacks block, which is longer on a busy machine. */
+    /**
+     * The client's callback thread pool grows while callbacks block, and they block longer on a
+     * busy machine.
+     */
     @Override
     int addedThreadsMax(int size) {
       return super.addedThreadsMax(size) + size / 8;
@@ -171,7 +179,10 @@ enum Scenario {
   /** Applies the load. The caller awaits the outcomes and then restores the network. */
   abstract void run(OverloadFixture fixture, LoadStore store, int size) throws InterruptedException;
 
-  /** How many more instances of a class the larger run may leave than the smaller one. */
+  /**
+   * The leak tolerance: how many more instances of a class may remain on the heap after the test's
+   * larger run than after its smaller run.
+   */
   int retainedMax(int size) {
     return size / 4;
   }
@@ -191,7 +202,10 @@ enum Scenario {
         .isEqualTo(outcomes.get(OverloadedApplication.REQUESTS));
   }
 
-  /** Queues waiters behind the rival, and returns the action that makes the rival release. */
+  /**
+   * Acquires the primitive with the fixture's second client and queues waiters behind it. Returns
+   * the action that releases the primitive.
+   */
   private static Runnable enqueueWaiters(
       OverloadFixture fixture, ContendedPrimitive primitive, int waiters)
       throws InterruptedException {

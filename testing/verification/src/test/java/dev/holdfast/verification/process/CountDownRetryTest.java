@@ -23,8 +23,8 @@ class CountDownRetryTest {
   private static final String COUNT_DOWNS_KEY = "{hf:0}:dc:n";
 
   /**
-   * Matches the count-down, which is the second request with this key. The first is the initial
-   * read.
+   * Matches the count-down. It is the second Redis command with this key, because {@code
+   * countDown()} first reads the latch.
    */
   private static final MessageMatcher COUNT_DOWN =
       MessageMatcher.containing(COUNT_DOWNS_KEY).nth(2);
@@ -70,8 +70,8 @@ class CountDownRetryTest {
 
       // The proxy reports the fault slightly after the client notices it.
       trap.awaitTriggered(TestTimeouts.LONG);
-      // Each run of the script starts with SISMEMBER, to check whether the count-down was already
-      // applied.
+      // Each run of the count-down script calls SISMEMBER once to detect a duplicate, and SADD only
+      // if it counts down.
       assertThat(raw.commandStats().get("sismember")).isEqualTo(fault.executedBeforeRetry + 1);
       assertThat(raw.commandStats().get("sadd")).isEqualTo(1);
       assertThat(directLatch.getCount()).isEqualTo(2);

@@ -7,8 +7,9 @@ import java.io.UncheckedIOException;
 import java.time.Duration;
 
 /**
- * A child process that holds or awaits two locks when its JVM shuts down: {@code owned} through a
- * thread, and {@code handle} through a lease.
+ * A child process that holds or awaits two locks when its JVM shuts down. The lock named {@code
+ * owned} is acquired with {@code lock()} and belongs to the main thread. The lock named {@code
+ * handle} is acquired as a {@code Lease}, which any thread may close.
  */
 public final class ExitingMain {
 
@@ -22,7 +23,10 @@ public final class ExitingMain {
 
   private ExitingMain() {}
 
-  /** The arguments are the store's address, the TTL, the grace period and a {@link Scenario}. */
+  /**
+   * The arguments are the store's address, the session TTL, the shutdown grace period and a {@link
+   * Scenario}.
+   */
   public static void main(String[] arguments) throws InterruptedException {
     LockClient client =
         LockClient.builder(arguments[0])

@@ -13,7 +13,11 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** With forty waiters in four processes, each handoff costs at most two commands in total. */
+/**
+ * With forty waiters in four processes, passing the lock from one holder to the next costs at most
+ * two Redis commands on average. The child processes' {@code serve} command locks, waits briefly
+ * and unlocks.
+ */
 // Closing the client releases whatever a failed test still holds.
 @Tag("slow")
 @SuppressWarnings("LockNotBeforeTry")

@@ -6,8 +6,9 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * The hold intervals that processes on one machine have reported. Intervals that only share an
- * endpoint do not overlap.
+ * Collects the time intervals during which processes on one machine held a lock or permits, to
+ * measure their overlap. Each interval has a weight in units, such as its number of permits.
+ * Intervals that only share an endpoint do not overlap.
  */
 final class HoldIntervals {
 
@@ -17,7 +18,10 @@ final class HoldIntervals {
   private final List<UnitChange> changes = new ArrayList<>();
   private int count;
 
-  /** Adds intervals in the format {@code FROM-TO}, each of which held the given number of units. */
+  /**
+   * Adds intervals in the format {@code FROM-TO}, where both are {@code System.nanoTime()} values.
+   * The given number of units was held during each.
+   */
   void add(List<String> intervals, int units) {
     for (String interval : intervals) {
       int dash = interval.indexOf('-');

@@ -15,7 +15,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** JVM shutdown releases a lease as soon as its holder has finished, and never before. */
+/**
+ * JVM shutdown releases a lease as soon as its holder has finished, and never before. The child
+ * process, {@link ExitingMain}, holds the lock {@code owned} through {@code lock()} and the lock
+ * {@code handle} through a {@code Lease}.
+ */
 @Tag("slow")
 class JvmShutdownTest {
 

@@ -10,7 +10,10 @@ import java.time.Duration;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** A holder that is killed is replaced within its TTL. */
+/**
+ * If a holder's process is killed, another client acquires the lock within the holder's session
+ * TTL.
+ */
 @Tag("slow")
 class KilledHolderTest {
 

@@ -61,7 +61,8 @@ class KilledReaderTest {
     try (RedisFixture fixture = RedisFixture.create()) {
       RemoteClient a = fixture.process(TTL);
       DistributedReadWriteLock lock = fixture.clientThatNeverPolls().readWriteLock("k");
-      // A dead waiter is detected by the poll of the waiter behind it.
+      // This client needs a short TTL so that it polls: a dead waiter is detected only when the
+      // waiter behind it polls.
       DistributedReadWriteLock other = fixture.client(TTL).readWriteLock("k");
       lock.readLock().lock();
       a.send("t1 lock k");

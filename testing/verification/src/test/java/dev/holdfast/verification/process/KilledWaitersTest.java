@@ -46,7 +46,8 @@ class KilledWaitersTest {
       b.send("t1 lock k");
       RedisFixture.awaitQueue(a.lock("k"), 1);
       b.process().kill();
-      // Wait until the server has noticed the closed connection, and only the holder subscribes.
+      // Wait until the server has noticed the closed connection, so that only the holder's channel
+      // remains.
       await("the end of the waiter's connection")
           .atMost(TestTimeouts.LONG)
           .until(
@@ -60,8 +61,9 @@ class KilledWaitersTest {
   }
 
   /**
-   * Kills a process with waiting threads, and asserts that the next waiter acquires. All waiters of
-   * a non-fair lock in one client share one queue entry.
+   * Kills a process with waiting threads, and asserts that the next waiter acquires. The suffix
+   * {@code !fair} in the name selects the fair lock. All waiters of a non-fair lock in one client
+   * share one position in the store's queue.
    */
   private static void assertNextAcquires(String name, int queueLength, Duration ttl)
       throws Exception {

@@ -114,7 +114,7 @@ class LatchProcessTest {
     awaitLatchWaiters(fixture, 2);
 
     loseData.run();
-    // Waiters must not mistake a new round for the lost one.
+    // Set a new count. The waiters must still fail, and not continue to wait for the new count.
     assertThat(latch.trySetCount(1)).isTrue();
 
     for (RemoteClient process : awaiting) {

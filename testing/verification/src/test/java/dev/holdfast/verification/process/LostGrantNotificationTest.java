@@ -11,12 +11,17 @@ import dev.holdfast.verification.scenario.TestTimeouts;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
-/** A grant whose notification was lost is found right after the reconnect. */
+/**
+ * If the notification of a grant is lost, the waiter discovers the grant right after it reconnects.
+ */
 // Closing the client releases whatever a failed test still holds.
 @SuppressWarnings("LockNotBeforeTry")
 class LostGrantNotificationTest {
 
-  /** So long that the fallback poll cannot occur before the test times out. */
+  /**
+   * Waiters also poll, at an interval derived from the TTL. With this TTL, no poll occurs before
+   * the test times out.
+   */
   private static final Duration TTL = Duration.ofHours(1);
 
   @Test

@@ -14,7 +14,11 @@ import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** A process that is paused beyond its TTL sees the loss on resuming, and is notified once. */
+/**
+ * A process that is paused beyond its TTL sees on resuming that its locks are lost, and is notified
+ * once per lock. The child's {@code losses} command returns two counts: calls of the client's
+ * listener, and calls of a lease's {@code onLost} callback.
+ */
 @Tag("slow")
 class PausedHolderTest {
 

@@ -13,7 +13,10 @@ import java.time.Duration;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** A process that is paused while it holds read locks or permits sees the loss on resuming. */
+/**
+ * A process that is paused beyond its TTL sees on resuming that its read locks and permits are
+ * lost. The child's commands {@code read} and {@code unread} lock and unlock a read lock.
+ */
 // Closing the client releases whatever a failed test still holds.
 @Tag("slow")
 @SuppressWarnings("LockNotBeforeTry")

@@ -28,8 +28,8 @@ class SharedByProcessesTest {
   private static final int ENDLESS_ROUNDS = 1_000_000;
 
   /**
-   * The weight of a writer in the overlap check. It exceeds that of all readers together, so any
-   * overlap with a writer is detected.
+   * The weight of a writer when the weights of simultaneous holders are summed; a reader weighs 1.
+   * It exceeds that of all readers together, so any overlap with a writer is detected.
    */
   private static final int WRITER_WEIGHT = 1_000;
 
@@ -103,7 +103,7 @@ class SharedByProcessesTest {
         process.send("u4 cyclePermits s " + ENDLESS_ROUNDS + " " + PERMITS);
       }
       for (RemoteClient process : processes) {
-        // Kill it only after the workload has run for a while.
+        // Kill the process only after the workload has run for a while.
         for (int i = 0; i < 20; i++) {
           assertThat(lock.writeLock().tryLock(TestTimeouts.LONG)).isTrue();
           lock.writeLock().unlock();

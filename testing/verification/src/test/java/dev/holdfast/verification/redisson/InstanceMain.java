@@ -14,8 +14,9 @@ import java.util.stream.Stream;
 
 /**
  * An application instance that locks with Redisson or Holdfast. Reads {@code COMMAND ARGUMENT}
- * lines and replies to each with {@code = RESULT}. Redisson is called by reflection, because its
- * versions and their Netty must stay off the test class path.
+ * lines, such as {@code lock orders}, and replies to each with {@code = RESULT}. Redisson is called
+ * by reflection, because several Redisson versions are tested, and neither they nor their Netty
+ * dependency may be on the test class path.
  */
 final class InstanceMain {
 

@@ -8,14 +8,20 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 
-/** A running {@link InstanceMain}. */
+/**
+ * A child JVM that runs {@link InstanceMain}, an application that locks with Redisson or Holdfast
+ * on command.
+ */
 record InstanceProcess(LineProcess process) implements AutoCloseable {
 
   static final Duration WAIT = Duration.ofMinutes(1);
   static final String LONG_TIMEOUTS = "?timeout=30s&connectTimeout=1m&ttl=10m";
   static final String REDISSON_LAYOUT = LONG_TIMEOUTS + "&layout=redisson";
 
-  /** Starts a JVM with a major version of Redisson, which the build has copied. */
+  /**
+   * Starts a JVM with the given major version of Redisson, whose jars the Maven build has copied to
+   * {@code target/redisson}.
+   */
   static InstanceProcess withRedisson(int major) {
     return start(
         String.join(

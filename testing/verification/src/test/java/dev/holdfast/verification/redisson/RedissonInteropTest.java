@@ -53,14 +53,15 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Tests Holdfast together with each Redisson version, on each topology. Locks last ten minutes and
- * Holdfast's polling is disabled, so only a message can wake a waiter in time.
+ * Holdfast's polling is disabled, so only the pub/sub unlock message can wake a waiter before the
+ * test times out.
  */
 @Tag("slow")
 class RedissonInteropTest {
 
   private static final Duration WAIT = InstanceProcess.WAIT;
 
-  /** Lock names and their channels. */
+  /** Maps each lock name to the suffix of its Redisson pub/sub channel. */
   private static final Map<String, String> CHANNEL_SUFFIXES =
       Map.of("orders", "{orders}", "a:{7}:b", "a:{7}:b", "größe 1", "{größe 1}");
 
@@ -221,7 +222,8 @@ class RedissonInteropTest {
       CompletableFuture<Lease> waiting = client.lock("crashed").acquireAsync(WAIT);
       until(() -> client.lock("crashed").inspect().queue().size() == 1);
       assertThat(waiting).isNotDone();
-      // Skips most of the watchdog timeout.
+      // Shortens the lock's expiry, so that the test need not wait ten minutes for the crashed
+      // holder's key to expire.
       raw.command("PEXPIRE", "crashed", "200");
       waiting.get().close();
     }

@@ -17,8 +17,9 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Tests two rolling deployments, from Redisson to {@code layout=redisson} and then to the native
- * layout, while three processes keep incrementing an unguarded counter.
+ * Tests two rolling deployments: from Redisson to Holdfast with Redisson's key layout ({@code
+ * layout=redisson}), and then to Holdfast's default key layout. Meanwhile three processes keep
+ * incrementing a counter that only the lock protects.
  */
 @Tag("slow")
 class RollingMigrationTest {

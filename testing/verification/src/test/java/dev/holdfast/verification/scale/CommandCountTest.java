@@ -20,7 +20,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** The number of commands that locking costs, according to the server's statistics. */
+/** Counts the Redis commands that locking costs, according to the server's statistics. */
 @SuppressWarnings("LockNotBeforeTry") // Between lock and unlock only counters are read.
 @Tag("slow")
 class CommandCountTest {
@@ -87,7 +87,8 @@ class CommandCountTest {
         assertThat(multiLock.tryLock()).isTrue();
         assertThat(scriptCalls()).isEqualTo(1);
         multiLock.unlock();
-        // Releases that are waiting at the same time share a call.
+        // The five releases cost one to five calls, because releases that are pending at the same
+        // time are batched.
         assertThat(scriptCalls()).isBetween(2L, 1L + members.size());
 
         raw.resetStats();
@@ -164,7 +165,7 @@ class CommandCountTest {
     }
   }
 
-  /** The contract suite checks on every store that this wait uses no CPU either. */
+  /** The store contract tests also check, on every store, that such a waiter uses no CPU. */
   @Test
   void multiLockWaiter_withALongLeaseTime_sendsNoCommands() throws Exception {
     try (LockClient holder = connect(TTL);
@@ -200,8 +201,8 @@ class CommandCountTest {
           .during(ttl)
           .atMost(ttl.multipliedBy(2))
           .until(() -> leases.get(0).isHeld() && leases.get(9_999).isHeld());
-      // Read this counter first, because another renewal may occur before the second counter is
-      // read.
+      // Read the GET count before the renewal count, so that a renewal in between cannot make the
+      // ratio too high.
       long lockKeyReads = raw.commandStats().get("get");
       long renewals = scriptCalls();
       assertThat(renewals).as("renewals in one TTL").isBetween(2L, 4L);

@@ -150,8 +150,9 @@ class DocumentedLimitsTest {
         LockClient client = LockClient.connect(server.uri() + "?timeout=1m")) {
       DistributedLock lock = client.lock("a");
       var unused = lock.acquire();
-      // Insert waiters with the holder's session directly, which is much faster than sending
-      // requests.
+      // Write waiters directly into the queue (:q:) and the waiter details (:w:), which is much
+      // faster than sending requests. They reuse the holder's session, the fifth field of the
+      // lock's key (:l:).
       raw.command(
           "EVAL",
           """

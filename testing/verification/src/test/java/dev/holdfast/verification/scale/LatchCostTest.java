@@ -15,7 +15,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
-/** The commands and messages that a latch costs, as counted by the server and the proxies. */
+/**
+ * Counts the Redis commands and notifications that a latch costs, using the server's statistics and
+ * a proxy per client.
+ */
 class LatchCostTest {
 
   /** The first poll occurs after a third of the TTL, long after these tests have finished. */
@@ -42,7 +45,8 @@ class LatchCostTest {
         for (int j = 0; j < AWAITS; j++) {
           awaits.add(client.countDownLatch("n").awaitAsync());
         }
-        // Once this call returns, all earlier awaits have their replies too.
+        // Replies arrive in order, so once this call returns, the store has also replied to the
+        // earlier awaits.
         assertThat(client.countDownLatch("n").await(Duration.ZERO)).isFalse();
       }
       awaitLatchWaiters(raw, CLIENTS);

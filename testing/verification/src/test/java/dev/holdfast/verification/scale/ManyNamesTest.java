@@ -20,8 +20,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * A name that is no longer in use takes no memory in the client or in Redis, however it was used.
- * With {@code -Dnames=1000000} the test takes a few minutes.
+ * A lock name that is no longer in use takes no memory in the client or in Redis, however it was
+ * used. With {@code -Dnames=1000000} the test takes a few minutes.
  */
 @Timeout(480)
 @Tag("slow")

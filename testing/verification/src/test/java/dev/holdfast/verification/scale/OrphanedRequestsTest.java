@@ -34,8 +34,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * Ten thousand attempts end in every possible way while the network drops replies. They must leave
- * nothing in Redis, although the client is still alive.
+ * Ten thousand lock attempts succeed, time out, or are cancelled or interrupted while the network
+ * drops replies. They must leave no keys in Redis, although the client's session is still alive.
  */
 @Timeout(240)
 @Tag("slow")
@@ -97,7 +97,7 @@ class OrphanedRequestsTest {
       try {
         attempt(lock, random);
       } catch (InterruptedException | HoldfastException expected) {
-        // Any outcome is valid; only leftovers matter.
+        // Any outcome is valid; only the keys left in Redis matter.
         outcomes.merge(expected.getClass().getSimpleName(), 1, Integer::sum);
         if (expected instanceof StoreUnavailableException) {
           // Back off, or outages would use up most of the attempts.

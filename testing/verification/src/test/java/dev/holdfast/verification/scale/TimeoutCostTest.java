@@ -25,7 +25,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * The server-side cost of a timeout or a simple query does not depend on the length of the queue.
+ * The server-side cost of a timeout or a simple query does not depend on the length of the queue. A
+ * timeout has a cost because the client reads the lock's holders to describe them in the exception.
  */
 @Tag("slow")
 class TimeoutCostTest {
@@ -199,7 +200,8 @@ class TimeoutCostTest {
 
   /**
    * Returns the minimum of four measurements, because renewals and polls inflate some of them. With
-   * more than four, a timeout could reuse the result of an earlier read.
+   * more than four, the client could describe a timeout from holder details that it read earlier,
+   * at no cost.
    */
   private static long cost(LongSupplier counter, Runnable call) {
     long minimum = Long.MAX_VALUE;

@@ -108,14 +108,16 @@ public final class RedisFixture implements AutoCloseable {
   }
 
   /**
-   * Connects a client whose TTL is so long that it never polls during a test. Its waiters wake only
-   * on a notification or when a holder expires.
+   * Connects a client that never polls during a test, because the polling interval is derived from
+   * its very long TTL. Its waiters wake only on a notification or when a holder expires.
    */
   public LockClient clientThatNeverPolls() {
     return client(Duration.ofHours(1));
   }
 
-  /** Asserts that the store frees the resource within a TTL unless its holders renew. */
+  /**
+   * Asserts that every holder in an inspection result expires within the TTL unless it is renewed.
+   */
   public static void assertExpiresWithin(Duration ttl, LockView view) {
     assertThat(view.holders()).allMatch(holder -> holder.remaining().compareTo(ttl) <= 0);
   }

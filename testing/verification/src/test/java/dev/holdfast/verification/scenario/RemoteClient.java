@@ -40,7 +40,8 @@ public final class RemoteClient implements AutoCloseable {
   /**
    * Sends a command without waiting for its result.
    *
-   * @param line {@code THREAD COMMAND LOCK ARGUMENTS}
+   * @param line {@code THREAD COMMAND LOCK ARGUMENTS}: the name of the remote thread to run on, the
+   *     command, the lock name and any further arguments
    */
   public void send(String line) {
     process.send(line);

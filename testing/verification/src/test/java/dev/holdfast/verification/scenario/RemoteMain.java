@@ -22,10 +22,13 @@ import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A client in a child process, which reads commands as lines: {@code THREAD COMMAND LOCK
- * ARGUMENTS}. Each thread runs its commands in order, and replies {@code THREAD COMMAND RESULT} or
- * {@code THREAD COMMAND failed EXCEPTION MESSAGE}. Most results end with a monotonic timestamp. A
- * lock name with the suffix {@code !fair} selects the fair lock.
+ * A client in a child process, which reads lines of the form {@code THREAD COMMAND LOCK ARGUMENTS}
+ * from standard input: the name of the thread to run on, a command from {@link #run}, the lock name
+ * and any further arguments. Durations are in milliseconds. A lock name with the suffix {@code
+ * !fair} selects the fair lock.
+ *
+ * <p>Each thread runs its commands in order, and replies {@code THREAD COMMAND RESULT} or {@code
+ * THREAD COMMAND failed EXCEPTION MESSAGE}. Most results end with a monotonic timestamp.
  */
 public final class RemoteMain {
 

@@ -12,7 +12,10 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.LockSupport;
 
-/** The commands of {@link RemoteMain} for read-write locks and semaphores. */
+/**
+ * The commands of {@link RemoteMain} for read-write locks and semaphores. {@code read} and {@code
+ * unread} lock and unlock the read lock. The {@code cycle} commands acquire and release repeatedly.
+ */
 final class RemoteSharedCommands {
 
   private static final Duration ACQUIRE_TIMEOUT = Duration.ofMinutes(2);
@@ -71,7 +74,10 @@ final class RemoteSharedCommands {
     return Integer.parseInt(fields.get(1));
   }
 
-  /** Locks and unlocks repeatedly. Returns each hold as {@code FROM-TO} on the monotonic clock. */
+  /**
+   * Locks and unlocks repeatedly. Returns each interval during which the lock was held as {@code
+   * FROM-TO}, in {@code System.nanoTime()} values.
+   */
   private static String acquireRepeatedly(Lock lock, int rounds) {
     StringBuilder intervals = new StringBuilder();
     for (int i = 0; i < rounds; i++) {

@@ -2,7 +2,10 @@ package dev.holdfast.verification.scenario;
 
 import dev.holdfast.redis.layout.ShardKeys;
 
-/** Finds keys and lock names in a given shard of a Cluster. */
+/**
+ * Finds keys and lock names in a given shard. On a Redis Cluster, Holdfast spreads lock names over
+ * a fixed number of shards, each of which lives in one hash slot.
+ */
 public final class Shards {
 
   /** The number of shards. */
@@ -11,10 +14,10 @@ public final class Shards {
   private Shards() {}
 
   /**
-   * Returns a key that every shard has, for locating the shard's server.
+   * Returns a key in the given shard, for locating the shard's server.
    *
    * @param shard the shard's number
-   * @return the key of its session table
+   * @return the key of the hash that stores the shard's sessions
    */
   public static String key(int shard) {
     return ShardKeys.inCluster("hf", shard).sessions();

@@ -4,7 +4,10 @@ import java.util.UUID;
 import javax.sql.DataSource;
 import org.springframework.jdbc.core.JdbcTemplate;
 
-/** A table, accessed in the way that the test's slice supports. */
+/**
+ * Access to the note table, through JPA or JDBC, depending on what the Spring Boot test slice
+ * provides.
+ */
 public interface Notes {
 
   void add();

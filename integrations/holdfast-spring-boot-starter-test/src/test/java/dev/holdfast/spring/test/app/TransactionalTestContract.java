@@ -21,10 +21,12 @@ import org.springframework.transaction.annotation.Transactional;
 import org.springframework.transaction.support.TransactionTemplate;
 
 /**
- * The behaviour required in every kind of test that Spring runs in a transaction and rolls back.
+ * Tests of locked methods that must pass in every kind of Spring test that runs in a transaction
+ * and rolls it back. Each subclass selects one kind, such as {@code @DataJpaTest}.
  */
 @Import(NoteService.class)
-@Transactional // A subclass's annotation does not apply to the methods that it inherits.
+@Transactional // Needed here, because a subclass's @Transactional does not apply to inherited
+               // methods.
 public abstract class TransactionalTestContract {
 
   @Autowired private NoteService service;

@@ -51,7 +51,10 @@ import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.transaction.support.TransactionTemplate;
 
-/** A Boot application that keeps account balances through JDBC, MyBatis or Hibernate. */
+/**
+ * A Spring Boot application for the tests of fenced methods, whose transactions are checked against
+ * the lock's fencing token. It keeps account balances through JDBC, MyBatis or Hibernate.
+ */
 final class Bank implements AutoCloseable {
 
   enum Access {
@@ -60,7 +63,7 @@ final class Bank implements AutoCloseable {
     JPA
   }
 
-  /** Overrides of Boot's defaults. */
+  /** A builder for a {@link Bank}. Unset options keep Spring Boot's defaults. */
   static final class Setup {
     private final String url;
     private final Access access;
@@ -225,7 +228,8 @@ final class Bank implements AutoCloseable {
                 }
               });
     }
-    // Registered late, so that Boot still configures its own data source and manager.
+    // Register the test's extra beans late, so that Spring Boot still auto-configures its own data
+    // source and transaction manager.
     app.getBeanFactory()
         .addBeanPostProcessor(
             new BeanPostProcessor() {
@@ -279,7 +283,10 @@ final class Bank implements AutoCloseable {
     deposit(id, amount, () -> {});
   }
 
-  /** Reads, then writes. With JPA the write, and the callback before it, happen at the flush. */
+  /**
+   * Reads the balance, runs {@code beforeWrite}, and writes the new balance. With JPA, the callback
+   * and the write happen at the flush.
+   */
   void deposit(String id, int amount, Runnable beforeWrite) {
     store(id, balance(id) + amount, beforeWrite);
   }
@@ -299,7 +306,9 @@ final class Bank implements AutoCloseable {
     }
   }
 
-  /** Adds to a balance in one statement of {@code JdbcTemplate}, as listeners often do. */
+  /**
+   * Adds to a balance with a single {@code JdbcTemplate} update, as transaction listeners often do.
+   */
   void add(String id, int amount) {
     jdbc.update("UPDATE account SET balance = balance + ? WHERE id = ?", amount, id);
   }
@@ -360,7 +369,9 @@ final class Bank implements AutoCloseable {
   }
 
   /**
-   * Simulates a later holder's write that the current holder is unaware of, as after a failover.
+   * Stores the highest possible fencing token for the lock {@code id}, which makes the current
+   * holder's token stale. Simulates a later holder that the current one is unaware of, as after a
+   * failover.
    */
   void recordHigherToken(String id) {
     externalJdbc.execute(

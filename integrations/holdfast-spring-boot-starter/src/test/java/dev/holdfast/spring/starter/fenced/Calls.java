@@ -5,7 +5,11 @@ import org.springframework.scheduling.annotation.Async;
 import org.springframework.transaction.annotation.Propagation;
 import org.springframework.transaction.annotation.Transactional;
 
-/** Runs a test's code inside each kind of annotated method. */
+/**
+ * A bean with one method for each combination of {@code @Locked} and {@code @Transactional} options
+ * under test. Each method locks {@code id} and runs the test's {@code work}, if any. {@code
+ * programmatic} declares no transaction, so that the work can start its own.
+ */
 class Calls {
   @Locked(name = "#{#id}", fenced = true, waitFor = "2m")
   @Transactional

@@ -38,8 +38,9 @@ import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.support.TransactionTemplate;
 
 /**
- * Every kind of data source bean keeps its type, and is fenced even through a reference to the
- * original.
+ * Holdfast proxies data source beans to fence their transactions, that is, to check the lock's
+ * fencing token. Each kind of bean must keep its type, and be fenced even when it is used through
+ * the unproxied original.
  */
 class DataSourceBeansTest {
 
@@ -154,8 +155,8 @@ class DataSourceBeansTest {
     }
 
     /**
-     * This bean's type is unknown until the factory is created, and creating it needs the data
-     * source.
+     * Forces early creation of the data source: Spring must create this factory to learn its bean's
+     * type, and the factory needs the data source.
      */
     @Bean
     FactoryBean<?> untyped(DataSource source) {

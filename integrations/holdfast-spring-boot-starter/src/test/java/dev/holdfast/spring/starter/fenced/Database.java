@@ -26,17 +26,17 @@ enum Database {
   MARIADB,
   MYSQL;
 
-  // Guarded by the class.
+  // Guarded by the Database class's monitor.
   private static final Map<Database, String> URLS = new EnumMap<>(Database.class);
 
-  /** Skips the calling test if this is an optional server that was not provided. */
+  /** Skips the calling test if this database's server program is not available. */
   Database assumeAvailable() {
     assumeTrue(
         this == H2 || DatabaseProgram.valueOf(name()).isAvailable(), "Run by dev/test-servers");
     return this;
   }
 
-  /** The URL of a new, empty database or schema. */
+  /** Creates an empty database or schema, and returns its JDBC URL. */
   String create() {
     String name = "t" + UUID.randomUUID().toString().replace("-", "");
     String server = server(assumeAvailable());
@@ -49,7 +49,10 @@ enum Database {
         : server.replace("/holdfast?", "/" + name + "?");
   }
 
-  /** Ends a connection's session from outside, and waits until it has ended. */
+  /**
+   * Kills the victim's database session from another connection, and waits until the victim is
+   * invalid.
+   */
   void kill(Connection victim, String url) throws SQLException {
     List<String> sql =
         switch (this) {

@@ -29,8 +29,10 @@ import org.junit.jupiter.api.TestInstance;
 import org.springframework.transaction.annotation.Propagation;
 
 /**
- * Runs the same service code with and without fencing, on a pool of two connections, and injects a
- * fault at each of its steps. A separate connection checks what was committed.
+ * Checks that fencing (validating the lock's fencing token in the database) does not change how
+ * service code behaves. Runs the same code with and without fencing, on a pool of two connections.
+ * Also injects a fault at each step: an SQL statement, a commit or a named point in the code. A
+ * separate connection checks what was committed.
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 abstract class EquivalenceContract {
@@ -45,7 +47,10 @@ abstract class EquivalenceContract {
     CONNECTION_DROPPED
   }
 
-  /** What a caller and the database can observe. */
+  /**
+   * The observable result of one call: its exception, the balances that it read, the committed
+   * balances of its main and audit accounts, and its peak number of connections.
+   */
   record Outcome(Class<?> thrown, List<Integer> reads, int balance, int audit, int connections) {}
 
   private static final Map<String, Method> METHODS = new LinkedHashMap<>();
@@ -92,7 +97,7 @@ abstract class EquivalenceContract {
     }
   }
 
-  /** One call, with two accounts of its own. */
+  /** One call of a service method, with its own main account ({@code id}) and audit account. */
   private final class Run {
     final String id = bank.openAccount();
     final String audit = bank.openAccount();
@@ -207,7 +212,8 @@ abstract class EquivalenceContract {
                     Bank.afterCompletion(
                         () -> bank.transaction(Propagation.REQUIRES_NEW, false, run::deposit))));
     for (Propagation inner : Propagation.values()) {
-      // Without a data source proxy, NOT_SUPPORTED is rejected; FencingContract tests that.
+      // Manual wiring leaves the data source unproxied, so NOT_SUPPORTED is rejected;
+      // FencingContract tests that.
       if (manuallyWired && inner == Propagation.NOT_SUPPORTED) {
         continue;
       }
@@ -322,7 +328,8 @@ abstract class EquivalenceContract {
   }
 
   /**
-   * Both calls hold a connection before either continues, so waiting for a third would deadlock.
+   * Both calls hold a connection before either continues, so they would deadlock if fencing needed
+   * a third connection.
    */
   @TestFactory
   Stream<DynamicTest> poolOfTwo_servesTwoCalls() {
@@ -421,7 +428,7 @@ abstract class EquivalenceContract {
           };
       Outcome outcome = run.call(Service::required, body);
       if (fault != Fault.LOCK_LOST) {
-        // The pool does not validate a connection that was used a moment ago.
+        // Evict possibly broken connections, because the pool does not validate recently used ones.
         bank.pool.getHikariPoolMXBean().softEvictConnections();
       }
       if (steps.size() <= faultIndex) {
@@ -464,7 +471,7 @@ abstract class EquivalenceContract {
     if (fault == Fault.LOCK_LOST) {
       assertThat(outcome.thrown())
           .isIn(null, FencedRollbackException.class, PartialCommitException.class);
-      // Only a commit that had passed its check may follow the loss.
+      // After the lock is lost, a commit may succeed only if its fencing check had already passed.
       if (!stepsFromFault.get(0).equals("commit") && stepsFromFault.contains("after commit")) {
         assertThat(stepsFromFault.get(0)).isEqualTo("after commit");
       }

@@ -51,7 +51,14 @@ import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.transaction.support.TransactionTemplate;
 
-/** Tests fenced methods with each kind of transaction, for one database and transaction manager. */
+/**
+ * Tests fenced methods with each kind of transaction, for one database and transaction manager.
+ *
+ * <p>A fenced method records its lock's fencing token in the lock's <i>guard row</i> of the table
+ * {@code holdfast_guard}, and rolls back if a later holder has recorded a higher token. A
+ * <i>partial commit</i> is a failure after the method has already committed some work. A
+ * <i>listener</i> is a transaction synchronization that runs after a commit.
+ */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 abstract class FencingContract {
 
@@ -233,8 +240,8 @@ abstract class FencingContract {
   }
 
   /**
-   * The other transaction checks the guard first and keeps its row locked, as fenced methods did in
-   * version 0.2.
+   * Another transaction checks its own token first and keeps the guard row locked, as fenced
+   * methods did in version 0.2.
    */
   @Test
   void guardRowLockedByAnotherTransaction_timesOutWithARetryableException() throws SQLException {

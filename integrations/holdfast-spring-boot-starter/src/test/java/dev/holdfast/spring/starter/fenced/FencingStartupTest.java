@@ -31,7 +31,10 @@ import org.springframework.transaction.support.DefaultTransactionStatus;
 import org.springframework.transaction.support.TransactionTemplate;
 import reactor.core.publisher.Mono;
 
-/** Tests the starter's setup for fenced methods, and the declarations that it rejects. */
+/**
+ * Tests how the starter sets up {@code @Locked(fenced = true)} methods, and which declarations it
+ * rejects. Such methods check their fencing token against a database table, the guard table.
+ */
 class FencingStartupTest {
 
   private final JdbcTemplate jdbc =

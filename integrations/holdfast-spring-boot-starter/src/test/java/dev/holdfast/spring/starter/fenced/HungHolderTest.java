@@ -14,7 +14,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Tests how a holder that hangs beyond its lease affects its successor. */
+/**
+ * Tests how a fenced method that hangs inside its transaction after losing its lock affects the
+ * lock's next holder (the successor).
+ */
 @Tag("slow")
 class HungHolderTest {
 

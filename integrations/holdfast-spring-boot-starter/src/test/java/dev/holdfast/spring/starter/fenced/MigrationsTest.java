@@ -18,7 +18,10 @@ import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.orm.jpa.JpaTransactionManager;
 import org.springframework.transaction.PlatformTransactionManager;
 
-/** Boot runs the shipped migrations, and fenced methods use Boot's own transaction managers. */
+/**
+ * Spring Boot runs Holdfast's Flyway and Liquibase migrations, which create the fencing token
+ * table. Fenced methods then work with Boot's auto-configured transaction managers.
+ */
 @Tag("slow")
 class MigrationsTest {
 
@@ -30,7 +33,8 @@ class MigrationsTest {
   @EnumSource
   void flyway_withJdbc(Database database) {
     String url = database.create();
-    // Skips Flyway's search for stored procedures: the MariaDB fixture has no system tables.
+    // Creating the baseline first skips Flyway's search for stored procedures, which needs system
+    // tables that the MariaDB test server lacks.
     Flyway.configure().dataSource(new DriverManagerDataSource(url)).load().baseline();
     assertFenced(
         url,

@@ -7,7 +7,9 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * A child process whose fenced calls each pause at one point until its standard input is closed.
+ * The child process of {@link PausedHolderTest}. For each application it starts one fenced call per
+ * {@link PausePoint}, on a thread named after that point. Each call blocks at its point until
+ * standard input is closed.
  */
 public final class PausedHolder {
 
@@ -42,7 +44,7 @@ public final class PausedHolder {
               pauseAt(PausePoint.AFTER_LEASE_CHECK);
             }
           };
-      // Load classes now, so that class loading does not delay the renewals later.
+      // Load classes now, so that class loading does not delay lease renewals later.
       bank.openAccount("warm-up");
       bank.transaction(() -> bank.deposit("warm-up", 1));
       banks.add(bank);

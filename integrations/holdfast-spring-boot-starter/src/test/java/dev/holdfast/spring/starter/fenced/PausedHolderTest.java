@@ -26,8 +26,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Pauses a process with SIGSTOP until its leases expire, with calls at every point of a
- * transaction, in every store and database.
+ * Pauses a lock-holding process with SIGSTOP until its leases expire, while its fenced calls are
+ * blocked at different points of their transactions. This process then acquires the same locks as
+ * the successor, and no update may be lost. Covers every lock store, spread over H2, PostgreSQL and
+ * MariaDB.
  */
 @Tag("slow")
 class PausedHolderTest {

@@ -20,8 +20,8 @@ import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.transaction.TransactionDefinition;
 
 /**
- * Tests PostgreSQL statements and connections for which a check before {@code commit()} is not
- * enough.
+ * Tests fenced methods with PostgreSQL statements and connections for which checking the fencing
+ * token before {@code commit()} is not enough.
  */
 @Tag("slow")
 class PostgresqlStatementsTest {

@@ -25,7 +25,10 @@ import org.springframework.jdbc.datasource.lookup.AbstractRoutingDataSource;
 import org.springframework.transaction.annotation.Propagation;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
-/** Read-only transactions go to a real standby, whose replay the tests pause. */
+/**
+ * Tests fenced methods whose read-only transactions are routed to a real PostgreSQL standby. The
+ * tests pause its WAL replay to simulate replication lag.
+ */
 @Tag("slow")
 class ReplicaTest {
 
@@ -113,7 +116,8 @@ class ReplicaTest {
             read.run();
             bank.transaction(() -> bank.store(id, reads.get(reads.size() - 1) + 5, () -> {}));
           };
-      // The replica stops after it has the token, but before it has the deposit.
+      // Pause replay after the replica has received the fencing token, but before it receives the
+      // deposit.
       bank.calls.programmatic(
           id,
           () -> {

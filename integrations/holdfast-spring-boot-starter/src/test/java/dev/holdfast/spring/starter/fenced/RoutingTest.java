@@ -23,7 +23,11 @@ import org.springframework.jdbc.datasource.TransactionAwareDataSourceProxy;
 import org.springframework.jdbc.datasource.lookup.AbstractRoutingDataSource;
 import org.springframework.transaction.annotation.Propagation;
 
-/** Tests data sources that route to several databases, or wrap another data source. */
+/**
+ * Tests fenced methods on data sources that route to several databases, or wrap another data
+ * source. The fencing token must be recorded in the guard table ({@code holdfast_guard}) of the
+ * database that the method actually uses.
+ */
 @Tag("slow")
 class RoutingTest {
 
@@ -165,7 +169,8 @@ class RoutingTest {
           () -> {
             bank.jdbc.execute("USE " + other);
             bank.deposit(id, 1);
-            // This would wait if the switch had left the guard row locked.
+            // This would block if the USE statement had left the token's row in the guard table
+            // locked.
             tenant.recordHigherToken(id);
             bank.jdbc.execute("USE " + home);
           };

@@ -5,7 +5,11 @@ import org.springframework.transaction.annotation.Isolation;
 import org.springframework.transaction.annotation.Propagation;
 import org.springframework.transaction.annotation.Transactional;
 
-/** The same methods with and without fencing. Each runs a test's code. */
+/**
+ * One method for each kind of {@code @Transactional} declaration; each runs the test's {@code
+ * work}. The subclasses lock these methods without fencing ({@code Plain}) and with it ({@code
+ * Fenced}).
+ */
 abstract class Service {
 
   @Locked("#{#id}")

@@ -7,11 +7,16 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 
-/** Sits between the pool and the driver, and reports what is about to reach the database. */
+/**
+ * A data source between the pool and the driver that notifies a listener before each SQL statement
+ * and commit.
+ */
 final class SpyDataSource extends DriverManagerDataSource {
 
   interface Listener {
-    /** {@code step} is a statement's SQL or "commit". */
+    /**
+     * Called before a step is sent to the database. {@code step} is a statement's SQL or "commit".
+     */
     void before(String step, Connection connection) throws SQLException;
   }
 

@@ -17,8 +17,9 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests collections that were loaded before the lock was acquired, and then changed by the lock's
- * previous holder.
+ * Tests how a locked method refreshes JPA collections that were loaded before the lock was
+ * acquired, and then changed by the lock's previous holder. {@code shop.execute} simulates that
+ * holder on a separate connection.
  */
 class CollectionRefreshTest extends ShopFixture {
 

@@ -24,8 +24,10 @@ import org.junit.jupiter.api.Test;
 import org.springframework.dao.OptimisticLockingFailureException;
 
 /**
- * Tests entities that were loaded before the lock was acquired, and then changed by the lock's
- * previous holder.
+ * Tests how a locked method refreshes JPA entities that were loaded before the lock was acquired,
+ * and then changed by the lock's previous holder. {@code shop.execute} simulates that holder on a
+ * separate connection. "Refused" means that the call throws {@code
+ * OptimisticLockingFailureException} without running the method.
  */
 class EntityRefreshTest extends ShopFixture {
 

@@ -38,7 +38,7 @@ import org.hibernate.annotations.Filter;
 import org.hibernate.annotations.FilterDef;
 import org.hibernate.annotations.ParamDef;
 
-/** Entities with many kinds of mappings. */
+/** JPA entities for the entity refresh tests, covering many kinds of mappings. */
 final class Model {
 
   static final List<Class<?>> TYPES =

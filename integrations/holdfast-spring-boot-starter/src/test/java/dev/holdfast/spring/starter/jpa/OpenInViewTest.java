@@ -35,7 +35,10 @@ import org.springframework.web.bind.annotation.PathVariable;
 import org.springframework.web.bind.annotation.PostMapping;
 import org.springframework.web.bind.annotation.RestController;
 
-/** Two web instances with Boot's defaults, whose controller loads the entity before the lock. */
+/**
+ * Tests that no update is lost under open-in-view, Spring Boot's default, when a controller loads
+ * an entity before it calls a locked method. Runs two web application instances.
+ */
 @Tag("slow")
 class OpenInViewTest {
 
@@ -81,7 +84,8 @@ class OpenInViewTest {
     String deposit(@PathVariable("id") int id) {
       Wallet wallet = wallets.findById(id);
       wallets.deposit(id);
-      // The owner is lazy, so this needs the open context.
+      // The owner is loaded lazily, so this needs the request's persistence context to be still
+      // open.
       return wallet.owner.name() + " " + wallet.balance;
     }
   }
@@ -122,7 +126,7 @@ class OpenInViewTest {
     return new SpringApplicationBuilder(Application.class)
         .bannerMode(Banner.Mode.OFF)
         .run(
-            // The other tests' properties exclude JPA.
+            // Enables JPA, which the default test properties exclude.
             "--spring.autoconfigure.exclude=",
             "--server.address=127.0.0.1",
             "--server.port=0",

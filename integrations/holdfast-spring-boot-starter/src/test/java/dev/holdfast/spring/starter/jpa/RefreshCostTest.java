@@ -9,7 +9,10 @@ import java.util.List;
 import org.hibernate.Hibernate;
 import org.junit.jupiter.api.Test;
 
-/** Counts the queries of a refresh, and covers the cases that need none. */
+/**
+ * Counts the SQL queries that a locked method needs to refresh the caller's JPA entities, and
+ * covers the cases that need none.
+ */
 class RefreshCostTest extends ShopFixture {
 
   private List<String> queriesOfACall() {
@@ -50,7 +53,8 @@ class RefreshCostTest extends ShopFixture {
       Hibernate.initialize(wallet.lines);
       Hibernate.initialize(wallet.tags);
     }
-    // Four types, two lazy collections, and the eager array for each query that loads wallets.
+    // One query for each of four entity types and two lazy collections, plus one for the eager
+    // Wallet.digits array after each query that loads wallets.
     assertThat(queriesOfACall()).hasSizeLessThanOrEqualTo(8);
   }
 

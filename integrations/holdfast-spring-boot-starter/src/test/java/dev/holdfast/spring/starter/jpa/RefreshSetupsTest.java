@@ -24,7 +24,10 @@ import org.springframework.dao.DataAccessException;
 import org.springframework.orm.jpa.EntityManagerHolder;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
-/** Tests the refresh with other caches, pools, databases and JPA providers. */
+/**
+ * Tests how locked methods refresh JPA entities with less common caches, pools, databases and JPA
+ * providers.
+ */
 class RefreshSetupsTest {
 
   @Entity(name = "stock")

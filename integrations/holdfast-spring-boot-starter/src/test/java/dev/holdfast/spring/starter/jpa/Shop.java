@@ -83,7 +83,7 @@ final class Shop implements AutoCloseable {
 
   final HikariDataSource pool = new HikariDataSource();
 
-  /** Uses separate connections, to simulate the previous holder and to check results. */
+  /** Uses separate connections, to simulate the lock's previous holder and to check results. */
   final JdbcTemplate externalJdbc;
 
   /** The SQL statements that Hibernate has sent. */

@@ -15,7 +15,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.TestInstance;
 import org.springframework.dao.OptimisticLockingFailureException;
 
-/** Runs each test like a controller under open-in-view, with a few rows. */
+/**
+ * A base class that inserts a few rows, and runs each test with an entity manager bound to its
+ * thread, as Spring's open-in-view does for a controller.
+ */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 abstract class ShopFixture {
 
@@ -69,7 +72,10 @@ abstract class ShopFixture {
     assertThat(sent).allMatch(sql -> sql.startsWith("select"));
   }
 
-  /** Asserts that a locked call leaves nothing for its transaction to write. */
+  /**
+   * Runs {@code body} in a locked, transactional method, and asserts that Hibernate sends only
+   * SELECT statements.
+   */
   void lockedWithoutWrites(Runnable body) {
     assertThat(shop.statementsOf(() -> service.locked(body)))
         .allMatch(sql -> sql.startsWith("select"));

@@ -8,14 +8,17 @@ import org.springframework.boot.SpringApplication;
 import org.springframework.boot.autoconfigure.SpringBootApplication;
 import org.springframework.context.ApplicationContext;
 
-/** One instance of the service. */
+/** One instance of the money transfer service that the bank chaos test runs as a child process. */
 @SpringBootApplication
 public class BankApplication {
 
   /** Precedes the HTTP port on standard output. */
   public static final String READY = "ready ";
 
-  /** Starts the service, then resumes the transfers up to each id read from standard input. */
+  /**
+   * Starts the service, then reads transfer ids from standard input. Each id resumes the transfers
+   * up to that id that wait at a {@link Breakpoint}.
+   */
   public static void main(String[] arguments) throws IOException {
     ApplicationContext context = SpringApplication.run(BankApplication.class, arguments);
     System.out.println(READY + context.getEnvironment().getProperty("local.server.port"));

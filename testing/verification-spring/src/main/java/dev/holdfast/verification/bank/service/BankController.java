@@ -25,7 +25,10 @@ class BankController {
     this.dataSource = dataSource;
   }
 
-  /** Responds to a failure with the name of its exception, which the client classifies. */
+  /**
+   * Performs a transfer. On failure, the response body is the exception's simple class name, which
+   * the test client uses to classify the outcome.
+   */
   @PostMapping("/transfers")
   ResponseEntity<String> transfer(TransferRequest request) {
     try {

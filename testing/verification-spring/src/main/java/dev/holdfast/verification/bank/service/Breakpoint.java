@@ -8,7 +8,7 @@ public enum Breakpoint {
   BEFORE_FLUSH,
   /** The transfer has updated both accounts, so their rows are locked. */
   AFTER_FLUSH,
-  /** The transfer has passed Holdfast's last check; only the JDBC commit remains. */
+  /** The transfer has passed Holdfast's last fencing token check; only the JDBC commit remains. */
   BEFORE_COMMIT;
 
   /** The line that an instance prints when a transfer starts to wait. */

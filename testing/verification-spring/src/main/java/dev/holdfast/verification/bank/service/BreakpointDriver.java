@@ -14,12 +14,16 @@ import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
- * Delegates to the real JDBC driver and implements {@link Breakpoint#BEFORE_COMMIT}. Holdfast wraps
- * the pool's connections, so only code below the pool runs after Holdfast's last check.
+ * A JDBC driver that delegates to the real one, and can stall a transaction at {@link
+ * Breakpoint#BEFORE_COMMIT}. This needs a driver because Holdfast wraps the pool's connections:
+ * only code below the pool runs after Holdfast's last fencing token check.
  */
 public final class BreakpointDriver implements Driver {
 
-  /** Registered as a synchronization only so that it ends with its transaction. */
+  /**
+   * Holds a pending action. It is a transaction synchronization only so that Spring discards it
+   * when the transaction ends.
+   */
   private record BeforeCommit(Runnable action) implements TransactionSynchronization {}
 
   /** Runs the action just before the current transaction's commit is sent to the database. */

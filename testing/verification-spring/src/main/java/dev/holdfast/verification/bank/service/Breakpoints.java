@@ -4,7 +4,7 @@ import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import org.springframework.stereotype.Component;
 
-/** Holds transfers at their {@link Breakpoint} until the run resumes them. */
+/** Blocks transfers at their {@link Breakpoint} until the chaos test resumes them. */
 @Component
 class Breakpoints {
 

@@ -6,9 +6,10 @@ import org.springframework.stereotype.Service;
 import org.springframework.transaction.annotation.Transactional;
 
 /**
- * Locks both accounts and books a transfer. Each lock needs its own bean, because only calls
- * through a proxy are locked. Each bean has a fenced and an unfenced variant, because the
- * annotation's {@code fenced} attribute cannot be configured at run time.
+ * Locks both accounts, the lower id first, and books a transfer. Each lock needs its own bean,
+ * because {@code @Locked} applies only to calls through a Spring proxy. Each bean has a fenced and
+ * an unfenced variant, because the annotation's {@code fenced} attribute cannot be configured at
+ * run time.
  */
 interface TransferService {
 

@@ -86,7 +86,10 @@ enum AcquireStyle {
     return acquired ? Optional.of(HeldLease.ownedByThread(lock)) : Optional.empty();
   }
 
-  /** Waits for a random time and then cancels; an interrupt cancels immediately. */
+  /**
+   * Waits for the future for a random time and then cancels it; an interrupt cancels it
+   * immediately. If the future completes before it can be cancelled, returns its result.
+   */
   private static <T> T awaitOrCancel(CompletableFuture<T> future, Random random)
       throws InterruptedException {
     boolean interrupted = false;

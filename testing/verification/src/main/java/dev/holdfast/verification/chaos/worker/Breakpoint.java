@@ -11,7 +11,7 @@ public final class Breakpoint {
 
   /** Where the thread waits. */
   public enum Location {
-    /** After the validity check and the guarded read, before the guarded write. */
+    /** After the lease check and the read of the shared counter, before the counter is written. */
     BEFORE_WRITE,
     /** During the work, between lease checks. */
     WORKING
@@ -24,7 +24,11 @@ public final class Breakpoint {
   private final AtomicBoolean claimed = new AtomicBoolean();
   private volatile boolean cleared;
 
-  /** Parses {@code break ID LOCATION LOCK FAULT}. */
+  /**
+   * Parses the parent process's command {@code break ID LOCATION LOCK FAULT}. ID is echoed when a
+   * thread arrives, LOCK is the lock that the thread must hold, and FAULT names the fault for the
+   * statistics.
+   */
   Breakpoint(String command) {
     String[] fields = command.split(" ", -1);
     this.id = fields[1];

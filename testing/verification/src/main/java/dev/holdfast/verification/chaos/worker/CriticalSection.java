@@ -12,7 +12,8 @@ import java.util.concurrent.locks.LockSupport;
 
 /**
  * Works under one lease in several steps, checks the lease before each step, and then releases it.
- * Confined to one thread.
+ * The low bits of a fencing token are nonzero if the lock was handed off between threads of one
+ * process. Confined to one thread.
  */
 final class CriticalSection {
 
@@ -23,8 +24,8 @@ final class CriticalSection {
   private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
   /**
-   * A step lasts up to the pace divided by this value, so that a run with longer idle times still
-   * has contention.
+   * A work step lasts up to the pace (a thread's mean idle time between requests) divided by this
+   * value, so that a run with longer idle times still has contention.
    */
   private static final int STEPS_PER_PACE = 20;
 
@@ -59,8 +60,8 @@ final class CriticalSection {
         longLived ? worker.tryClaimBreakpoint(Location.WORKING, request.names()) : Optional.empty();
     boolean valid = true;
     while (valid && claimed.isPresent() && !claimed.get().isCleared()) {
-      // Long steps, so that work under a lease that is released early overlaps its successor's
-      // work.
+      // Each step lasts half a TTL. If a bug releases the lease early, the step then overlaps the
+      // next holder's work, and the checker detects it.
       valid = runStep(() -> waitAt(claimed.get(), worker.options().ttl().toNanos() / 2));
     }
     for (int i = random.nextInt(3); valid && i >= 0; i--) {

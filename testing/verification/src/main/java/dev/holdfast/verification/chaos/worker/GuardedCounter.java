@@ -12,14 +12,14 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The guarded resource of a run: one counter per lock, in a separate Redis server that no fault
- * affects.
+ * The shared resource that the locks of a chaos run protect: one counter per lock, in a separate
+ * Redis server that no fault affects.
  *
  * <p>A worker reads the counter and writes back the value plus one, so concurrent holders lose
- * updates. {@link RedisGuard} rejects tokens lower than the highest it has seen, for reads too:
- * otherwise a late write by the previous holder could land between the current holder's read and
- * write. Accepted writes are counted atomically with the write, so a lost update shows as a value
- * below that count, wherever processes were killed.
+ * updates. {@link RedisGuard} rejects fencing tokens lower than the highest it has seen, for reads
+ * too: otherwise a late write by the previous holder could land between the current holder's read
+ * and write. Each accepted write also increments a write count atomically. A lost update therefore
+ * leaves the counter below the write count, even if processes are killed at any point.
  *
  * <p>Not thread-safe.
  */

@@ -12,13 +12,13 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /**
- * A uniform view of a thread-owned lock, a lease handle or permits.
+ * A common wrapper for a thread-owned lock, a {@link Lease} or semaphore permits.
  *
  * @param tokens the fencing tokens by lock name
- * @param isHeld whether it is still held
- * @param remaining how long it stays valid without another renewal
- * @param release releases it
- * @param lossNotifications how often its loss listener was called
+ * @param isHeld whether the lease is still held
+ * @param remaining how long the lease stays valid without another renewal
+ * @param release releases the lease
+ * @param lossNotifications how often the lease's loss listener was called
  */
 record HeldLease(
     Map<String, Long> tokens,

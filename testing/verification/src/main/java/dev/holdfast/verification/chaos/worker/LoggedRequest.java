@@ -10,8 +10,8 @@ import java.util.List;
 import java.util.function.BooleanSupplier;
 
 /**
- * One acquisition, which the history log records once for each of its lock names. Confined to one
- * thread.
+ * Writes the events of one acquisition to the history log. A multi-lock is logged as one request
+ * for each of its locks. Confined to one thread.
  */
 final class LoggedRequest {
 

@@ -2,7 +2,11 @@ package dev.holdfast.verification.chaos.worker;
 
 import dev.holdfast.testing.history.Primitive;
 
-/** Deliberate bugs, which verify that the checks can fail. {@code --plant} selects one by name. */
+/**
+ * Deliberate bugs, which verify that the checks of a chaos run can fail. {@code --plant} selects
+ * one by name. The guard is the fencing token check in front of the counter that the workers
+ * update.
+ */
 public enum PlantedBug {
 
   /** No bug. */
@@ -26,7 +30,7 @@ public enum PlantedBug {
   /** The semaphore has one permit more than the checker allows. */
   EXTRA_PERMIT,
 
-  /** A multi-lock acquires only one of its members. */
+  /** A multi-lock acquires only one of its locks. */
   PARTIAL_MULTI,
 
   /** SIGTERM closes the client at once, which releases leases while their holders work. */

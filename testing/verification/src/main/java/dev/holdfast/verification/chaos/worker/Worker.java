@@ -119,8 +119,9 @@ public final class Worker {
   }
 
   /**
-   * An application's shutdown hook, which lets running work finish. It does not stop the threads:
-   * the client's own hook has to reject their next requests.
+   * Simulates an application's shutdown hook, which waits for running work to finish. It does not
+   * stop the threads, in order to test that the lock client's own shutdown hook rejects their next
+   * requests.
    */
   private void drain(List<Thread> threads) {
     terminating.countDown();
@@ -135,15 +136,16 @@ public final class Worker {
   }
 
   /**
-   * Waits for SIGTERM and returns whether it arrived. The wait is needed because the client's
-   * shutdown hook may start before the worker's.
+   * Waits for SIGTERM and returns whether it arrived. The lock client's shutdown hook may reject a
+   * request before this worker's hook has recorded the signal, so the caller has to wait.
    */
   boolean awaitTerminating() {
     while (true) {
       try {
         return terminating.await(STOP_TIMEOUT.toSeconds(), TimeUnit.SECONDS);
       } catch (InterruptedException e) {
-        // The interrupt was meant for the request, which has already completed.
+        // The randomly injected interrupt was meant for the lock request, which has already
+        // completed.
       }
     }
   }

@@ -14,7 +14,7 @@ import java.util.stream.Stream;
  * @param folder the run's log folder
  * @param client the process name, unique within the run
  * @param uri the store address, through this process's proxies
- * @param counterServerPort the port of the Redis server with the guarded counters
+ * @param counterServerPort the port of the Redis server with the counters that the locks protect
  * @param ttl the session TTL
  * @param threads the number of threads
  * @param lockCount the number of locks
@@ -38,7 +38,10 @@ public record WorkerOptions(
     List<Primitive> primitives,
     boolean fair) {
 
-  /** The semaphore. It is named like the first lock, so a Cluster keeps both in one slot. */
+  /**
+   * The semaphore's name. It equals the first lock's name, so that Redis Cluster keeps both in one
+   * hash slot.
+   */
   public static final String SEMAPHORE = "chaos-1";
 
   /** The capacity of the semaphore. */

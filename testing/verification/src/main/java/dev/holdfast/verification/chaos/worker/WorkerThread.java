@@ -20,7 +20,9 @@ import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Acquires random primitives with random API methods until the run ends or the client shuts down.
+ * One thread of a chaos worker. It acquires random primitives with random API methods until the run
+ * ends or the client shuts down. Some runs have a planted (deliberate) bug, which the run's checks
+ * must detect.
  */
 final class WorkerThread implements Runnable {
 
