@@ -227,7 +227,7 @@ public final class Bench implements Callable<Integer> {
   private static Duration parseDuration(String text) {
     Duration duration = DurationText.parse("time", text);
     if (duration.isZero()) {
-      throw new IllegalArgumentException("time=" + text + " is nothing; it must be more");
+      throw new IllegalArgumentException("time=" + text + " must be greater than zero");
     }
     return duration;
   }

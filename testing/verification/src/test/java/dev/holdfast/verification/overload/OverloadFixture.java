@@ -125,7 +125,7 @@ final class OverloadFixture implements AutoCloseable {
 
   void assertOtherClientIsExcluded() {
     assertThat(otherClient.lock(OverloadedApplication.BYSTANDER).tryLock())
-        .as(() -> "the rival acquired the bystander's lock; " + describe())
+        .as(() -> "another client acquired the bystander's lock; " + describe())
         .isFalse();
     lastExclusionCheckNanos = System.nanoTime();
   }
