@@ -88,14 +88,14 @@ public record QueuePicture(String title, List<Series> allSeries) {
   public String svg() {
     Svg svg = new Svg();
     double height = 130 + 2 * ROW_HEIGHT * allSeries.size() + 40;
-    svg.rect(0, 0, WIDTH, height, "ground");
+    svg.rect(0, 0, WIDTH, height, "background");
     svg.text(10, 25, "title", title);
-    svg.text(10, 56, "half", "Server commands per second while all wait");
+    svg.text(10, 56, "panel-heading", "Server commands per second while all wait");
     double y = 72;
     for (Series series : allSeries) {
       double length = Math.max(2, series.commandsPerSecond() / maxCommandRate() * PLOT_WIDTH);
       svg.text(PLOT_LEFT - 8, y + 14, "end", series.title());
-      svg.rect(PLOT_LEFT, y, length, 20, series.naive() ? "naive" : "ours");
+      svg.rect(PLOT_LEFT, y, length, 20, series.naive() ? "naive" : "holdfast");
       svg.text(
           PLOT_LEFT + length + 8,
           y + 14,
@@ -108,7 +108,7 @@ public record QueuePicture(String title, List<Series> allSeries) {
   }
 
   private void drawHandoffs(Svg svg, double top) {
-    svg.text(10, top, "half", "Handoff latency, from release to acquisition");
+    svg.text(10, top, "panel-heading", "Handoff latency, from release to acquisition");
     double rowsTop = top + 16;
     double rowsBottom = rowsTop + ROW_HEIGHT * allSeries.size();
     for (int decade = 0; decade <= AXIS_POWERS_OF_TEN; decade++) {
@@ -120,7 +120,7 @@ public record QueuePicture(String title, List<Series> allSeries) {
     for (Series series : allSeries) {
       svg.text(PLOT_LEFT - 8, y + 18, "end", series.title());
       for (double latencyMillis : series.handoffMillis()) {
-        svg.circle(x(latencyMillis), y + 14, 5, series.naive() ? "naive" : "ours");
+        svg.circle(x(latencyMillis), y + 14, 5, series.naive() ? "naive" : "holdfast");
       }
       svg.text(WIDTH - 10, y + 18, "small end", format("median %.1f ms", series.median()));
       y += ROW_HEIGHT;

@@ -39,7 +39,7 @@ public final class SvgPicture {
     for (Timeline timeline : timelines) {
       height += height(timeline);
     }
-    svg.rect(0, 0, WIDTH, height, "ground");
+    svg.rect(0, 0, WIDTH, height, "background");
     svg.text(10, 25, "title", title);
     double top = HEADER_HEIGHT;
     for (Timeline timeline : timelines) {
@@ -59,7 +59,7 @@ public final class SvgPicture {
   }
 
   private void drawPanel(Timeline timeline, double top) {
-    svg.text(10, top + 14, "half", timeline.title());
+    svg.text(10, top + 14, "panel-heading", timeline.title());
     svg.text(10, top + 32, timeline.passed() ? "good" : "bad", timeline.verdict());
     double lanesTop = top + PANEL_TOP_MARGIN;
     double lanesEnd = lanesTop + LANE_HEIGHT * timeline.lanes().size();
@@ -74,7 +74,7 @@ public final class SvgPicture {
           lanesTop - 4,
           (overlap.to() - overlap.from()) * scale,
           lanesEnd - lanesTop + 4,
-          "both");
+          "overlap");
     }
     double y = lanesTop;
     for (Swimlane lane : timeline.lanes()) {
@@ -130,7 +130,7 @@ public final class SvgPicture {
     double text = bar.label().length() * CHAR_WIDTH;
     if (text < width) {
       // The label is placed at the start of the bar, because another bar may cover the rest.
-      svg.text(left + Math.min(width, text + 14) / 2, middle + 4, "in", bar.label());
+      svg.text(left + Math.min(width, text + 14) / 2, middle + 4, "bar-label", bar.label());
     }
   }
 
@@ -149,18 +149,18 @@ public final class SvgPicture {
     return switch (bar.kind()) {
       case HOLDER -> "holder" + bar.label().charAt(0) % Style.HOLDER_COLOURS;
       case PAUSED -> "stopped";
-      case ASSUMED_HELD, WAITING -> "believes";
+      case ASSUMED_HELD, WAITING -> "assumed-held";
     };
   }
 
   private static String style(Mark.Kind kind) {
     return switch (kind) {
       case WRITE -> "writes";
-      case STALE_WRITE -> "damages";
+      case STALE_WRITE -> "lost-update";
       case WRITE_REJECTED -> "refused";
       case LOST -> "lost";
-      case NOT_GRANTED -> "turned";
-      case CLEARED -> "clears";
+      case NOT_GRANTED -> "not-granted";
+      case CLEARED -> "cleared";
       case KILLED -> "killed";
       case PROMOTED -> "promoted";
     };
@@ -168,15 +168,15 @@ public final class SvgPicture {
 
   private void drawLegend(double top) {
     double x = 10;
-    x = drawLegendBar(x, top, "believes", "believes that it has the lock");
+    x = drawLegendBar(x, top, "assumed-held", "believes that it has the lock");
     for (int i = 1; i < Style.HOLDER_COLOURS; i++) {
       svg.rect(x + 8 * (i - 1), top - 9, 7, 11, "holder" + ('A' + i) % Style.HOLDER_COLOURS);
     }
     x = drawLegendBar(x + 16, top, "holder" + 'A' % Style.HOLDER_COLOURS, "holder, per lock store");
     x = drawLegendBar(x, top, "stopped", "process stopped");
-    drawLegendBar(x, top, "both", "two holders at once");
+    drawLegendBar(x, top, "overlap", "two holders at once");
     x = drawLegendMark(10, top + 20, "writes", "write");
-    x = drawLegendMark(x, top + 20, "damages", "write that causes a lost update");
+    x = drawLegendMark(x, top + 20, "lost-update", "write that causes a lost update");
     drawLegendMark(x, top + 20, "refused", "write rejected, or lease lost");
   }
 

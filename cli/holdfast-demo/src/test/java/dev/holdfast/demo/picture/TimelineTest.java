@@ -132,7 +132,7 @@ class TimelineTest {
 
     assertThat(svg)
         .startsWith("<svg ")
-        .contains("<title>pause: &lt;A &amp; B&gt;</title>", ">token 2<", "class=\"damages\"");
+        .contains("<title>pause: &lt;A &amp; B&gt;</title>", ">token 2<", "class=\"lost-update\"");
     assertThat(svg.split(">store<", -1)).hasSize(3);
   }
 }
