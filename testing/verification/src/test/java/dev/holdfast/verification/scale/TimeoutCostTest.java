@@ -36,7 +36,7 @@ class TimeoutCostTest {
   private static final Duration WAIT = Duration.ofMinutes(5);
 
   @Test
-  void redis_runsTheSameCommands() throws InterruptedException {
+  void redis_commandCount_isIndependentOfQueueLength() throws InterruptedException {
     try (RedisServer server = RedisServer.start();
         RawRedis raw = server.raw()) {
       assertCostIsIndependentOfQueueLength(server.uri(), () -> commands(raw));
@@ -44,7 +44,7 @@ class TimeoutCostTest {
   }
 
   @Test
-  void etcd_sendsTheSameBytes() throws InterruptedException {
+  void etcd_bytesSent_areIndependentOfQueueLength() throws InterruptedException {
     try (EtcdServer server = EtcdServer.start()) {
       assertCostIsIndependentOfQueueLength(
           server.uri(), () -> server.raw().metric("etcd_network_client_grpc_sent_bytes_total"));
@@ -52,7 +52,7 @@ class TimeoutCostTest {
   }
 
   @Test
-  void zooKeeper_receivesTheSameRequests() throws InterruptedException {
+  void zooKeeper_requestCount_isIndependentOfQueueLength() throws InterruptedException {
     try (ZooKeeperNode server = ZooKeeperNode.start()) {
       assertCostIsIndependentOfQueueLength(
           server.uri(),
@@ -199,9 +199,9 @@ class TimeoutCostTest {
   }
 
   /**
-   * Returns the minimum of four measurements, because renewals and polls inflate some of them. With
-   * more than four, the client could describe a timeout from holder details that it read earlier,
-   * at no cost.
+   * Returns the minimum of four measurements, because renewals and polls inflate some of them. Do
+   * not take more: the client may then build the timeout's message from cached holder details, and
+   * the measured cost would be zero.
    */
   private static long cost(LongSupplier counter, Runnable call) {
     long minimum = Long.MAX_VALUE;
