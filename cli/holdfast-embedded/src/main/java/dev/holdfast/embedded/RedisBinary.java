@@ -36,9 +36,8 @@ public final class RedisBinary {
     try {
       return locate();
     } catch (EmbeddedRedisException noCache) {
-      StateFolder.prepare(
-          stateFolder); // Restricts access to the owner, because an executable found there will be
-                        // run.
+      // Restricts access to the owner, because an executable found there will be run.
+      StateFolder.prepare(stateFolder);
       return locate(resource(), stateFolder.toAbsolutePath());
     }
   }

@@ -474,9 +474,8 @@ class StoreRequestTest {
     private CompletableFuture<Object> inFlight = completed(null);
     private Object defaultResponse;
 
-    @SuppressWarnings(
-        "unchecked") // The event table in the test above completes each call with a response of the
-                     // matching type.
+    // The event table in the test above completes each call with a response of the matching type.
+    @SuppressWarnings("unchecked")
     private <T> CompletionStage<T> respond(String call, T response) {
       if (!manual) {
         return completed(response);

@@ -75,8 +75,8 @@ class DelayedMessagesTest {
       long countBefore = server.raw().metric(TRANSACTIONS);
       CompletableFuture<Optional<Permits>> attempt =
           CompletableFuture.supplyAsync(() -> client.semaphore("s").tryAcquire());
-      awaitTransactionCountAbove(
-          countBefore); // The read sees a free permit; the write that follows is delayed.
+      // The read sees a free permit; the write that follows is delayed.
+      awaitTransactionCountAbove(countBefore);
       network.delay(Direction.TO_SERVER, Duration.ofSeconds(7));
       network.heal();
       Permits held = other.semaphore("s").tryAcquire().orElseThrow();

@@ -181,9 +181,8 @@ class ClusterPrimaryFailureTest {
       }
       case RESTARTED -> {
         primary.kill();
-        primary
-            .restartWithData(); // The server has saved only its cluster configuration, so it
-                                // restarts without keys.
+        // The server has saved only its cluster configuration, so it restarts without keys.
+        primary.restartWithData();
       }
     }
     await().atMost(TIMEOUT).until(() -> noneHeld(leases.get(true)));

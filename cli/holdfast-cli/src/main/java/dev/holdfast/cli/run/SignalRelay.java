@@ -42,8 +42,9 @@ final class SignalRelay {
   SignalRelay(Supplier<OptionalLong> groupWitness, Supplier<OptionalLong> outsideWitness) {
     this.groupWitness = groupWitness;
     this.outsideWitness = outsideWitness;
-    reset(); // Loads the classes that reset() needs; its next call, just after the command starts,
-             // must be fast.
+    // Loads the classes that reset() needs; its next call, just after the command starts, must be
+    // fast.
+    reset();
   }
 
   /** Discards what the witnesses received before the command started. */

@@ -62,10 +62,9 @@ class SignalDeliveryTest {
       String kill = "kill -s " + signal + " -- " + (pids.isEmpty() ? everyProcess(run) : pids);
       new ProcessBuilder("sh", "-c", kill).start().waitFor();
       run.awaitOut(signal);
-      if (pids
-          .isEmpty()) { // The CLI replaces its signal-witness helper processes after they receive a
-                        // signal. Wait for that,
-        // so that the next process list is current.
+      // The CLI replaces its signal-witness helper processes after they receive a signal. Wait for
+      // that, so that the next process list is current.
+      if (pids.isEmpty()) {
         Polling.until(
             CliProcess.TIMEOUT,
             () -> witnesses.stream().noneMatch(ProcessHandle::isAlive),

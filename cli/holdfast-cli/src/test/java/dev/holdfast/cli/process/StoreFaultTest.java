@@ -62,9 +62,8 @@ class StoreFaultTest {
           var admin = server.raw()) {
         CliProcess holder = command(url, "echo ready; exec sleep 600", "--ttl", "6s").start();
         holder.awaitOut("ready");
-        holder
-            .pause(); // The holder's next renewal must find no key, rather than the other client's
-        // value.
+        // The holder's next renewal must find no key, rather than the other client's value.
+        holder.pause();
         assertThat(admin.command("DEL", "demo")).isEqualTo(1L);
         other.lock("demo").tryAcquire(CliProcess.TIMEOUT).orElseThrow().close();
         holder.resume();

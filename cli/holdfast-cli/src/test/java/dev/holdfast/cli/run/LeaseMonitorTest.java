@@ -161,8 +161,8 @@ class LeaseMonitorTest {
   @Test
   void systemSuspend_awaitsConfirmationForAtMostASecond() {
     LeaseMonitor monitor = newMonitor(Duration.ofSeconds(5));
-    lease.remaining =
-        Duration.ZERO; // With no loss reason, this indicates a possible system suspend.
+    // With no loss reason, this indicates a possible system suspend.
+    lease.remaining = Duration.ZERO;
     assertThat(monitor.check(nowNanos)).isEqualTo(SAFE);
     nowNanos += Duration.ofMillis(999).toNanos();
     assertThat(monitor.check(nowNanos)).isEqualTo(SAFE);

@@ -68,10 +68,8 @@ final class NameOperands {
     } else {
       if (isOperand && !(node instanceof OpPlus)) {
         if (!callBeans && usesBean(node)) {
-          operandConsumer.accept(
-              node.toStringAST(),
-              node.toStringAST()); // The bean is not called again, so the source text serves as a
-          // non-empty value.
+          // The bean is not called again, so the source text serves as a non-empty value.
+          operandConsumer.accept(node.toStringAST(), node.toStringAST());
         }
         evaluate(node, value -> operandConsumer.accept(node.toStringAST(), value));
       }

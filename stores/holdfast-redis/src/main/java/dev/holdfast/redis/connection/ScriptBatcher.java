@@ -43,8 +43,8 @@ final class ScriptBatcher implements ScriptRunner {
     void sendUnbatched(ScriptRunner runner);
   }
 
-  @SuppressWarnings(
-      "ArrayRecordComponent") // Records are never compared, so array identity does not matter.
+  // Records are never compared, so array identity does not matter.
+  @SuppressWarnings("ArrayRecordComponent")
   private record StringCall(
       Script script, String[] keys, String[] arguments, CompletableFuture<String> reply)
       implements QueuedCall {

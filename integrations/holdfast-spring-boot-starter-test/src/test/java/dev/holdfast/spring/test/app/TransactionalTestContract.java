@@ -25,8 +25,8 @@ import org.springframework.transaction.support.TransactionTemplate;
  * and rolls it back. Each subclass selects one kind, such as {@code @DataJpaTest}.
  */
 @Import(NoteService.class)
-@Transactional // Needed here, because a subclass's @Transactional does not apply to inherited
-               // methods.
+// Needed here, because a subclass's @Transactional does not apply to inherited methods.
+@Transactional
 public abstract class TransactionalTestContract {
 
   @Autowired private NoteService service;
