@@ -140,10 +140,12 @@ enum ArchitectureRule {
               Layer.concat(Layer.CORE, "java..", "javax.net.ssl..", "jdk.jfr..", "org.jspecify..")),
       EngineDependingOnDriver.class),
 
-  ONLY_REDIS_STORE_USES_LETTUCE(
+  /** The demos use it for their naive lock, and to observe the server without Holdfast. */
+  ONLY_REDIS_STORE_AND_DEMOS_USE_LETTUCE(
       noClasses()
           .that(
               resideOutsideOfPackage("dev.holdfast.redis..")
+                  .and(resideOutsideOfPackage(Layer.DEMOS))
                   .and(not(Exemptions.of(Exemptions.MAY_USE_DRIVER_LIBRARIES))))
           .should()
           .dependOnClassesThat()
