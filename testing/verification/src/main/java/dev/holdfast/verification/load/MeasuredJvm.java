@@ -102,6 +102,9 @@ public final class MeasuredJvm implements AutoCloseable {
 
   /** Runs in the child's main thread: executes commands until standard input ends. */
   public static void serve(Handler handler) throws IOException, InterruptedException, JMException {
+    // The first log record loads about 5,000 objects of locale data. That must precede the first
+    // measurement, or a later warning would look like a leak.
+    System.getLogger(MeasuredJvm.class.getName()).log(System.Logger.Level.INFO, "Ready");
     BufferedReader in =
         new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
     for (String line = in.readLine(); line != null; line = in.readLine()) {
