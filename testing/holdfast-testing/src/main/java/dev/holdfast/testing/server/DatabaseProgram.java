@@ -10,7 +10,7 @@ import java.util.stream.Stream;
 /**
  * The supported database servers, and how to start each in an empty folder.
  *
- * <p>Test data is disposable, so all of them run without fsync.
+ * <p>Test data is disposable, so by default all of them run without fsync.
  */
 public enum DatabaseProgram {
   /** PostgreSQL. */
@@ -176,6 +176,13 @@ public enum DatabaseProgram {
    */
   public boolean isAvailable() {
     return true;
+  }
+
+  /** The options that undo the fast settings, so that every commit is synced to disk. */
+  List<String> durableOptions() {
+    return this == POSTGRESQL
+        ? List.of("--fsync=on", "--synchronous_commit=on", "--full_page_writes=on")
+        : List.of("--innodb-flush-method=fsync", "--innodb-flush-log-at-trx-commit=1");
   }
 
   /** Whether the server runs as another user when root starts it. */

@@ -7,8 +7,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
+import java.util.stream.Stream;
 
 /**
  * A real database server on a free loopback port, with its own folder.
@@ -24,12 +26,16 @@ public final class DatabaseServer implements AutoCloseable {
 
   private final DatabaseProgram program;
   private final Path folder;
+  private final List<String> options;
   private int port;
+  private int launches;
   private ServerProcess process;
 
-  private DatabaseServer(DatabaseProgram program, Function<Path, List<String>> initCommand)
+  private DatabaseServer(
+      DatabaseProgram program, List<String> options, Function<Path, List<String>> initCommand)
       throws IOException {
     this.program = program;
+    this.options = options;
     this.folder = Files.createTempDirectory("holdfast-database-");
     Path data = Files.createDirectory(folder.resolve("data"));
     // PostgreSQL requires a data folder that only its owner can access, and pg_basebackup does not
@@ -51,7 +57,20 @@ public final class DatabaseServer implements AutoCloseable {
 
   /** Starts a server with an empty database. */
   public static DatabaseServer start(DatabaseProgram program) {
-    return start(program, program::initCommand);
+    return startWith(program);
+  }
+
+  /** Starts a server with further options of the form {@code --name=value}. */
+  public static DatabaseServer startWith(DatabaseProgram program, String... options) {
+    return start(program, List.of(options), program::initCommand);
+  }
+
+  /** Starts a server that syncs every commit to disk, as it does by default in production. */
+  public static DatabaseServer startDurable(DatabaseProgram program, String... options) {
+    return startWith(
+        program,
+        Stream.concat(program.durableOptions().stream(), Stream.of(options))
+            .toArray(String[]::new));
   }
 
   /**
@@ -68,6 +87,7 @@ public final class DatabaseServer implements AutoCloseable {
     }
     return start(
         program,
+        options,
         data ->
             List.of(
                 program.findExecutable("pg_basebackup"),
@@ -81,10 +101,10 @@ public final class DatabaseServer implements AutoCloseable {
   }
 
   private static DatabaseServer start(
-      DatabaseProgram program, Function<Path, List<String>> initCommand) {
+      DatabaseProgram program, List<String> options, Function<Path, List<String>> initCommand) {
     DatabaseServer server;
     try {
-      server = new DatabaseServer(program, initCommand);
+      server = new DatabaseServer(program, options, initCommand);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
@@ -114,7 +134,10 @@ public final class DatabaseServer implements AutoCloseable {
   }
 
   private ServerProcess launch() throws IOException {
-    return start(program + "-" + port, program.command(folder.resolve("data"), port));
+    List<String> command = new ArrayList<>(program.command(folder.resolve("data"), port));
+    command.addAll(options);
+    // Each launch has its own log, so that an earlier ready message does not count.
+    return start(program + "-" + port + "-" + ++launches, command);
   }
 
   private ServerProcess start(String name, List<String> command) throws IOException {
@@ -146,6 +169,39 @@ public final class DatabaseServer implements AutoCloseable {
     return program.jdbcUrl(port);
   }
 
+  public DatabaseProgram program() {
+    return program;
+  }
+
+  public int port() {
+    return port;
+  }
+
+  /** Stops the server without a shutdown checkpoint, and keeps its data. */
+  public void crash() {
+    if (process.child().isAlive()) {
+      try {
+        process.child().signal(program.stopSignal());
+      } catch (IllegalStateException alreadyExited) {
+        // At JVM exit another shutdown hook may have killed it first; the wait below confirms that.
+      }
+      process.child().awaitExit(EXIT_TIMEOUT);
+    }
+    process.close();
+  }
+
+  /** Starts a crashed server on the same port, and waits until it has recovered. */
+  public void restart() {
+    try {
+      process = launch();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+    if (!isReady()) {
+      throw new IllegalStateException("The server did not restart:\n" + process.logTail());
+    }
+  }
+
   Path folder() {
     return folder;
   }
@@ -158,15 +214,7 @@ public final class DatabaseServer implements AutoCloseable {
   /** Stops the server and deletes its folder. */
   @Override
   public void close() {
-    if (process.child().isAlive()) {
-      try {
-        process.child().signal(program.stopSignal());
-      } catch (IllegalStateException alreadyExited) {
-        // At JVM exit another shutdown hook may have killed it first; the wait below confirms that.
-      }
-      process.child().awaitExit(EXIT_TIMEOUT);
-    }
-    process.close();
+    crash();
     try {
       FileTree.delete(folder);
     } catch (IOException e) {
