@@ -8,7 +8,7 @@ import java.util.Objects;
 import java.util.stream.Stream;
 
 /**
- * The entry point: a connection to a lock store, such as Redis, etcd or ZooKeeper.
+ * The entry point: a connection to a lock store, such as Redis, PostgreSQL, etcd or ZooKeeper.
  *
  * <p>All threads and locks of a client share one session per shard of the store. Create one client
  * per store at startup, and close it at shutdown. It is thread-safe, and owns its connections and a

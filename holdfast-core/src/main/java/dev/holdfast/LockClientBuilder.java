@@ -3,6 +3,7 @@ package dev.holdfast;
 import dev.holdfast.engine.ClientFactory;
 import dev.holdfast.engine.ClientOptions;
 import dev.holdfast.spi.DurationText;
+import dev.holdfast.spi.LockStoreProvider;
 import dev.holdfast.spi.Scheduler;
 import dev.holdfast.spi.TimeSource;
 import dev.holdfast.spi.TlsManagers;
@@ -38,6 +39,7 @@ public final class LockClientBuilder {
   private @Nullable Executor callbackExecutor;
   private @Nullable TlsManagers tls;
   private @Nullable CredentialsSupplier credentials;
+  private @Nullable LockStoreProvider provider;
   private @Nullable TimeSource time;
   private @Nullable Scheduler scheduler;
 
@@ -273,6 +275,18 @@ public final class LockClientBuilder {
   }
 
   /**
+   * Creates the store with the given provider instead of one from the class path. This is for
+   * stores that need more than an address, such as a {@code DataSource}.
+   *
+   * @param provider must serve the address's scheme
+   * @return this builder
+   */
+  public LockClientBuilder store(LockStoreProvider provider) {
+    this.provider = Objects.requireNonNull(provider, "provider");
+    return this;
+  }
+
+  /**
    * Connects.
    *
    * @return the client
@@ -299,6 +313,6 @@ public final class LockClientBuilder {
             Optional.ofNullable(credentials),
             Optional.ofNullable(time),
             Optional.ofNullable(scheduler));
-    return ClientFactory.connect(uri, storeOptions, options);
+    return ClientFactory.connect(uri, storeOptions, provider, options);
   }
 }

@@ -1,15 +1,17 @@
 /**
- * Distributed locks with fencing tokens. Holdfast coordinates processes through Redis, etcd or
- * ZooKeeper, and stays correct when a holder crashes, pauses or loses its connection.
+ * Distributed locks with fencing tokens. Holdfast coordinates processes through Redis, a SQL
+ * database, etcd or ZooKeeper, and stays correct when a holder crashes, pauses or loses its
+ * connection.
  *
  * <h2>Connecting</h2>
  *
  * <p>{@link dev.holdfast.LockClient#connect LockClient.connect} takes the store's address, and
  * {@link dev.holdfast.LockClient#builder LockClient.builder} also takes options. The scheme selects
  * the store: for example, {@code redis://} needs {@code holdfast-redis} on the class path, {@code
- * etcd://} needs {@code holdfast-etcd}, and {@code zookeeper://} needs {@code holdfast-zookeeper}.
- * The built-in {@code memory:} store works within one JVM, for tests. A client is thread-safe:
- * create one per store at startup, and close it at shutdown.
+ * postgresql://} needs {@code holdfast-jdbc}, {@code etcd://} needs {@code holdfast-etcd}, and
+ * {@code zookeeper://} needs {@code holdfast-zookeeper}. The built-in {@code memory:} store works
+ * within one JVM, for tests. A client is thread-safe: create one per store at startup, and close it
+ * at shutdown.
  *
  * <h2>Locking</h2>
  *

@@ -25,6 +25,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
 
 /** Creates clients. This is the API's only entry point into the engine. */
 public final class ClientFactory {
@@ -37,11 +38,15 @@ public final class ClientFactory {
    * Connects a client.
    *
    * @param storeOptions store options that override those in the address
+   * @param givenProvider creates the store; null to find a provider on the class path
    */
   public static LockClient connect(
-      String uri, Map<String, String> storeOptions, ClientOptions options) {
+      String uri,
+      Map<String, String> storeOptions,
+      @Nullable LockStoreProvider givenProvider,
+      ClientOptions options) {
     StoreAddress address = StoreAddress.parse(uri).with(storeOptions);
-    LockStoreProvider provider = StoreProviders.find(address);
+    LockStoreProvider provider = StoreProviders.find(address, givenProvider);
     Duration ttl = options.sessionTtl().orElseGet(() -> ttlOf(address));
     List<Runnable> closeActions = new ArrayList<>();
     boolean connected = false;

@@ -20,7 +20,8 @@ final class InstalledProviders implements Iterable<LockStoreProvider> {
           "dev.holdfast.redis.RedisStoreProvider",
           "dev.holdfast.redis.redlock.RedlockStoreProvider",
           "dev.holdfast.etcd.EtcdStoreProvider",
-          "dev.holdfast.zookeeper.ZooKeeperStoreProvider");
+          "dev.holdfast.zookeeper.ZooKeeperStoreProvider",
+          "dev.holdfast.jdbc.JdbcStoreProvider");
 
   private final ClassLoader loader = LockStoreProvider.class.getClassLoader();
 

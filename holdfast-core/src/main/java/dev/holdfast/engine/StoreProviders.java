@@ -2,18 +2,25 @@ package dev.holdfast.engine;
 
 import dev.holdfast.spi.LockStoreProvider;
 import dev.holdfast.spi.StoreAddress;
+import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** Finds the store for a URI scheme among those on the class path. */
 final class StoreProviders {
 
   private StoreProviders() {}
 
-  static LockStoreProvider find(StoreAddress address) {
+  /**
+   * Returns the provider of an address.
+   *
+   * @param given the only provider to consider; null to search the class path
+   */
+  static LockStoreProvider find(StoreAddress address, @Nullable LockStoreProvider given) {
     TreeSet<String> installedSchemes = new TreeSet<>();
-    for (LockStoreProvider provider : new InstalledProviders()) {
+    for (LockStoreProvider provider : given == null ? new InstalledProviders() : List.of(given)) {
       if (provider.schemes().contains(address.scheme())) {
         return provider;
       }
@@ -23,7 +30,12 @@ final class StoreProviders {
         dependencyHint(installedSchemes, "redis", "Redis", "dev.holdfast:holdfast-redis")
             + dependencyHint(installedSchemes, "etcd", "etcd", "dev.holdfast:holdfast-etcd")
             + dependencyHint(
-                installedSchemes, "zookeeper", "ZooKeeper", "dev.holdfast:holdfast-zookeeper");
+                installedSchemes, "zookeeper", "ZooKeeper", "dev.holdfast:holdfast-zookeeper")
+            + dependencyHint(
+                installedSchemes,
+                "postgresql",
+                "PostgreSQL, MariaDB and MySQL",
+                "dev.holdfast:holdfast-jdbc");
     throw new IllegalArgumentException(
         "There is no store for the scheme '"
             + address.scheme()

@@ -18,6 +18,8 @@ import java.util.regex.Pattern;
 final class AddressParser {
 
   private static final Pattern SCHEME = Pattern.compile("([A-Za-z][A-Za-z0-9+.-]*):");
+  private static final Pattern JDBC_PREFIX = Pattern.compile("(?i)jdbc:(?=[a-z])");
+  private static final String SQL_SCHEMES = "postgres(ql)?|mariadb|mysql";
   private static final String SCHEME_SUFFIXES = "s?(-sentinel|-cluster|-plain)?";
   private static final Pattern MISPLACED_PASSWORD = Pattern.compile("(?i)[?&;,/\\s]\\w*password=");
   private static final Set<String> FREE_TEXT_OPTIONS =
@@ -26,10 +28,14 @@ final class AddressParser {
   private final String text;
   private final String scheme;
   private final boolean redis;
+  private final boolean sql;
+
+  /** Whether the address is a JDBC URL, in whose options '@' and '#' are ordinary characters. */
+  private final boolean jdbc;
 
   /**
-   * Whether to validate hosts, paths and options. False for schemes other than the Redis, etcd and
-   * ZooKeeper ones, whose stores define their own syntax.
+   * Whether to validate hosts, paths and options. False for schemes other than those of the network
+   * stores of this project, whose stores define their own syntax.
    */
   private final boolean strict;
 
@@ -42,6 +48,9 @@ final class AddressParser {
     String stripped = PastedText.strip(text);
     position = text.indexOf(stripped);
     end = position + stripped.length();
+    Matcher prefix = JDBC_PREFIX.matcher(text).region(position, end);
+    jdbc = prefix.lookingAt();
+    position = jdbc ? prefix.end() : position;
     Matcher start = SCHEME.matcher(text).region(position, end);
     if (!start.lookingAt()) {
       rejectStrayCharacters(position, indexOfAny(":"));
@@ -54,7 +63,13 @@ final class AddressParser {
             ? rawScheme.replace("valkey", "redis")
             : rawScheme;
     redis = scheme.matches("redlocks?|redis" + SCHEME_SUFFIXES);
-    strict = redis || scheme.matches("(etcd|zookeeper)s?");
+    sql = scheme.matches(SQL_SCHEMES);
+    strict = redis || sql || scheme.matches("(etcd|zookeeper)s?");
+    if (jdbc && !(sql && text.startsWith("//", position))) {
+      throw new IllegalArgumentException(
+          "A JDBC URL must begin with jdbc:postgresql://, jdbc:mariadb:// or jdbc:mysql://; for"
+              + " another form of these, use JdbcLocks.builder with a DataSource");
+    }
   }
 
   StoreAddress parse() {
@@ -80,7 +95,7 @@ final class AddressParser {
   }
 
   private String parseLogin() {
-    int at = text.lastIndexOf('@');
+    int at = text.lastIndexOf('@', hasJdbcOptions() ? indexOfAny("?") : end);
     if (at > indexOfAny("/?#")) {
       throw new IllegalArgumentException(
           "The address has an '@' after its hosts. In a user or password write '/' as %2F, '?' as"
@@ -89,6 +104,11 @@ final class AddressParser {
     String login = at < 0 ? "" : consumeUpTo(at);
     skip("@");
     return login;
+  }
+
+  /** Requires a path first, because a '?' before it may be part of an unescaped password. */
+  private boolean hasJdbcOptions() {
+    return jdbc && indexOfAny("/") < indexOfAny("?");
   }
 
   private String parseHosts() {
@@ -126,10 +146,10 @@ final class AddressParser {
               + (from + 1)
               + " of the address must be name=value, as in ?ttl=10s; in a value write '&' as %26");
     }
-    String value = consumeUpTo(indexOfAny("&#"));
+    String value = consumeUpTo(indexOfAny(jdbc ? "&" : "&#"));
     if (strict && !Secrets.isSecret(name)) {
       rejectMisplacedPassword(from);
-      if (!FREE_TEXT_OPTIONS.contains(name)) {
+      if (!sql && !FREE_TEXT_OPTIONS.contains(name)) {
         rejectStrayCharacters(from, position);
       }
     }

@@ -25,6 +25,34 @@ class StoreAddressTest {
   }
 
   @Test
+  void jdbcUrl_losesItsPrefix_andKeepsReservedCharactersInOptions() {
+    StoreAddress address =
+        StoreAddress.parse("JDBC:postgresql://h1,h2:5433/shop?user=a@b&password=p#1&options=-c x");
+    assertThat(address.toString()).isEqualTo("postgresql://h1,h2:5433/shop");
+    assertThat(address.options())
+        .isEqualTo(Map.of("user", "a@b", "password", "p#1", "options", "-c x"));
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "jdbc:h2:mem:x;password=hunter2",
+        "jdbc:oracle:thin:scott/hunter2@db:1521/x",
+        "jdbc:sqlserver://db;password=hunter2",
+        "jdbc:mariadb:replication://a,b/shop?password=hunter2",
+        "jdbc:mysql://db/shop;password=hunter2",
+        "jdbc:mysql://db/shop?user=x;password=hunter2",
+        "jdbc:mysql://(host=db,password=hunter2)/shop",
+        "postgresql://user:hunter2/x@db/shop",
+        "jdbc:postgresql://user:hunter2?x@db/shop"
+      })
+  void unsupportedOrMalformedSqlAddress_isRejected_withoutItsPassword(String text) {
+    assertThatThrownBy(() -> StoreAddress.parse(text))
+        .isInstanceOf(IllegalArgumentException.class)
+        .hasMessageNotContaining("hunter2");
+  }
+
+  @Test
   void schemeOnly_hasEmptyParts() {
     StoreAddress address = StoreAddress.parse("memory:");
     assertThat(address)

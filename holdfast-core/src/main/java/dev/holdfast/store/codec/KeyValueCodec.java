@@ -16,7 +16,8 @@ public final class KeyValueCodec {
 
   private KeyValueCodec() {}
 
-  static String encode(String text) {
+  /** Percent-encodes a value. */
+  public static String encode(String text) {
 
     StringBuilder token = new StringBuilder(text.length() + 16);
     for (int i = 0; i < text.length(); i++) {
