@@ -26,6 +26,7 @@
     <module>stores/holdfast-redis</module>
     <module>stores/holdfast-etcd</module>
     <module>stores/holdfast-zookeeper</module>
+    <module>stores/holdfast-jdbc</module>
     <module>stores/holdfast-tck</module>
     <module>cli/holdfast-embedded</module>
     <module>holdfast-guard</module>
@@ -80,7 +81,7 @@
     <shedlock.newest.version>7.10.1</shedlock.newest.version>
     <servlet.version>6.0.0</servlet.version>
 
-    <!-- Databases that the guards are tested with. -->
+    <!-- Databases that the guards and the SQL store are tested with. -->
     <postgresql.version>42.7.13</postgresql.version>
     <mariadb.version>3.5.11</mariadb.version>
     <mysql.version>9.7.0</mysql.version>
@@ -723,7 +724,7 @@
             <artifactId>maven-javadoc-plugin</artifactId>
             <version>3.12.0</version>
             <configuration>
-              <excludePackageNames>*.engine:*.engine.*:*.memory:*.memory.*:dev.holdfast.store.*:dev.holdfast.redis.*:*.etcd.*:*.zookeeper.*:*.cli.*:*.demo.*:*.tck.*:*.spring.fence:*.spring.intercept:*.spring.jpa</excludePackageNames>
+              <excludePackageNames>*.engine:*.engine.*:*.memory:*.memory.*:dev.holdfast.store.*:dev.holdfast.redis.*:*.etcd.*:*.zookeeper.*:dev.holdfast.jdbc.*:*.cli.*:*.demo.*:*.tck.*:*.spring.fence:*.spring.intercept:*.spring.jpa</excludePackageNames>
               <!-- The compiler checks the comments. -->
               <doclint>none</doclint>
               <detectOfflineLinks>false</detectOfflineLinks>

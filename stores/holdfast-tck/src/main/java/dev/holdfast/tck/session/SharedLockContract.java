@@ -145,6 +145,7 @@ final class SharedLockContract {
   }
 
   @Test
+  @Needs(Capability.PLACES)
   void everyReader_isNotifiedThatAWriterWaits() {
     TestSession one = fixture.session();
     TestSession other = fixture.session();

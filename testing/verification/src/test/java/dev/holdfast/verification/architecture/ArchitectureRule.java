@@ -274,7 +274,9 @@ enum ArchitectureRule {
   private static DescribedPredicate<JavaClass> internalClasses() {
     return resideInAnyPackage(
             Layer.concat(Layer.STORES, Layer.STORE_LAYER, Layer.ENGINE, Layer.SPI))
-        .and(not(sharedParsers()));
+        .and(not(sharedParsers()))
+        // The SQL store's root package is public API.
+        .and(not(resideInAPackage("dev.holdfast.jdbc")));
   }
 
   /** The address and duration parsers. They are internal classes that every layer may use. */

@@ -33,7 +33,8 @@ final class Layer {
     "dev.holdfast.memory..",
     "dev.holdfast.redis..",
     "dev.holdfast.etcd..",
-    "dev.holdfast.zookeeper.."
+    "dev.holdfast.zookeeper..",
+    "dev.holdfast.jdbc.."
   };
 
   /** The packages of holdfast-core. */

@@ -1,0 +1,55 @@
+package dev.holdfast.jdbc;
+
+import dev.holdfast.jdbc.connection.ConnectionSource;
+import dev.holdfast.jdbc.connection.Connector;
+import dev.holdfast.jdbc.connection.DriverSource;
+import dev.holdfast.jdbc.connection.JdbcOptions;
+import dev.holdfast.spi.LockStore;
+import dev.holdfast.spi.LockStoreProvider;
+import dev.holdfast.spi.StoreAddress;
+import dev.holdfast.spi.StoreContext;
+import java.util.Set;
+import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Keeps locks in PostgreSQL, MariaDB or MySQL.
+ *
+ * <p>Addresses: {@code postgresql://user:password@host:5432/database}, {@code mariadb://…} and
+ * {@code mysql://…}, each also as a JDBC URL. The application supplies the driver. For a {@code
+ * DataSource}, see {@link JdbcLocks}.
+ */
+public final class JdbcStoreProvider implements LockStoreProvider {
+
+  private final @Nullable DataSource dataSource;
+
+  /** Creates the provider. Called by {@link java.util.ServiceLoader}. */
+  public JdbcStoreProvider() {
+    dataSource = null;
+  }
+
+  JdbcStoreProvider(DataSource dataSource) {
+    this.dataSource = dataSource;
+  }
+
+  @Override
+  public Set<String> schemes() {
+    return dataSource == null
+        ? Set.of("postgresql", "postgres", "mariadb", "mysql")
+        : Set.of(JdbcOptions.DATA_SOURCE_SCHEME);
+  }
+
+  @Override
+  public LockStore create(StoreAddress address, StoreContext context) {
+    if (context.tls().isPresent()) {
+      throw new IllegalArgumentException(
+          "The SQL store takes no certificates from the builder; use the JDBC driver's TLS options");
+    }
+    JdbcOptions options = new JdbcOptions(address);
+    ConnectionSource source =
+        dataSource == null
+            ? new DriverSource(options, context.clientName())
+            : ConnectionSource.of(dataSource);
+    return new JdbcStore(new Connector(source, options, context));
+  }
+}

@@ -1,0 +1,74 @@
+package dev.holdfast.jdbc.admin;
+
+import dev.holdfast.LockSummary;
+import dev.holdfast.LockView;
+import dev.holdfast.jdbc.state.Draft;
+import dev.holdfast.jdbc.state.RefusedChangeException;
+import dev.holdfast.jdbc.state.Row;
+import dev.holdfast.jdbc.state.RowKey;
+import dev.holdfast.jdbc.state.Views;
+import dev.holdfast.jdbc.table.RowReader;
+import dev.holdfast.jdbc.table.RowReader.Summary;
+import dev.holdfast.jdbc.table.Snapshot;
+import dev.holdfast.jdbc.table.Tables;
+import dev.holdfast.spi.ListPage;
+import dev.holdfast.spi.NamePattern;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/** Lists the resources in use, in key order. Never writes. Runs on the committer's thread. */
+public final class Lister {
+
+  /** The total state size at which a page ends. */
+  private static final int PAGE_BYTES_MAX = 2_000_000;
+
+  private Lister() {}
+
+  /** Returns a page. The cursor is the hexadecimal key of the last row that was scanned. */
+  public static ListPage list(Tables tables, NamePattern pattern, String cursor)
+      throws SQLException {
+    List<Summary> scanned = tables.reader().scan(HexFormat.of().parseHex(cursor), "");
+    List<RowKey> keys = new ArrayList<>();
+    int bytes = 0;
+    int count = 0;
+    while (count < scanned.size() && bytes < PAGE_BYTES_MAX) {
+      Summary row = scanned.get(count++);
+      Optional<RowKey> key = RowKey.parse(row.name()).filter(RowKey::isResource);
+      if (row.size() > 0 && key.isPresent() && pattern.matches(key.get().name())) {
+        keys.add(key.get());
+        bytes += row.size();
+      }
+    }
+    boolean last = count == scanned.size() && count < RowReader.PAGE_SIZE;
+    return new ListPage(
+        keys.isEmpty() ? List.of() : summarize(tables, keys),
+        last
+            ? Optional.empty()
+            : Optional.of(HexFormat.of().formatHex(scanned.get(count - 1).name())));
+  }
+
+  private static List<LockSummary> summarize(Tables tables, List<RowKey> keys) throws SQLException {
+    Snapshot snapshot = tables.reader().read(keys, List.of(), List.of());
+    List<Row> rows = new ArrayList<>();
+    for (RowKey key : keys) {
+      try {
+        rows.add(snapshot.row(key));
+      } catch (RefusedChangeException unknownFormat) {
+        // Inspecting that name reports the error. It must not hide the other resources.
+      }
+    }
+    Map<String, Long> expiries = new HashMap<>();
+    tables.reader().addSessions(rows, expiries);
+    expiries.replaceAll((session, expiry) -> expiry <= snapshot.clock() ? 0 : expiry);
+    return rows.stream()
+        .map(row -> Views.of(new Draft(row, snapshot.clock(), expiries, 0)))
+        .filter(LockView::inUse)
+        .map(LockSummary::of)
+        .toList();
+  }
+}

@@ -1,0 +1,46 @@
+package dev.holdfast.jdbc.admin;
+
+import dev.holdfast.jdbc.commit.Change;
+import dev.holdfast.jdbc.commit.Change.Mode;
+import dev.holdfast.jdbc.commit.Committer;
+import dev.holdfast.jdbc.state.Entry;
+import dev.holdfast.jdbc.state.LockRules;
+import dev.holdfast.jdbc.state.RevocationRules;
+import dev.holdfast.jdbc.state.RowKey;
+import dev.holdfast.spi.RevokeAnswer;
+import dev.holdfast.store.codec.RevocationValue;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+
+/** Revokes a lease in two changes: one of the resource's row, then one of its holder's session. */
+public final class Revoker {
+
+  private Revoker() {}
+
+  public static CompletionStage<RevokeAnswer> revoke(
+      Committer committer, long sequence, RevocationValue revocation) {
+    Change<Optional<Entry>> findHolder =
+        new Change<>(
+            RowKey.of(revocation.resource()),
+            null,
+            Mode.TIMED,
+            draft -> LockRules.removeMinimumHold(draft, sequence));
+    return committer
+        .submit(findHolder)
+        .thenCompose(
+            found -> {
+              if (found.isEmpty() || found.get().released()) {
+                return CompletableFuture.completedFuture(
+                    found.isEmpty() ? new RevokeAnswer.NotHeld() : RevokeAnswer.HOLD_ENDED);
+              }
+              Entry holder = found.get();
+              return committer.submit(
+                  new Change<>(
+                      RowKey.revocationsOf(holder.session()),
+                      holder.session(),
+                      Mode.TIMED,
+                      draft -> RevocationRules.add(draft, holder, revocation)));
+            });
+  }
+}

@@ -1,0 +1,195 @@
+package dev.holdfast.jdbc.commit;
+
+import dev.holdfast.jdbc.connection.Database;
+import dev.holdfast.jdbc.connection.DatabaseFailure;
+import dev.holdfast.jdbc.connection.Worker;
+import dev.holdfast.jdbc.state.RowKey;
+import dev.holdfast.jdbc.table.Tables;
+import dev.holdfast.spi.DurationText;
+import dev.holdfast.spi.TimeSource;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
+
+/**
+ * Applies all of a client's changes, on one thread and connection. Each cycle takes the calls that
+ * have gathered and never waits for more, so concurrent callers share a {@link GroupCommit}. The
+ * same cycles poll the rows that the client waits for.
+ *
+ * <p>Public methods are thread-safe. All other state is confined to the worker's thread.
+ */
+public final class Committer {
+
+  private final Worker worker;
+  private final Database database;
+  private final TimeSource time;
+  private final Duration timeout;
+  private final BooleanSupplier listening;
+  private final ServerClock clock;
+  private final RowSchedule schedule = new RowSchedule();
+  private final Map<String, LocalSession> sessions = new HashMap<>();
+
+  /** The rows for which a refresh is queued. Coalesces notifications. Thread-safe. */
+  private final Set<RowKey> queuedRefreshes = ConcurrentHashMap.newKeySet();
+
+  private final AtomicLong createdRows = new AtomicLong();
+
+  /** Written by the worker's thread after each cycle. */
+  private volatile boolean hasRequests;
+
+  /**
+   * Creates a committer, whose {@link #runCycle} the worker must run.
+   *
+   * @param listening whether the client currently receives notifications
+   */
+  public Committer(Worker worker, TimeSource time, Duration timeout, BooleanSupplier listening) {
+    this.worker = worker;
+    this.database = worker.database();
+    this.time = time;
+    this.timeout = timeout;
+    this.listening = listening;
+    this.clock = new ServerClock(time);
+  }
+
+  /** Queues a change. Changes of one row are applied in order of submission. */
+  public <T> CompletableFuture<T> submit(Change<T> change) {
+    PendingCall<T> call = new PendingCall<>(change, worker);
+    Runnable task =
+        () -> {
+          TrackedRow row = schedule.track(change.key(), () -> newRow(change.key()));
+          row.calls.add(call);
+          schedule.makeReady(row);
+        };
+    if (!worker.execute(task)) {
+      call.fail(Worker.closedFailure());
+    }
+    return call.result();
+  }
+
+  private TrackedRow newRow(RowKey key) {
+    return new TrackedRow(key, new OwnRequests(sessions), database.generation(), time.nanos());
+  }
+
+  /** Reads a row soon, if this client has requests in it. */
+  public void refresh(RowKey key) {
+    if (queuedRefreshes.add(key)) {
+      worker.execute(
+          () -> {
+            queuedRefreshes.remove(key);
+            TrackedRow row = schedule.find(key);
+            if (row != null) {
+              row.own.resetWaiterReports();
+              markOutdated(row);
+            }
+          });
+    }
+  }
+
+  /** Reads every row in which this client has requests, through a new connection. */
+  public void refreshAll() {
+    worker.execute(
+        () -> {
+          database.disconnect();
+          schedule.activeRows().forEach(this::markOutdated);
+        });
+  }
+
+  private void markOutdated(TrackedRow row) {
+    row.outdated = true;
+    schedule.makeReady(row);
+  }
+
+  /** Starts raising the events of a session. */
+  public void addSession(LocalSession session) {
+    worker.execute(() -> sessions.put(session.id(), session));
+  }
+
+  /** Forgets the requests of an ended session. */
+  public void removeSession(LocalSession session) {
+    worker.execute(
+        () -> {
+          sessions.remove(session.id());
+          for (TrackedRow row : schedule.activeRows()) {
+            row.own.removeSession(session);
+            if (row.isIdle()) {
+              schedule.reschedule(row, false, time.nanos());
+            }
+          }
+        });
+  }
+
+  /** Whether this client recently held or awaited anything. */
+  public boolean hasRequests() {
+    return hasRequests;
+  }
+
+  /** Returns about how many rows this client has inserted since the previous call. */
+  public long takeCreatedRowCount() {
+    return createdRows.getAndSet(0);
+  }
+
+  /** Runs one cycle, and returns the nanoseconds until the next is due. For the worker only. */
+  public long runCycle() {
+    List<TrackedRow> due = schedule.takeDue(time.nanos());
+    if (!due.isEmpty()) {
+      try {
+        due.forEach(this::failExpiredCalls);
+        due.stream().filter(row -> row.inDoubt).forEach(this::addCleanup);
+        createdRows.addAndGet(database.call(timeout, tables -> newCommit(tables).run(due)));
+        due.stream().filter(TrackedRow::needsCleanup).forEach(this::addCleanup);
+      } catch (RuntimeException | Error failure) {
+        due.forEach(row -> row.failCalls(failure));
+      }
+      due.forEach(row -> schedule.reschedule(row, listening.getAsBoolean(), time.nanos()));
+    }
+    hasRequests = schedule.hasActiveRows();
+    return schedule.nanosUntilDue(time.nanos());
+  }
+
+  private GroupCommit newCommit(Tables tables) {
+    return new GroupCommit(
+        tables, database.generation(), sessions, clock, time, listening.getAsBoolean());
+  }
+
+  /** Fails the calls that were queued during a connection failure, or have run out of time. */
+  private void failExpiredCalls(TrackedRow row) {
+    long nowNanos = time.nanos();
+    row.calls.removeIf(
+        call -> {
+          DatabaseFailure failure = database.failureSince(call.earlierFailure);
+          if (failure == null && call.hasBeenRetriedFor(timeout, nowNanos)) {
+            failure =
+                DatabaseFailure.unavailable(
+                    (row.blocked
+                            ? "another transaction has locked the row of '%s' for %s; holdfast doctor lists such transactions"
+                            : "other clients have changed the row of '%s' at every attempt for %s")
+                        .formatted(row.key.name(), DurationText.of(timeout)));
+          }
+          if (failure != null) {
+            call.fail(failure);
+          }
+          return failure != null;
+        });
+    if (row.calls.isEmpty()) {
+      row.conflicts = 0;
+    }
+  }
+
+  /** A doubt is resolved, and an orphan removed, even if the engine makes no further call. */
+  private void addCleanup(TrackedRow row) {
+    if (row.calls.isEmpty()) {
+      row.calls.add(new PendingCall<>(Change.cleanup(row.key), worker));
+    }
+  }
+
+  /** Fails the calls that are still waiting. Call it once the worker has stopped. */
+  public void failPendingCalls() {
+    schedule.activeRows().forEach(row -> row.failCalls(Worker.closedFailure()));
+  }
+}

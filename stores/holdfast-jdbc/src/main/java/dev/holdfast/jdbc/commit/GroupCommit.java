@@ -1,0 +1,336 @@
+package dev.holdfast.jdbc.commit;
+
+import static java.util.concurrent.TimeUnit.MICROSECONDS;
+import static java.util.concurrent.TimeUnit.SECONDS;
+
+import dev.holdfast.jdbc.commit.Change.Mode;
+import dev.holdfast.jdbc.connection.Channels;
+import dev.holdfast.jdbc.connection.DatabaseFailure;
+import dev.holdfast.jdbc.state.Cleanup;
+import dev.holdfast.jdbc.state.Draft;
+import dev.holdfast.jdbc.state.Entry;
+import dev.holdfast.jdbc.state.RefusedChangeException;
+import dev.holdfast.jdbc.state.Row;
+import dev.holdfast.jdbc.state.RowKey;
+import dev.holdfast.jdbc.table.RowReader;
+import dev.holdfast.jdbc.table.RowWrite;
+import dev.holdfast.jdbc.table.RowWriter.Condition;
+import dev.holdfast.jdbc.table.RowWriter.Outcome;
+import dev.holdfast.jdbc.table.Snapshot;
+import dev.holdfast.jdbc.table.Tables;
+import dev.holdfast.spi.TimeSource;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One attempt at the calls of several rows: read them, apply the rules, and write the changed ones
+ * together. A write succeeds only on the version that its rules saw, so the changes of a row are
+ * serial. A row that is not written keeps its calls for the next attempt. Confined to the
+ * committer.
+ */
+final class GroupCommit {
+
+  /** How long after the clock reading a delayed write may still be applied. */
+  private static final long WRITE_LIMIT_MICROS = SECONDS.toMicros(5);
+
+  /** Rows whose writes send more bytes get a statement each, which bounds a statement's size. */
+  private static final int GROUPED_WRITE_SIZE_MAX = 4096;
+
+  private static final int GUESSED_SESSIONS_MAX = 256;
+
+  /**
+   * A draft that needs a write.
+   *
+   * @param unreadSession the session that was assumed to be alive; null if the row was read
+   */
+  private record Attempt(
+      TrackedRow tracked, Draft draft, RowWrite write, @Nullable String unreadSession) {}
+
+  private final Tables tables;
+  private final int generation;
+  private final Map<String, LocalSession> sessions;
+  private final ServerClock clock;
+  private final TimeSource time;
+  private final boolean listening;
+  private final List<Attempt> attempts = new ArrayList<>();
+  private final Map<RowKey, Set<String>> sessionsToNotify = new HashMap<>();
+  private long earliestNow = Long.MAX_VALUE;
+
+  GroupCommit(
+      Tables tables,
+      int generation,
+      Map<String, LocalSession> sessions,
+      ServerClock clock,
+      TimeSource time,
+      boolean listening) {
+    this.tables = tables;
+    this.generation = generation;
+    this.sessions = sessions;
+    this.clock = clock;
+    this.time = time;
+    this.listening = listening;
+  }
+
+  /** Returns the number of rows that it tried to insert. */
+  long run(List<TrackedRow> rows) throws SQLException {
+    List<TrackedRow> toRead = new ArrayList<>();
+    for (TrackedRow row : rows) {
+      if (!draftFromCache(row)) {
+        toRead.add(row);
+      }
+    }
+    if (!toRead.isEmpty()) {
+      readAndDraft(toRead);
+    }
+    for (List<Attempt> statement : groupIntoStatements()) {
+      write(statement);
+    }
+    Channels.notify(tables, sessionsToNotify);
+    return attempts.stream().filter(attempt -> !attempt.write.before().exists()).count();
+  }
+
+  /**
+   * Skips the read if the cached row involves no other session and no deadline. The write then
+   * confirms both the row and the session. An answer never comes from the cache alone, so a draft
+   * without a change is discarded.
+   */
+  private boolean draftFromCache(TrackedRow row) {
+    if (sessions.size() != 1
+        || row.calls.isEmpty()
+        || row.outdated
+        || row.inDoubt
+        || row.generation != generation
+        || !clock.hasRecentReading(generation)) {
+      return false;
+    }
+    LocalSession session = sessions.values().iterator().next();
+    String id = session.id();
+    if (!row.calls.stream()
+            .allMatch(
+                call -> call.change.mode() == Mode.UNTIMED && id.equals(call.change.session()))
+        || !row.row.entries().stream()
+            .allMatch(e -> e.session().equals(id) && e.deadline() == 0 && e.holdUntil() == 0)) {
+      return false;
+    }
+    long now = clock.estimate();
+    Draft draft = applyCalls(row, now, Map.of(id, now + MICROSECONDS.convert(session.ttl())));
+    if (draft.hasChanged()) {
+      addAttempt(row, draft, now, id);
+    }
+    return draft.hasChanged();
+  }
+
+  private void readAndDraft(List<TrackedRow> rows) throws SQLException {
+    Snapshot snapshot =
+        tables
+            .reader()
+            .read(
+                rows.stream().map(row -> row.key).toList(),
+                rows.stream().map(row -> cached(row).version()).toList(),
+                likelySessions(rows));
+    long now = snapshot.clock();
+    clock.onReading(now, generation);
+    Map<String, Long> expiries = snapshot.sessionExpiries();
+    endAbsentSessions(expiries);
+    List<TrackedRow> withCalls = new ArrayList<>();
+    for (TrackedRow row : rows) {
+      if (adopt(row, snapshot) && !row.calls.isEmpty()) {
+        withCalls.add(row);
+      }
+    }
+    tables.reader().addSessions(withCalls.stream().map(row -> row.row).toList(), expiries);
+    reapExpiredSessions(withCalls, expiries, now);
+    Map<String, Long> unexpired = new HashMap<>(expiries);
+    unexpired.replaceAll((session, expiry) -> expiry <= now ? 0 : expiry);
+    for (TrackedRow row : withCalls) {
+      boolean mayWrite = row.hasWriter();
+      Draft draft = applyCalls(row, now, mayWrite ? expiries : unexpired);
+      if (mayWrite && (draft.hasChanged() || row.inDoubt)) {
+        addAttempt(row, draft, now, null);
+      } else {
+        row.own.onAnswered(draft);
+        finish(row, draft);
+      }
+    }
+  }
+
+  /** A failover may have reused a version, so only rows of this connection count as cached. */
+  private Row cached(TrackedRow row) {
+    return row.generation == generation ? row.row : Row.absent(row.key);
+  }
+
+  /** The local and calling sessions, and some that the rows named when they were last seen. */
+  private Set<String> likelySessions(List<TrackedRow> rows) {
+    Set<String> ids = new HashSet<>(sessions.keySet());
+    for (TrackedRow row : rows) {
+      for (PendingCall<?> call : row.calls) {
+        Optional.ofNullable(call.change.session()).ifPresent(ids::add);
+      }
+      for (Entry entry : row.calls.isEmpty() ? List.<Entry>of() : row.row.entries()) {
+        if (ids.size() < GUESSED_SESSIONS_MAX) {
+          ids.add(entry.session());
+        }
+      }
+    }
+    return ids;
+  }
+
+  /** Precedes the rows' events, so that an ended session receives none. */
+  private void endAbsentSessions(Map<String, Long> expiries) {
+    for (LocalSession session : sessions.values()) {
+      if (Objects.equals(expiries.get(session.id()), 0L)) {
+        session.events().onGone();
+      }
+    }
+  }
+
+  /** Updates a tracked row from a read; returns false if that was impossible. */
+  private boolean adopt(TrackedRow row, Snapshot snapshot) {
+    try {
+      Row current = snapshot.row(row.key, cached(row));
+      if (current == null) {
+        row.generation = -1;
+        row.outdated = true;
+        return false;
+      }
+      onCommitted(row, current, snapshot.clock());
+      return true;
+    } catch (RefusedChangeException unreadable) {
+      row.failCalls(unreadable);
+      return false;
+    }
+  }
+
+  private void reapExpiredSessions(List<TrackedRow> rows, Map<String, Long> expiries, long now)
+      throws SQLException {
+    List<String> expired =
+        expiries.entrySet().stream()
+            .filter(session -> session.getValue() != 0 && session.getValue() <= now)
+            .map(Map.Entry::getKey)
+            .limit(RowReader.PAGE_SIZE)
+            .toList();
+    if (!expired.isEmpty() && rows.stream().anyMatch(TrackedRow::hasWriter)) {
+      tables.sessions().reap(expired);
+      expiries.putAll(tables.reader().read(List.of(), List.of(), expired).sessionExpiries());
+      endAbsentSessions(expiries);
+    }
+  }
+
+  private Draft applyCalls(TrackedRow row, long now, Map<String, Long> expiries) {
+    Draft draft = new Draft(row.row, now, expiries, clock.highestVersion());
+    List<Entry> orphans = row.own.orphansIn(row.row);
+    if (row.hasWriter() && !orphans.isEmpty()) {
+      orphans.forEach(draft::endLease);
+      Cleanup.apply(draft);
+    }
+    long nowNanos = time.nanos();
+    row.calls.forEach(call -> call.attempt(draft, nowNanos));
+    return draft;
+  }
+
+  private void addAttempt(TrackedRow row, Draft draft, long now, @Nullable String unreadSession) {
+    attempts.add(new Attempt(row, draft, new RowWrite(row.row, draft.toRow()), unreadSession));
+    earliestNow = Math.min(earliestNow, now);
+  }
+
+  /** Puts rows that may have to wait last, so that they do not delay the others. */
+  private List<List<Attempt>> groupIntoStatements() {
+    boolean reportsEachRow = tables.writer().reportsEachRow();
+    List<Attempt> updates = new ArrayList<>();
+    List<Attempt> inserts = reportsEachRow ? updates : new ArrayList<>();
+    List<List<Attempt>> singles = new ArrayList<>();
+    attempts.sort(Comparator.comparing(attempt -> attempt.tracked.key));
+    for (Attempt attempt : attempts) {
+      Row before = attempt.write.before();
+      boolean contended =
+          before.entries().stream().anyMatch(e -> !sessions.containsKey(e.session()));
+      if (attempt.tracked.blocked
+          || attempt.write.size() > GROUPED_WRITE_SIZE_MAX
+          || (contended && !reportsEachRow)) {
+        singles.add(List.of(attempt));
+      } else {
+        (before.exists() ? updates : inserts).add(attempt);
+      }
+    }
+    singles.addAll(0, reportsEachRow ? List.of(updates) : List.of(updates, inserts));
+    singles.removeIf(List::isEmpty);
+    return singles;
+  }
+
+  private void write(List<Attempt> statement) throws SQLException {
+    String unreadSession = null;
+    boolean blocked = statement.get(0).tracked.blocked;
+    for (Attempt attempt : statement) {
+      unreadSession = attempt.unreadSession == null ? unreadSession : attempt.unreadSession;
+      attempt.tracked.own.beforeWrite(attempt.draft, attempt.write.after());
+    }
+    Condition condition = new Condition(earliestNow + WRITE_LIMIT_MICROS, unreadSession, blocked);
+    List<Outcome> outcomes;
+    try {
+      outcomes = tables.writer().write(statement.stream().map(Attempt::write).toList(), condition);
+    } catch (SQLException | RuntimeException | Error unknown) {
+      for (Attempt attempt : statement) {
+        attempt.tracked.inDoubt = true;
+        attempt.tracked.blocked = true;
+      }
+      throw unknown;
+    }
+    for (int i = 0; i < statement.size(); i++) {
+      onOutcome(statement.get(i), outcomes.get(i));
+    }
+  }
+
+  private void onOutcome(Attempt attempt, Outcome outcome) {
+    TrackedRow row = attempt.tracked;
+    row.blocked = outcome == Outcome.BLOCKED;
+    switch (outcome) {
+      case WRITTEN -> {
+        row.inDoubt = false;
+        row.own.onAnswered(attempt.draft);
+        onCommitted(row, attempt.write.after(), attempt.write.after().version());
+        finish(row, attempt.draft);
+      }
+      case CONFLICT, BLOCKED -> {
+        row.outdated = true;
+        row.conflicts++;
+      }
+      case UNKNOWN -> {
+        row.inDoubt = true;
+        row.failCalls(DatabaseFailure.unavailable("the outcome of a write is unknown"));
+      }
+    }
+  }
+
+  private void onCommitted(TrackedRow row, Row committed, long now) {
+    Row previous = row.row;
+    row.row = committed;
+    row.generation = generation;
+    row.outdated = false;
+    if (committed.version() != previous.version()) {
+      row.changedNanos = time.nanos();
+    }
+    clock.onVersion(committed.version());
+    row.own.onCommitted(previous, committed, row.inDoubt, now, listening);
+  }
+
+  private void finish(TrackedRow row, Draft draft) {
+    Set<String> others = new HashSet<>(row.hasWriter() ? draft.sessionsToNotify() : Set.of());
+    if (row.key.isResource()) {
+      // Local sessions have had their events. Revocations are delivered only after a read.
+      others.removeAll(sessions.keySet());
+    }
+    sessionsToNotify.put(row.key, others);
+    row.conflicts = 0;
+    row.calls.forEach(PendingCall::complete);
+    row.calls.clear();
+  }
+}

@@ -1,0 +1,213 @@
+package dev.holdfast.jdbc.commit;
+
+import dev.holdfast.jdbc.state.Draft;
+import dev.holdfast.jdbc.state.Entry;
+import dev.holdfast.jdbc.state.LatchRules;
+import dev.holdfast.jdbc.state.Row;
+import dev.holdfast.jdbc.state.RowKey;
+import dev.holdfast.spi.Grant;
+import dev.holdfast.spi.RequestId;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/**
+ * This client's requests in one row, and what the engine was told about each. Events are the
+ * differences between that and a committed row. Confined to the committer.
+ *
+ * <p>A request is recorded before the write that creates it is sent. An entry of a local session
+ * that is not recorded is therefore an <i>orphan</i>, which nobody will release: a failover has
+ * lost its release, or it is a latch subscription whose end was delivered.
+ */
+final class OwnRequests {
+
+  /** The sequence of a request whose answer the engine has not received. */
+  private static final long UNANSWERED = -1;
+
+  private static final class Own {
+    final LocalSession session;
+
+    /** The sequence that the engine knows; 0 if the request waits. */
+    long sequence = UNANSWERED;
+
+    /** The end of the lease time, which the engine detects by itself; 0 for none. */
+    long deadline;
+
+    /** Whether a release may have been written, after which no event is due. */
+    boolean releasing;
+
+    boolean waitersReported;
+
+    Own(LocalSession session) {
+      this.session = session;
+    }
+
+    /** Whether the entry is still this request's, and has the grant that the engine knows. */
+    boolean matches(Entry entry) {
+      return entry.session().equals(session.id())
+          && !entry.released()
+          && (sequence <= 0 || sequence == entry.sequence());
+    }
+
+    /** Whether the engine expects events, instead of the answer to a call. */
+    boolean awaitsEvents() {
+      return !releasing && sequence != UNANSWERED;
+    }
+  }
+
+  private final Map<RequestId, Own> requests = new LinkedHashMap<>(2);
+  private final Map<String, LocalSession> sessions;
+
+  /** The argument is the committer's live map of open sessions. */
+  OwnRequests(Map<String, LocalSession> sessions) {
+    this.sessions = sessions;
+  }
+
+  boolean isEmpty() {
+    return requests.isEmpty();
+  }
+
+  /** The position of the first own waiter or subscription, from 1; 0 if there is none. */
+  int firstWaitingPosition(Row row) {
+    int position = 0;
+    for (Entry entry : row.entries()) {
+      position += entry.granted() ? 0 : 1;
+      if (!entry.granted() && requests.containsKey(entry.id())) {
+        return row.key().isLatch() ? 1 : position;
+      }
+    }
+    return 0;
+  }
+
+  List<Entry> orphansIn(Row row) {
+    return row.entries().stream()
+        .filter(entry -> row.key().isResource() && !entry.released())
+        .filter(entry -> sessions.containsKey(entry.session()) && !requests.containsKey(entry.id()))
+        .toList();
+  }
+
+  /** Called before a draft is written, whatever the outcome will be. */
+  void beforeWrite(Draft draft, Row next) {
+    for (Entry entry : next.entries()) {
+      LocalSession session = sessions.get(entry.session());
+      Own own = requests.get(entry.id());
+      if (session != null
+          && draft.reportedSequences().containsKey(entry.id())
+          && (own == null || !own.session.equals(session))) {
+        requests.put(entry.id(), new Own(session));
+      }
+    }
+    for (RequestId id : draft.releasedRequests()) {
+      Own own = requests.get(id);
+      if (own != null) {
+        own.releasing = true;
+      }
+    }
+  }
+
+  /** Called when a draft's answers have become valid. */
+  void onAnswered(Draft draft) {
+    draft
+        .reportedSequences()
+        .forEach(
+            (id, sequence) -> {
+              Own own = requests.get(id);
+              if (own != null) {
+                own.sequence = sequence;
+                own.releasing = draft.releasedRequests().contains(id);
+              }
+            });
+  }
+
+  /** Lets the next committed row report its waiters to the holders again. */
+  void resetWaiterReports() {
+    requests.values().forEach(own -> own.waitersReported = false);
+  }
+
+  void removeSession(LocalSession session) {
+    requests.values().removeIf(own -> own.session.equals(session));
+  }
+
+  /**
+   * Raises the events of a committed row, in queue order.
+   *
+   * @param inDoubt whether an earlier write may still be applied
+   * @param now the server's time
+   * @param listening whether this client is notified of later waiters
+   */
+  void onCommitted(Row previous, Row row, boolean inDoubt, long now, boolean listening) {
+    if (requests.isEmpty()) {
+      return;
+    }
+    Set<RequestId> absent = new LinkedHashSet<>(requests.keySet());
+    Map<String, Boolean> othersWaitBySession = new HashMap<>();
+    boolean minimumHoldStarted = !releasedIds(previous).containsAll(releasedIds(row));
+    Set<String> askedToRepeat = new HashSet<>();
+    for (Entry entry : row.entries()) {
+      Own own = requests.get(entry.id());
+      if (own == null || !own.matches(entry)) {
+        continue;
+      }
+      absent.remove(entry.id());
+      own.deadline = entry.deadline();
+      if (row.key().isLatch()) {
+        reportLatchEnd(own, entry);
+      } else if (own.awaitsEvents() && entry.granted()) {
+        boolean othersWait =
+            othersWaitBySession.computeIfAbsent(entry.session(), row::hasWaiterOtherThan);
+        reportGrant(own, entry, row.key(), othersWait, listening);
+      } else if (own.awaitsEvents() && minimumHoldStarted && askedToRepeat.add(entry.session())) {
+        own.session.events().onRefused(entry.id());
+      }
+    }
+    absent.forEach(id -> onAbsent(id, inDoubt, now));
+  }
+
+  private static Set<RequestId> releasedIds(Row row) {
+    return row.entries().stream()
+        .filter(Entry::released)
+        .map(Entry::id)
+        .collect(Collectors.toSet());
+  }
+
+  private void reportLatchEnd(Own own, Entry entry) {
+    LatchRules.endOf(entry)
+        .ifPresent(
+            end -> {
+              requests.remove(entry.id());
+              own.session.events().onLatchEnded(entry.id(), LatchRules.roundOf(entry), end);
+            });
+  }
+
+  private static void reportGrant(
+      Own own, Entry entry, RowKey key, boolean othersWait, boolean listening) {
+    if (own.sequence == 0) {
+      own.sequence = entry.sequence();
+      Grant grant = new Grant(entry.sequence(), othersWait || !listening);
+      own.session.events().onGrant(entry.id(), key.resource(), grant);
+    } else if (key.isLock() && othersWait && !own.waitersReported) {
+      own.session.events().onOthersWait(entry.id());
+    }
+    own.waitersReported = othersWait;
+  }
+
+  private void onAbsent(RequestId id, boolean inDoubt, long now) {
+    Own own = Objects.requireNonNull(requests.get(id));
+    boolean expected = !own.awaitsEvents();
+    if (expected && inDoubt) {
+      return;
+    }
+    requests.remove(id);
+    if (!expected && own.sequence == 0) {
+      own.session.events().onRefused(id);
+    } else if (!expected && (own.deadline == 0 || own.deadline > now)) {
+      own.session.events().onMissing(Set.of(id));
+    }
+  }
+}

@@ -1,0 +1,61 @@
+package dev.holdfast.jdbc.commit;
+
+import dev.holdfast.jdbc.connection.DatabaseFailure;
+import dev.holdfast.jdbc.connection.Worker;
+import dev.holdfast.jdbc.state.Draft;
+import dev.holdfast.jdbc.state.RefusedChangeException;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/** A submitted change, with the answer of its latest attempt. Confined to the committer. */
+final class PendingCall<T> {
+
+  final Change<T> change;
+
+  /** The connection's last failure at the time of submission. */
+  final @Nullable DatabaseFailure earlierFailure;
+
+  private final CompletableFuture<T> result = new CompletableFuture<>();
+  private final Worker worker;
+  private Runnable completion = () -> {};
+  private boolean attempted;
+  private long firstAttemptNanos;
+
+  /** Called on the submitting thread. */
+  PendingCall(Change<T> change, Worker worker) {
+    this.change = change;
+    this.worker = worker;
+    this.earlierFailure = worker.database().lastFailure();
+  }
+
+  CompletableFuture<T> result() {
+    return result;
+  }
+
+  /** Applies the rule, and keeps its answer until the draft is confirmed. */
+  void attempt(Draft draft, long nowNanos) {
+    if (!attempted) {
+      attempted = true;
+      firstAttemptNanos = nowNanos;
+    }
+    try {
+      T answer = change.rule().apply(draft);
+      completion = () -> result.complete(answer);
+    } catch (RefusedChangeException refusal) {
+      completion = () -> fail(refusal);
+    }
+  }
+
+  boolean hasBeenRetriedFor(Duration time, long nowNanos) {
+    return attempted && nowNanos - firstAttemptNanos >= time.toNanos();
+  }
+
+  void complete() {
+    completion.run();
+  }
+
+  void fail(Throwable failure) {
+    worker.fail(result, failure, change.key().isResource() ? change.key().name() : "");
+  }
+}

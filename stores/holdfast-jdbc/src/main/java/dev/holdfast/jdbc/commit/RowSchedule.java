@@ -1,0 +1,167 @@
+package dev.holdfast.jdbc.commit;
+
+import static java.util.concurrent.TimeUnit.MICROSECONDS;
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+import static java.util.concurrent.TimeUnit.SECONDS;
+
+import dev.holdfast.jdbc.state.RowKey;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableSet;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The rows that this client tracks, and when each is next read or written. Confined to the
+ * committer.
+ *
+ * <p>A row is tracked while it has calls or own requests, or is in doubt. A few unused rows stay
+ * cached, so that their next acquisition needs no read.
+ */
+final class RowSchedule {
+
+  private static final int IDLE_ROWS_MAX = 256;
+  private static final int ROWS_PER_CYCLE_MAX = 128;
+
+  private static final long CONFLICT_BACKOFF_NANOS = MICROSECONDS.toNanos(250);
+  private static final long CONFLICT_BACKOFF_NANOS_MAX = MILLISECONDS.toNanos(16);
+  private static final long BLOCKED_BACKOFF_NANOS_MAX = MILLISECONDS.toNanos(200);
+
+  private static final long POLL_NANOS_PER_POSITION = MILLISECONDS.toNanos(2);
+  private static final long POLL_NANOS_MAX = MILLISECONDS.toNanos(100);
+
+  /** The interval of polls that only guard against a lost notification or resolve a doubt. */
+  private static final long FALLBACK_POLL_NANOS = SECONDS.toNanos(1);
+
+  /** The number of polled rows for which the longest interval is extended by its own length. */
+  private static final int POLLED_ROWS_PER_INTERVAL = 512;
+
+  private final Map<RowKey, TrackedRow> active = new HashMap<>();
+  private final Map<RowKey, TrackedRow> idle = new LinkedHashMap<>();
+  private final Set<TrackedRow> ready = new LinkedHashSet<>();
+  private final NavigableSet<TrackedRow> timed = new TreeSet<>(RowSchedule::byDueTime);
+
+  private static int byDueTime(TrackedRow a, TrackedRow b) {
+    return a.dueNanos == b.dueNanos ? a.key.compareTo(b.key) : Long.signum(a.dueNanos - b.dueNanos);
+  }
+
+  /** Returns the row if it has calls or own requests, or is in doubt. */
+  @Nullable TrackedRow find(RowKey key) {
+    return active.get(key);
+  }
+
+  TrackedRow track(RowKey key, Supplier<TrackedRow> untracked) {
+    return active.computeIfAbsent(
+        key, same -> Objects.requireNonNullElseGet(idle.remove(key), untracked));
+  }
+
+  /** Returns a copy of the rows that are in use. */
+  List<TrackedRow> activeRows() {
+    return List.copyOf(active.values());
+  }
+
+  boolean hasActiveRows() {
+    return !active.isEmpty();
+  }
+
+  /** Includes a row in the next cycle, unless it is backing off. */
+  void makeReady(TrackedRow row) {
+    if (row.conflicts == 0) {
+      timed.remove(row);
+      ready.add(row);
+    }
+  }
+
+  /** Removes and returns the rows of the next cycle, sorted by key to avoid deadlocks. */
+  List<TrackedRow> takeDue(long nowNanos) {
+    while (!timed.isEmpty() && timed.first().dueNanos - nowNanos <= 0) {
+      ready.add(timed.pollFirst());
+    }
+    List<TrackedRow> due = new ArrayList<>();
+    for (Iterator<TrackedRow> rows = ready.iterator();
+        rows.hasNext() && due.size() < ROWS_PER_CYCLE_MAX;
+        rows.remove()) {
+      due.add(rows.next());
+    }
+    due.sort(Comparator.comparing(row -> row.key));
+    return due;
+  }
+
+  long nanosUntilDue(long nowNanos) {
+    if (!ready.isEmpty()) {
+      return 0;
+    }
+    return timed.isEmpty() ? Long.MAX_VALUE : timed.first().dueNanos - nowNanos;
+  }
+
+  /** Decides when a row is next due, or stops tracking it. */
+  void reschedule(TrackedRow row, boolean listening, long nowNanos) {
+    timed.remove(row);
+    ready.remove(row);
+    if (row.isIdle()) {
+      retire(row);
+    } else if (!row.calls.isEmpty()) {
+      schedule(row, nowNanos + backoff(row));
+    } else if (row.inDoubt || row.outdated) {
+      schedulePoll(row, listening || row.inDoubt ? FALLBACK_POLL_NANOS : POLL_NANOS_MAX, nowNanos);
+    } else {
+      int position = row.own.firstWaitingPosition(row.row);
+      if (position > 0) {
+        schedulePoll(row, pollInterval(row, position, listening, nowNanos), nowNanos);
+      }
+    }
+  }
+
+  /** Only a row without entries is kept, because the others can be large. */
+  private void retire(TrackedRow row) {
+    active.remove(row.key);
+    if (row.row.entries().isEmpty()) {
+      idle.put(row.key, row);
+    }
+    if (idle.size() > IDLE_ROWS_MAX) {
+      idle.remove(idle.keySet().iterator().next());
+    }
+  }
+
+  /** The first conflict is retried at once, since it usually means that the cache was outdated. */
+  private static long backoff(TrackedRow row) {
+    if (row.conflicts <= 1) {
+      return 0;
+    }
+    long bound =
+        Math.min(
+            row.blocked ? BLOCKED_BACKOFF_NANOS_MAX : CONFLICT_BACKOFF_NANOS_MAX,
+            CONFLICT_BACKOFF_NANOS << Math.min(row.conflicts - 1, 16));
+    return ThreadLocalRandom.current().nextLong(bound);
+  }
+
+  /** The head of an active queue is polled often, and a long or quiet queue rarely. */
+  private long pollInterval(TrackedRow row, int position, boolean listening, long nowNanos) {
+    long scale = 1L + timed.size() / POLLED_ROWS_PER_INTERVAL;
+    if (listening) {
+      return scale * FALLBACK_POLL_NANOS;
+    }
+    long wanted = Math.max(position * POLL_NANOS_PER_POSITION, (nowNanos - row.changedNanos) / 4);
+    return Math.min(wanted, scale * POLL_NANOS_MAX);
+  }
+
+  /** Rounds the time down to a grid, so that rows with similar intervals share a statement. */
+  private void schedulePoll(TrackedRow row, long intervalNanos, long nowNanos) {
+    schedule(row, (nowNanos + intervalNanos) & -Long.highestOneBit(intervalNanos / 2));
+  }
+
+  private void schedule(TrackedRow row, long dueNanos) {
+    row.dueNanos = dueNanos;
+    timed.add(row);
+  }
+}

@@ -1,0 +1,47 @@
+package dev.holdfast.jdbc.commit;
+
+import static java.util.concurrent.TimeUnit.MINUTES;
+import static java.util.concurrent.TimeUnit.NANOSECONDS;
+
+import dev.holdfast.spi.TimeSource;
+
+/** An estimate of the server's time, and the highest version seen. Confined to the committer. */
+final class ServerClock {
+
+  /** The age at which a reading is no longer used, because the clocks may have drifted apart. */
+  private static final long READING_AGE_NANOS_MAX = MINUTES.toNanos(5);
+
+  private final TimeSource time;
+  private long readingMicros;
+  private long arrivalNanos;
+  private int generation = -1;
+  private long highestVersion;
+
+  ServerClock(TimeSource time) {
+    this.time = time;
+  }
+
+  void onReading(long micros, int connectionGeneration) {
+    readingMicros = micros;
+    arrivalNanos = time.nanos();
+    generation = connectionGeneration;
+  }
+
+  boolean hasRecentReading(int connectionGeneration) {
+    return generation == connectionGeneration
+        && time.nanos() - arrivalNanos < READING_AGE_NANOS_MAX;
+  }
+
+  /** Lags behind the server by the time that the reading took to arrive. */
+  long estimate() {
+    return readingMicros + NANOSECONDS.toMicros(time.nanos() - arrivalNanos);
+  }
+
+  void onVersion(long version) {
+    highestVersion = Math.max(highestVersion, version);
+  }
+
+  long highestVersion() {
+    return highestVersion;
+  }
+}

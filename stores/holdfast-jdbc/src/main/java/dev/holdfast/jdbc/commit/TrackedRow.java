@@ -1,0 +1,74 @@
+package dev.holdfast.jdbc.commit;
+
+import dev.holdfast.jdbc.connection.Database;
+import dev.holdfast.jdbc.state.Row;
+import dev.holdfast.jdbc.state.RowKey;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * What this client knows about a row, and the calls that wait for it. Confined to the committer.
+ */
+final class TrackedRow {
+
+  final RowKey key;
+  final OwnRequests own;
+
+  /** In order of submission. */
+  final List<PendingCall<?>> calls = new ArrayList<>();
+
+  /** The last committed version that was seen. A row is assumed to be absent until it is read. */
+  Row row;
+
+  /** The {@linkplain Database#generation connection} through which the row was seen. */
+  int generation;
+
+  /** Whether another client is known to have changed the row since. */
+  boolean outdated;
+
+  /**
+   * Whether a write with an unknown outcome may still be applied. The next change then writes even
+   * if it changes nothing, which makes the delayed statement fail its version check.
+   */
+  boolean inDoubt;
+
+  /** Whether the last write found a row locked, or may have timed out waiting for it. */
+  boolean blocked;
+
+  /** The consecutive attempts that have failed because of other clients. */
+  int conflicts;
+
+  long changedNanos;
+
+  /** When to read or retry next. Changed only while the row is not in the schedule. */
+  long dueNanos;
+
+  TrackedRow(RowKey key, OwnRequests own, int generation, long nowNanos) {
+    this.key = key;
+    this.own = own;
+    this.generation = generation;
+    row = Row.absent(key);
+    changedNanos = nowNanos;
+  }
+
+  /** Whether the row can be forgotten. */
+  boolean isIdle() {
+    return calls.isEmpty() && own.isEmpty() && !inDoubt;
+  }
+
+  /** Whether the row is known to contain orphans. */
+  boolean needsCleanup() {
+    return !outdated && !inDoubt && !own.orphansIn(row).isEmpty();
+  }
+
+  /** Whether any call may write. */
+  boolean hasWriter() {
+    return calls.stream().anyMatch(call -> call.change.mode() != Change.Mode.INSPECT);
+  }
+
+  void failCalls(Throwable failure) {
+    calls.forEach(call -> call.fail(failure));
+    calls.clear();
+    conflicts = 0;
+  }
+}

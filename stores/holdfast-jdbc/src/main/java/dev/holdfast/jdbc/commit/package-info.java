@@ -1,0 +1,5 @@
+/** Applies changes to rows with compare-and-set, and raises events from committed rows. */
+@NullMarked
+package dev.holdfast.jdbc.commit;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,175 @@
+package dev.holdfast.jdbc.connection;
+
+import dev.holdfast.Credentials;
+import dev.holdfast.jdbc.table.Dialect;
+import dev.holdfast.jdbc.table.Schema;
+import dev.holdfast.jdbc.table.Sql;
+import dev.holdfast.jdbc.table.Tables;
+import dev.holdfast.spi.StoreContext;
+import dev.holdfast.store.support.Futures;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Opens and configures a client's connections. Drivers cannot bound every step of connecting or
+ * closing, so both run on short-lived threads. Thread-safe.
+ */
+public final class Connector {
+
+  private static final Logger LOGGER = System.getLogger(Connector.class.getName());
+
+  /** Bounds the threads that a driver or pool without a connect timeout can block. */
+  private static final int ATTEMPTS_IN_PROGRESS_MAX = 12;
+
+  private final ConnectionSource source;
+  private final JdbcOptions options;
+  private final StoreContext context;
+  private final AtomicInteger attemptsInProgress = new AtomicInteger();
+
+  /** Set by the first connecting thread that finds the tables usable. */
+  private volatile boolean verified;
+
+  public Connector(ConnectionSource source, JdbcOptions options, StoreContext context) {
+    this.source = source;
+    this.options = options;
+    this.context = context;
+  }
+
+  public JdbcOptions options() {
+    return options;
+  }
+
+  public StoreContext context() {
+    return context;
+  }
+
+  /** Starts a connection attempt, which fails with a {@link DatabaseFailure}. */
+  CompletableFuture<Tables> connect() {
+    if (attemptsInProgress.incrementAndGet() > ATTEMPTS_IN_PROGRESS_MAX) {
+      attemptsInProgress.decrementAndGet();
+      return CompletableFuture.failedFuture(
+          DatabaseFailure.unavailable("earlier connection attempts have not ended"));
+    }
+    CompletableFuture<Tables> attempt = new CompletableFuture<>();
+    startThread(
+        "connect",
+        () -> {
+          try {
+            attempt.complete(openAndVerify());
+          } catch (SQLException error) {
+            attempt.completeExceptionally(failure(error));
+          } catch (RuntimeException | LinkageError error) {
+            attempt.completeExceptionally(failure(new SQLException(error.toString(), error)));
+          } finally {
+            attemptsInProgress.decrementAndGet();
+          }
+        });
+    return attempt;
+  }
+
+  private Tables openAndVerify() throws SQLException {
+    Connection connection = source.open(credentials());
+    boolean usable = false;
+    try {
+      Tables tables = configure(connection);
+      Schema schema = new Schema(tables);
+      schema.verifyPrimary();
+      if (!verified) {
+        if (options.createTables()) {
+          schema.create();
+        }
+        schema.verifyTables();
+        verified = true;
+      }
+      usable = true;
+      return tables;
+    } finally {
+      if (!usable) {
+        close(connection);
+      }
+    }
+  }
+
+  private Tables configure(Connection connection) throws SQLException {
+    Dialect dialect = Dialect.of(connection);
+    setTimeout(connection, options.connectTimeout());
+    connection.setAutoCommit(true);
+    long abortNanos = options.timeout().toNanos() * 2;
+    Sql sql =
+        new Sql(
+            connection, () -> context.scheduler().schedule(() -> abort(connection), abortNanos));
+    if (dialect == Dialect.MYSQL) {
+      // At REPEATABLE READ, a write that waits for a fenced transaction would also lock its
+      // session's row, and so block renewals.
+      connection.setTransactionIsolation(Connection.TRANSACTION_READ_COMMITTED);
+      sql.update("SET SESSION innodb_lock_wait_timeout = 1");
+    } else if (PostgresDriver.isUsedBy(connection) && PostgresDriver.isBehindPooler(sql)) {
+      PostgresDriver.disableNamedStatements(connection);
+    }
+    return new Tables(sql, dialect, options.names());
+  }
+
+  /**
+   * Bounds the wait for each response by closing the socket. A query timeout would cancel the
+   * statement instead, and PostgreSQL reports a commit whose wait for a standby was cancelled as
+   * successful.
+   */
+  static void setTimeout(Connection connection, Duration timeout) throws SQLException {
+    connection.setNetworkTimeout(Runnable::run, Math.toIntExact(Math.max(1, timeout.toMillis())));
+  }
+
+  /** Fetches the application's current credentials; null if it supplies none. */
+  @Nullable Credentials credentials() throws SQLException {
+    try {
+      return context
+          .credentials()
+          .map(supplier -> supplier.fetch().toCompletableFuture().join())
+          .orElse(null);
+    } catch (CompletionException failure) {
+      throw new SQLException(Futures.cause(failure).getMessage(), failure.getCause());
+    }
+  }
+
+  ConnectionSource source() {
+    return source;
+  }
+
+  DatabaseFailure failure(SQLException error) {
+    return DatabaseFailure.of(error, verified);
+  }
+
+  /** Closes an idle connection on this thread. */
+  void close(Connection connection) {
+    try {
+      source.close(connection);
+    } catch (SQLException | RuntimeException ignored) {
+      LOGGER.log(Level.DEBUG, "Closing a connection to {0} failed", options.address());
+    }
+  }
+
+  /** Closes a connection that may be in use or unresponsive, without blocking. */
+  void abort(Connection connection) {
+    startThread(
+        "close",
+        () -> {
+          try (connection) {
+            connection.abort(Runnable::run);
+          } catch (SQLException | RuntimeException ignored) {
+            LOGGER.log(Level.DEBUG, "Aborting a connection to {0} failed", options.address());
+          }
+        });
+  }
+
+  void startThread(String purpose, Runnable body) {
+    Thread thread = new Thread(body, "holdfast-jdbc-" + purpose + "-" + context.clientName());
+    thread.setDaemon(true);
+    thread.start();
+  }
+}

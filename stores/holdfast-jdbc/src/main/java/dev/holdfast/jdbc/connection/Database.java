@@ -1,0 +1,156 @@
+package dev.holdfast.jdbc.connection;
+
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+import static java.util.concurrent.TimeUnit.NANOSECONDS;
+
+import dev.holdfast.jdbc.table.Dialect;
+import dev.holdfast.jdbc.table.SqlFunction;
+import dev.holdfast.jdbc.table.Tables;
+import dev.holdfast.spi.TimeSource;
+import dev.holdfast.store.support.Futures;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeoutException;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One connection, which is opened on demand and replaced after a failure. Confined to the thread of
+ * its {@link Worker}, except where noted.
+ */
+public final class Database {
+
+  private static final long BACKOFF_NANOS_MIN = MILLISECONDS.toNanos(25);
+  private static final long BACKOFF_NANOS_MAX = MILLISECONDS.toNanos(1000);
+
+  private final Connector connector;
+  private final TimeSource time;
+  private @Nullable Tables tables;
+  private Duration networkTimeout = Duration.ZERO;
+  private @Nullable CompletableFuture<Tables> attempt;
+  private long attemptStartNanos;
+  private long backoffNanos;
+  private int generation;
+
+  // Written by the worker's thread, and read by any.
+  private volatile @Nullable DatabaseFailure lastFailure;
+  private volatile long retryNanos;
+
+  Database(Connector connector) {
+    this.connector = connector;
+    time = connector.context().time();
+    retryNanos = time.nanos();
+  }
+
+  /**
+   * Runs statements.
+   *
+   * @param timeout bounds the wait for a connection, and for each response
+   * @throws DatabaseFailure if they fail
+   */
+  public <T> T call(Duration timeout, SqlFunction<Tables, T> statements) {
+    Tables connected = tables == null ? connect(timeout) : tables;
+    try {
+      if (!timeout.equals(networkTimeout)) {
+        Connector.setTimeout(connected.sql().connection(), timeout);
+        networkTimeout = timeout;
+      }
+      T result = statements.apply(connected);
+      backoffNanos = 0;
+      return result;
+    } catch (SQLException error) {
+      if (Dialect.isContention(error)) {
+        throw connector.failure(error);
+      }
+      disconnect();
+      throw recordFailure(connector.failure(error));
+    }
+  }
+
+  /** An attempt that outlasts this call's timeout continues, and a later call adopts it. */
+  private Tables connect(Duration timeout) {
+    DatabaseFailure recent = failureDuringBackoff();
+    if (recent != null) {
+      throw recent;
+    }
+    if (attempt == null) {
+      attempt = connector.connect();
+      attemptStartNanos = time.nanos();
+    }
+    Duration connectTimeout = connector.options().connectTimeout();
+    long remainingNanos = attemptStartNanos + connectTimeout.toNanos() - time.nanos();
+    try {
+      Tables connected = attempt.get(Math.min(timeout.toNanos(), remainingNanos), NANOSECONDS);
+      attempt = null;
+      tables = connected;
+      networkTimeout = Duration.ZERO;
+      generation++;
+      return connected;
+    } catch (ExecutionException failed) {
+      attempt = null;
+      throw recordFailure((DatabaseFailure) Futures.cause(failed));
+    } catch (TimeoutException | InterruptedException unfinished) {
+      boolean abandon = remainingNanos <= timeout.toNanos();
+      if (abandon) {
+        abandonAttempt();
+      }
+      throw recordFailure(DatabaseFailure.noAnswer(abandon ? connectTimeout : timeout));
+    }
+  }
+
+  /** The first failure after a success causes no backoff: the server may just have restarted. */
+  private DatabaseFailure recordFailure(DatabaseFailure failure) {
+    lastFailure = failure;
+    retryNanos = time.nanos() + (attempt == null ? backoffNanos : 0);
+    backoffNanos = Math.min(BACKOFF_NANOS_MAX, Math.max(BACKOFF_NANOS_MIN, 2 * backoffNanos));
+    return failure;
+  }
+
+  /** Returns the failure with which calls are rejected until the next attempt. Any thread. */
+  public @Nullable DatabaseFailure failureDuringBackoff() {
+    return time.nanos() - retryNanos < 0 ? lastFailure : null;
+  }
+
+  /** Returns the latest failure of the connection. Any thread. */
+  public @Nullable DatabaseFailure lastFailure() {
+    return lastFailure;
+  }
+
+  /**
+   * Returns the failure that has occurred since {@link #lastFailure} returned the argument. A call
+   * that was queued meanwhile fails with it, so that timeouts do not add up.
+   */
+  @SuppressWarnings("ReferenceEquality") // Each failure is a new instance.
+  public @Nullable DatabaseFailure failureSince(@Nullable DatabaseFailure earlier) {
+    return lastFailure == earlier ? null : lastFailure;
+  }
+
+  /** Counts the connections. What was read through an earlier one may have been lost since. */
+  public int generation() {
+    return generation;
+  }
+
+  /** Drops the connection; the next call opens another. */
+  public void disconnect() {
+    if (tables != null) {
+      connector.abort(tables.sql().connection());
+      tables = null;
+    }
+  }
+
+  void close() {
+    abandonAttempt();
+    if (tables != null) {
+      connector.close(tables.sql().connection());
+      tables = null;
+    }
+  }
+
+  private void abandonAttempt() {
+    if (attempt != null) {
+      var unused = attempt.thenAccept(late -> connector.abort(late.sql().connection()));
+      attempt = null;
+    }
+  }
+}

@@ -1,0 +1,135 @@
+package dev.holdfast.jdbc.connection;
+
+import dev.holdfast.HoldfastException;
+import dev.holdfast.StoreRefusedException;
+import dev.holdfast.StoreUnavailableException;
+import dev.holdfast.jdbc.state.RefusedChangeException;
+import dev.holdfast.jdbc.table.UnusableDatabaseException;
+import dev.holdfast.spi.DurationText;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** A failed database call, described without secrets. Many callers can share one instance. */
+public final class DatabaseFailure extends RuntimeException {
+
+  private static final long serialVersionUID = 1L;
+
+  // SQLState classes that need intervention: unsupported feature, invalid data, constraint, login,
+  // database, schema, and syntax or privileges.
+  private static final Set<String> REFUSAL_CLASSES =
+      Set.of("0A", "22", "23", "28", "3D", "3F", "42");
+  // PostgreSQL: full disk, and a login without a password.
+  private static final Set<String> REFUSAL_STATES = Set.of("53100", "08004");
+  // MariaDB and MySQL: full disk, full table, rejected host, and statement-based binary log.
+  private static final Set<Integer> REFUSAL_CODES = Set.of(1021, 1114, 1130, 1665);
+  // MariaDB and MySQL report the first two connection limits in the class of syntax errors.
+  private static final Set<Integer> TOO_MANY_CONNECTIONS_CODES = Set.of(1203, 1226, 1040);
+  private static final Set<Integer> READ_ONLY_CODES = Set.of(1290, 1836);
+  private static final Pattern JDBC_URL = Pattern.compile("jdbc:\\S+");
+  private static final int CAUSES_MAX = 8;
+
+  private final boolean refused;
+
+  /**
+   * Creates a failure.
+   *
+   * @param predicate completes a sentence that starts with the database's description
+   * @param refused whether nothing was changed and retrying does not help
+   */
+  private DatabaseFailure(String predicate, boolean refused, @Nullable Throwable cause) {
+    super(predicate, cause, false, false);
+    this.refused = refused;
+  }
+
+  public static DatabaseFailure unavailable(String reason) {
+    return new DatabaseFailure("is unavailable: " + reason, false, null);
+  }
+
+  static DatabaseFailure noAnswer(Duration waited) {
+    return new DatabaseFailure(
+        "can't be reached: no answer in %s; check the address, and the network"
+            .formatted(DurationText.of(waited)),
+        false,
+        null);
+  }
+
+  /**
+   * Classifies an error of the driver.
+   *
+   * @param wasUsable whether this client has used the database before. A read-only server is then
+   *     taken for a failover in progress.
+   */
+  static DatabaseFailure of(SQLException error, boolean wasUsable) {
+    String state = String.valueOf(error.getSQLState());
+    int code = error.getErrorCode();
+    String text = describe(error);
+    Throwable cause = mayPrintUrl(error) ? null : error;
+    if (state.equals(UnusableDatabaseException.READ_ONLY) || READ_ONLY_CODES.contains(code)) {
+      return new DatabaseFailure("cannot hold locks: " + text, !wasUsable, cause);
+    }
+    if (error instanceof UnusableDatabaseException) {
+      return new DatabaseFailure("cannot hold locks: " + text, true, null);
+    }
+    if (state.equals("53300") || TOO_MANY_CONNECTIONS_CODES.contains(code)) {
+      return new DatabaseFailure("has no free connection: " + text, false, cause);
+    }
+    if (state.startsWith("28")) {
+      return new DatabaseFailure("refused the login: " + text, true, cause);
+    }
+    if (REFUSAL_CLASSES.stream().anyMatch(state::startsWith)
+        || REFUSAL_STATES.contains(state)
+        || REFUSAL_CODES.contains(code)) {
+      return new DatabaseFailure("refused: " + text, true, cause);
+    }
+    return new DatabaseFailure(
+        (state.startsWith("08") ? "can't be reached: " : "is unavailable: ") + text, false, cause);
+  }
+
+  /** The first line of the message, and of the root cause's. */
+  private static String describe(SQLException error) {
+    List<Throwable> chain = causes(error).toList();
+    String first = firstLine(error);
+    String root = firstLine(chain.get(chain.size() - 1));
+    return first.contains(root) ? first : first + " (" + root + ")";
+  }
+
+  private static String firstLine(Throwable error) {
+    String message = Objects.requireNonNullElse(error.getMessage(), error.getClass().getName());
+    String line = message.strip().lines().findFirst().orElse("").replaceAll("\\p{Cc}", " ");
+    return JDBC_URL.matcher(line).replaceAll("jdbc:…");
+  }
+
+  private static boolean mayPrintUrl(SQLException error) {
+    return causes(error).anyMatch(each -> JDBC_URL.matcher(each.toString()).find());
+  }
+
+  private static Stream<Throwable> causes(Throwable error) {
+    return Stream.iterate(error, Objects::nonNull, Throwable::getCause).limit(CAUSES_MAX);
+  }
+
+  /** Converts any failure of a call about a resource, or about none if the name is empty. */
+  public static HoldfastException toPublic(Throwable failure, JdbcOptions options, String name) {
+    String database = options.description();
+    if (failure instanceof RefusedChangeException) {
+      return new StoreRefusedException(
+          "%s refused the call for '%s': %s".formatted(database, name, failure.getMessage()),
+          name,
+          options.address(),
+          null);
+    }
+    if (!(failure instanceof DatabaseFailure known)) {
+      return new StoreUnavailableException(
+          "A call to the database failed unexpectedly", name, options.address(), failure);
+    }
+    String message = database + " " + known.getMessage();
+    return known.refused
+        ? new StoreRefusedException(message, name, options.address(), known.getCause())
+        : new StoreUnavailableException(message, name, options.address(), known.getCause());
+  }
+}

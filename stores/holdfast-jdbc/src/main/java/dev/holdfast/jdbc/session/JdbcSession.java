@@ -1,0 +1,220 @@
+package dev.holdfast.jdbc.session;
+
+import dev.holdfast.HoldfastException;
+import dev.holdfast.LockView.Party;
+import dev.holdfast.jdbc.commit.Change;
+import dev.holdfast.jdbc.commit.Change.Mode;
+import dev.holdfast.jdbc.commit.LocalSession;
+import dev.holdfast.jdbc.connection.DatabaseFailure;
+import dev.holdfast.jdbc.state.Draft;
+import dev.holdfast.jdbc.state.LatchRules;
+import dev.holdfast.jdbc.state.LockRules;
+import dev.holdfast.jdbc.state.PermitRules;
+import dev.holdfast.jdbc.state.RevocationRules;
+import dev.holdfast.jdbc.state.RowKey;
+import dev.holdfast.jdbc.table.TableNames;
+import dev.holdfast.spi.HoldAnswer;
+import dev.holdfast.spi.LatchAnswer;
+import dev.holdfast.spi.LatchRequest;
+import dev.holdfast.spi.PermitsAnswer;
+import dev.holdfast.spi.PermitsChange;
+import dev.holdfast.spi.ReleaseAnswer;
+import dev.holdfast.spi.RenewAnswer;
+import dev.holdfast.spi.Request;
+import dev.holdfast.spi.RequestAnswer;
+import dev.holdfast.spi.RequestId;
+import dev.holdfast.spi.ResourceId;
+import dev.holdfast.spi.ResourceKind;
+import dev.holdfast.spi.SessionListener.Known;
+import dev.holdfast.spi.SettleAnswer;
+import dev.holdfast.spi.ShrinkAnswer;
+import dev.holdfast.spi.StoreSession;
+import dev.holdfast.store.support.Futures;
+import java.time.Duration;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
+import java.util.function.Predicate;
+
+/** A session: a row of the session table, which the rows of its requests name. Thread-safe. */
+public final class JdbcSession implements StoreSession {
+
+  /** The most locks that closing releases one by one. The rest end with the session. */
+  private static final int RELEASES_AT_CLOSE_MAX = 1024;
+
+  private final Sessions client;
+  private final LocalSession local;
+  private final Renewer renewer;
+  private final ConfirmedCountdowns countdowns = new ConfirmedCountdowns();
+  private final Set<CompletableFuture<?>> pendingCalls = ConcurrentHashMap.newKeySet();
+
+  JdbcSession(Sessions client, LocalSession local, Renewer renewer) {
+    this.client = client;
+    this.local = local;
+    this.renewer = renewer;
+  }
+
+  @Override
+  public String id() {
+    return local.id();
+  }
+
+  @Override
+  public Duration ttl() {
+    return local.ttl();
+  }
+
+  /** The tables that hold this session and its requests. */
+  public TableNames tableNames() {
+    return client.options().names();
+  }
+
+  @Override
+  public CompletionStage<RenewAnswer> renew(List<Known> held) {
+    return renewer.renew(held);
+  }
+
+  @Override
+  public Optional<HoldfastException> unavailable(String name) {
+    return Optional.ofNullable(client.changes().database().failureDuringBackoff())
+        .map(failure -> DatabaseFailure.toPublic(failure, client.options(), name));
+  }
+
+  @Override
+  public CompletionStage<RequestAnswer> request(Request request) {
+    Party party = client.party(request.thread(), request.note());
+    return ifAlive(
+        request.resource(),
+        request.leaseTime().isPresent() ? Mode.TIMED : Mode.UNTIMED,
+        new RequestAnswer.Gone(),
+        draft -> LockRules.request(draft, id(), party, request, client.isListening()));
+  }
+
+  @Override
+  public CompletionStage<ReleaseAnswer> release(ResourceId resource, RequestId id) {
+    renewer.onReleaseStarted(id);
+    return this.<ReleaseAnswer>submit(
+            RowKey.of(resource),
+            Mode.UNTIMED,
+            draft ->
+                resource.kind() == ResourceKind.LATCH
+                    ? LatchRules.unsubscribe(draft, id(), id)
+                    : LockRules.release(draft, id(), id))
+        .thenApply(
+            answer -> {
+              renewer.onReleaseConfirmed(id);
+              return answer;
+            });
+  }
+
+  @Override
+  public CompletionStage<LatchAnswer> latch(LatchRequest request) {
+    Predicate<RequestId> confirmed = countdowns.confirmedSoFar();
+    CompletableFuture<LatchAnswer> answer =
+        ifAlive(
+            request.latch(),
+            Mode.TIMED,
+            new LatchAnswer.Gone(),
+            draft -> LatchRules.execute(draft, id(), request, confirmed));
+    if (!(request instanceof LatchRequest.CountDown)) {
+      return answer;
+    }
+    return answer.thenApply(
+        result -> {
+          if (result instanceof LatchAnswer.Applied) {
+            countdowns.add(request.id());
+          }
+          return result;
+        });
+  }
+
+  @Override
+  public CompletionStage<SettleAnswer> settle(
+      ResourceId resource, RequestId id, Duration leaseTime) {
+    return ifAlive(
+        resource,
+        Mode.TIMED,
+        SettleAnswer.NOT_HOLDING,
+        draft -> LockRules.startLeaseTime(draft, id, leaseTime));
+  }
+
+  @Override
+  public CompletionStage<HoldAnswer> holdAtLeast(
+      ResourceId resource, RequestId id, Duration minimum) {
+    return ifAlive(
+        resource,
+        Mode.TIMED,
+        HoldAnswer.NOT_HOLDING,
+        draft -> LockRules.holdAtLeast(draft, id, minimum));
+  }
+
+  @Override
+  public CompletionStage<ShrinkAnswer> shrink(ResourceId resource, RequestId id, int units) {
+    return ifAlive(
+        resource,
+        Mode.UNTIMED,
+        ShrinkAnswer.NOT_HOLDING,
+        draft -> LockRules.shrink(draft, id, units));
+  }
+
+  @Override
+  public CompletionStage<PermitsAnswer> changePermits(PermitsChange change) {
+    // The change ages while it waits in the committer's queue.
+    long submittedNanos = client.time().nanos();
+    return ifAlive(
+        change.semaphore(),
+        Mode.TIMED,
+        new PermitsAnswer(PermitsAnswer.Outcome.GONE, 0),
+        draft ->
+            PermitRules.change(
+                draft,
+                change.age().isZero()
+                    ? change
+                    : change.again(
+                        change.age().plusNanos(client.time().nanos() - submittedNanos))));
+  }
+
+  @Override
+  public CompletionStage<Void> acknowledge(RequestId id) {
+    return submit(
+            RowKey.revocationsOf(id()), Mode.TIMED, draft -> RevocationRules.acknowledge(draft, id))
+        .thenAccept(existed -> {});
+  }
+
+  /** Deletes the session only after its pending calls, which would otherwise find it ended. */
+  @Override
+  public CompletionStage<Void> close() {
+    local.events().close();
+    return Futures.forEach(pendingCalls, call -> call)
+        .exceptionally(failure -> null)
+        .thenCompose(done -> client.delete(local));
+  }
+
+  @Override
+  public CompletionStage<Void> closeHolding(Iterable<Known> unreleased) {
+    Iterator<Known> held = unreleased.iterator();
+    for (int i = 0; i < RELEASES_AT_CLOSE_MAX && held.hasNext(); i++) {
+      Known lock = held.next();
+      var unused = release(lock.resource(), lock.id());
+    }
+    return close();
+  }
+
+  private <T> CompletableFuture<T> ifAlive(
+      ResourceId resource, Mode mode, T whenEnded, Function<Draft, T> rule) {
+    return submit(
+        RowKey.of(resource), mode, draft -> draft.isAlive(id()) ? rule.apply(draft) : whenEnded);
+  }
+
+  @SuppressWarnings("CollectionUndefinedEquality") // The set compares futures by identity.
+  private <T> CompletableFuture<T> submit(RowKey key, Mode mode, Function<Draft, T> rule) {
+    CompletableFuture<T> call = client.committer().submit(new Change<>(key, id(), mode, rule));
+    pendingCalls.add(call);
+    return call.whenComplete((answer, failure) -> pendingCalls.remove(call));
+  }
+}

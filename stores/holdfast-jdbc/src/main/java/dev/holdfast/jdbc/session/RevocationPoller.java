@@ -1,0 +1,84 @@
+package dev.holdfast.jdbc.session;
+
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+
+import dev.holdfast.jdbc.commit.LocalSession;
+import dev.holdfast.jdbc.state.Entry;
+import dev.holdfast.jdbc.state.RevocationRules;
+import dev.holdfast.jdbc.state.Row;
+import dev.holdfast.jdbc.state.RowKey;
+import dev.holdfast.spi.Scheduler;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicBoolean;
+
+/**
+ * Reads a session's revocations between its renewals: when notified or, if the client receives no
+ * notifications, periodically while it has requests. Thread-safe.
+ */
+final class RevocationPoller {
+
+  private static final long INTERVAL_NANOS = MILLISECONDS.toNanos(500);
+
+  private final Sessions client;
+  private final Scheduler scheduler;
+  private final LocalSession session;
+  private final AtomicBoolean readQueued = new AtomicBoolean();
+
+  /** The revocations of the last read. Confined to the committer's thread. */
+  private Set<Entry> delivered = Set.of();
+
+  RevocationPoller(Sessions client, Scheduler scheduler, LocalSession session) {
+    this.client = client;
+    this.scheduler = scheduler;
+    this.session = session;
+  }
+
+  /** Polls until the session ends, and then has the client forget it. */
+  void start() {
+    var unused = scheduler.schedule(this::tick, INTERVAL_NANOS);
+  }
+
+  /** Ends the session's events, and with them this poller and any reconciliation. */
+  void stop() {
+    session.events().close();
+  }
+
+  private void tick() {
+    if (session.events().hasEnded()) {
+      client.onEnded(session);
+      return;
+    }
+    if (!client.isListening() && client.committer().hasRequests()) {
+      read();
+    }
+    start();
+  }
+
+  /** Queues a read, unless one is queued. */
+  void read() {
+    if (!readQueued.compareAndSet(false, true)) {
+      return;
+    }
+    RowKey key = RowKey.revocationsOf(session.id());
+    var unused =
+        client
+            .changes()
+            .submit(
+                tables -> {
+                  readQueued.set(false);
+                  Row row = tables.reader().read(List.of(key), List.of(), List.of()).row(key);
+                  deliverChanges(row);
+                  return true;
+                })
+            .exceptionally(failure -> readQueued.getAndSet(false));
+  }
+
+  private void deliverChanges(Row row) {
+    row.entries().stream()
+        .filter(entry -> !delivered.contains(entry))
+        .flatMap(entry -> RevocationRules.parse(entry).stream())
+        .forEach(session.events()::onRevoked);
+    delivered = Set.copyOf(row.entries());
+  }
+}

@@ -1,0 +1,176 @@
+package dev.holdfast.jdbc.session;
+
+import dev.holdfast.LockView.Party;
+import dev.holdfast.jdbc.admin.Sweeper;
+import dev.holdfast.jdbc.commit.Committer;
+import dev.holdfast.jdbc.commit.LocalSession;
+import dev.holdfast.jdbc.connection.Channels;
+import dev.holdfast.jdbc.connection.Connector;
+import dev.holdfast.jdbc.connection.JdbcOptions;
+import dev.holdfast.jdbc.connection.NotificationListener;
+import dev.holdfast.jdbc.connection.Worker;
+import dev.holdfast.jdbc.state.RowKey;
+import dev.holdfast.jdbc.table.Dialect;
+import dev.holdfast.jdbc.table.Tables;
+import dev.holdfast.spi.SessionListener;
+import dev.holdfast.spi.StoreContext;
+import dev.holdfast.spi.StoreSession;
+import dev.holdfast.spi.TimeSource;
+import dev.holdfast.store.support.Futures;
+import dev.holdfast.store.support.SessionEventDispatcher;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicLong;
+
+/** Opens a client's sessions, and owns the threads and connections that they share. Thread-safe. */
+public final class Sessions {
+
+  private final Connector connector;
+  private final StoreContext context;
+  private final String clientId = Channels.newClientId();
+  private final Worker changes;
+  private final Worker renewals;
+  private final NotificationListener listener;
+  private final Committer committer;
+  private final Sweeper sweeper;
+  private final AtomicLong sessionsOpened = new AtomicLong();
+  private final AtomicLong reconciliations = new AtomicLong();
+  private final Map<String, RevocationPoller> revocationPollers = new ConcurrentHashMap<>();
+
+  /** Starts the threads, which connect on demand. */
+  public Sessions(Connector connector) {
+    this.connector = connector;
+    context = connector.context();
+    changes = new Worker(connector);
+    renewals = new Worker(connector);
+    listener = new NotificationListener(connector, changes, clientId);
+    committer = new Committer(changes, context.time(), options().timeout(), listener::isListening);
+    sweeper = new Sweeper(changes, committer, context.time());
+    changes.start("changes", committer::runCycle);
+    renewals.start("renewals", () -> Long.MAX_VALUE);
+  }
+
+  /** Opens all connections, so that a server that fills up later cannot deny one. */
+  public CompletableFuture<Void> connect() {
+    Duration timeout = options().connectTimeout();
+    return changes
+        .submit(timeout, Tables::dialect)
+        .thenCompose(
+            dialect ->
+                CompletableFuture.allOf(
+                    startListening(dialect), renewals.submit(timeout, Tables::dialect)));
+  }
+
+  /** Completes when it is known whether notifications arrive, or after the timeout. */
+  private CompletableFuture<Void> startListening(Dialect dialect) {
+    return Futures.within(
+            listener.start(dialect, this::onNotification),
+            context.scheduler(),
+            options().connectTimeout().toNanos(),
+            TimeoutException::new)
+        .exceptionally(stillConnecting -> null);
+  }
+
+  private void onNotification(RowKey key) {
+    RevocationPoller poller = key.isResource() ? null : revocationPollers.get(key.name());
+    if (poller != null) {
+      poller.read();
+    } else if (key.isResource()) {
+      committer.refresh(key);
+    }
+  }
+
+  public CompletableFuture<StoreSession> open(Duration ttl, SessionListener events) {
+    String id = Channels.sessionId(clientId, sessionsOpened.incrementAndGet());
+    LocalSession local = new LocalSession(id, ttl, new SessionEventDispatcher(events));
+    return renewals.submit(
+        tables -> {
+          // The first connection attempt of a lazy client may have failed.
+          var unused = listener.start(tables.dialect(), this::onNotification);
+          Renewer renewer = new Renewer(this, local, serverOf(tables));
+          tables.sessions().insert(id, ttl);
+          committer.addSession(local);
+          RevocationPoller poller = new RevocationPoller(this, context.scheduler(), local);
+          revocationPollers.put(id, poller);
+          poller.start();
+          sweeper.runIfDue();
+          return new JdbcSession(this, local, renewer);
+        });
+  }
+
+  CompletableFuture<Void> delete(LocalSession session) {
+    onEnded(session);
+    return changes
+        .submit(tables -> tables.sessions().delete(session.id()))
+        .thenAccept(existed -> {});
+  }
+
+  void onEnded(LocalSession session) {
+    if (revocationPollers.remove(session.id()) != null) {
+      committer.removeSession(session);
+    }
+  }
+
+  void onRenewed() {
+    sweeper.runIfDue();
+  }
+
+  /** Identifies the server process and the renewal connection. Renewal thread only. */
+  String serverOf(Tables tables) throws SQLException {
+    return renewals.database().generation() + " " + tables.serverIdentity();
+  }
+
+  /** Detects lost grants and removes the entries of lost releases. */
+  void reconcile(LocalSession session) {
+    long number = reconciliations.incrementAndGet();
+    committer.refreshAll();
+    new Reconciler(this, context.scheduler(), session, () -> reconciliations.get() != number)
+        .scanFrom(new byte[0]);
+  }
+
+  /** The worker for everything except sessions' renewals. */
+  public Worker changes() {
+    return changes;
+  }
+
+  public Committer committer() {
+    return committer;
+  }
+
+  public NotificationListener listener() {
+    return listener;
+  }
+
+  /** Identifies this client to operators. */
+  public Party party(String thread, String note) {
+    return new Party(context.clientName(), context.host(), context.pid(), thread, note);
+  }
+
+  Worker renewals() {
+    return renewals;
+  }
+
+  JdbcOptions options() {
+    return connector.options();
+  }
+
+  TimeSource time() {
+    return context.time();
+  }
+
+  boolean isListening() {
+    return listener.isListening();
+  }
+
+  /** Stops the threads. Open sessions expire by their TTL. */
+  public CompletableFuture<Void> close() {
+    listener.close();
+    revocationPollers.values().forEach(RevocationPoller::stop);
+    return CompletableFuture.allOf(
+        changes.close().thenRun(committer::failPendingCalls), renewals.close());
+  }
+}

@@ -1,0 +1,228 @@
+package dev.holdfast.jdbc.state;
+
+import static java.util.concurrent.TimeUnit.MICROSECONDS;
+
+import dev.holdfast.spi.RequestId;
+import java.time.Duration;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A mutable copy of a row, to which the rules are applied at one instant of the server's clock.
+ * Nothing in it is valid until the row is written. Times are in microseconds. Not thread-safe.
+ */
+public final class Draft {
+
+  /** The size above which no lines are added, because every write processes the whole row. */
+  private static final int SIZE_MAX = 1_000_000;
+
+  private static final long DURATION_MICROS_MAX = Long.MAX_VALUE / 4;
+
+  private final Row base;
+  private final long now;
+  private final Map<String, Long> sessionExpiries;
+  private final Map<RequestId, Entry> entries = new LinkedHashMap<>();
+  private final List<Fields> history;
+  private final Set<String> sessionsToNotify = new HashSet<>();
+  private final Map<RequestId, Long> reportedSequences = new HashMap<>();
+  private final Set<RequestId> releasedRequests = new HashSet<>();
+  private Fields header;
+  private long fence;
+  private long lastSequence;
+  private int size;
+  private boolean changed;
+
+  /**
+   * Copies a row, and removes the entries that have ended.
+   *
+   * @param sessionExpiries the expiry of every session that the row or a rule names; 0 for a
+   *     session whose row is absent
+   * @param sequenceFloor the highest version that this client has seen, so that tokens increase
+   *     even if the database has lost writes
+   */
+  public Draft(Row base, long now, Map<String, Long> sessionExpiries, long sequenceFloor) {
+    this.base = base;
+    this.now = now;
+    this.sessionExpiries = sessionExpiries;
+    header = base.header();
+    history = new ArrayList<>(base.history());
+    fence = base.fence();
+    lastSequence = Math.max(base.version(), sequenceFloor);
+    size = base.state().length;
+    base.entries().forEach(entry -> entries.put(entry.id(), entry));
+    for (Entry entry : base.entries()) {
+      if (!isLeased(entry)) {
+        endLease(entry);
+      }
+    }
+  }
+
+  public RowKey key() {
+    return base.key();
+  }
+
+  /** Whether a session's row exists. An expired session is alive until its row is deleted. */
+  public boolean isAlive(String session) {
+    return expiryOf(session) != 0;
+  }
+
+  public boolean hasChanged() {
+    return changed;
+  }
+
+  /** The sessions whose clients should read the row once it is written. */
+  public Set<String> sessionsToNotify() {
+    return sessionsToNotify;
+  }
+
+  /** The sequence number that each answer reports for its request; 0 if the request waits. */
+  public Map<RequestId, Long> reportedSequences() {
+    return reportedSequences;
+  }
+
+  /** The requests that their callers have released. */
+  public Set<RequestId> releasedRequests() {
+    return releasedRequests;
+  }
+
+  /** Returns the next version of the row. */
+  public Row toRow() {
+    return Row.format(key(), nextSequence(), fence, header, List.copyOf(entries.values()), history);
+  }
+
+  /** Removes an entry, or marks it as released if its minimum hold has not ended. */
+  public void endLease(Entry entry) {
+    if (entry.holdUntil() <= now) {
+      remove(entry);
+    } else if (!entry.released()) {
+      put(entry.with("released", 1));
+      // The waiters must learn when the minimum hold ends.
+      entries().stream().filter(other -> !other.granted()).forEach(this::notifyOwner);
+    }
+  }
+
+  long now() {
+    return now;
+  }
+
+  /** Returns the time at which a duration from now ends, rounded up. */
+  long after(Duration duration) {
+    return now + Math.min(DURATION_MICROS_MAX, MICROSECONDS.convert(duration)) + 1;
+  }
+
+  /** Sequence numbers follow the clock, so they also increase across a deletion of the row. */
+  long nextSequence() {
+    lastSequence = Math.max(lastSequence + 1, now);
+    return lastSequence;
+  }
+
+  boolean isLeased(Entry entry) {
+    return !entry.released() && !entry.isPastDeadline(now) && isAlive(entry.session());
+  }
+
+  /** How long a lease lasts if its session is not renewed. */
+  Duration leaseRemaining(Entry entry) {
+    long end = entry.released() ? 0 : expiryOf(entry.session());
+    return until(entry.deadline() == 0 ? end : Math.min(end, entry.deadline()));
+  }
+
+  Duration until(long time) {
+    return Duration.of(Math.max(0, time - now), ChronoUnit.MICROS);
+  }
+
+  private long expiryOf(String session) {
+    return Objects.requireNonNull(sessionExpiries.get(session), "The session was not read");
+  }
+
+  /** A live view, in arrival order. Replacing an entry during iteration is allowed. */
+  Collection<Entry> entries() {
+    return entries.values();
+  }
+
+  @Nullable Entry find(RequestId id) {
+    return entries.get(id);
+  }
+
+  /**
+   * Appends an entry.
+   *
+   * @throws RefusedChangeException if the row is full
+   */
+  void append(Entry entry) {
+    reserve(entry.fields());
+    put(entry);
+  }
+
+  /** Replaces an entry, which keeps its position. */
+  void put(Entry entry) {
+    changed |= !entry.equals(entries.put(entry.id(), entry));
+  }
+
+  void remove(Entry entry) {
+    changed |= entries.remove(entry.id()) != null;
+  }
+
+  void notifyOwner(Entry entry) {
+    sessionsToNotify.add(entry.session());
+  }
+
+  Fields header() {
+    return header;
+  }
+
+  void setHeader(Fields newHeader) {
+    changed |= !newHeader.equals(header);
+    header = newHeader;
+  }
+
+  long fence() {
+    return fence;
+  }
+
+  void setFence(long newFence) {
+    fence = newFence;
+  }
+
+  /** The history lines of applied commands, oldest first. */
+  List<Fields> appliedCommands() {
+    return history.stream().filter(line -> line.has("done")).toList();
+  }
+
+  boolean wasApplied(RequestId id) {
+    return history.stream().anyMatch(line -> line.get("done").equals(id.value()));
+  }
+
+  /**
+   * Records a command, so that its retry has no effect.
+   *
+   * @throws RefusedChangeException if the row is full
+   */
+  void recordApplied(RequestId id) {
+    Fields line = Fields.NONE.with("done", id.value()).with("at", now);
+    reserve(line);
+    history.add(line);
+    changed = true;
+  }
+
+  void forgetApplied(Predicate<Fields> condition) {
+    changed |= history.removeIf(line -> line.has("done") && condition.test(line));
+  }
+
+  private void reserve(Fields line) {
+    if (size + line.text().length() > SIZE_MAX) {
+      throw new RefusedChangeException(
+          "its row is full (1 MB, about 5,000 holders and waiters); use Redis for such a load");
+    }
+    size += line.text().length();
+  }
+}

@@ -1,0 +1,161 @@
+package dev.holdfast.jdbc.state;
+
+import dev.holdfast.spi.LatchAnswer;
+import dev.holdfast.spi.LatchEnd;
+import dev.holdfast.spi.LatchRequest;
+import dev.holdfast.spi.LatchState;
+import dev.holdfast.spi.ReleaseAnswer;
+import dev.holdfast.spi.ReleaseAnswer.Outcome;
+import dev.holdfast.spi.RequestId;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Predicate;
+
+/**
+ * The rules of a latch. The header has its latest round and count, the entries are subscriptions,
+ * and the history has the ids of the round's countdowns.
+ *
+ * <p>When a round ends, its subscriptions are marked with the outcome, and stay until their clients
+ * have read it. A client that reads late therefore still sees that the count reached zero, even if
+ * the latch has since been deleted.
+ */
+public final class LatchRules {
+
+  /** How long an ended round is retained for waiters that missed its end. */
+  private static final Duration RETENTION = Duration.ofDays(1);
+
+  /** The number of countdown ids above which a client removes those that it will not resend. */
+  private static final int COUNTDOWN_IDS_RETAINED = 256;
+
+  private LatchRules() {}
+
+  /**
+   * Executes a request.
+   *
+   * @param confirmed the countdowns that the client will not resend
+   */
+  public static LatchAnswer execute(
+      Draft draft, String session, LatchRequest request, Predicate<RequestId> confirmed) {
+    removeExpiredRound(draft);
+    LatchState state = state(draft);
+    if (request instanceof LatchRequest.SetCount set) {
+      if (!draft.header().get("by").equals(set.id().value())) {
+        if (state.round() != set.round() || state.count() > 0) {
+          return new LatchAnswer.Other(state);
+        }
+        startRound(draft, state, set);
+      }
+    } else if (request instanceof LatchRequest.CountDown countDown) {
+      if (state.round() != countDown.round()) {
+        return new LatchAnswer.Other(state);
+      }
+      if (state.count() > 0 && !draft.wasApplied(countDown.id())) {
+        recordCountdown(draft, countDown.id(), confirmed);
+        setCount(draft, state.count() - 1);
+      }
+    } else if (request instanceof LatchRequest.Delete delete) {
+      if (state.round() != delete.round()) {
+        return new LatchAnswer.Other(state);
+      }
+      endRound(draft, LatchEnd.DELETED);
+      removeRound(draft);
+    } else if (request instanceof LatchRequest.Await && state.count() > 0) {
+      subscribe(draft, Entry.of(request.id(), session).with("round", state.round()));
+    }
+    return new LatchAnswer.Applied(state(draft));
+  }
+
+  /** Cancels a subscription. */
+  public static ReleaseAnswer unsubscribe(Draft draft, String session, RequestId id) {
+    if (!draft.isAlive(session)) {
+      return new ReleaseAnswer(Outcome.GONE, false);
+    }
+    Entry entry = draft.find(id);
+    if (entry == null || endOf(entry).isPresent()) {
+      return new ReleaseAnswer(Outcome.NOT_HOLDING, false);
+    }
+    draft.remove(entry);
+    draft.releasedRequests().add(id);
+    return new ReleaseAnswer(Outcome.RELEASED, false);
+  }
+
+  /** How a subscription's round ended; empty while it is open. */
+  public static Optional<LatchEnd> endOf(Entry subscription) {
+    return switch (subscription.fields().get("end")) {
+      case "" -> Optional.empty();
+      case "zero" -> Optional.of(LatchEnd.COUNTED_DOWN);
+      default -> Optional.of(LatchEnd.DELETED);
+    };
+  }
+
+  public static long roundOf(Entry subscription) {
+    return subscription.fields().number("round");
+  }
+
+  static LatchState state(Draft draft) {
+    Fields header = draft.header();
+    return new LatchState(header.number("round"), header.number("from"), header.number("count"));
+  }
+
+  static void removeExpiredRound(Draft draft) {
+    long expires = draft.header().number("expires");
+    if (expires != 0 && expires <= draft.now()) {
+      removeRound(draft);
+    }
+  }
+
+  private static void subscribe(Draft draft, Entry subscription) {
+    if (draft.find(subscription.id()) == null) {
+      draft.append(subscription);
+    } else {
+      draft.put(subscription);
+    }
+    draft.reportedSequences().put(subscription.id(), 0L);
+  }
+
+  private static void startRound(Draft draft, LatchState previous, LatchRequest.SetCount set) {
+    long round = draft.nextSequence();
+    draft.setHeader(
+        draft
+            .header()
+            .with("round", round)
+            .with("from", previous.round() == 0 ? round : previous.unbrokenFrom())
+            .with("by", set.id().value())
+            .with("expires", 0));
+    setCount(draft, set.count());
+  }
+
+  private static void recordCountdown(Draft draft, RequestId id, Predicate<RequestId> confirmed) {
+    if (draft.appliedCommands().size() >= COUNTDOWN_IDS_RETAINED) {
+      draft.forgetApplied(line -> confirmed.test(new RequestId(line.get("done"))));
+    }
+    draft.recordApplied(id);
+  }
+
+  private static void setCount(Draft draft, long count) {
+    draft.setHeader(draft.header().with("count", count));
+    if (count == 0) {
+      draft.setHeader(draft.header().with("expires", draft.after(RETENTION)));
+      endRound(draft, LatchEnd.COUNTED_DOWN);
+    }
+  }
+
+  private static void endRound(Draft draft, LatchEnd end) {
+    draft.forgetApplied(line -> true);
+    for (Entry subscription : draft.entries()) {
+      if (endOf(subscription).isEmpty()) {
+        draft.put(subscription.with("end", end == LatchEnd.COUNTED_DOWN ? "zero" : "deleted"));
+        draft.notifyOwner(subscription);
+      }
+    }
+  }
+
+  private static void removeRound(Draft draft) {
+    Fields header = draft.header();
+    for (String name : List.of("round", "from", "by", "count", "expires")) {
+      header = header.with(name, "");
+    }
+    draft.setHeader(header);
+  }
+}

@@ -1,0 +1,139 @@
+package dev.holdfast.jdbc.state;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * One version of a row of the resource table. Immutable.
+ *
+ * <p>The state is empty if the resource is unused. Otherwise it has a header line with the format
+ * number, the {@linkplain Entry entries} in arrival order, and then the history: the ids of applied
+ * commands, and any line of an unknown type.
+ */
+public final class Row {
+
+  private static final Fields FORMAT = new Fields("v=1");
+
+  private final RowKey key;
+  private final long version;
+  private final long fence;
+  private final byte[] state;
+  private final Fields header;
+  private final List<Entry> entries;
+  private final List<Fields> history;
+
+  private Row(
+      RowKey key,
+      long version,
+      long fence,
+      byte[] state,
+      Fields header,
+      List<Entry> entries,
+      List<Fields> history) {
+    this.key = key;
+    this.version = version;
+    this.fence = fence;
+    this.state = state;
+    this.header = header;
+    this.entries = List.copyOf(entries);
+    this.history = List.copyOf(history);
+  }
+
+  /** A row that does not exist. */
+  public static Row absent(RowKey key) {
+    return parse(key, 0, 0, new byte[0]);
+  }
+
+  /**
+   * Parses a stored row.
+   *
+   * @throws RefusedChangeException if its format is unknown or it is damaged
+   */
+  public static Row parse(RowKey key, long version, long fence, byte[] state) {
+    if (state.length == 0) {
+      return new Row(key, version, fence, state, FORMAT, List.of(), List.of());
+    }
+    List<Fields> lines = new String(state, UTF_8).lines().map(Fields::new).toList();
+    if (!lines.get(0).get("v").equals(FORMAT.get("v"))) {
+      throw new RefusedChangeException(
+          "its row has an unknown format; upgrade this client to the version of the others");
+    }
+    List<Entry> entries = new ArrayList<>();
+    List<Fields> history = new ArrayList<>();
+    for (Fields line : lines.subList(1, lines.size())) {
+      if (line.has("session")) {
+        entries.add(parseEntry(line));
+      } else {
+        history.add(line);
+      }
+    }
+    return new Row(key, version, fence, state, lines.get(0), entries, history);
+  }
+
+  private static Entry parseEntry(Fields line) {
+    try {
+      return Entry.parse(line);
+    } catch (NumberFormatException | ArithmeticException malformed) {
+      throw new RefusedChangeException(
+          "its row has a malformed entry; stop its holders, then delete the row");
+    }
+  }
+
+  static Row format(
+      RowKey key,
+      long version,
+      long fence,
+      Fields header,
+      List<Entry> entries,
+      List<Fields> history) {
+    StringBuilder text = new StringBuilder();
+    if (!header.equals(FORMAT) || !entries.isEmpty() || !history.isEmpty()) {
+      text.append(header.text()).append('\n');
+      entries.forEach(entry -> text.append(entry.fields().text()).append('\n'));
+      history.forEach(line -> text.append(line.text()).append('\n'));
+    }
+    return new Row(key, version, fence, text.toString().getBytes(UTF_8), header, entries, history);
+  }
+
+  public RowKey key() {
+    return key;
+  }
+
+  /** A server time in microseconds that increases with every write; 0 if the row is absent. */
+  public long version() {
+    return version;
+  }
+
+  public boolean exists() {
+    return version != 0;
+  }
+
+  /** The value that fenced transactions check: see {@link Fence}. */
+  public long fence() {
+    return fence;
+  }
+
+  /** The stored bytes, which the caller must not modify. */
+  public byte[] state() {
+    return state;
+  }
+
+  public List<Entry> entries() {
+    return entries;
+  }
+
+  Fields header() {
+    return header;
+  }
+
+  List<Fields> history() {
+    return history;
+  }
+
+  /** Whether a session other than the given one has a waiting request. */
+  public boolean hasWaiterOtherThan(String session) {
+    return entries.stream().anyMatch(entry -> !entry.granted() && !entry.session().equals(session));
+  }
+}

@@ -1,0 +1,111 @@
+package dev.holdfast.jdbc.table;
+
+import java.sql.Connection;
+import java.sql.DatabaseMetaData;
+import java.sql.SQLException;
+
+/** The SQL that differs between the databases. */
+public enum Dialect {
+  POSTGRESQL(
+      "postgresql",
+      "(extract(epoch FROM clock_timestamp()) * 1000000)::bigint",
+      "pg_is_in_recovery()::int",
+      "concat(inet_server_addr(), ':', inet_server_port(), ' ', pg_postmaster_start_time())",
+      "substr(state, 1, %s) || %s || substr(state, %s)"),
+
+  /** MariaDB and MySQL, with InnoDB. The high bits of UUID_SHORT are the server's start time. */
+  MYSQL(
+      "mysql",
+      "TIMESTAMPDIFF(MICROSECOND, '1970-01-01', UTC_TIMESTAMP(6))",
+      "(CONCAT(@@global.read_only, @@global.innodb_read_only)"
+          + " NOT IN ('00', '0OFF', 'OFF0', 'OFFOFF'))",
+      "CONCAT(@@hostname, ':', @@port, ' ', UUID_SHORT() >> 24)",
+      "CONCAT(SUBSTR(state, 1, %s), %s, SUBSTR(state, %s))");
+
+  private static final int ROW_LOCK_WAIT_MILLIS = 100;
+  private static final int BLOCKED_ROW_WAIT_MILLIS = 10;
+
+  /** The name of the file with the table definitions. */
+  final String scriptName;
+
+  /** The server's time in microseconds since 1970, independent of any time zone. */
+  final String clock;
+
+  /** 1 on a replica, else 0. */
+  final String isReplica;
+
+  /** A text that changes when another server process responds. */
+  final String serverIdentity;
+
+  private final String spliceFormat;
+
+  Dialect(
+      String scriptName,
+      String clock,
+      String isReplica,
+      String serverIdentity,
+      String spliceFormat) {
+    this.scriptName = scriptName;
+    this.clock = clock;
+    this.isReplica = isReplica;
+    this.serverIdentity = serverIdentity;
+    this.spliceFormat = spliceFormat;
+  }
+
+  /**
+   * Returns the dialect of a connection, without a round trip.
+   *
+   * @throws UnusableDatabaseException if the database is not supported
+   */
+  public static Dialect of(Connection connection) throws SQLException {
+    DatabaseMetaData database = connection.getMetaData();
+    String product = database.getDatabaseProductName();
+    int version = 100 * database.getDatabaseMajorVersion() + database.getDatabaseMinorVersion();
+    // MySQL's driver reports a MariaDB server as MySQL, and some versions of it as 5.5.5.
+    boolean mariadbThroughMysqlDriver =
+        product.equals("MySQL") && database.getDatabaseProductVersion().contains("MariaDB");
+    if (product.equals("PostgreSQL") && version >= 1200) {
+      return POSTGRESQL;
+    }
+    if ((product.equals("MariaDB") && version >= 1006)
+        || (product.equals("MySQL") && version >= 800)
+        || mariadbThroughMysqlDriver) {
+      return MYSQL;
+    }
+    throw new UnusableDatabaseException(
+        "it is %s %s, but locks need PostgreSQL 12, MariaDB 10.6, MySQL 8.0 or a later version"
+            .formatted(product, database.getDatabaseProductVersion()));
+  }
+
+  /** The expression for a state whose middle is replaced: see {@link RowWrite}. */
+  String splice(String headLength, String middle, String tailStart) {
+    return spliceFormat.formatted(headLength, middle, tailStart);
+  }
+
+  /**
+   * A true condition that every write includes. On PostgreSQL, it bounds the wait for row locks and
+   * makes the commit durable. Session settings would leak to other clients of a pooler.
+   *
+   * @param blocked whether the row was locked at the previous attempt
+   */
+  String writeSettings(boolean blocked) {
+    return this == MYSQL
+        ? "TRUE"
+        : "set_config('lock_timeout', '"
+            + (blocked ? BLOCKED_ROW_WAIT_MILLIS : ROW_LOCK_WAIT_MILLIS)
+            + "', true) || set_config('synchronous_commit',"
+            + " replace(current_setting('synchronous_commit'), 'off', 'on'), true) IS NOT NULL";
+  }
+
+  /** Whether a statement was rolled back because of another transaction, and may be retried. */
+  public static boolean isContention(SQLException error) {
+    String state = String.valueOf(error.getSQLState());
+    // Serialization failure, deadlock and lock timeout; then InnoDB's lock timeout and MariaDB's
+    // snapshot conflict.
+    return state.equals("40001")
+        || state.equals("40P01")
+        || state.equals("55P03")
+        || error.getErrorCode() == 1205
+        || error.getErrorCode() == 1020;
+  }
+}

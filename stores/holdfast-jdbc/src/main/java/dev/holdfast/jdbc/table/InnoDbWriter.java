@@ -1,0 +1,134 @@
+package dev.holdfast.jdbc.table;
+
+import dev.holdfast.jdbc.state.Row;
+import dev.holdfast.jdbc.state.RowKey;
+import dev.holdfast.jdbc.table.Snapshot.StoredRow;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/** Writes rows on MariaDB and MySQL, where a statement reports only how many rows it wrote. */
+final class InnoDbWriter extends RowWriter {
+
+  private final RowReader reader;
+
+  InnoDbWriter(Tables tables) {
+    super(tables);
+    reader = tables.reader();
+  }
+
+  @Override
+  public boolean reportsEachRow() {
+    return false;
+  }
+
+  @Override
+  List<Outcome> execute(List<RowWrite> writes, Condition condition) throws SQLException {
+    RowWrite first = writes.get(0);
+    boolean update = first.before().exists();
+    if (update && writes.size() == 1) {
+      return condition.blocked() && !canLock(first)
+          ? List.of(Outcome.BLOCKED)
+          : updateOne(first, condition);
+    }
+    int count = update ? updateMany(writes, condition) : insert(writes, condition);
+    if (count == 0 || count == writes.size()) {
+      return Collections.nCopies(writes.size(), count == 0 ? Outcome.CONFLICT : Outcome.WRITTEN);
+    }
+    return readBack(writes, count);
+  }
+
+  /** InnoDB's shortest lock timeout is a second, for which one row would delay all others. */
+  private boolean canLock(RowWrite write) throws SQLException {
+    String probe = "SELECT 1 FROM " + names.resource() + " WHERE name = ? FOR UPDATE SKIP LOCKED";
+    return !sql.query(probe, row -> true, write.name()).isEmpty();
+  }
+
+  private int insert(List<RowWrite> writes, Condition condition) throws SQLException {
+    List<Object> values = new ArrayList<>();
+    for (RowWrite write : writes) {
+      Row row = write.after();
+      values.addAll(List.of(write.name(), row.version(), row.fence(), row.state()));
+    }
+    return sql.update(
+        ("INSERT IGNORE INTO " + names.resource() + " (name, version, fence, state)")
+            + " SELECT * FROM (SELECT ? n, ? v, ? f, ? s"
+            + " UNION ALL SELECT ?, ?, ?, ?".repeat(writes.size() - 1)
+            + (") w WHERE " + text(condition)),
+        values,
+        parameters(condition));
+  }
+
+  private int updateMany(List<RowWrite> writes, Condition condition) throws SQLException {
+    List<byte[]> keys = writes.stream().map(RowWrite::name).toList();
+    String number = caseByName(writes, "?");
+    return sql.update(
+        ("UPDATE " + names.resource() + " FORCE INDEX (PRIMARY)")
+            + (" SET version = " + number + ", fence = " + number)
+            + (", state = " + caseByName(writes, dialect.splice("?", "?", "?")))
+            + (" WHERE name IN " + Sql.placeholders(keys) + " AND version = " + number)
+            + (" AND " + text(condition)),
+        byName(writes, write -> List.of(write.after().version())),
+        byName(writes, write -> List.of(write.after().fence())),
+        byName(writes, write -> List.of(write.headLength(), write.middle(), write.tailStart())),
+        keys,
+        byName(writes, write -> List.of(write.before().version())),
+        parameters(condition));
+  }
+
+  private static String caseByName(List<RowWrite> writes, String value) {
+    return "CASE name" + (" WHEN ? THEN " + value).repeat(writes.size()) + " END";
+  }
+
+  private static List<Object> byName(
+      List<RowWrite> writes, Function<RowWrite, List<Object>> values) {
+    List<Object> parameters = new ArrayList<>();
+    for (RowWrite write : writes) {
+      parameters.add(write.name());
+      parameters.addAll(values.apply(write));
+    }
+    return parameters;
+  }
+
+  /**
+   * Finds out which rows were written. A row that another client has changed, before or after the
+   * statement, stays unknown unless the count decides it.
+   */
+  private List<Outcome> readBack(List<RowWrite> writes, int count) {
+    Map<RowKey, StoredRow> rows;
+    try {
+      List<RowKey> keys = writes.stream().map(write -> write.after().key()).toList();
+      rows = reader.read(keys, List.of(), List.of()).rows();
+    } catch (SQLException unreadable) {
+      // Not rethrown: a contention error would claim that the statement wrote nothing.
+      return Collections.nCopies(writes.size(), Outcome.UNKNOWN);
+    }
+    List<Outcome> outcomes = new ArrayList<>();
+    writes.forEach(write -> outcomes.add(compare(write, rows.get(write.after().key()))));
+    int unexplained = count - Collections.frequency(outcomes, Outcome.WRITTEN);
+    if (unexplained == 0) {
+      Collections.replaceAll(outcomes, Outcome.UNKNOWN, Outcome.CONFLICT);
+    } else if (unexplained == Collections.frequency(outcomes, Outcome.UNKNOWN)) {
+      Collections.replaceAll(outcomes, Outcome.UNKNOWN, Outcome.WRITTEN);
+    }
+    return outcomes;
+  }
+
+  private static Outcome compare(RowWrite write, @Nullable StoredRow stored) {
+    // A version below the one written, or no row, shows that the write did not happen.
+    if (stored == null || stored.version() < write.after().version()) {
+      return Outcome.CONFLICT;
+    }
+    if (stored.version() > write.after().version()) {
+      return Outcome.UNKNOWN;
+    }
+    return Arrays.equals(stored.state(), write.after().state())
+        ? Outcome.WRITTEN
+        : Outcome.CONFLICT;
+  }
+}

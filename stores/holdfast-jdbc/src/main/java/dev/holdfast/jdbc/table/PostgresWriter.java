@@ -1,0 +1,84 @@
+package dev.holdfast.jdbc.table;
+
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.function.ToLongFunction;
+
+/** Writes rows on PostgreSQL, where one statement inserts and updates, and reports each row. */
+final class PostgresWriter extends RowWriter {
+
+  // Returns positions instead of names. The server commits after it has sent the result, so a
+  // result that exceeds the socket's buffer would keep the rows locked while the client is paused.
+  private static final String WRITE_MANY =
+      """
+      WITH w AS (
+        SELECT * FROM unnest(?::bytea[], ?::int8[], ?::int8[], ?::int8[], ?::int8[], ?::bytea[],
+          ?::int8[]) WITH ORDINALITY AS w (name, expected, version, fence, head, middle, tail, n)
+        WHERE %2$s),
+      updated AS (
+        UPDATE %1$s r SET version = w.version, fence = w.fence, state = %3$s
+        FROM w WHERE r.name = w.name AND r.version = w.expected RETURNING w.n),
+      inserted AS (
+        INSERT INTO %1$s (name, version, fence, state)
+        SELECT name, version, fence, middle FROM w WHERE expected = 0
+        ON CONFLICT DO NOTHING RETURNING name)
+      SELECT n FROM updated UNION ALL SELECT n FROM w JOIN inserted USING (name)
+      """;
+
+  PostgresWriter(Tables tables) {
+    super(tables);
+  }
+
+  @Override
+  public boolean reportsEachRow() {
+    return true;
+  }
+
+  @Override
+  List<Outcome> execute(List<RowWrite> writes, Condition condition) throws SQLException {
+    if (writes.size() > 1) {
+      return writeMany(writes, condition);
+    }
+    RowWrite write = writes.get(0);
+    return write.before().exists() ? updateOne(write, condition) : insertOne(write, condition);
+  }
+
+  private List<Outcome> insertOne(RowWrite write, Condition condition) throws SQLException {
+    return outcomeOf(
+        sql.update(
+            ("INSERT INTO " + names.resource() + " (name, version, fence, state)")
+                + (" SELECT ?, ?, ?, ? WHERE " + text(condition) + " ON CONFLICT DO NOTHING"),
+            write.name(),
+            write.after().version(),
+            write.after().fence(),
+            write.middle(),
+            parameters(condition)));
+  }
+
+  private List<Outcome> writeMany(List<RowWrite> writes, Condition condition) throws SQLException {
+    List<Integer> written =
+        sql.query(
+            WRITE_MANY.formatted(
+                names.resource(),
+                text(condition),
+                dialect.splice("w.head::int", "w.middle", "w.tail::int")),
+            row -> row.getInt(1),
+            writes.stream().map(RowWrite::name).toArray(byte[][]::new),
+            column(writes, write -> write.before().version()),
+            column(writes, write -> write.after().version()),
+            column(writes, write -> write.after().fence()),
+            column(writes, RowWrite::headLength),
+            writes.stream().map(RowWrite::middle).toArray(byte[][]::new),
+            column(writes, RowWrite::tailStart),
+            parameters(condition));
+    List<Outcome> outcomes = new ArrayList<>(Collections.nCopies(writes.size(), Outcome.CONFLICT));
+    written.forEach(position -> outcomes.set(position - 1, Outcome.WRITTEN));
+    return outcomes;
+  }
+
+  private static Long[] column(List<RowWrite> writes, ToLongFunction<RowWrite> value) {
+    return writes.stream().map(value::applyAsLong).toArray(Long[]::new);
+  }
+}

@@ -1,0 +1,129 @@
+package dev.holdfast.jdbc.table;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import dev.holdfast.jdbc.state.Entry;
+import dev.holdfast.jdbc.state.Row;
+import dev.holdfast.jdbc.state.RowKey;
+import dev.holdfast.jdbc.table.Snapshot.StoredRow;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/** Reads rows of the resource table, and the sessions that they name. */
+public final class RowReader {
+
+  /**
+   * The summary of a row in a scan.
+   *
+   * @param name the stored key
+   * @param size the length of its state
+   * @param age the microseconds since its last write
+   * @param matches whether its state contains the searched text
+   */
+  @SuppressWarnings("ArrayRecordComponent") // Never compared or modified.
+  public record Summary(byte[] name, int size, long age, boolean matches) {}
+
+  /** The maximum number of rows in a page of a scan. */
+  public static final int PAGE_SIZE = 500;
+
+  private static final int SESSIONS_PER_STATEMENT_MAX = 1024;
+  private static final byte[] NO_KEY = {};
+
+  // The first column of a snapshot's result, which says what the other columns contain.
+  private static final int RESOURCE = 0;
+  private static final int SESSION = 1;
+  private static final int SERVER = 2;
+
+  private final Sql sql;
+  private final Dialect dialect;
+  private final TableNames names;
+
+  RowReader(Sql sql, Dialect dialect, TableNames names) {
+    this.sql = sql;
+    this.dialect = dialect;
+    this.names = names;
+  }
+
+  /**
+   * Reads rows and sessions in one statement.
+   *
+   * @param cachedVersions versions whose state the caller has, and which is therefore not sent
+   * @throws UnusableDatabaseException if a replica responds, on which a live session may be absent
+   */
+  public Snapshot read(
+      Collection<RowKey> keys, Collection<Long> cachedVersions, Collection<String> sessions)
+      throws SQLException {
+    List<byte[]> rowKeys = Sql.padded(keys.stream().map(RowKey::bytes).toList(), NO_KEY);
+    List<Long> versions = new ArrayList<>(cachedVersions);
+    versions.addAll(Collections.nCopies(rowKeys.size() - versions.size(), 0L));
+    List<byte[]> ids = Sql.padded(sessions.stream().map(SessionTable::bytes).toList(), NO_KEY);
+    String text =
+        ("SELECT " + RESOURCE + ", name, version, fence,")
+            + (" CASE WHEN version IN " + Sql.placeholders(versions) + " THEN NULL ELSE state END")
+            + (" FROM " + names.resource() + " WHERE name IN " + Sql.placeholders(rowKeys))
+            + (" UNION ALL SELECT " + SESSION + ", id, expires, 0, NULL")
+            + (" FROM " + names.session() + " WHERE id IN " + Sql.placeholders(ids))
+            + (" UNION ALL SELECT " + SERVER + ", NULL, ")
+            + (dialect.clock + ", " + dialect.isReplica + ", NULL");
+    Map<RowKey, StoredRow> rows = new HashMap<>();
+    Map<String, Long> expiries = new HashMap<>();
+    sessions.forEach(session -> expiries.put(session, 0L));
+    List<Long> clocks =
+        sql.query(text, result -> collect(result, rows, expiries), versions, rowKeys, ids);
+    return new Snapshot(rows, expiries, Collections.max(clocks));
+  }
+
+  /** Adds a result row to its map. Returns the clock, or 0 if this row does not have it. */
+  private static long collect(
+      ResultSet result, Map<RowKey, StoredRow> rows, Map<String, Long> expiries)
+      throws SQLException {
+    int type = result.getInt(1);
+    if (type == RESOURCE) {
+      StoredRow row = new StoredRow(result.getLong(3), result.getLong(4), result.getBytes(5));
+      RowKey.parse(result.getBytes(2)).ifPresent(key -> rows.put(key, row));
+    } else if (type == SESSION) {
+      expiries.put(new String(result.getBytes(2), UTF_8), result.getLong(3));
+    } else if (result.getLong(4) != 0) {
+      throw UnusableDatabaseException.replica();
+    }
+    return type == SERVER ? result.getLong(3) : 0;
+  }
+
+  /**
+   * Adds the sessions that the rows name and the map lacks. They are read after the rows, so a
+   * session that has just been opened never looks absent.
+   */
+  public void addSessions(Collection<Row> rows, Map<String, Long> expiries) throws SQLException {
+    Set<String> missing = new HashSet<>();
+    for (Row row : rows) {
+      for (Entry entry : row.entries()) {
+        if (!expiries.containsKey(entry.session())) {
+          missing.add(entry.session());
+        }
+      }
+    }
+    List<String> ids = List.copyOf(missing);
+    for (int from = 0; from < ids.size(); from += SESSIONS_PER_STATEMENT_MAX) {
+      int to = Math.min(ids.size(), from + SESSIONS_PER_STATEMENT_MAX);
+      expiries.putAll(read(List.of(), List.of(), ids.subList(from, to)).sessionExpiries());
+    }
+  }
+
+  /** Summarizes the next {@link #PAGE_SIZE} rows in key order. */
+  public List<Summary> scan(byte[] afterName, String searchedText) throws SQLException {
+    return sql.query(
+        "SELECT name, length(state), %s - version, POSITION(? IN state) FROM %s WHERE name > ? ORDER BY name LIMIT %s"
+            .formatted(dialect.clock, names.resource(), PAGE_SIZE),
+        row -> new Summary(row.getBytes(1), row.getInt(2), row.getLong(3), row.getInt(4) > 0),
+        searchedText.getBytes(UTF_8),
+        afterName);
+  }
+}

@@ -1,0 +1,113 @@
+package dev.holdfast.jdbc.table;
+
+import java.sql.SQLException;
+import java.util.Collections;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Writes rows with compare-and-set. Each write is one auto-commit statement, so a paused client
+ * never holds a row lock.
+ */
+public abstract sealed class RowWriter permits PostgresWriter, InnoDbWriter {
+
+  /** What happened to one row of a statement. */
+  public enum Outcome {
+    WRITTEN,
+    /** Not written: the row has another version, or the {@link Condition} was false. */
+    CONFLICT,
+    /** Not written: another transaction has locked this row or another row of the statement. */
+    BLOCKED,
+    UNKNOWN
+  }
+
+  /**
+   * What must hold for a statement to write anything.
+   *
+   * @param notAfter the server time after which a delayed statement has no effect. This keeps it
+   *     from recreating a swept row, and keeps sequence numbers close to the clock.
+   * @param session a session that must be unexpired, because it was not read; or null
+   * @param blocked whether the row may be locked, so that the statement should not wait for it
+   */
+  public record Condition(long notAfter, @Nullable String session, boolean blocked) {}
+
+  final Sql sql;
+  final Dialect dialect;
+  final TableNames names;
+
+  RowWriter(Tables tables) {
+    sql = tables.sql();
+    dialect = tables.dialect();
+    names = tables.names();
+  }
+
+  /**
+   * Whether a statement reports the outcome of each row. If not, inserts and updates must be
+   * separate statements, and rows that other clients are likely to change should be written singly.
+   */
+  public abstract boolean reportsEachRow();
+
+  abstract List<Outcome> execute(List<RowWrite> writes, Condition condition) throws SQLException;
+
+  /** Writes rows in one statement, and returns their outcomes in the same order. */
+  public final List<Outcome> write(List<RowWrite> writes, Condition condition) throws SQLException {
+    try {
+      return execute(writes, condition);
+    } catch (SQLException error) {
+      if (!Dialect.isContention(error)) {
+        throw error;
+      }
+      return Collections.nCopies(writes.size(), Outcome.BLOCKED);
+    }
+  }
+
+  /** Deletes those of the rows that are unused and older than the given age. */
+  public final int deleteUnused(List<byte[]> keys, long ageMicros) throws SQLException {
+    List<byte[]> padded = Sql.padded(keys, new byte[0]);
+    return sql.update(
+        "DELETE FROM %s WHERE name IN %s AND length(state) = 0 AND version < %s - ? AND %s"
+            .formatted(
+                names.resource(),
+                Sql.placeholders(padded),
+                dialect.clock,
+                dialect.writeSettings(false)),
+        padded,
+        ageMicros);
+  }
+
+  final List<Outcome> updateOne(RowWrite write, Condition condition) throws SQLException {
+    return outcomeOf(
+        sql.update(
+            ("UPDATE " + names.resource() + " SET version = ?, fence = ?, state = ")
+                + dialect.splice("?", "?", "?")
+                + (" WHERE name = ? AND version = ? AND " + text(condition)),
+            write.after().version(),
+            write.after().fence(),
+            write.headLength(),
+            write.middle(),
+            write.tailStart(),
+            write.name(),
+            write.before().version(),
+            parameters(condition)));
+  }
+
+  static List<Outcome> outcomeOf(int updateCount) {
+    return List.of(updateCount == 1 ? Outcome.WRITTEN : Outcome.CONFLICT);
+  }
+
+  final String text(Condition condition) {
+    String common = dialect.writeSettings(condition.blocked()) + " AND " + dialect.clock + " < ?";
+    return condition.session() == null
+        ? common
+        : common
+            + (" AND EXISTS (SELECT 1 FROM " + names.session())
+            + (" WHERE id = ? AND expires > " + dialect.clock + ")");
+  }
+
+  static List<Object> parameters(Condition condition) {
+    String session = condition.session();
+    return session == null
+        ? List.of(condition.notAfter())
+        : List.of(condition.notAfter(), SessionTable.bytes(session));
+  }
+}

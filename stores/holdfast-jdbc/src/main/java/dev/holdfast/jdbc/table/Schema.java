@@ -1,0 +1,164 @@
+package dev.holdfast.jdbc.table;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.sql.SQLException;
+import java.util.List;
+import java.util.Objects;
+
+/** Creates the tables, and verifies that a database can hold locks safely. */
+public final class Schema {
+
+  private static final int CREATE_ATTEMPTS_MAX = 3;
+
+  private final Tables tables;
+  private final Sql sql;
+  private final TableNames names;
+
+  public Schema(Tables tables) {
+    this.tables = tables;
+    this.sql = tables.sql();
+    this.names = tables.names();
+  }
+
+  /** Returns the statements that create the tables unless they exist. */
+  public static String script(Dialect dialect, TableNames names) {
+    String resource = scriptPath(dialect);
+    try (InputStream in = Schema.class.getResourceAsStream("/" + resource)) {
+      return new String(Objects.requireNonNull(in, resource).readAllBytes(), UTF_8)
+          .replace(TableNames.DEFAULT.prefix() + "_", names.prefix() + "_");
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  private static String scriptPath(Dialect dialect) {
+    return "dev/holdfast/jdbc/schema/" + dialect.scriptName + ".sql";
+  }
+
+  /** Creates missing tables. Needs no DDL privilege if both exist. */
+  public void create() throws SQLException {
+    for (int attempt = 1; !exists(names.session()) || !exists(names.resource()); attempt++) {
+      try {
+        for (String statement : script(tables.dialect(), names).strip().split(";", -1)) {
+          if (!statement.isEmpty()) {
+            sql.update(statement);
+          }
+        }
+        return;
+      } catch (SQLException error) {
+        // On PostgreSQL, IF NOT EXISTS fails if another client creates the table concurrently.
+        boolean lostRace =
+            List.of("23505", "42P07", "42710").contains(String.valueOf(error.getSQLState()));
+        if (!lostRace || attempt == CREATE_ATTEMPTS_MAX) {
+          throw error;
+        }
+      }
+    }
+  }
+
+  private boolean exists(String table) throws SQLException {
+    if (tables.dialect() == Dialect.POSTGRESQL) {
+      return sql.text("SELECT (to_regclass(?) IS NOT NULL)::int", table).equals("1");
+    }
+    return !mysqlCatalog("engine", "tables", "TRUE", table).isEmpty();
+  }
+
+  /** Refuses a replica, and a cluster in which several servers accept conflicting writes. */
+  public void verifyPrimary() throws SQLException {
+    if (!sql.text("SELECT " + tables.dialect().isReplica).equals("0")) {
+      throw UnusableDatabaseException.replica();
+    }
+    if (tables.dialect() == Dialect.POSTGRESQL) {
+      return;
+    }
+    List<String> settings =
+        sql.query(
+            "SHOW GLOBAL VARIABLES WHERE Variable_name IN"
+                + " ('wsrep_on', 'group_replication_single_primary_mode')",
+            row -> row.getString(1) + "=" + row.getString(2));
+    for (String setting : List.of("wsrep_on=ON", "group_replication_single_primary_mode=OFF")) {
+      if (settings.contains(setting)) {
+        throw new UnusableDatabaseException(
+            "it is part of a multi-primary cluster (%s), whose reads can be stale and whose row locks are local; use a database with a single primary"
+                .formatted(setting));
+      }
+    }
+  }
+
+  /** Verifies the tables, their indexes and this user's privileges. */
+  public void verifyTables() throws SQLException {
+    verifyTable(names.session(), "id", "expires");
+    verifyTable(names.resource(), "name", "version");
+    if (tables.dialect() == Dialect.POSTGRESQL) {
+      // Only a change of an indexed column waits for FOR KEY SHARE, on which fencing relies.
+      require(
+          hasUniqueIndex(names.resource(), "name,fence"),
+          "the table %1$s has no unique index on (name, fence), which fencing needs; run ALTER TABLE %1$s ADD UNIQUE (name, fence)"
+              .formatted(names.resource()));
+    } else {
+      // INSERT IGNORE would truncate values that do not fit.
+      String tooSmall =
+          "column_name IN ('name', 'state') AND (character_set_name IS NOT NULL"
+              + " OR character_maximum_length < IF(column_name = 'name', 1025, 16777215))";
+      require(
+          mysqlCatalog("column_name", "columns", tooSmall, names.resource()).isEmpty(),
+          "the table %s must have the columns name VARBINARY(1025) and state MEDIUMBLOB"
+              .formatted(names.resource()));
+    }
+  }
+
+  private void verifyTable(String table, String key, String number) throws SQLException {
+    require(
+        exists(table),
+        "the table %s does not exist, or this user has no privileges on it; add the option createTables=true, or run %s from the holdfast-jdbc jar"
+            .formatted(table, scriptPath(tables.dialect())));
+    require(
+        hasUniqueIndex(table, key), "the table %s has no primary key on %s".formatted(table, key));
+    if (tables.dialect() == Dialect.MYSQL) {
+      require(
+          mysqlCatalog("engine", "tables", "TRUE", table).equals(List.of("InnoDB")),
+          "the table %1$s is not transactional; run ALTER TABLE %1$s ENGINE = InnoDB"
+              .formatted(table));
+    }
+    // These match no row, but fail if a privilege is missing.
+    sql.update("UPDATE %1$s SET %2$s = %2$s WHERE 1 = 0".formatted(table, number));
+    sql.update("DELETE FROM %s WHERE 1 = 0".formatted(table));
+    sql.update("INSERT INTO %1$s SELECT * FROM %1$s WHERE 1 = 0".formatted(table));
+  }
+
+  private boolean hasUniqueIndex(String table, String columns) throws SQLException {
+    if (tables.dialect() == Dialect.MYSQL) {
+      return mysqlCatalog(
+              "column_name", "statistics", "index_name = 'PRIMARY' AND sub_part IS NULL", table)
+          .equals(List.of(columns));
+    }
+    return sql.query(
+            "SELECT (SELECT string_agg(attname, ',' ORDER BY attname DESC) FROM pg_attribute"
+                + " WHERE attrelid = indrelid AND attnum = ANY (indkey[0:indnkeyatts - 1]))"
+                + " FROM pg_index WHERE indrelid = to_regclass(?) AND indisunique AND indisvalid"
+                + " AND indimmediate AND indpred IS NULL AND indexprs IS NULL",
+            row -> String.valueOf(row.getString(1)),
+            table)
+        .contains(columns);
+  }
+
+  private List<String> mysqlCatalog(String column, String view, String condition, String table)
+      throws SQLException {
+    int dot = table.indexOf('.');
+    return sql.query(
+        "SELECT %s FROM information_schema.%s WHERE table_schema = %s AND table_name = ? AND %s"
+            .formatted(column, view, dot < 0 ? "DATABASE()" : "?", condition),
+        row -> String.valueOf(row.getString(1)),
+        dot < 0 ? List.of(table) : List.of(table.substring(0, dot), table.substring(dot + 1)));
+  }
+
+  private static void require(boolean condition, String problem) throws SQLException {
+    if (!condition) {
+      throw new UnusableDatabaseException(problem);
+    }
+  }
+}

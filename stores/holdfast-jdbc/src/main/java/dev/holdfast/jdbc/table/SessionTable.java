@@ -1,0 +1,88 @@
+package dev.holdfast.jdbc.table;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.concurrent.TimeUnit.MICROSECONDS;
+
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.List;
+
+/**
+ * The statements on the session table.
+ *
+ * <p>A session is dead only once its row is absent. A read may show it as expired while a renewal
+ * is committing, but a conditional DELETE waits for that renewal and then matches nothing. Ids are
+ * never reused, so absence is permanent.
+ */
+public final class SessionTable {
+
+  private final Sql sql;
+  private final String table;
+  private final String clock;
+  private final String settings;
+
+  SessionTable(Sql sql, Dialect dialect, String table) {
+    this.sql = sql;
+    this.table = table;
+    this.clock = dialect.clock;
+    this.settings = dialect.writeSettings(false);
+  }
+
+  static byte[] bytes(String id) {
+    return id.getBytes(UTF_8);
+  }
+
+  public void insert(String id, Duration ttl) throws SQLException {
+    sql.update(
+        "INSERT INTO %s (id, expires) SELECT ?, %s + ? FROM (SELECT 1) one WHERE %s"
+            .formatted(table, clock, settings),
+        bytes(id),
+        micros(ttl));
+  }
+
+  /**
+   * Extends an unexpired session; returns false if there is none. The expiry always changes,
+   * because some drivers count only modified rows.
+   */
+  public boolean renew(String id, Duration ttl) throws SQLException {
+    return sql.update(
+            "UPDATE %1$s SET expires = GREATEST(expires + 1, %2$s + ?) WHERE id = ? AND expires > %2$s AND %3$s"
+                .formatted(table, clock, settings),
+            micros(ttl),
+            bytes(id))
+        == 1;
+  }
+
+  private static long micros(Duration ttl) {
+    return MICROSECONDS.convert(ttl) + 1;
+  }
+
+  /** Deletes a session; returns whether it existed. */
+  public boolean delete(String id) throws SQLException {
+    return sql.update("DELETE FROM %s WHERE id = ? AND %s".formatted(table, settings), bytes(id))
+        == 1;
+  }
+
+  /** Deletes those of the sessions that have expired, unless one of their rows is locked. */
+  public void reap(Collection<String> ids) throws SQLException {
+    List<byte[]> keys = Sql.padded(ids.stream().map(SessionTable::bytes).toList(), new byte[0]);
+    try {
+      sql.update(
+          "DELETE FROM %s WHERE id IN %s AND expires <= %s AND %s"
+              .formatted(table, Sql.placeholders(keys), clock, settings),
+          keys);
+    } catch (SQLException error) {
+      if (!Dialect.isContention(error)) {
+        throw error;
+      }
+    }
+  }
+
+  public List<String> expired(int limit) throws SQLException {
+    return sql.query(
+        "SELECT id FROM %s WHERE expires <= %s LIMIT ?".formatted(table, clock),
+        row -> new String(row.getBytes(1), UTF_8),
+        limit);
+  }
+}

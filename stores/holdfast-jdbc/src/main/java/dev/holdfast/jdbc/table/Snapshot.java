@@ -1,0 +1,47 @@
+package dev.holdfast.jdbc.table;
+
+import dev.holdfast.jdbc.state.Row;
+import dev.holdfast.jdbc.state.RowKey;
+import java.util.Map;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Rows, sessions and the server's clock, as one statement read them.
+ *
+ * @param rows the requested rows that exist
+ * @param sessionExpiries the expiry of each requested session; 0 if its row is absent
+ * @param clock the server's time in microseconds
+ */
+public record Snapshot(Map<RowKey, StoredRow> rows, Map<String, Long> sessionExpiries, long clock) {
+
+  /** An unparsed row. Its state is null if the reader claimed to have this version. */
+  @SuppressWarnings("ArrayRecordComponent") // Never compared or modified.
+  public record StoredRow(long version, long fence, byte @Nullable [] state) {}
+
+  /**
+   * Parses a row that was read without cached versions.
+   *
+   * @throws dev.holdfast.jdbc.state.RefusedChangeException if its format is unknown
+   */
+  public Row row(RowKey key) {
+    return Objects.requireNonNull(row(key, Row.absent(key)));
+  }
+
+  /**
+   * Parses a row, or returns the cached one if it is current.
+   *
+   * @return null if the state was omitted because another cached row has the same version
+   * @throws dev.holdfast.jdbc.state.RefusedChangeException if its format is unknown
+   */
+  public @Nullable Row row(RowKey key, Row cached) {
+    StoredRow stored = rows.get(key);
+    if (stored == null) {
+      return Row.absent(key);
+    }
+    if (stored.state() == null) {
+      return stored.version() == cached.version() ? cached : null;
+    }
+    return Row.parse(key, stored.version(), stored.fence(), stored.state());
+  }
+}

@@ -1,0 +1,117 @@
+package dev.holdfast.jdbc.state;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.holdfast.LockView.Party;
+import dev.holdfast.spi.LatchRequest;
+import dev.holdfast.spi.PermitsChange;
+import dev.holdfast.spi.PermitsChange.Action;
+import dev.holdfast.spi.Request;
+import dev.holdfast.spi.RequestId;
+import dev.holdfast.spi.ResourceId;
+import dev.holdfast.spi.ResourceKind;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Consumer;
+import org.junit.jupiter.api.Test;
+
+/** Pins the stored text, which clients of different releases share. */
+class StoredFormatTest {
+
+  private static final long NOW = 1_000_000;
+  private static final Party PARTY = new Party("shop", "web 1", 7, "main", "50%\noff");
+
+  private static Draft draft(Row row) {
+    return new Draft(row, NOW, Map.of("a-1", 2 * NOW, "b-1", 2 * NOW), 0);
+  }
+
+  private static Draft empty(ResourceId resource) {
+    return draft(Row.absent(RowKey.of(resource)));
+  }
+
+  private static String text(Draft draft) {
+    return new String(draft.toRow().state(), UTF_8);
+  }
+
+  private static void request(Draft draft, String session, String id, int units) {
+    Request request =
+        new Request(
+            new RequestId(id),
+            draft.key().resource(),
+            units,
+            true,
+            false,
+            Optional.empty(),
+            "",
+            "");
+    LockRules.request(draft, session, PARTY, request, true);
+  }
+
+  @Test
+  void lock_listsItsHolderAndWaiter() {
+    Draft draft = empty(new ResourceId(ResourceKind.LOCK, "é"));
+    request(draft, "a-1", "r1", Request.ALL);
+    request(draft, "b-1", "r2", 1);
+    LockRules.holdAtLeast(draft, new RequestId("r1"), Duration.ofSeconds(2));
+    LockRules.startLeaseTime(draft, new RequestId("r1"), Duration.ofSeconds(3));
+    LockRules.release(draft, "a-1", new RequestId("r1"));
+
+    String party = "client=shop host=web%201 pid=7 thread=main note=50%25%0Aoff";
+    assertThat(draft.key().bytes()).isEqualTo("Lé".getBytes(UTF_8));
+    assertThat(draft.toRow().fence()).isEqualTo(NOW << 10);
+    assertThat(text(draft).lines())
+        .containsExactly(
+            "v=1",
+            "id=r1 session=a-1 units=2147483647 "
+                + party
+                + " since=1000000 seq=1000000 hold=3000001 deadline=4000001 released=1",
+            "id=r2 session=b-1 units=1 since=1000000 " + party);
+  }
+
+  @Test
+  void semaphore_hasItsPermitsAndChanges() {
+    ResourceId semaphore = new ResourceId(ResourceKind.SEMAPHORE, "s");
+    Draft draft = empty(semaphore);
+    PermitRules.change(draft, new PermitsChange(new RequestId("c1"), semaphore, Action.SET, 0));
+
+    assertThat(draft.key().bytes()).isEqualTo("Ss".getBytes(UTF_8));
+    assertThat(text(draft)).isEqualTo("v=1 permits=0\ndone=c1 at=1000000\n");
+  }
+
+  @Test
+  void latch_keepsTheOutcomeOfASubscription_afterItsDeletion() {
+    ResourceId latch = new ResourceId(ResourceKind.LATCH, "c");
+    Draft draft = empty(latch);
+    Consumer<LatchRequest> send = request -> LatchRules.execute(draft, "a-1", request, id -> false);
+    send.accept(new LatchRequest.SetCount(new RequestId("set"), latch, 0, 2));
+    send.accept(new LatchRequest.Await(new RequestId("w"), latch));
+    send.accept(new LatchRequest.CountDown(new RequestId("d1"), latch, NOW));
+
+    assertThat(draft.key().bytes()).isEqualTo("Cc".getBytes(UTF_8));
+    assertThat(text(draft).lines())
+        .containsExactly(
+            "v=1 round=1000000 from=1000000 by=set count=1",
+            "id=w session=a-1 round=1000000",
+            "done=d1 at=1000000");
+
+    send.accept(new LatchRequest.CountDown(new RequestId("d2"), latch, NOW));
+    send.accept(new LatchRequest.Delete(new RequestId("x"), latch, NOW));
+    assertThat(text(draft)).isEqualTo("v=1\nid=w session=a-1 round=1000000 end=zero\n");
+  }
+
+  @Test
+  void fence_admitsOnlyGrantsThatNoConflictingGrantHasFollowed() {
+    long writer = Fence.afterExclusiveGrant(10);
+    long readers = Fence.afterSharedGrant(Fence.afterSharedGrant(writer, 11), 12);
+
+    assertThat(Fence.admitsWriter(writer, 10)).isTrue();
+    assertThat(Fence.admitsWriter(readers, 10)).isFalse();
+    assertThat(Fence.admitsReader(readers, 10)).as("a downgraded writer").isTrue();
+    assertThat(Fence.admitsReader(readers, 12)).isTrue();
+    assertThat(Fence.admitsReader(readers, 9)).isFalse();
+    assertThat(Fence.admitsReader(writer, 12)).as("a grant that a restore has lost").isFalse();
+    assertThat(Fence.admitsReader(Fence.afterSharedGrant(0, 20), 12)).as("a swept row").isFalse();
+  }
+}
