@@ -28,7 +28,9 @@
  * compile without them; they may use a client named {@code locks} if the page's prose names it.
  *
  * <p>The addresses {@code redis://localhost:6379} and {@code localhost:2379} are replaced with
- * those of a Redis and an etcd server that the test starts.
+ * those of a Redis and an etcd server that the test starts. So is an address such as {@code
+ * postgresql://localhost/app}, with any login and database. That database has the lock tables,
+ * unless the snippet mentions {@code createTables}.
  */
 @NullMarked
 package dev.holdfast.verification.docs;
