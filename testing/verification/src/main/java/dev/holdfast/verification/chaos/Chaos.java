@@ -42,6 +42,7 @@ import picocli.CommandLine.Option;
       "  dev/chaos --duration 10m --names 3 --store redis-7.0",
       "  dev/chaos --duration 10m --store cluster --pace 500ms",
       "  dev/chaos --duration 10m --store redlock",
+      "  dev/chaos --duration 10m --store postgresql",
       "  dev/chaos --duration 20s --plant split      (must fail)",
       "  dev/chaos spring --duration 10m",
       "",
@@ -85,7 +86,8 @@ public final class Chaos implements Callable<Integer> {
       names = "--ttl",
       paramLabel = "TIME",
       description =
-          "TTL of the sessions. Default: 2s; 5s on etcd and zookeeper; 6s on sentinel and cluster.")
+          "TTL of the sessions. Default: 2s; 4s on postgresql and mariadb; 5s on etcd and"
+              + " zookeeper; 6s on sentinel and cluster.")
   private @Nullable Duration ttl;
 
   @Option(

@@ -91,7 +91,7 @@ record ChaosReport(
   List<String> lines() {
     Map<FaultKind, Long> leasesHeldThroughFault = new EnumMap<>(FaultKind.class);
     injected.keySet().stream()
-        .filter(kind -> kind == FaultKind.TERM || kind.changesTopology())
+        .filter(kind -> kind == FaultKind.TERM || kind.movesState())
         .forEach(kind -> leasesHeldThroughFault.put(kind, workerStats.get(kind.name())));
     return List.of(
         "duration        %d s".formatted(elapsed.toSeconds()),

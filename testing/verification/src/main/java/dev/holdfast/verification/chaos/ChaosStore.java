@@ -1,5 +1,6 @@
 package dev.holdfast.verification.chaos;
 
+import dev.holdfast.testing.server.DatabaseProgram;
 import dev.holdfast.testing.server.RedisVersion;
 import java.time.Duration;
 
@@ -33,7 +34,13 @@ public enum ChaosStore {
   ZOOKEEPER("zookeeper", 5),
 
   /** Five independent Redis 6.2 servers. */
-  REDLOCK("redlock", 2);
+  REDLOCK("redlock", 2),
+
+  /** One PostgreSQL server. */
+  POSTGRESQL("postgresql", 4),
+
+  /** One MariaDB server. */
+  MARIADB("mariadb", 4);
 
   private final String optionValue;
   private final Duration ttl;
@@ -66,6 +73,8 @@ public enum ChaosStore {
       case ETCD -> new EtcdServers(sessionTtl);
       case ZOOKEEPER -> new ZooKeeperServers();
       case REDLOCK -> new RedlockServers(sessionTtl);
+      case POSTGRESQL -> new SqlServers(DatabaseProgram.POSTGRESQL, sessionTtl);
+      case MARIADB -> new SqlServers(DatabaseProgram.MARIADB, sessionTtl);
     };
   }
 

@@ -55,6 +55,12 @@ enum FaultKind {
   SERVER_PAUSE(2),
   /** A server is restarted with its data; in a cluster, usually the leader. */
   SERVER_RESTART(1),
+  /** A database crashes and recovers from its log, sometimes after more than a TTL. */
+  SERVER_CRASH(3),
+  /** A database ends one or all of its client connections. */
+  BACKEND_TERMINATION(4),
+  /** Another transaction locks the row of a lock, as a fenced one does, for up to a TTL. */
+  ROW_LOCK(2),
   /** A server is cut off from the other servers, but not from its clients. */
   SERVER_PARTITION(3),
   /** One of several servers is restarted without its data. */
@@ -102,13 +108,14 @@ enum FaultKind {
     return this == LEADER_MOVE || EnumSet.range(CRASH_FAILOVER, MANUAL_FAILOVER).contains(this);
   }
 
-  boolean changesTopology() {
-    return isFailover() || this == SLOT_MOVE;
+  /** Whether the locks' state has to survive a move to another server process. */
+  boolean movesState() {
+    return isFailover() || this == SLOT_MOVE || this == SERVER_CRASH;
   }
 
   /** Whether this fault makes a lock unavailable to all workers for about a TTL. */
   boolean isBlocking() {
-    return this == TERM || this == PAUSE_BEFORE_WRITE || changesTopology();
+    return this == TERM || this == PAUSE_BEFORE_WRITE || movesState();
   }
 
   /** Whether a run must complete this fault at least once, if the fault applies to the run. */

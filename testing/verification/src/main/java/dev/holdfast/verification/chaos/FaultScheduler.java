@@ -150,8 +150,8 @@ final class FaultScheduler {
     Duration duration = Duration.ofNanos(random.nextLong(ttl.toNanos() / 2));
     for (FaultKind kind : candidates.stream().distinct().toList()) {
       if (isPossibleNow(kind, slot)) {
-        // Topology changes alternate between two cases: while a worker holds one lease at a
-        // breakpoint, and while the lock is being handed off normally.
+        // Failovers, slot moves and crashes alternate between two cases: while a worker holds one
+        // lease at a breakpoint, and while the lock is being handed off normally.
         boolean duringHeldLease =
             completed.getOrDefault(kind, 0L) % 2 == 0 && maySetBreakpoint(slot);
         start(new FaultParameters(kind, slot, lock, duration, random), duringHeldLease);
@@ -211,7 +211,7 @@ final class FaultScheduler {
     boolean usesBreakpoint =
         kind == FaultKind.TERM
             || kind == FaultKind.PAUSE_BEFORE_WRITE
-            || (kind.changesTopology() && duringHeldLease);
+            || (kind.movesState() && duringHeldLease);
     if (usesBreakpoint) {
       Location location =
           kind == FaultKind.PAUSE_BEFORE_WRITE ? Location.BEFORE_WRITE : Location.WORKING;

@@ -1,0 +1,103 @@
+package dev.holdfast.verification.chaos;
+
+import dev.holdfast.testing.server.DatabaseProgram;
+import dev.holdfast.testing.server.DatabaseServer;
+import java.time.Duration;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/** One PostgreSQL or MariaDB server, which syncs every commit to disk. */
+final class SqlServers implements StoreServers {
+
+  /** One in this many crashes outlasts the TTL, so that all sessions expire together. */
+  private static final int CRASHES_PER_LONG_OUTAGE = 4;
+
+  private final LockDatabase database;
+  private final Duration ttl;
+
+  SqlServers(DatabaseProgram program, Duration ttl) {
+    this.database = new LockDatabase(DatabaseServer.startDurable(program));
+    this.ttl = ttl;
+  }
+
+  @Override
+  public ProxyNetwork createNetwork() {
+    return ProxyNetwork.ofBytes(Stream.of(database.server().port()));
+  }
+
+  @Override
+  public String uri() {
+    return database.uri(database.server().port());
+  }
+
+  /** A worker with the planted bug {@code split} uses tables of its own. */
+  @Override
+  public String addressOptions() {
+    return "&createTables=true";
+  }
+
+  @Override
+  public Set<FaultKind> faults() {
+    return EnumSet.of(FaultKind.SERVER_CRASH, FaultKind.BACKEND_TERMINATION, FaultKind.ROW_LOCK);
+  }
+
+  @Override
+  public void addFaultSteps(FaultParameters params, FaultSequence fault) {
+    switch (params.kind()) {
+      case SERVER_CRASH -> {
+        boolean isLong = params.random().nextInt(CRASHES_PER_LONG_OUTAGE) == 0;
+        fault.applyFor(
+            isLong ? ttl.plus(params.duration()) : params.duration().dividedBy(2),
+            database.server()::crash,
+            database::restart);
+      }
+      case BACKEND_TERMINATION -> fault.awaitOrSkip(ttl, () -> terminateBackends(params));
+      case ROW_LOCK ->
+          fault
+              .run(() -> database.execute("BEGIN"))
+              .awaitOrSkip(ttl, () -> tryLockRow(params.lock()))
+              .delay(params.duration().multipliedBy(2))
+              .cleanup(() -> database.execute("ROLLBACK"));
+      default -> throw params.unsupported();
+    }
+  }
+
+  /** Ends one or all of the workers' connections. One that has already ended fails the attempt. */
+  private boolean terminateBackends(FaultParameters params) {
+    List<Long> ids =
+        database.numbers(
+            database.isPostgres()
+                ? "SELECT pid FROM pg_stat_activity"
+                    + " WHERE backend_type = 'client backend' AND pid <> pg_backend_pid()"
+                : "SELECT id FROM information_schema.processlist"
+                    + " WHERE db = DATABASE() AND id <> CONNECTION_ID()");
+    if (ids.isEmpty()) {
+      return false;
+    }
+    for (long id : params.random().nextBoolean() ? ids : List.of(params.pick(ids))) {
+      database.execute(
+          database.isPostgres() ? "SELECT pg_terminate_backend(" + id + ")" : "KILL " + id);
+    }
+    return true;
+  }
+
+  /** Takes the row lock of a fenced transaction, without waiting for a write in progress. */
+  private boolean tryLockRow(String lock) {
+    String mode = database.isPostgres() ? "FOR KEY SHARE" : "LOCK IN SHARE MODE";
+    return !database.resources("name = 'L" + lock + "' " + mode + " SKIP LOCKED").isEmpty();
+  }
+
+  @Override
+  public List<String> leftovers() {
+    return database.resources("length(state) > 0").stream()
+        .flatMap(resource -> resource.entries().stream())
+        .toList();
+  }
+
+  @Override
+  public void close() {
+    database.close();
+  }
+}
