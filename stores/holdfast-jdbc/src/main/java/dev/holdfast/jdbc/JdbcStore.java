@@ -2,6 +2,8 @@ package dev.holdfast.jdbc;
 
 import dev.holdfast.LockView;
 import dev.holdfast.QueueHead;
+import dev.holdfast.StoreFinding;
+import dev.holdfast.jdbc.admin.JdbcDoctor;
 import dev.holdfast.jdbc.admin.Lister;
 import dev.holdfast.jdbc.admin.Revoker;
 import dev.holdfast.jdbc.commit.Change;
@@ -23,6 +25,7 @@ import dev.holdfast.spi.SessionListener;
 import dev.holdfast.spi.StoreSession;
 import dev.holdfast.store.codec.RevocationValue;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletionStage;
@@ -33,10 +36,12 @@ final class JdbcStore implements LockStore {
 
   private final JdbcOptions options;
   private final Sessions sessions;
+  private final JdbcDoctor doctor;
 
   JdbcStore(Connector connector) {
     options = connector.options();
     sessions = new Sessions(connector);
+    doctor = new JdbcDoctor(connector, sessions.changes(), sessions.listener());
   }
 
   @Override
@@ -71,7 +76,17 @@ final class JdbcStore implements LockStore {
 
   @Override
   public CompletionStage<Void> connect() {
-    return sessions.connect();
+    return sessions.connect().thenCompose(connected -> doctor.refreshWarningsIfDue());
+  }
+
+  @Override
+  public List<String> warnings() {
+    return doctor.warnings();
+  }
+
+  @Override
+  public CompletionStage<List<StoreFinding>> diagnose(Duration ttl) {
+    return doctor.diagnose(sessions.connect(), ttl);
   }
 
   @Override

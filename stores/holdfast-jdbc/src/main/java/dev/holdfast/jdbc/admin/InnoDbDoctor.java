@@ -1,0 +1,177 @@
+package dev.holdfast.jdbc.admin;
+
+import dev.holdfast.StoreFinding;
+import dev.holdfast.StoreFinding.Status;
+import dev.holdfast.jdbc.table.Sql;
+import dev.holdfast.jdbc.table.TableNames;
+import dev.holdfast.spi.StoreCheck;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+
+/** The checks of MariaDB and MySQL. Transactions, and MySQL's replicas, need PROCESS. */
+record InnoDbDoctor(Sql sql, TableNames names) implements DoctorQueries {
+
+  /** Bounds the rows of each table that the search for row locks itself locks briefly. */
+  private static final int PROBED_ROWS_MAX = 5000;
+
+  /** With a shorter timeout, an outage of the replica makes replication asynchronous. */
+  private static final Duration SEMI_SYNC_TIMEOUT_MIN = Duration.ofHours(1);
+
+  @Override
+  public String monitoringPrivilege() {
+    return "the PROCESS privilege";
+  }
+
+  @Override
+  public List<String> relaxedDurability() throws SQLException {
+    String flush = sql.text("SELECT @@global.innodb_flush_log_at_trx_commit");
+    // MariaDB's value 3 syncs more often than 1 does.
+    return List.of("1", "3").contains(flush)
+        ? List.of()
+        : List.of("innodb_flush_log_at_trx_commit=" + flush);
+  }
+
+  @Override
+  public StoreFinding replication(StoreCheck check) throws SQLException {
+    if (sql.text("SELECT @@global.log_bin + 0").equals("0")) {
+      return check.ok("no replica, because the binary log is off");
+    }
+    Map<String, String> state = replicationState();
+    if (!state.getOrDefault("group_replication_group_name", "").isEmpty()) {
+      return check.problem(
+          Status.UNKNOWN,
+          "Group Replication, whose settings are not checked",
+          "A new primary may answer before it has applied every grant.",
+          "Verify that group_replication_consistency is BEFORE_ON_PRIMARY_FAILOVER or stronger.");
+    }
+    String detail;
+    if ("ON".equals(state.get("rpl_semi_sync_source_status"))) {
+      String waitPoint = state.getOrDefault("rpl_semi_sync_source_wait_point", "");
+      String timeout = state.getOrDefault("rpl_semi_sync_source_timeout", "0");
+      detail = "semisynchronous, with wait point %s and timeout %sms".formatted(waitPoint, timeout);
+      // The timeout can exceed a long.
+      if (waitPoint.equals("AFTER_SYNC")
+          && Double.parseDouble(timeout) >= SEMI_SYNC_TIMEOUT_MIN.toMillis()) {
+        return check.ok(detail);
+      }
+    } else {
+      String replicas = state.get("slaves_connected");
+      replicas = replicas == null ? countMysqlReplicas() : replicas;
+      if (replicas.equals("0")) {
+        return check.ok("no replica is connected");
+      }
+      detail = "asynchronous replicas: " + replicas;
+    }
+    return check.problem(
+        Status.WARNING,
+        detail,
+        JdbcDoctor.FAILOVER_CONSEQUENCE,
+        "Replicate semisynchronously with AFTER_SYNC and a timeout of an hour or more, or fence"
+            + " every write.");
+  }
+
+  /** Returns variables and status, under MySQL's current names for the semisynchronous ones. */
+  private Map<String, String> replicationState() throws SQLException {
+    Map<String, String> state = new HashMap<>();
+    for (String kind : List.of("VARIABLES", "STATUS")) {
+      sql.query(
+              ("SHOW GLOBAL " + kind + " WHERE Variable_name LIKE 'rpl_semi_sync%'")
+                  + " OR Variable_name IN ('group_replication_group_name', 'Slaves_connected')",
+              row ->
+                  Map.entry(
+                      row.getString(1).toLowerCase(Locale.ROOT),
+                      Objects.toString(row.getString(2), "")))
+          .forEach(each -> state.put(each.getKey().replace("master", "source"), each.getValue()));
+    }
+    return state;
+  }
+
+  private String countMysqlReplicas() throws SQLException {
+    // Fails without PROCESS, whereas the process list would just omit other users.
+    sql.text("SELECT COUNT(*) FROM information_schema.innodb_trx");
+    return sql.text(
+        "SELECT COUNT(*) FROM information_schema.processlist WHERE command LIKE 'Binlog Dump%'");
+  }
+
+  @Override
+  public List<String> oldTransactions(Duration age) throws SQLException {
+    return transactions(age.toSeconds(), 0);
+  }
+
+  /** InnoDB reports the start in the system's time zone, whatever the session's is. */
+  private List<String> transactions(long secondsMin, int lockedRowsMin) throws SQLException {
+    return sql.query(
+        """
+        SELECT CONCAT('connection ', trx_mysql_thread_id, ' (',
+          CONCAT_WS(', ', CONCAT('user ', user), host, CONCAT('open for ', age, 's')), ')')
+        FROM (SELECT trx_mysql_thread_id, trx_rows_locked, TIMESTAMPDIFF(SECOND, trx_started,
+            CONVERT_TZ(UTC_TIMESTAMP(), '+00:00', 'SYSTEM')) AS age
+          FROM information_schema.innodb_trx) transactions
+        LEFT JOIN information_schema.processlist ON id = trx_mysql_thread_id
+        WHERE age >= ? AND trx_rows_locked >= ? ORDER BY age DESC LIMIT ?
+        """,
+        row -> row.getString(1),
+        secondsMin,
+        lockedRowsMin,
+        NAMED_MAX);
+  }
+
+  @Override
+  public boolean hidesTransactions() {
+    return false;
+  }
+
+  /** MariaDB lists only the row locks that are awaited, so this probes the rows without waiting. */
+  @Override
+  public List<String> sampleLocks() throws SQLException {
+    List<String> locks = new ArrayList<>(lockedRows(names.resource(), "name", "version"));
+    locks.addAll(lockedRows(names.session(), "id", "expires"));
+    return locks;
+  }
+
+  private List<String> lockedRows(String table, String key, String version) throws SQLException {
+    return sql.query(
+        """
+        SELECT CONCAT(HEX(%2$s), ' ', %3$s) FROM (SELECT %2$s, %3$s FROM %1$s LIMIT ?) probed
+        WHERE (SELECT 1 FROM %1$s t WHERE t.%2$s = probed.%2$s FOR UPDATE SKIP LOCKED) IS NULL
+        LIMIT 100
+        """
+            .formatted(table, key, version),
+        row -> row.getString(1),
+        PROBED_ROWS_MAX);
+  }
+
+  @Override
+  public String describeBlockers(List<String> locks) {
+    String rows = "locked rows in the lock tables: " + locks.size();
+    try {
+      return rows
+          + "; the oldest transactions with row locks: "
+          + String.join("; ", transactions(1, 1));
+    } catch (SQLException notPermitted) {
+      return rows + "; naming the transaction needs " + monitoringPrivilege();
+    }
+  }
+
+  @Override
+  public long freeConnections() throws SQLException {
+    long connected =
+        sql.query("SHOW GLOBAL STATUS LIKE 'Threads_connected'", row -> row.getLong(2)).get(0);
+    return sql.query(
+            """
+            SELECT @@global.max_connections, @@max_user_connections, COUNT(*)
+            FROM information_schema.processlist WHERE user = SUBSTRING_INDEX(USER(), '@', 1)
+            """,
+            row ->
+                Math.min(
+                    row.getLong(1) - connected,
+                    row.getLong(2) > 0 ? row.getLong(2) - row.getLong(3) : Long.MAX_VALUE))
+        .get(0);
+  }
+}

@@ -1,0 +1,277 @@
+package dev.holdfast.jdbc.admin;
+
+import dev.holdfast.HoldfastException;
+import dev.holdfast.StoreFinding;
+import dev.holdfast.StoreFinding.Status;
+import dev.holdfast.jdbc.connection.Connector;
+import dev.holdfast.jdbc.connection.DatabaseFailure;
+import dev.holdfast.jdbc.connection.JdbcOptions;
+import dev.holdfast.jdbc.connection.NotificationListener;
+import dev.holdfast.jdbc.connection.Worker;
+import dev.holdfast.jdbc.table.Dialect;
+import dev.holdfast.jdbc.table.SqlFunction;
+import dev.holdfast.jdbc.table.Tables;
+import dev.holdfast.spi.DurationText;
+import dev.holdfast.spi.Probes;
+import dev.holdfast.spi.StoreCheck;
+import dev.holdfast.spi.StoreContext;
+import dev.holdfast.store.support.Futures;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Supplier;
+
+/**
+ * Checks the database for {@code LockClient.diagnose()} and {@code storeWarnings()}. Each check is
+ * a task of its own on the client's connection, so that lock calls run in between. Thread-safe.
+ */
+public final class JdbcDoctor {
+
+  static final String FAILOVER_CONSEQUENCE =
+      "A failover can lose a grant, so that a lock has two holders until the next renewal.";
+
+  private static final long WARNINGS_AGE_NANOS_MAX = Duration.ofMinutes(1).toNanos();
+
+  /** Far longer than a write or the commit of a fenced transaction keeps a row locked. */
+  private static final Duration BLOCKING_TIME = Duration.ofSeconds(1);
+
+  private static final int OLD_TRANSACTION_TTLS = 2;
+  private static final int FREE_CONNECTIONS_MIN = 10;
+
+  @FunctionalInterface
+  private interface Check {
+    StoreFinding run(StoreCheck check, DoctorQueries queries) throws SQLException;
+  }
+
+  private final JdbcOptions options;
+  private final StoreContext context;
+  private final Worker worker;
+  private final NotificationListener listener;
+  private final AtomicLong warningsDueNanos;
+
+  // Written on the worker's thread.
+  private volatile List<String> warnings = List.of();
+
+  public JdbcDoctor(Connector connector, Worker worker, NotificationListener listener) {
+    this.options = connector.options();
+    this.context = connector.context();
+    this.worker = worker;
+    this.listener = listener;
+    warningsDueNanos = new AtomicLong(context.time().nanos());
+  }
+
+  /** Returns the last observed warnings, and refreshes them in the background if they are old. */
+  public List<String> warnings() {
+    var unused = refreshWarningsIfDue();
+    return warnings;
+  }
+
+  /** Never fails: if the database does not respond, the earlier warnings remain. */
+  public CompletableFuture<Void> refreshWarningsIfDue() {
+    long due = warningsDueNanos.get();
+    long now = context.time().nanos();
+    return now - due >= 0 && warningsDueNanos.compareAndSet(due, now + WARNINGS_AGE_NANOS_MAX)
+        ? worker.submit(this::checkSettings).<Void>handle((findings, failure) -> null)
+        : CompletableFuture.completedFuture(null);
+  }
+
+  /** Runs all checks, once the client has connected. */
+  public CompletionStage<List<StoreFinding>> diagnose(CompletionStage<?> connected, Duration ttl) {
+    List<Supplier<CompletionStage<List<StoreFinding>>>> steps =
+        List.of(
+            () -> submit(tables -> List.of(version(tables), notifications(tables))),
+            () -> latency(ttl).thenApply(List::of),
+            () -> submit(this::checkSettings),
+            () -> submit("connections", JdbcDoctor::connections),
+            () -> submit("transactions", (check, queries) -> transactions(check, queries, ttl)),
+            this::blockers);
+    // The steps run sequentially, so the list needs no synchronization.
+    List<StoreFinding> findings = new ArrayList<>();
+    CompletionStage<?> previous = connected;
+    for (var step : steps) {
+      previous = previous.thenCompose(done -> step.get()).thenAccept(findings::addAll);
+    }
+    return previous.handle(
+        (done, failure) -> {
+          if (failure != null) {
+            findings.add(named("connection").unusable(toPublic(Futures.cause(failure))));
+          }
+          return List.copyOf(findings);
+        });
+  }
+
+  private HoldfastException toPublic(Throwable failure) {
+    return failure instanceof HoldfastException known
+        ? known
+        : DatabaseFailure.toPublic(failure, options, "");
+  }
+
+  private StoreCheck named(String name) {
+    return new StoreCheck(name, options.endpoints().size() == 1 ? options.hosts() : "");
+  }
+
+  /** System views can be slower than lock calls, and a timeout would drop the connection. */
+  private <T> CompletableFuture<T> submit(SqlFunction<Tables, T> statements) {
+    return worker.submit(options.connectTimeout(), statements);
+  }
+
+  private CompletableFuture<List<StoreFinding>> submit(String name, Check check) {
+    return submit(tables -> List.of(run(tables, name, check)));
+  }
+
+  private StoreFinding run(Tables tables, String name, Check check) throws SQLException {
+    DoctorQueries queries = DoctorQueries.of(tables);
+    try {
+      return check.run(named(name), queries);
+    } catch (SQLException error) {
+      if (tables.sql().connection().isClosed()) {
+        throw error;
+      }
+      return unknown(
+          named(name),
+          queries,
+          "the server refused the query with SQLState " + error.getSQLState());
+    }
+  }
+
+  private static StoreFinding unknown(StoreCheck check, DoctorQueries queries, String detail) {
+    return check.problem(
+        Status.UNKNOWN,
+        detail,
+        "A problem of this kind would go unnoticed.",
+        "Repeat the check as a user with " + queries.monitoringPrivilege() + ".");
+  }
+
+  private StoreFinding version(Tables tables) throws SQLException {
+    var database = tables.sql().connection().getMetaData();
+    return named("version")
+        .ok(database.getDatabaseProductName() + " " + database.getDatabaseProductVersion());
+  }
+
+  private StoreFinding notifications(Tables tables) {
+    StoreCheck check = named("notifications");
+    String reason = listener.pollingReason();
+    if (reason.isEmpty()) {
+      return check.ok("a test message arrived");
+    }
+    String detail = "waiters poll, because " + reason;
+    return tables.dialect() != Dialect.POSTGRESQL || !options.listen()
+        ? check.ok(detail)
+        : check.problem(
+            Status.WARNING,
+            detail,
+            "Handoffs are slower, and waiters add load to the database.",
+            "Set listenUrl to a direct address of the primary, or accept this with listen=false.");
+  }
+
+  private CompletionStage<StoreFinding> latency(Duration ttl) {
+    return Probes.latency(
+        named("latency").server(),
+        () -> submit(tables -> tables.sql().text("SELECT 1")),
+        context.time(),
+        ttl,
+        options.timeout());
+  }
+
+  /** Checks the settings that can break mutual exclusion, and records them as warnings. */
+  private List<StoreFinding> checkSettings(Tables tables) throws SQLException {
+    List<StoreFinding> findings =
+        List.of(
+            run(tables, "durability", JdbcDoctor::durability),
+            run(tables, "replication", (check, queries) -> queries.replication(check)));
+    warnings =
+        findings.stream()
+            .filter(finding -> finding.status() == Status.WARNING)
+            .map(
+                finding ->
+                    "%s: %s. %s %s"
+                        .formatted(
+                            options.description(),
+                            finding.detail(),
+                            finding.consequence(),
+                            finding.remedy()))
+            .toList();
+    return findings;
+  }
+
+  private static StoreFinding durability(StoreCheck check, DoctorQueries queries)
+      throws SQLException {
+    List<String> relaxed = queries.relaxedDurability();
+    return relaxed.isEmpty()
+        ? check.ok("commits are synced to disk")
+        : check.problem(
+            Status.WARNING,
+            String.join(", ", relaxed),
+            "A crash can lose a grant, so that a lock has two holders until the next renewal.",
+            "Restore the database's default for each of these, or fence every write.");
+  }
+
+  private static StoreFinding connections(StoreCheck check, DoctorQueries queries)
+      throws SQLException {
+    long free = Math.max(0, queries.freeConnections());
+    return free >= FREE_CONNECTIONS_MIN
+        ? check.ok(free + " free")
+        : check.problem(
+            Status.WARNING,
+            free + " free",
+            "A client that cannot replace a failed connection loses its leases.",
+            "Raise max_connections or the user's limit: each client keeps up to 3 connections.");
+  }
+
+  private static StoreFinding transactions(StoreCheck check, DoctorQueries queries, Duration ttl)
+      throws SQLException {
+    Duration age = ttl.multipliedBy(OLD_TRANSACTION_TTLS);
+    List<String> old = queries.oldTransactions(age);
+    if (!old.isEmpty()) {
+      return check.problem(
+          Status.WARNING,
+          "older than " + DurationText.of(age) + ": " + String.join("; ", old),
+          "Old row versions cannot be removed, so the lock tables grow and locks slow down.",
+          "End these transactions, and limit how long one may stay idle.");
+    }
+    return queries.hidesTransactions()
+        ? unknown(check, queries, "the age of other users' transactions is hidden")
+        : check.ok("none is older than " + DurationText.of(age));
+  }
+
+  /** Reports the locks that are in two samples, since a user may not see a transaction's age. */
+  private CompletionStage<List<StoreFinding>> blockers() {
+    List<String> first = new ArrayList<>();
+    return submit(
+            "blockers",
+            (check, queries) -> {
+              first.addAll(queries.sampleLocks());
+              return blockers(check, queries, List.of());
+            })
+        .thenCompose(
+            none -> {
+              if (first.isEmpty()) {
+                return CompletableFuture.completedFuture(none);
+              }
+              CompletableFuture<Void> waited = new CompletableFuture<>();
+              context.scheduler().schedule(() -> waited.complete(null), BLOCKING_TIME.toNanos());
+              Check second =
+                  (check, queries) ->
+                      blockers(
+                          check,
+                          queries,
+                          queries.sampleLocks().stream().filter(first::contains).toList());
+              return waited.thenCompose(done -> submit("blockers", second));
+            });
+  }
+
+  private static StoreFinding blockers(StoreCheck check, DoctorQueries queries, List<String> locks)
+      throws SQLException {
+    return locks.isEmpty()
+        ? check.ok("no transaction keeps rows of the lock tables locked")
+        : check.problem(
+            Status.WARNING,
+            queries.describeBlockers(locks),
+            "The locks in these rows cannot change hands until the transaction ends.",
+            "End its connection. Enable TCP keepalive on the server, to drop clients that vanish.");
+  }
+}

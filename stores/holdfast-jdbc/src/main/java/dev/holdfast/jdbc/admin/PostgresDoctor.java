@@ -1,0 +1,138 @@
+package dev.holdfast.jdbc.admin;
+
+import dev.holdfast.StoreFinding;
+import dev.holdfast.StoreFinding.Status;
+import dev.holdfast.jdbc.table.Sql;
+import dev.holdfast.jdbc.table.TableNames;
+import dev.holdfast.spi.StoreCheck;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.List;
+
+/** The checks of PostgreSQL. Only the age and state of other users' sessions need a privilege. */
+record PostgresDoctor(Sql sql, TableNames names) implements DoctorQueries {
+
+  /** Describes a row of pg_stat_activity. A hidden column is null, and is left out. */
+  private static final String BACKEND =
+      """
+      coalesce('pid ' || pid, 'a prepared transaction') || coalesce(' (' || nullif(concat_ws(', ',
+        'user ' || usename, nullif(application_name, ''), host(client_addr), state,
+        'open for ' || extract(epoch FROM now() - xact_start)::bigint || 's'), '') || ')', '')
+      """;
+
+  /** The other clients' transactions that keep vacuum from removing rows in this database. */
+  private static final String OPEN_TRANSACTIONS =
+      """
+       FROM pg_stat_activity WHERE pid <> pg_backend_pid() AND usesysid IS NOT NULL
+        AND (backend_xid IS NOT NULL OR backend_xmin IS NOT NULL AND datname = current_database())
+      """;
+
+  @Override
+  public String monitoringPrivilege() {
+    return "the role pg_read_all_stats";
+  }
+
+  /** The store overrides synchronous_commit=off for its own writes. */
+  @Override
+  public List<String> relaxedDurability() throws SQLException {
+    return sql.query(
+        """
+        SELECT name || '=off' FROM unnest(ARRAY['fsync', 'full_page_writes']) name
+          WHERE current_setting(name) = 'off'
+        UNION ALL SELECT relname || ' is UNLOGGED' FROM pg_class
+          WHERE oid IN (to_regclass(?), to_regclass(?)) AND relpersistence <> 'p'
+        """,
+        row -> row.getString(1),
+        names.session(),
+        names.resource());
+  }
+
+  @Override
+  public StoreFinding replication(StoreCheck check) throws SQLException {
+    String synchronous = sql.text("SHOW synchronous_standby_names");
+    if (!synchronous.isEmpty() && !sql.text("SHOW synchronous_commit").equals("local")) {
+      return check.ok("synchronous; a failover keeps locks if it promotes one of " + synchronous);
+    }
+    // A sender that is connected to a database does logical replication.
+    String standbys =
+        sql.text(
+            "SELECT count(*) FROM pg_stat_replication JOIN pg_stat_activity USING (pid)"
+                + " WHERE datid IS NULL");
+    return standbys.equals("0")
+        ? check.ok("no standby is connected")
+        : check.problem(
+            Status.WARNING,
+            "asynchronous standbys: " + standbys,
+            JdbcDoctor.FAILOVER_CONSEQUENCE,
+            "Set synchronous_standby_names and synchronous_commit=on, or fence every write.");
+  }
+
+  @Override
+  public List<String> oldTransactions(Duration age) throws SQLException {
+    return sql.query(
+        ("SELECT " + BACKEND + ", xact_start" + OPEN_TRANSACTIONS)
+            + """
+             AND extract(epoch FROM now() - xact_start) * 1000 > ?
+            UNION ALL SELECT 'prepared transaction ' || transaction, prepared FROM pg_prepared_xacts
+              WHERE extract(epoch FROM now() - prepared) * 1000 > ?
+            ORDER BY 2 LIMIT ?
+            """,
+        row -> row.getString(1),
+        age.toMillis(),
+        age.toMillis(),
+        NAMED_MAX);
+  }
+
+  @Override
+  public boolean hidesTransactions() throws SQLException {
+    return !sql.text("SELECT count(*)" + OPEN_TRANSACTIONS + " AND state IS NULL").equals("0");
+  }
+
+  /** Row locks are not listed, but their transaction also holds a lock on the table. */
+  @Override
+  public List<String> sampleLocks() throws SQLException {
+    return sql.query(
+        """
+        SELECT DISTINCT virtualtransaction FROM pg_locks
+        WHERE granted AND relation IN (to_regclass(?), to_regclass(?))
+          AND database = (SELECT oid FROM pg_database WHERE datname = current_database())
+          AND mode NOT IN ('AccessShareLock', 'ShareUpdateExclusiveLock', 'SIReadLock')
+        """,
+        row -> row.getString(1),
+        names.session(),
+        names.resource());
+  }
+
+  @Override
+  public String describeBlockers(List<String> locks) throws SQLException {
+    return sql.text(
+        ("SELECT 'the lock tables have locks of ' || coalesce(string_agg(" + BACKEND + ", '; '),")
+            + """
+             'a transaction that has just ended')
+            FROM (SELECT DISTINCT pid FROM pg_locks
+              WHERE virtualtransaction = ANY (string_to_array(?, ' ')) LIMIT ?) blockers
+            LEFT JOIN pg_stat_activity USING (pid)
+            """,
+        String.join(" ", locks),
+        NAMED_MAX);
+  }
+
+  /** LEAST ignores the limits that are null. */
+  @Override
+  public long freeConnections() throws SQLException {
+    return Long.parseLong(
+        sql.text(
+            """
+            WITH clients AS (SELECT datname, usename FROM pg_stat_activity
+              WHERE datid IS NOT NULL AND usesysid IS NOT NULL)
+            SELECT least(
+              current_setting('max_connections')::int - (SELECT count(*) FROM clients)
+                - (SELECT sum(setting::int) FROM pg_settings
+                  WHERE name IN ('superuser_reserved_connections', 'reserved_connections')),
+              (SELECT nullif(rolconnlimit, -1) FROM pg_roles WHERE rolname = session_user)
+                - (SELECT count(*) FROM clients WHERE usename = session_user),
+              (SELECT nullif(datconnlimit, -1) FROM pg_database WHERE datname = current_database())
+                - (SELECT count(*) FROM clients WHERE datname = current_database()))
+            """));
+  }
+}
