@@ -24,6 +24,10 @@
       <source>THIRD-PARTY.txt</source>
       <outputDirectory>share/doc/holdfast</outputDirectory>
     </file>
+    <file>
+      <source>LGPL-2.1</source>
+      <outputDirectory>share/doc/holdfast</outputDirectory>
+    </file>
   </files>
   <fileSets>
     <fileSet>

@@ -47,6 +47,16 @@
       <groupId>dev.holdfast</groupId>
       <artifactId>holdfast-zookeeper</artifactId>
     </dependency>
+    <dependency>
+      <groupId>dev.holdfast</groupId>
+      <artifactId>holdfast-jdbc</artifactId>
+    </dependency>
+    <dependency>
+      <!-- The only driver, which shows that PostgreSQL's is optional. -->
+      <groupId>org.mariadb.jdbc</groupId>
+      <artifactId>mariadb-java-client</artifactId>
+      <version>3.5.11</version>
+    </dependency>
   </dependencies>
 
   <build>

@@ -71,8 +71,11 @@ final class PasswordOption {
     }
   }
 
+  /** A JDBC URL has its password in an option. */
   private boolean hasPassword(String url) {
-    return !parse(url).password().orElse("").isEmpty();
+    StoreAddress address = parse(url);
+    return !address.password().orElse("").isEmpty()
+        || !address.options().getOrDefault("password", "").isEmpty();
   }
 
   private void requireUrl(Optional<String> url) {

@@ -137,7 +137,8 @@ final class RunCommand implements Callable<Integer> {
       names = "--url",
       paramLabel = "URL",
       description =
-          "The store, such as redis://host:6379, etcd://host:2379 or"
+          "The store, such as redis://host:6379, postgresql://user@host/database (also"
+              + " mariadb:// and mysql://), etcd://host:2379 or"
               + " zookeeper://h1:2181,h2:2181/chroot. Default: $HOLDFAST_URL, else an"
               + " embedded Redis shared by your commands on this machine.")
   private @Nullable String url;

@@ -69,6 +69,8 @@ class PasswordFileTest {
     Optional<String> withPassword = Optional.of("redis://app:old@cache/1");
     assertThat(option().credentials(Optional.of("redis://app@cache"), environment)).isPresent();
     assertThat(option().credentials(withPassword, environment)).isEmpty();
+    Optional<String> jdbcUrl = Optional.of("jdbc:postgresql://db/app?user=app&password=old");
+    assertThat(option().credentials(jdbcUrl, environment)).isEmpty();
     assertThat(option().credentials(Optional.empty(), environment)).isEmpty();
 
     PasswordOption given = option("--password-file", file);

@@ -6,7 +6,7 @@ import java.net.ServerSocket;
 import java.util.Random;
 import java.util.stream.Collectors;
 
-/** Prints four free loopback ports for the test's servers. */
+/** Prints five free loopback ports for the test's servers. */
 public class FreePorts {
   // Above the ports of the other tests, and below Linux's ephemeral port range.
   private static final int LOWEST = 30_000;
@@ -18,7 +18,7 @@ public class FreePorts {
             .ints(200, LOWEST, LIMIT)
             .distinct()
             .filter(FreePorts::isFree)
-            .limit(4)
+            .limit(5)
             .mapToObj(Integer::toString)
             .collect(Collectors.joining(" ")));
   }
