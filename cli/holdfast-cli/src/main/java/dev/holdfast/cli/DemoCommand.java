@@ -56,6 +56,7 @@ import picocli.CommandLine.Spec;
       "Examples:",
       "  holdfast demo pause",
       "  holdfast demo pause --no-guard   (a lock alone is not enough: exit code 80)",
+      "  holdfast demo pause --url 'postgresql://app@localhost/app?createTables=true'",
       "  holdfast demo all --out pictures",
     })
 final class DemoCommand implements Callable<Integer> {
@@ -72,8 +73,9 @@ final class DemoCommand implements Callable<Integer> {
       names = "--url",
       paramLabel = "URL",
       description =
-          "Your own Redis, as redis://host:6379. Default: temporary servers. Not for"
-              + " failover, which kills servers.")
+          "Your own store: redis://host:6379 or, except for queue, a SQL database such as"
+              + " postgresql://user@host/database. Default: temporary servers. Not for failover,"
+              + " which kills servers.")
   private @Nullable String url;
 
   @Mixin private final PasswordOption password = new PasswordOption();

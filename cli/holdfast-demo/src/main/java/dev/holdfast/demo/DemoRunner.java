@@ -11,6 +11,7 @@ import dev.holdfast.cli.report.ExitCode;
 import dev.holdfast.cli.report.NoticeLoggerFinder;
 import dev.holdfast.cli.report.TextNotices;
 import dev.holdfast.cli.report.Verbosity;
+import dev.holdfast.demo.environment.ExternalStore;
 import dev.holdfast.demo.event.DemoFailedException;
 import dev.holdfast.demo.redis.RedisAddress;
 import dev.holdfast.demo.redis.RedisConnections;
@@ -110,16 +111,25 @@ public final class DemoRunner implements Demos {
     if (request.store().isEmpty()) {
       return;
     }
-    if (demos.stream().noneMatch(Demo::acceptsExternalStore)) {
-      throw new DemoRefusedException(
-          "%s kills servers, so it starts its own: omit --url".formatted(request.name()));
-    }
+    ExternalStore store;
     try {
-      RedisAddress.parse(request.store().get());
+      store = ExternalStore.of(request.store().get());
     } catch (IllegalArgumentException e) {
       throw new DemoRefusedException(
-          "--url must be redis://HOST:PORT here: the naive lock needs a single Redis without TLS");
+          "--url must be redis://HOST:PORT here, for a single Redis without TLS, or a valid address"
+              + " of PostgreSQL, MariaDB or MySQL");
     }
+    if (demos.stream().noneMatch(demo -> demo.accepts(store))) {
+      throw new DemoRefusedException(
+          "%s %s, so it starts its own: omit --url"
+              .formatted(request.name(), reasonForOwnServers(demos.get(0))));
+    }
+  }
+
+  private static String reasonForOwnServers(Demo demo) {
+    return demo.accepts(ExternalStore.REDIS)
+        ? "counts the commands of a Redis server"
+        : "kills servers";
   }
 
   private int runAll(List<Demo> demos, DemoRequest request) throws Exception {
@@ -131,12 +141,11 @@ public final class DemoRunner implements Demos {
     List<String> failedDemos = new ArrayList<>();
     for (Demo demo : demos) {
       out.printf("%s%s: %s%n", demo == demos.get(0) ? "" : "\n", demo.name(), demo.title());
-      if (request.store().isPresent() && !demo.acceptsExternalStore()) {
-        out.println("(on temporary servers, because it kills them)");
+      Optional<String> store = request.store().filter(url -> demo.accepts(ExternalStore.of(url)));
+      if (!store.equals(request.store())) {
+        out.printf("(on temporary servers, because it %s)%n", reasonForOwnServers(demo));
       }
-      DemoResult result =
-          demo.run(
-              request.store().filter(any -> demo.acceptsExternalStore()), request.guarded(), out);
+      DemoResult result = demo.run(store, request.guarded(), out);
       out.println();
       result.lines().forEach(out::println);
       // Created only now, so that an aborted demo leaves no empty folder.
@@ -168,7 +177,9 @@ public final class DemoRunner implements Demos {
       return Optional.empty();
     }
     try {
-      RedisConnections.open(store.get()).close();
+      if (ExternalStore.of(store.get()) == ExternalStore.REDIS) {
+        RedisConnections.open(store.get()).close();
+      }
     } catch (RedisException e) {
       Throwable cause = Objects.requireNonNullElse(e.getCause(), e);
       return Optional.of(
@@ -176,7 +187,11 @@ public final class DemoRunner implements Demos {
               .formatted(RedisAddress.parse(store.get()), cause.getMessage()));
     }
     // Holdfast has further requirements, such as a minimum server version.
-    LockClient.connect(store.get()).close();
+    try {
+      LockClient.connect(store.get()).close();
+    } catch (IllegalArgumentException invalidOption) {
+      throw new DemoRefusedException(String.valueOf(invalidOption.getMessage()));
+    }
     return Optional.empty();
   }
 

@@ -1,5 +1,6 @@
 package dev.holdfast.demo.scenario;
 
+import dev.holdfast.demo.environment.ExternalStore;
 import java.io.PrintStream;
 import java.util.Optional;
 
@@ -12,8 +13,8 @@ public interface Demo {
   /** A one-line description, used as a heading. */
   String title();
 
-  /** Whether the demo can run on the user's store. */
-  boolean acceptsExternalStore();
+  /** Whether the demo can run on a user's store of this kind. */
+  boolean accepts(ExternalStore store);
 
   /**
    * Runs all variants.

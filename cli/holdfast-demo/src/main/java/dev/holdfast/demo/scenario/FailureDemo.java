@@ -2,6 +2,7 @@ package dev.holdfast.demo.scenario;
 
 import dev.holdfast.demo.environment.DemoEnvironment;
 import dev.holdfast.demo.environment.EnvironmentOptions;
+import dev.holdfast.demo.environment.ExternalStore;
 import dev.holdfast.demo.environment.Variant;
 import dev.holdfast.demo.environment.WriteHistory;
 import dev.holdfast.demo.event.Event;
@@ -38,7 +39,7 @@ final class FailureDemo implements Demo {
   }
 
   @Override
-  public boolean acceptsExternalStore() {
+  public boolean accepts(ExternalStore store) {
     return scenario.acceptsExternalStore();
   }
 
@@ -48,7 +49,12 @@ final class FailureDemo implements Demo {
     boolean passed = true;
     for (Variant variant : scenario.variants()) {
       out.printf("%n%s (%s)%n", capitalize(variant.title()), variant.description());
-      Timeline timeline = runVariant(variant, store, guarded, out);
+      Optional<String> usable =
+          store.filter(url -> !variant.isNaive() || ExternalStore.of(url) == ExternalStore.REDIS);
+      if (!usable.equals(store)) {
+        out.println("(on a temporary Redis; only Holdfast's lock is in your database)");
+      }
+      Timeline timeline = runVariant(variant, usable, guarded, out);
       timelines.add(timeline);
       passed &= variant.isNaive() || timeline.passed();
     }

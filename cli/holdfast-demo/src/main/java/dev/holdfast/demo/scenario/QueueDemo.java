@@ -10,6 +10,7 @@ import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
 import dev.holdfast.demo.environment.DemoEnvironment;
 import dev.holdfast.demo.environment.EnvironmentOptions;
+import dev.holdfast.demo.environment.ExternalStore;
 import dev.holdfast.demo.environment.Variant;
 import dev.holdfast.demo.environment.WorkerProcess;
 import dev.holdfast.demo.event.Event;
@@ -64,8 +65,8 @@ final class QueueDemo implements Demo {
   }
 
   @Override
-  public boolean acceptsExternalStore() {
-    return true;
+  public boolean accepts(ExternalStore store) {
+    return store == ExternalStore.REDIS;
   }
 
   @Override

@@ -21,6 +21,8 @@ class InvalidOptionsTest {
         "64 | failover --url redis://localhost:6379 | kills servers",
         "64 | pause --url rediss://localhost:6379 | --url must be redis://HOST:PORT",
         "64 | pause --url redis-cluster://localhost:6379 | --url must be redis://HOST:PORT",
+        "64 | queue --url postgresql://127.0.0.1:1/app | counts the commands of a Redis server",
+        "64 | pause --url postgresql://127.0.0.1:1/app?prefix=a-b | The table prefix must be",
         "64 | stop | NAME must be crash or overrun or failover or pause or queue or all, not 'stop'",
         "64 | pause --out /dev/null/here | --out can't be used",
         "64 | pause --out /proc | --out can't be used",

@@ -3,8 +3,14 @@ package dev.holdfast.demo.process;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.holdfast.testing.server.DatabaseProgram;
+import dev.holdfast.testing.server.DatabaseServer;
 import dev.holdfast.testing.server.RedisServer;
 import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.DriverManager;
+import java.sql.ResultSet;
+import java.sql.Statement;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
@@ -41,6 +47,31 @@ class PauseAndQueueTest {
       assertThat(unguarded.output())
           .contains("FAILED with Holdfast")
           .doesNotContain("secret", "none lost");
+    }
+  }
+
+  @Test
+  void pause_keepsHoldfastsLockInASqlDatabase() throws Exception {
+    try (DatabaseServer server = DatabaseServer.start(DatabaseProgram.POSTGRESQL);
+        DemoProcess demo =
+            DemoProcess.start(
+                folder,
+                "pause",
+                "--url",
+                server.jdbcUrl() + "&password=secret&createTables=true&connectTimeout=30s");
+        Connection connection = DriverManager.getConnection(server.jdbcUrl());
+        Statement statement = connection.createStatement()) {
+      assertThat(demo.awaitExit()).as(demo.output() + demo.errors()).isZero();
+
+      assertThat(demo.output())
+          .contains("on a temporary Redis", "LOST", "none lost; 1 stale write refused")
+          .doesNotContain("secret");
+      assertThat(demo.errors()).isEmpty();
+      ResultSet locks =
+          statement.executeQuery(
+              "SELECT encode(name, 'escape') FROM holdfast_resource WHERE fence > 0");
+      assertThat(locks.next()).isTrue();
+      assertThat(locks.getString(1)).contains("holdfast-demo:");
     }
   }
 
