@@ -193,16 +193,10 @@ final class GroupCommit {
     }
   }
 
-  /** Updates a tracked row from a read; returns false if that was impossible. */
+  /** Updates a tracked row from a read; returns false if its format is unknown. */
   private boolean adopt(TrackedRow row, Snapshot snapshot) {
     try {
-      Row current = snapshot.row(row.key, cached(row));
-      if (current == null) {
-        row.generation = -1;
-        row.outdated = true;
-        return false;
-      }
-      onCommitted(row, current, snapshot.clock());
+      onCommitted(row, snapshot.row(row.key, cached(row)), snapshot.clock());
       return true;
     } catch (RefusedChangeException unreadable) {
       row.failCalls(unreadable);

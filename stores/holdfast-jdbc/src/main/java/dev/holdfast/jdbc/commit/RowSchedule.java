@@ -31,6 +31,7 @@ import org.jspecify.annotations.Nullable;
 final class RowSchedule {
 
   private static final int IDLE_ROWS_MAX = 256;
+  private static final int IDLE_ROW_BYTES_MAX = 8192;
   private static final int ROWS_PER_CYCLE_MAX = 128;
 
   private static final long CONFLICT_BACKOFF_NANOS = MICROSECONDS.toNanos(250);
@@ -122,10 +123,10 @@ final class RowSchedule {
     }
   }
 
-  /** Only a row without entries is kept, because the others can be large. */
+  /** A row with entries is not kept, because their sessions will change it. */
   private void retire(TrackedRow row) {
     active.remove(row.key);
-    if (row.row.entries().isEmpty()) {
+    if (row.row.entries().isEmpty() && row.row.state().length <= IDLE_ROW_BYTES_MAX) {
       idle.put(row.key, row);
     }
     if (idle.size() > IDLE_ROWS_MAX) {

@@ -3,6 +3,11 @@ package dev.holdfast.jdbc.connection;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.holdfast.Credentials;
+import dev.holdfast.jdbc.table.Dialect;
+import dev.holdfast.jdbc.table.Schema;
+import dev.holdfast.jdbc.table.Sql;
+import dev.holdfast.jdbc.table.TableNames;
+import dev.holdfast.jdbc.table.Tables;
 import dev.holdfast.jdbc.table.UnusableDatabaseException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -15,6 +20,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Properties;
 import java.util.Set;
@@ -54,7 +60,10 @@ public final class DriverSource implements ConnectionSource {
   }
 
   private final Driver driver;
-  private final String url;
+
+  /** One per host, except for PostgreSQL, whose driver finds the primary by itself. */
+  private final List<String> urls;
+
   private final Map<String, String> properties = new LinkedHashMap<>();
 
   /** Whether to try TLS first and continue without it, as MySQL's own driver does by default. */
@@ -82,13 +91,16 @@ public final class DriverSource implements ConnectionSource {
                         "%s needs a JDBC driver; add the dependency %s"
                             .formatted(options.description(), vendors.get(0).artifact)));
     driver = vendor.load().orElseThrow();
-    String database = URLEncoder.encode(options.database(), UTF_8).replace("+", "%20");
-    boolean severalHosts = options.endpoints().size() > 1;
-    // Without "sequential", MariaDB's driver would choose among the hosts at random.
-    url =
-        ("jdbc:" + vendor.name().toLowerCase(Locale.ROOT))
-            + (vendor == Vendor.MARIADB && severalHosts ? ":sequential://" : "://")
-            + (options.hosts() + "/" + (vendor == Vendor.MARIADB ? options.database() : database));
+    String scheme = "jdbc:" + vendor.name().toLowerCase(Locale.ROOT) + "://";
+    // MariaDB's driver does not decode the database name.
+    String database =
+        vendor == Vendor.MARIADB
+            ? options.database()
+            : URLEncoder.encode(options.database(), UTF_8).replace("+", "%20");
+    urls =
+        vendor == Vendor.POSTGRESQL
+            ? List.of(scheme + options.hosts() + "/" + database)
+            : options.endpoints().stream().map(host -> scheme + host + "/" + database).toList();
     setDefaults(vendor, options, clientName);
     properties.putAll(options.driverOptions());
     prefersTls =
@@ -126,7 +138,8 @@ public final class DriverSource implements ConnectionSource {
     Set<String> known = new TreeSet<>(String.CASE_INSENSITIVE_ORDER);
     known.addAll(List.of("user", "password", "useSSL", "serverTimezone", "useUnicode"));
     try {
-      Arrays.stream(driver.getPropertyInfo(url, new Properties())).forEach(p -> known.add(p.name));
+      Arrays.stream(driver.getPropertyInfo(urls.get(0), new Properties()))
+          .forEach(p -> known.add(p.name));
     } catch (SQLException unavailable) {
       return;
     }
@@ -154,26 +167,70 @@ public final class DriverSource implements ConnectionSource {
       }
       all.setProperty("password", credentials.password());
     }
+    SQLException failure = null;
+    for (String url : urls) {
+      try {
+        Connection connection = connectPreferringTls(url, all);
+        return urls.size() == 1 ? connection : requirePrimary(connection);
+      } catch (SQLException error) {
+        // A refused login says more than a replica or an unreachable host.
+        failure =
+            failure != null && String.valueOf(failure.getSQLState()).startsWith("28")
+                ? failure
+                : error;
+      }
+    }
+    throw Objects.requireNonNull(failure);
+  }
+
+  private static Connection requirePrimary(Connection connection) throws SQLException {
+    try {
+      new Schema(new Tables(new Sql(connection), Dialect.MYSQL, TableNames.DEFAULT))
+          .verifyPrimary();
+      return connection;
+    } catch (SQLException error) {
+      try (connection) {
+        throw error;
+      }
+    }
+  }
+
+  private Connection connectPreferringTls(String url, Properties all) throws SQLException {
     if (prefersTls) {
       Properties withTls = new Properties();
       withTls.putAll(all);
       withTls.setProperty("sslMode", "trust");
       try {
-        return connect(withTls);
+        return connect(url, withTls);
       } catch (SQLException error) {
         if (!String.valueOf(error.getMessage()).contains("ssl not enabled in the server")) {
           throw error;
         }
       }
     }
-    return connect(all);
+    return connect(url, all);
   }
 
-  private Connection connect(Properties all) throws SQLException {
-    Connection connection = driver.connect(url, all);
+  private Connection connect(String url, Properties all) throws SQLException {
+    Connection connection;
+    try {
+      connection = driver.connect(url, all);
+    } catch (SQLException error) {
+      throw withAdvice(error);
+    }
     if (connection == null) {
       throw new UnusableDatabaseException("the JDBC driver rejects the address; check its options");
     }
     return connection;
+  }
+
+  /** MariaDB's driver gives these configuration errors no SQLState that marks them as permanent. */
+  private static SQLException withAdvice(SQLException error) {
+    String message = String.valueOf(error.getMessage());
+    if (message.contains("RSA public key is not available")) {
+      return new UnusableDatabaseException(
+          "its login method needs TLS; enable TLS, or add allowPublicKeyRetrieval=true on a trusted network");
+    }
+    return message.startsWith("error parsing url") ? new UnusableDatabaseException(message) : error;
   }
 }

@@ -3,6 +3,7 @@ package dev.holdfast.jdbc.session;
 import dev.holdfast.jdbc.commit.LocalSession;
 import dev.holdfast.jdbc.state.RefusedChangeException;
 import dev.holdfast.jdbc.state.RevocationRules;
+import dev.holdfast.jdbc.state.Row;
 import dev.holdfast.jdbc.state.RowKey;
 import dev.holdfast.jdbc.table.Snapshot;
 import dev.holdfast.jdbc.table.Tables;
@@ -81,15 +82,21 @@ final class Renewer {
     if (!missing.isEmpty()) {
       session.events().onMissing(missing);
     }
-    RevocationRules.pending(snapshot.row(revocations)).forEach(session.events()::onRevoked);
+    RevocationRules.pending(rowOrAbsent(snapshot, revocations))
+        .forEach(session.events()::onRevoked);
   }
 
   private static boolean isHeld(Snapshot snapshot, Known request) {
+    return rowOrAbsent(snapshot, RowKey.of(request.resource())).entries().stream()
+        .anyMatch(entry -> entry.granted() && entry.id().equals(request.id()));
+  }
+
+  /** An unreadable row must not cost the session. */
+  private static Row rowOrAbsent(Snapshot snapshot, RowKey key) {
     try {
-      return snapshot.row(RowKey.of(request.resource())).entries().stream()
-          .anyMatch(entry -> entry.granted() && entry.id().equals(request.id()));
+      return snapshot.row(key);
     } catch (RefusedChangeException overwritten) {
-      return false;
+      return Row.absent(key);
     }
   }
 

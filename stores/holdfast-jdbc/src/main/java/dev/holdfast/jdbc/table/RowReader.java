@@ -55,19 +55,28 @@ public final class RowReader {
   /**
    * Reads rows and sessions in one statement.
    *
-   * @param cachedVersions versions whose state the caller has, and which is therefore not sent
+   * @param cachedVersions for each key in order, a version whose state the caller has and which is
+   *     therefore not sent; empty if it has none
    * @throws UnusableDatabaseException if a replica responds, on which a live session may be absent
    */
   public Snapshot read(
-      Collection<RowKey> keys, Collection<Long> cachedVersions, Collection<String> sessions)
+      Collection<RowKey> keys, List<Long> cachedVersions, Collection<String> sessions)
       throws SQLException {
     List<byte[]> rowKeys = Sql.padded(keys.stream().map(RowKey::bytes).toList(), NO_KEY);
-    List<Long> versions = new ArrayList<>(cachedVersions);
-    versions.addAll(Collections.nCopies(rowKeys.size() - versions.size(), 0L));
+    List<Object> versionByKey = new ArrayList<>();
+    for (int i = 0; i < rowKeys.size() && !cachedVersions.isEmpty(); i++) {
+      versionByKey.add(rowKeys.get(i));
+      versionByKey.add(i < cachedVersions.size() ? cachedVersions.get(i) : 0L);
+    }
+    String state =
+        cachedVersions.isEmpty()
+            ? "state"
+            : "CASE WHEN version = CASE name"
+                + " WHEN ? THEN ?".repeat(rowKeys.size())
+                + " END THEN NULL ELSE state END";
     List<byte[]> ids = Sql.padded(sessions.stream().map(SessionTable::bytes).toList(), NO_KEY);
     String text =
-        ("SELECT " + RESOURCE + ", name, version, fence,")
-            + (" CASE WHEN version IN " + Sql.placeholders(versions) + " THEN NULL ELSE state END")
+        ("SELECT " + RESOURCE + ", name, version, fence, " + state)
             + (" FROM " + names.resource() + " WHERE name IN " + Sql.placeholders(rowKeys))
             + (" UNION ALL SELECT " + SESSION + ", id, expires, 0, NULL")
             + (" FROM " + names.session() + " WHERE id IN " + Sql.placeholders(ids))
@@ -77,7 +86,7 @@ public final class RowReader {
     Map<String, Long> expiries = new HashMap<>();
     sessions.forEach(session -> expiries.put(session, 0L));
     List<Long> clocks =
-        sql.query(text, result -> collect(result, rows, expiries), versions, rowKeys, ids);
+        sql.query(text, result -> collect(result, rows, expiries), versionByKey, rowKeys, ids);
     return new Snapshot(rows, expiries, Collections.max(clocks));
   }
 

@@ -149,6 +149,9 @@ public final class Schema {
   private List<String> mysqlCatalog(String column, String view, String condition, String table)
       throws SQLException {
     int dot = table.indexOf('.');
+    require(
+        dot >= 0 || sql.text("SELECT DATABASE() IS NULL").equals("0"),
+        "no database is selected; name one after the host, as in /shop");
     return sql.query(
         "SELECT %s FROM information_schema.%s WHERE table_schema = %s AND table_name = ? AND %s"
             .formatted(column, view, dot < 0 ? "DATABASE()" : "?", condition),

@@ -3,7 +3,6 @@ package dev.holdfast.jdbc.table;
 import dev.holdfast.jdbc.state.Row;
 import dev.holdfast.jdbc.state.RowKey;
 import java.util.Map;
-import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,22 +24,21 @@ public record Snapshot(Map<RowKey, StoredRow> rows, Map<String, Long> sessionExp
    * @throws dev.holdfast.jdbc.state.RefusedChangeException if its format is unknown
    */
   public Row row(RowKey key) {
-    return Objects.requireNonNull(row(key, Row.absent(key)));
+    return row(key, Row.absent(key));
   }
 
   /**
    * Parses a row, or returns the cached one if it is current.
    *
-   * @return null if the state was omitted because another cached row has the same version
    * @throws dev.holdfast.jdbc.state.RefusedChangeException if its format is unknown
    */
-  public @Nullable Row row(RowKey key, Row cached) {
+  public Row row(RowKey key, Row cached) {
     StoredRow stored = rows.get(key);
     if (stored == null) {
       return Row.absent(key);
     }
     if (stored.state() == null) {
-      return stored.version() == cached.version() ? cached : null;
+      return cached;
     }
     return Row.parse(key, stored.version(), stored.fence(), stored.state());
   }

@@ -1,0 +1,35 @@
+package dev.holdfast.jdbc;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.holdfast.jdbc.state.RowKey;
+import dev.holdfast.jdbc.table.Snapshot;
+import dev.holdfast.testing.server.DatabaseProgram;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+class RowReaderTest {
+
+  /** The rows of one group commit have the same version. */
+  @ParameterizedTest
+  @EnumSource(DatabaseProgram.class)
+  void stateIsOmitted_onlyForTheRowWhoseVersionIsCached(DatabaseProgram program) {
+    try (TestTables tables = new TestTables(SharedServers.of(program))) {
+      List<RowKey> keys = Stream.of("a", "b", "c").map(name -> new RowKey('S', name)).toList();
+      byte[] state = "v=1 permits=1\n".getBytes(UTF_8);
+      for (RowKey key : keys) {
+        String insert = "INSERT INTO " + tables.names().resource() + " VALUES (?, 7, 0, ?)";
+        tables.run(t -> t.sql().update(insert, key.bytes(), state));
+      }
+
+      Snapshot read = tables.run(t -> t.reader().read(keys, List.of(7L, 6L, 0L), List.of()));
+
+      assertThat(keys)
+          .extracting(key -> read.rows().get(key).state())
+          .containsExactly(null, state, state);
+    }
+  }
+}
