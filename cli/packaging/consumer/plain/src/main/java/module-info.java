@@ -1,3 +1,5 @@
 module com.example {
   requires dev.holdfast.core;
+  // For the SQL store, which is an automatic module and so cannot require it.
+  requires java.sql;
 }
