@@ -23,6 +23,7 @@ public final class Database {
 
   private static final long BACKOFF_NANOS_MIN = MILLISECONDS.toNanos(25);
   private static final long BACKOFF_NANOS_MAX = MILLISECONDS.toNanos(1000);
+  private static final long ATTEMPT_POLL_NANOS = MILLISECONDS.toNanos(5);
 
   private final Connector connector;
   private final TimeSource time;
@@ -31,11 +32,12 @@ public final class Database {
   private @Nullable CompletableFuture<Tables> attempt;
   private long attemptStartNanos;
   private long backoffNanos;
+  private long retryNanos;
   private int generation;
 
   // Written by the worker's thread, and read by any.
   private volatile @Nullable DatabaseFailure lastFailure;
-  private volatile long retryNanos;
+  private volatile boolean down;
 
   Database(Connector connector) {
     this.connector = connector;
@@ -70,20 +72,17 @@ public final class Database {
 
   /** An attempt that outlasts this call's timeout continues, and a later call adopts it. */
   private Tables connect(Duration timeout) {
-    DatabaseFailure recent = failureDuringBackoff();
-    if (recent != null) {
-      throw recent;
+    if (lastFailure != null && time.nanos() - retryNanos < 0) {
+      throw lastFailure;
     }
-    if (attempt == null) {
-      attempt = connector.connect();
-      attemptStartNanos = time.nanos();
-    }
+    CompletableFuture<Tables> pending = currentAttempt();
     Duration connectTimeout = connector.options().connectTimeout();
     long remainingNanos = attemptStartNanos + connectTimeout.toNanos() - time.nanos();
     try {
-      Tables connected = attempt.get(Math.min(timeout.toNanos(), remainingNanos), NANOSECONDS);
+      Tables connected = pending.get(Math.min(timeout.toNanos(), remainingNanos), NANOSECONDS);
       attempt = null;
       tables = connected;
+      down = false;
       networkTimeout = Duration.ZERO;
       generation++;
       return connected;
@@ -99,17 +98,51 @@ public final class Database {
     }
   }
 
+  private CompletableFuture<Tables> currentAttempt() {
+    if (attempt == null) {
+      attempt = connector.connect();
+      attemptStartNanos = time.nanos();
+    }
+    return attempt;
+  }
+
+  /**
+   * Replaces a failed connection without waiting, and without a call that needs it.
+   *
+   * @return the nanoseconds until this should be called again
+   */
+  public long reconnect() {
+    if (!down) {
+      return Long.MAX_VALUE;
+    }
+    if (retryNanos - time.nanos() > 0) {
+      return retryNanos - time.nanos();
+    }
+    Duration connectTimeout = connector.options().connectTimeout();
+    if (currentAttempt().isDone() || time.nanos() - attemptStartNanos >= connectTimeout.toNanos()) {
+      try {
+        connect(connectTimeout);
+      } catch (DatabaseFailure alreadyRecorded) {
+        // The next attempt follows the backoff.
+      }
+    }
+    return ATTEMPT_POLL_NANOS;
+  }
+
   /** The first failure after a success causes no backoff: the server may just have restarted. */
   private DatabaseFailure recordFailure(DatabaseFailure failure) {
     lastFailure = failure;
+    down = true;
     retryNanos = time.nanos() + (attempt == null ? backoffNanos : 0);
     backoffNanos = Math.min(BACKOFF_NANOS_MAX, Math.max(BACKOFF_NANOS_MIN, 2 * backoffNanos));
     return failure;
   }
 
-  /** Returns the failure with which calls are rejected until the next attempt. Any thread. */
-  public @Nullable DatabaseFailure failureDuringBackoff() {
-    return time.nanos() - retryNanos < 0 ? lastFailure : null;
+  /**
+   * Returns why the connection is down; null unless it has failed and was not replaced. Any thread.
+   */
+  public @Nullable DatabaseFailure outage() {
+    return down ? lastFailure : null;
   }
 
   /** Returns the latest failure of the connection. Any thread. */

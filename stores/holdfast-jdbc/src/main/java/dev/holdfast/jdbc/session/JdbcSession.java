@@ -81,7 +81,7 @@ public final class JdbcSession implements StoreSession {
 
   @Override
   public Optional<HoldfastException> unavailable(String name) {
-    return Optional.ofNullable(client.changes().database().failureDuringBackoff())
+    return Optional.ofNullable(client.changes().database().outage())
         .map(failure -> DatabaseFailure.toPublic(failure, client.options(), name));
   }
 

@@ -50,7 +50,7 @@ public final class Sessions {
     listener = new NotificationListener(connector, changes, clientId);
     committer = new Committer(changes, context.time(), options().timeout(), listener::isListening);
     sweeper = new Sweeper(changes, committer, context.time());
-    changes.start("changes", committer::runCycle);
+    changes.start("changes", () -> Math.min(committer.runCycle(), changes.database().reconnect()));
     renewals.start("renewals", () -> Long.MAX_VALUE);
   }
 
