@@ -26,6 +26,8 @@
     <lettuce.version>7.7.0.RELEASE</lettuce.version>
     <jetcd.version>0.8.7</jetcd.version>
     <spring-integration.version>7.1.2</spring-integration.version>
+    <spring.version>${spring7.version}</spring.version>
+    <shedlock.version>${shedlock.newest.version}</shedlock.version>
   </properties>
 
   <dependencyManagement>
@@ -56,6 +58,10 @@
     <dependency>
       <groupId>dev.holdfast</groupId>
       <artifactId>holdfast-zookeeper</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>dev.holdfast</groupId>
+      <artifactId>holdfast-jdbc</artifactId>
     </dependency>
     <dependency>
       <groupId>dev.holdfast</groupId>
@@ -99,6 +105,28 @@
     <dependency>
       <groupId>org.apache.curator</groupId>
       <artifactId>curator-recipes</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>org.springframework.integration</groupId>
+      <artifactId>spring-integration-jdbc</artifactId>
+      <version>${spring-integration.version}</version>
+    </dependency>
+    <dependency>
+      <groupId>net.javacrumbs.shedlock</groupId>
+      <artifactId>shedlock-provider-jdbc-template</artifactId>
+      <version>${shedlock.version}</version>
+    </dependency>
+    <dependency>
+      <groupId>com.zaxxer</groupId>
+      <artifactId>HikariCP</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>org.postgresql</groupId>
+      <artifactId>postgresql</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>org.mariadb.jdbc</groupId>
+      <artifactId>mariadb-java-client</artifactId>
     </dependency>
     <dependency>
       <groupId>org.junit.jupiter</groupId>

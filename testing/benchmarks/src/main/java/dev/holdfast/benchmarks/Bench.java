@@ -28,7 +28,7 @@ import picocli.CommandLine.Option;
     usageHelpWidth = 100,
     description = {
       "Measures locks of several libraries side by side, on servers that it starts.",
-      "Without options: every figure of docs/performance.md, in about 20 minutes."
+      "Without options: every figure of docs/performance.md, in about 30 minutes."
     },
     footer = {
       "",
@@ -36,6 +36,7 @@ import picocli.CommandLine.Option;
       "  dev/bench --case own-key-1,own-key-64",
       "  dev/bench --case handoff --contestant redisson,holdfast --rounds 3",
       "  dev/bench --case etcd-handoff,etcd-held-5,etcd-held-50,etcd-held-150",
+      "  dev/bench --case={postgresql,mariadb}-{own-key-32,own-key-1,handoff}",
       "  dev/bench --micro --jvm-option=-XX:StartFlightRecording=filename=/tmp/{name}.jfr",
       "",
       "Times in the tables are microseconds. commands = what clients send per cycle of one",

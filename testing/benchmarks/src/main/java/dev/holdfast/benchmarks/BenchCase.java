@@ -1,10 +1,13 @@
 package dev.holdfast.benchmarks;
 
 import static dev.holdfast.benchmarks.BenchStore.ETCD;
+import static dev.holdfast.benchmarks.BenchStore.MARIADB;
+import static dev.holdfast.benchmarks.BenchStore.POSTGRESQL;
 import static dev.holdfast.benchmarks.BenchStore.REDIS;
 import static dev.holdfast.benchmarks.BenchStore.REDLOCK;
 import static dev.holdfast.benchmarks.BenchStore.ZOOKEEPER;
 import static dev.holdfast.benchmarks.Comparison.versus;
+import static dev.holdfast.benchmarks.Metric.HANDOFFS;
 import static dev.holdfast.benchmarks.Scenario.Cycles.LOW_LOAD;
 import static dev.holdfast.benchmarks.Scenario.Cycles.keyPerThread;
 import static dev.holdfast.benchmarks.Scenario.Cycles.sharedKey;
@@ -15,7 +18,9 @@ import static dev.holdfast.benchmarks.contestant.ContestantKind.JETCD;
 import static dev.holdfast.benchmarks.contestant.ContestantKind.RAW;
 import static dev.holdfast.benchmarks.contestant.ContestantKind.REDISSON;
 import static dev.holdfast.benchmarks.contestant.ContestantKind.REDISSON_FAIR;
+import static dev.holdfast.benchmarks.contestant.ContestantKind.SHEDLOCK;
 import static dev.holdfast.benchmarks.contestant.ContestantKind.SPRING;
+import static dev.holdfast.benchmarks.contestant.ContestantKind.SPRING_JDBC;
 import static dev.holdfast.benchmarks.contestant.Primitive.READ_LOCK;
 import static dev.holdfast.benchmarks.contestant.Primitive.SEMAPHORE;
 
@@ -76,6 +81,32 @@ public enum BenchCase {
   ZOOKEEPER_HANDOFF(ZOOKEEPER, sharedKey(4, 1), versus(CURATOR, 1)),
   ZOOKEEPER_HANDOFF_CALM(ZOOKEEPER, LOW_LOAD),
   ZOOKEEPER_RECOVERY(ZOOKEEPER, new Scenario.Recovery()),
+
+  POSTGRESQL_OWN_KEY_64(POSTGRESQL, keyPerThread(64)),
+  POSTGRESQL_OWN_KEY_32(POSTGRESQL, keyPerThread(32), versus(SHEDLOCK, 3), versus(SPRING_JDBC)),
+  POSTGRESQL_OWN_KEY_1(POSTGRESQL, keyPerThread(1), versus(SHEDLOCK, 0.9), versus(SPRING_JDBC)),
+  POSTGRESQL_HANDOFF(
+      POSTGRESQL,
+      sharedKey(2, 1),
+      versus(SHEDLOCK, 2).counting(HANDOFFS),
+      versus(SPRING_JDBC).counting(HANDOFFS),
+      versus(SHEDLOCK),
+      versus(SPRING_JDBC)),
+  POSTGRESQL_HANDOFF_CALM(POSTGRESQL, LOW_LOAD),
+  POSTGRESQL_RECOVERY(POSTGRESQL, new Scenario.Recovery()),
+
+  MARIADB_OWN_KEY_64(MARIADB, keyPerThread(64)),
+  MARIADB_OWN_KEY_32(MARIADB, keyPerThread(32), versus(SHEDLOCK, 3), versus(SPRING_JDBC)),
+  MARIADB_OWN_KEY_1(MARIADB, keyPerThread(1), versus(SHEDLOCK, 0.8), versus(SPRING_JDBC)),
+  MARIADB_HANDOFF(
+      MARIADB,
+      sharedKey(2, 1),
+      versus(SHEDLOCK, 2).counting(HANDOFFS),
+      versus(SPRING_JDBC).counting(HANDOFFS),
+      versus(SHEDLOCK),
+      versus(SPRING_JDBC)),
+  MARIADB_HANDOFF_CALM(MARIADB, LOW_LOAD),
+  MARIADB_RECOVERY(MARIADB, new Scenario.Recovery()),
 
   /**
    * Runs last, because its long wait for Redis keys to be deleted does not need an idle machine.

@@ -13,7 +13,13 @@ public enum BenchStore {
   ETCD("etcd"),
 
   /** One ZooKeeper, which also syncs each write to disk, with ticks of 2 s. */
-  ZOOKEEPER("ZooKeeper");
+  ZOOKEEPER("ZooKeeper"),
+
+  /** One PostgreSQL, which syncs each commit to disk. */
+  POSTGRESQL("PostgreSQL"),
+
+  /** One MariaDB, which syncs each commit to disk. */
+  MARIADB("MariaDB");
 
   private final String title;
 
@@ -23,5 +29,9 @@ public enum BenchStore {
 
   public String title() {
     return title;
+  }
+
+  public boolean isSql() {
+    return this == POSTGRESQL || this == MARIADB;
   }
 }

@@ -4,22 +4,31 @@ import dev.holdfast.benchmarks.contestant.ContestantKind;
 import java.util.OptionalDouble;
 
 /**
- * A reported ratio: Holdfast's acquire-release cycles per second divided by those of a peer, that
- * is, another lock library.
+ * A reported ratio: Holdfast's rate divided by that of a peer, that is, another lock library.
  *
  * @param target the lowest ratio that we aim for, if any
  */
-public record Comparison(ContestantKind holdfast, ContestantKind peer, OptionalDouble target) {
+public record Comparison(
+    ContestantKind holdfast, ContestantKind peer, Metric metric, OptionalDouble target) {
 
   static Comparison versus(ContestantKind peer) {
-    return new Comparison(ContestantKind.HOLDFAST, peer, OptionalDouble.empty());
+    return new Comparison(ContestantKind.HOLDFAST, peer, Metric.CYCLES, OptionalDouble.empty());
   }
 
   static Comparison versus(ContestantKind peer, double target) {
-    return new Comparison(ContestantKind.HOLDFAST, peer, OptionalDouble.of(target));
+    return new Comparison(ContestantKind.HOLDFAST, peer, Metric.CYCLES, OptionalDouble.of(target));
   }
 
   Comparison using(ContestantKind variant) {
-    return new Comparison(variant, peer, target);
+    return new Comparison(variant, peer, metric, target);
+  }
+
+  Comparison counting(Metric other) {
+    return new Comparison(holdfast, peer, other, target);
+  }
+
+  /** The title of this comparison's row in tables and charts. */
+  public String title(BenchCase benchCase) {
+    return benchCase.title() + (metric == Metric.CYCLES ? "" : ", " + metric);
   }
 }

@@ -53,11 +53,14 @@ public record Settings(
     return contestants.stream().filter(kind -> kind.supports(benchCase)).distinct().toList();
   }
 
-  /** The server executables that the cases need. ZooKeeper runs from the class path instead. */
+  /**
+   * The server executables that the cases need. ZooKeeper runs from the class path instead, and the
+   * test fixtures find the databases.
+   */
   public List<String> programs() {
     return cases.stream()
         .map(BenchCase::store)
-        .filter(store -> store != BenchStore.ZOOKEEPER)
+        .filter(store -> store != BenchStore.ZOOKEEPER && !store.isSql())
         .map(store -> store == BenchStore.ETCD ? "etcd" : redis.toString())
         .distinct()
         .toList();

@@ -77,6 +77,7 @@ final class Suite {
 
   private List<String> measure(BenchCase benchCase, Testbed testbed)
       throws IOException, InterruptedException {
+    print(testbed.serverVersion(benchCase.store()).map("server    "::concat).stream().toList());
     if (benchCase.scenario() instanceof Scenario.Cycles cycles) {
       List<ContestantResult> results =
           new CaseRun(benchCase, cycles, testbed, System.err::println).run();

@@ -59,6 +59,19 @@ class BenchTest {
     assertThat(rows(report, "handoffs/s")).allMatch(row -> row.endsWith(" 0"));
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"postgresql", "mariadb"})
+  void sqlStore_isComparedWithItsPeers(String store) throws IOException {
+    List<String> report = quickRun("--case", store + "-handoff");
+
+    assertThat(rows(report, "handoffs/s"))
+        .allMatch(row -> row.endsWith(" 0"))
+        .map(BenchTest::name)
+        .containsExactly("spring-jdbc", "shedlock", "holdfast");
+    assertThat(report)
+        .anyMatch(line -> line.matches("holdfast / shedlock, handoffs/s: [0-9].*, target 2, .*"));
+  }
+
   @Test
   void redlock_isComparedWithOneOfItsNodes() throws IOException {
     List<String> report =

@@ -21,6 +21,12 @@ public enum ContestantKind {
   /** Spring Integration's lock, waiting by pub/sub. */
   SPRING("spring", "Spring Integration"),
 
+  /** Spring Integration's lock in a SQL table. */
+  SPRING_JDBC("spring-jdbc", "Spring Integration"),
+
+  /** ShedLock's lock in a SQL table. */
+  SHEDLOCK("shedlock", "ShedLock"),
+
   /** etcd's server-side lock service, called through jetcd. */
   JETCD("jetcd", "jetcd"),
 
@@ -73,6 +79,7 @@ public enum ContestantKind {
       case HOLDFAST_FAIR -> benchCase.store() != BenchStore.REDLOCK;
       case HOLDFAST_PLAIN ->
           benchCase.store() == BenchStore.REDIS || benchCase.store() == BenchStore.REDLOCK;
+      case SPRING_JDBC, SHEDLOCK -> benchCase.store().isSql();
       case JETCD -> benchCase.store() == BenchStore.ETCD;
       case CURATOR -> benchCase.store() == BenchStore.ZOOKEEPER;
       case RAW -> benchCase.store() == BenchStore.REDIS && !cycles.contended();
@@ -103,6 +110,8 @@ public enum ContestantKind {
       case REDISSON -> RedissonContestant.nonFair(uri);
       case REDISSON_FAIR -> RedissonContestant.fair(uri);
       case SPRING -> new SpringContestant(uri);
+      case SPRING_JDBC -> new SpringJdbcContestant(uri);
+      case SHEDLOCK -> new ShedLockContestant(uri);
       case CURATOR -> new CuratorContestant(uri);
       case JETCD -> new JetcdContestant(uri);
       case HOLDFAST -> HoldfastContestant.nonFair(uri);

@@ -17,7 +17,7 @@ public final class HoldfastContestant implements Contestant {
    * Long, because smoke tests may run on a busy machine. It affects only connecting, not the
    * measurements.
    */
-  private static final String LONG_CONNECT_TIMEOUT = "?connectTimeout=60s";
+  private static final String LONG_CONNECT_TIMEOUT = "connectTimeout=60s";
 
   private final String uri;
   private final boolean clientPerLock;
@@ -35,7 +35,10 @@ public final class HoldfastContestant implements Contestant {
   public static String address(String uri) {
     // A restarted Redlock node is left out of the quorum until longestTtl has passed. These nodes
     // are new and have lost no locks.
-    return uri + LONG_CONNECT_TIMEOUT + (uri.startsWith("redlock") ? "&longestTtl=0s" : "");
+    return uri
+        + (uri.contains("?") ? "&" : "?")
+        + LONG_CONNECT_TIMEOUT
+        + (uri.startsWith("redlock") ? "&longestTtl=0s" : "");
   }
 
   static Contestant nonFair(String uri) {

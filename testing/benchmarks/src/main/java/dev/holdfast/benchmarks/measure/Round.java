@@ -10,6 +10,11 @@ package dev.holdfast.benchmarks.measure;
  */
 public record Round(SliceResult clients, ServerUsage server, Handoffs handoffs) {
 
+  /** How often per second the lock moved to another process. */
+  public double handoffsPerSecond() {
+    return handoffs.fromReleaseBegin().getTotalCount() * 1e9 / clients.elapsedNanos();
+  }
+
   /** The server's CPU time in microseconds per cycle. */
   public double serverMicrosPerCycle() {
     return (double) server.cpuMicros() / clients.cycles();

@@ -79,7 +79,8 @@ public final class CaseReport {
                     ratio.spread().text()
                         + ratio.verdict().map(text -> ", target " + text).orElse(""))
             .orElse("not measured");
-    return "%s / %s, cycles/s: %s".formatted(comparison.holdfast(), comparison.peer(), figure);
+    return "%s / %s, %s/s: %s"
+        .formatted(comparison.holdfast(), comparison.peer(), comparison.metric(), figure);
   }
 
   private List<ContestantResult> succeeded() {
@@ -118,7 +119,7 @@ public final class CaseReport {
       Histogram begin = handoffs.fromReleaseBegin();
       List<String> row = new ArrayList<>();
       row.add(result.kind().id());
-      row.add(Numbers.format(begin.getTotalCount() * 1e9 / total.clients().elapsedNanos()));
+      row.add(Numbers.format(total.handoffsPerSecond()));
       addPercentiles(row, begin);
       row.add(Numbers.micros(begin.getMean()));
       addPercentiles(row, handoffs.fromReleaseEnd());

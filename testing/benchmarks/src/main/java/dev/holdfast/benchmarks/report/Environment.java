@@ -1,5 +1,6 @@
 package dev.holdfast.benchmarks.report;
 
+import com.zaxxer.hikari.HikariDataSource;
 import dev.holdfast.LockClient;
 import dev.holdfast.benchmarks.Settings;
 import dev.holdfast.benchmarks.run.Testbed;
@@ -9,6 +10,8 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.sql.DriverManager;
+import java.sql.SQLException;
 import java.time.ZoneOffset;
 import java.time.ZonedDateTime;
 import java.time.format.DateTimeFormatter;
@@ -17,6 +20,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import net.javacrumbs.shedlock.provider.jdbctemplate.JdbcTemplateLockProvider;
 import org.apache.curator.framework.CuratorFramework;
 import org.apache.zookeeper.Version;
 import org.redisson.api.RedissonClient;
@@ -66,6 +70,13 @@ public final class Environment {
                 version(Client.class),
                 version(CuratorFramework.class),
                 Version.getVersion()));
+    lines.add(
+        "for SQL   ShedLock %s, HikariCP %s, PostgreSQL JDBC %s, MariaDB Connector/J %s"
+            .formatted(
+                version(JdbcTemplateLockProvider.class),
+                version(HikariDataSource.class),
+                driverVersion("jdbc:postgresql://localhost/"),
+                driverVersion("jdbc:mariadb://localhost/")));
     lines.add(
         "JVMs      %s; with several JVMs also %s"
             .formatted(
@@ -122,6 +133,15 @@ public final class Environment {
     Matcher jar =
         JAR_VERSION.matcher(type.getProtectionDomain().getCodeSource().getLocation().getPath());
     return jar.find() ? jar.group(1) : "unknown";
+  }
+
+  /** The version of the JDBC driver that accepts the URL. Does not connect. */
+  private static String driverVersion(String url) {
+    try {
+      return version(DriverManager.getDriver(url).getClass());
+    } catch (SQLException noDriver) {
+      return "unknown";
+    }
   }
 
   /** The commit is passed in by {@code dev/bench}, because the classes do not record it. */

@@ -2,6 +2,7 @@ package dev.holdfast.benchmarks.report;
 
 import dev.holdfast.benchmarks.BenchCase;
 import dev.holdfast.benchmarks.Comparison;
+import dev.holdfast.benchmarks.Metric;
 import dev.holdfast.benchmarks.contestant.ContestantKind;
 import dev.holdfast.benchmarks.run.ContestantResult;
 import java.util.Arrays;
@@ -12,8 +13,8 @@ import java.util.stream.IntStream;
 /**
  * The measured throughput of Holdfast relative to a peer, that is, another lock library.
  *
- * @param holdfast Holdfast's median acquire-release cycles per second
- * @param peer the peer's median cycles per second
+ * @param holdfast Holdfast's median rate, in the comparison's metric
+ * @param peer the peer's median rate
  * @param spread the median and range of the per-round ratios; comparing within a round cancels out
  *     changes in machine load
  */
@@ -23,8 +24,8 @@ record Ratio(
   /** Empty if either contestant has no valid result. */
   static Optional<Ratio> of(
       BenchCase benchCase, Comparison comparison, List<ContestantResult> results) {
-    double[] holdfast = throughputs(comparison.holdfast(), results);
-    double[] peer = throughputs(comparison.peer(), results);
+    double[] holdfast = throughputs(comparison.holdfast(), comparison.metric(), results);
+    double[] peer = throughputs(comparison.peer(), comparison.metric(), results);
     if (holdfast.length == 0 || peer.length == 0) {
       return Optional.empty();
     }
@@ -35,14 +36,19 @@ record Ratio(
     return Optional.of(new Ratio(benchCase, comparison, median(holdfast), median(peer), spread));
   }
 
-  private static double[] throughputs(ContestantKind kind, List<ContestantResult> results) {
+  private static double[] throughputs(
+      ContestantKind kind, Metric metric, List<ContestantResult> results) {
     return ContestantResult.validRounds(kind, results).stream()
-        .mapToDouble(round -> round.clients().cyclesPerSecond())
+        .mapToDouble(metric::perSecond)
         .toArray();
   }
 
   private static double median(double[] throughputs) {
     return Spread.of(Arrays.stream(throughputs)).median();
+  }
+
+  String title() {
+    return comparison.title(benchCase);
   }
 
   /** The target and whether it is met; empty without a target. */

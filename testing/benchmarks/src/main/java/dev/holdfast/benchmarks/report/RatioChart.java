@@ -20,7 +20,7 @@ final class RatioChart {
   private static final String GRID_COLOR = "#d8dee4";
   private static final String FASTER_COLOR = "#54aeff";
   private static final String SLOWER_COLOR = "#f0883e";
-  private static final String TITLE = "Holdfast's cycles per second, relative to each peer";
+  private static final String TITLE = "Holdfast's throughput, relative to each peer";
 
   private final List<Ratio> ratios;
   private final double lowest;
@@ -68,9 +68,9 @@ final class RatioChart {
     Spread spread = ratio.spread();
     int top = PLOT_TOP + row * ROW_HEIGHT;
     int baseline = top + 16;
-    if (row == 0 || ratios.get(row - 1).benchCase() != ratio.benchCase()) {
+    if (row == 0 || !ratios.get(row - 1).title().equals(ratio.title())) {
       svg.append(box(MARGIN, top, WIDTH - 2 * MARGIN, 1, GRID_COLOR));
-      svg.append(text(MARGIN, baseline, "start", ratio.benchCase().title()));
+      svg.append(text(MARGIN, baseline, "start", ratio.title()));
     }
     svg.append(text(PEER_LEFT, baseline, "start", ratio.comparison().peer().title()));
     svg.append(

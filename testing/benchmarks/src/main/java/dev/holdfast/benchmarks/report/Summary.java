@@ -63,7 +63,14 @@ public final class Summary {
       peerRows.add(
           ratio
               .map(Summary::peerRow)
-              .orElse(row(benchCase.title(), "", comparison.peer().title(), "", MISSING, "")));
+              .orElse(
+                  row(
+                      comparison.title(benchCase),
+                      "",
+                      comparison.peer().title(),
+                      "",
+                      MISSING,
+                      "")));
     }
     Stream<Round> holdfastRounds =
         ContestantResult.validRounds(ContestantKind.HOLDFAST, results).stream();
@@ -124,7 +131,7 @@ public final class Summary {
    */
   public List<String> markdown() {
     List<String> lines =
-        new ArrayList<>(header("case", "Holdfast", "peer", "peer's cycles/s", "ratio", "target"));
+        new ArrayList<>(header("case", "Holdfast", "peer", "peer's rate", "ratio", "target"));
     lines.addAll(peerRows);
     manyLocks.forEach(
         figure ->
@@ -172,7 +179,7 @@ public final class Summary {
 
   private static String peerRow(Ratio ratio) {
     return row(
-        ratio.benchCase().title(),
+        ratio.title(),
         Numbers.formatInteger(ratio.holdfast()) + "/s",
         ratio.comparison().peer().title(),
         Numbers.formatInteger(ratio.peer()),

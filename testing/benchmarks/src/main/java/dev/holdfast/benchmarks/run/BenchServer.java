@@ -5,6 +5,7 @@ import dev.holdfast.benchmarks.Settings;
 import dev.holdfast.benchmarks.measure.ServerUsage;
 import java.io.IOException;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 
 /**
@@ -18,12 +19,19 @@ interface BenchServer extends AutoCloseable {
       case REDIS -> new RedisBenchServer(settings.redis());
       case ZOOKEEPER -> new ZooKeeperBenchServer();
       case ETCD -> new EtcdBenchServer();
+      case POSTGRESQL -> new PostgresBenchServer();
+      case MARIADB -> new MariadbBenchServer();
       case REDLOCK -> new RedlockBenchServer(settings.redis());
     };
   }
 
   /** The server's address for clients. */
   String uri();
+
+  /** The server's version, unless the report's header has it. */
+  default Optional<String> version() {
+    return Optional.empty();
+  }
 
   /** The server's resource usage since it started. */
   ServerUsage usage();

@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /** The server and client JVMs of the current store, kept warm between cases. Not thread-safe. */
@@ -64,6 +65,11 @@ public final class Testbed implements AutoCloseable {
       store = requested;
     }
     return server;
+  }
+
+  /** Starts the store's server if needed, and returns its version unless the header has it. */
+  public Optional<String> serverVersion(BenchStore requested) {
+    return server(requested).version();
   }
 
   boolean hasDrivers(ContestantKind kind, Scenario.Cycles cycles) {

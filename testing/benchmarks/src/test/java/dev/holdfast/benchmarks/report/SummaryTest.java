@@ -54,6 +54,33 @@ class SummaryTest {
   }
 
   @Test
+  void handoffRatio_countsOnlyChangesOfTheOwningProcess() {
+    summary.addCycles(
+        BenchCase.POSTGRESQL_HANDOFF,
+        List.of(
+            result(ContestantKind.SHEDLOCK, roundWithOwners(0, 0, 0, 1, 1, 1, 0, 0)),
+            result(ContestantKind.HOLDFAST, roundWithOwners(0, 1, 0, 1))));
+
+    assertThat(summary.markdown())
+        .contains(
+            "| PostgreSQL: one lock, 2 JVMs, handoffs | 3/s | ShedLock | 2 | 1.50 (1.50 to 1.50)"
+                + " | 2, missed |",
+            "| PostgreSQL: one lock, 2 JVMs | 4/s | ShedLock | 8 | 0.50 (0.50 to 0.50) |  |");
+    assertThat(summary.chart()).contains("2 JVMs, handoffs<", "2 JVMs<");
+  }
+
+  /** A round of one second in which two processes held the lock in the given order. */
+  private static Round roundWithOwners(int... owners) {
+    List<HoldLog> processes = List.of(new HoldLog(), new HoldLog());
+    for (int hold = 0; hold < owners.length; hold++) {
+      processes.get(owners[hold]).add(10L * hold, 10L * hold + 1, 10L * hold + 2);
+    }
+    Round round = round(owners.length, 1);
+    round.handoffs().add(processes.stream().map(List::of).toList());
+    return round;
+  }
+
+  @Test
   void manyLocks_targetsAreUpperBounds() {
     ManyLocksRun.Result result =
         new ManyLocksRun.Result(
