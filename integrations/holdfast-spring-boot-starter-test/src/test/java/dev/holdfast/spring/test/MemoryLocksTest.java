@@ -31,6 +31,15 @@ class MemoryLocksTest {
   }
 
   @Test
+  void applicationsDatabase_isReplacedToo() {
+    runner
+        .withPropertyValues("holdfast.url=", "holdfast.store=jdbc", "holdfast.jdbc.table-prefix=a")
+        .run(
+            context ->
+                assertThat(context.getBean(LockClient.class).store()).startsWith("memory://test-"));
+  }
+
+  @Test
   void propertyOrConnectionDetails_overrideTheInMemoryStore() {
     runner
         .withPropertyValues("holdfast.test.memory=false")

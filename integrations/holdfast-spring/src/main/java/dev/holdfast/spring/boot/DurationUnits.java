@@ -18,6 +18,8 @@ final class DurationUnits implements SmartInitializingSingleton {
           "holdfast.session.ttl",
           "holdfast.fencing.max-wait",
           "holdfast.fencing.idle-timeout",
+          "holdfast.jdbc.timeout",
+          "holdfast.jdbc.connect-timeout",
           "holdfast.redis.min-replicas-timeout");
 
   private final Environment environment;

@@ -11,16 +11,21 @@ import dev.holdfast.spring.FencingTimeouts;
 import dev.holdfast.spring.LockedSettings;
 import dev.holdfast.spring.boot.StoreChoice.Store;
 import java.time.Duration;
+import java.util.function.UnaryOperator;
+import javax.sql.DataSource;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.config.BeanDefinition;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.boot.context.properties.ConfigurationPropertiesBindHandlerAdvisor;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
+import org.springframework.boot.sql.init.dependency.DependsOnDatabaseInitialization;
 import org.springframework.boot.ssl.SslBundles;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.Lazy;
 import org.springframework.context.annotation.Role;
 import org.springframework.core.env.Environment;
 
@@ -31,10 +36,13 @@ import org.springframework.core.env.Environment;
   HoldfastProperties.class,
   HoldfastBacklogProperties.class,
   HoldfastJdbcProperties.class,
+  HoldfastJdbcStoreProperties.class,
   HoldfastFencingProperties.class
 })
 @EnableLocked
 public class HoldfastAutoConfiguration {
+
+  static final String CLIENT_BEAN = "holdfastLockClient";
 
   private static final int MAX_NAME_LENGTH = 128;
 
@@ -106,55 +114,88 @@ public class HoldfastAutoConfiguration {
       return new StoreChoice(properties, details, redis, bundles, environment);
     }
 
-    @Bean(destroyMethod = "close")
+    @Bean
+    @Lazy
+    SqlStore holdfastSqlStore(
+        HoldfastJdbcStoreProperties properties,
+        @HoldfastDataSource ObjectProvider<DataSource> markedSources,
+        ConfigurableListableBeanFactory beans,
+        Environment environment) {
+      return new SqlStore(properties, markedSources, beans, environment);
+    }
+
+    @Bean
+    @Lazy
+    @DependsOnDatabaseInitialization
+    SqlStore.Migrations holdfastMigrations() {
+      return new SqlStore.Migrations();
+    }
+
+    @Bean(name = CLIENT_BEAN, destroyMethod = "close")
     LockClient holdfastLockClient(
         HoldfastProperties properties,
         HoldfastBacklogProperties backlog,
         StoreChoice choice,
+        ObjectProvider<SqlStore> sql,
         ObjectProvider<CredentialsSupplier> credentials,
         ObjectProvider<SslBundles> bundles,
         ObjectProvider<LockListener> listeners,
         ObjectProvider<LockClientCustomizer> customizers,
         Environment environment) {
       Store store = choice.get();
-      String url =
-          store
-              .withLayout(properties.redis().layout())
-              .urlWithEviction(properties.redis().eviction());
-      LockClientBuilder builder = LockClient.builder(url);
+      String name = name(properties, environment);
+      UnaryOperator<LockClientBuilder> settings =
+          builder -> {
+            apply(properties, backlog, builder.clientName(name));
+            if (store.ssl() != null) {
+              ReloadingTls.apply(store.ssl(), bundles.getIfAvailable(), builder);
+            }
+            credentials.ifAvailable(builder::credentials);
+            listeners.orderedStream().forEach(builder::listener);
+            customizers.orderedStream().forEach(it -> it.customize(builder));
+            return builder;
+          };
       try {
-        builder
-            .clientName(name(properties, environment))
-            .defaultWait(requireNonNegative("default-wait", properties.defaultWait()))
-            // ClientShutdown closes the client, after the web server has finished its last
-            // requests.
-            .shutdownHook(false)
-            .shutdownGrace(requireNonNegative("shutdown-timeout", properties.shutdownTimeout()))
-            .lazyConnect(!properties.failFast());
-        Duration ttl = properties.session().ttl();
-        if (ttl != null) {
-          builder.sessionTtl(ttl);
+        if (store.isSql()) {
+          return sql.getObject().connect(store, name, properties.failFast(), settings);
         }
-        Integer maxBacklog = backlog.maxBacklog();
-        if (maxBacklog != null) {
-          builder.maxBacklog(maxBacklog);
-        }
-        if (store.ssl() != null) {
-          ReloadingTls.apply(store.ssl(), bundles.getIfAvailable(), builder);
-        }
-        HoldfastProperties.Redis redis = properties.redis();
-        if (redis.minReplicas() != 0) {
-          builder.minReplicas(redis.minReplicas(), redis.minReplicasTimeout());
-        }
-        credentials.ifAvailable(builder::credentials);
-        listeners.orderedStream().forEach(builder::listener);
-        customizers.orderedStream().forEach(it -> it.customize(builder));
-        return builder.connect();
+        String url =
+            store
+                .withLayout(properties.redis().layout())
+                .urlWithEviction(properties.redis().eviction());
+        return settings
+            .apply(LockClient.builder(url).lazyConnect(!properties.failFast()))
+            .connect();
       } catch (IllegalArgumentException invalid) {
         throw new HoldfastConfigurationException(
             "Invalid lock client configuration: " + invalid.getMessage(),
-            "Correct the properties holdfast.*, or spring.data.redis.* where no holdfast.url is"
-                + " set.");
+            store.isSql()
+                ? "Correct the properties holdfast.*."
+                : "Correct the properties holdfast.*, or spring.data.redis.* where no holdfast.url"
+                    + " is set.");
+      }
+    }
+
+    private static void apply(
+        HoldfastProperties properties,
+        HoldfastBacklogProperties backlog,
+        LockClientBuilder builder) {
+      builder
+          .defaultWait(requireNonNegative("default-wait", properties.defaultWait()))
+          // ClientShutdown closes the client, after the web server has finished its last requests.
+          .shutdownHook(false)
+          .shutdownGrace(requireNonNegative("shutdown-timeout", properties.shutdownTimeout()));
+      Duration ttl = properties.session().ttl();
+      if (ttl != null) {
+        builder.sessionTtl(ttl);
+      }
+      Integer maxBacklog = backlog.maxBacklog();
+      if (maxBacklog != null) {
+        builder.maxBacklog(maxBacklog);
+      }
+      HoldfastProperties.Redis redis = properties.redis();
+      if (redis.minReplicas() != 0) {
+        builder.minReplicas(redis.minReplicas(), redis.minReplicasTimeout());
       }
     }
 

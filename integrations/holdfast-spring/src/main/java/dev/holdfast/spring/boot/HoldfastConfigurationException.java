@@ -22,8 +22,9 @@ public final class HoldfastConfigurationException extends IllegalStateException 
     return new HoldfastConfigurationException(
         "No lock store is configured.",
         "Set the property holdfast.url, for example\n\n    holdfast.url=redis://localhost:6379\n\n"
-            + "or spring.data.redis.host, or declare a bean of type LockClient. To start without"
-            + " locks, set holdfast.enabled=false.");
+            + "or spring.data.redis.host, or declare a bean of type LockClient. To keep locks in the"
+            + " application's PostgreSQL, MariaDB or MySQL database, set holdfast.store=jdbc. To"
+            + " start without locks, set holdfast.enabled=false.");
   }
 
   /**

@@ -6,7 +6,8 @@ import org.springframework.boot.ssl.SslBundle;
 
 /**
  * Connection details of the lock store, for Testcontainers, Docker Compose or a service binding. A
- * bean of this type overrides {@code holdfast.url} and the application's Redis.
+ * bean of this type overrides {@code holdfast.store}, {@code holdfast.url} and the application's
+ * Redis.
  */
 public interface HoldfastConnectionDetails extends ConnectionDetails {
 

@@ -37,12 +37,13 @@ public final class HoldfastFailureAnalyzer implements FailureAnalyzer {
     }
     if (cause instanceof StoreUnavailableException || cause instanceof StoreRefusedException) {
       String store = ((LockFailure) cause).store();
+      String fix =
+          StoreChoice.storeLabel(store).equals("jdbc")
+              ? "Start the database, or correct holdfast.url or spring.datasource.*"
+              : "Start the store at " + store + ", or correct holdfast.url or spring.data.redis.*";
       return new FailureAnalysis(
           "The lock store is unavailable: " + cause.getMessage(),
-          "Start the store at "
-              + store
-              + ", or correct holdfast.url or spring.data.redis.*. To let the application start"
-              + " without it, set\n\n    holdfast.fail-fast=false",
+          fix + ". To let the application start without it, set\n\n    holdfast.fail-fast=false",
           cause);
     }
     return null;

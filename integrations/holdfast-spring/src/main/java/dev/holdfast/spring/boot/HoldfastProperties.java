@@ -13,8 +13,9 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  *
  * @param enabled Whether to configure a lock client. If false, annotated methods run without locks,
  *     and fenced methods fail startup.
- * @param url Address of the store, such as redis://localhost:6379, etcd://localhost:2379 or
- *     zookeeper://h1:2181,h2:2181/chroot. Defaults to the Redis configured by spring.data.redis.
+ * @param url Address of the store, such as redis://localhost:6379, etcd://localhost:2379,
+ *     zookeeper://h1:2181,h2:2181/chroot or jdbc:postgresql://localhost/shop. Defaults to the Redis
+ *     configured by spring.data.redis.
  * @param username User name for the store at holdfast.url. Empty for the default user.
  * @param password Password for the store at holdfast.url, without URL encoding.
  * @param ssl TLS settings for holdfast.url.

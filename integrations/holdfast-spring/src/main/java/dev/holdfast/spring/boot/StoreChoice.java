@@ -1,6 +1,10 @@
 package dev.holdfast.spring.boot;
 
+import static org.springframework.util.StringUtils.hasText;
+
 import dev.holdfast.spi.StoreAddress;
+import dev.holdfast.spring.boot.HoldfastProperties.Layout;
+import java.util.LinkedHashMap;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
@@ -12,10 +16,14 @@ import org.springframework.core.env.Environment;
 
 /**
  * Selects the lock store from the first source that configures one: a {@link
- * HoldfastConnectionDetails} bean, {@code holdfast.url}, the application's Redis connection, or
- * {@code spring.data.redis.*}.
+ * HoldfastConnectionDetails} bean, {@code holdfast.store} or {@code holdfast.url}, the
+ * application's Redis connection, or {@code spring.data.redis.*}.
  */
 final class StoreChoice {
+
+  private static final String SQL_SCHEMES = "jdbc|postgres(ql)?|mariadb|mysql";
+  private static final String REMOVE = "Remove it; it applies only to Redis.";
+  private static final String USE_DRIVER_TLS = "Remove it, and use the JDBC driver's TLS options.";
 
   private final HoldfastProperties properties;
   private final ObjectProvider<HoldfastConnectionDetails> details;
@@ -31,8 +39,19 @@ final class StoreChoice {
    */
   record Store(String url, @Nullable SslBundle ssl) {
 
+    /** The database of the application's {@code DataSource}. */
+    static final Store APPLICATION_DATABASE = new Store("jdbc:", null);
+
     static Store of(RedisAddress redis) {
       return new Store(redis.url(), redis.ssl());
+    }
+
+    boolean isApplicationDatabase() {
+      return equals(APPLICATION_DATABASE);
+    }
+
+    boolean isSql() {
+      return parse(url).scheme().matches(SQL_SCHEMES);
     }
 
     /**
@@ -82,12 +101,27 @@ final class StoreChoice {
   /**
    * Returns the selected store.
    *
-   * @throws HoldfastConfigurationException if none is configured
+   * @throws HoldfastConfigurationException if none is configured, or settings conflict
    */
   Store get() {
+    Store store = select();
+    if (store.isSql()) {
+      String source = store.isApplicationDatabase() ? "holdfast.store=jdbc" : "a SQL address";
+      HoldfastProperties.Redis redisOnly = properties.redis();
+      rejectIf(redisOnly.layout() == Layout.REDISSON, "holdfast.redis.layout", source, REMOVE);
+      rejectIf(redisOnly.minReplicas() != 0, "holdfast.redis.min-replicas", source, REMOVE);
+      rejectIf(store.ssl() != null, "holdfast.ssl.bundle", source, USE_DRIVER_TLS);
+    }
+    return store;
+  }
+
+  private Store select() {
     HoldfastConnectionDetails connectionDetails = details.getIfAvailable();
     if (connectionDetails != null) {
       return new Store(connectionDetails.url(), connectionDetails.sslBundle());
+    }
+    if (StoreProperty.isJdbc(environment)) {
+      return applicationDatabase();
     }
     String url = properties.url();
     if (url != null && !url.isBlank()) {
@@ -105,16 +139,41 @@ final class StoreChoice {
         .orElseThrow(HoldfastConfigurationException::noStore);
   }
 
+  private Store applicationDatabase() {
+    String source = "holdfast.store=jdbc";
+    rejectIf(
+        hasText(properties.url()),
+        "holdfast.url",
+        source,
+        "Keep holdfast.store for the application's database, or holdfast.url for the store at that"
+            + " address. A profile can unset either with an empty value.");
+    String sameLogin = "Remove it. The client logs in as the application's DataSource does.";
+    rejectIf(hasText(properties.username()), "holdfast.username", source, sameLogin);
+    rejectIf(hasText(properties.password()), "holdfast.password", source, sameLogin);
+    rejectIf(hasText(properties.ssl().bundle()), "holdfast.ssl.bundle", source, USE_DRIVER_TLS);
+    return Store.APPLICATION_DATABASE;
+  }
+
+  private static void rejectIf(boolean isSet, String property, String other, String action) {
+    if (isSet) {
+      throw new HoldfastConfigurationException(
+          property + " cannot be combined with " + other + ".", action);
+    }
+  }
+
   /**
    * Adds {@code holdfast.username} and {@code holdfast.password} to the address, so that users need
    * not URL-encode them.
    */
   private String withCredentials(String url) {
     String password = properties.password();
+    StoreAddress address = parse(url);
+    if (address.scheme().matches(SQL_SCHEMES)) {
+      return withSqlLogin(address).withSecrets();
+    }
     if (password == null) {
       return url;
     }
-    StoreAddress address = parse(url);
     if (!address.user().isEmpty() || address.password().isPresent()) {
       throw new HoldfastConfigurationException(
           "holdfast.password is set, but holdfast.url also contains credentials.",
@@ -123,6 +182,25 @@ final class StoreChoice {
     return address
         .withLogin(Objects.requireNonNullElse(properties.username(), ""), password)
         .withSecrets();
+  }
+
+  /** A database may need only a user, and a JDBC URL has its login in the options. */
+  private StoreAddress withSqlLogin(StoreAddress address) {
+    String action = "Remove one of them.";
+    Map<String, String> login = new LinkedHashMap<>();
+    String user = properties.username();
+    if (user != null && !user.isEmpty()) {
+      boolean inUrl = !address.user().isEmpty() || address.options().containsKey("user");
+      rejectIf(inUrl, "holdfast.username", "a user in holdfast.url", action);
+      login.put("user", user);
+    }
+    String password = properties.password();
+    if (password != null && !password.isEmpty()) {
+      boolean inUrl = address.password().isPresent() || address.options().containsKey("password");
+      rejectIf(inUrl, "holdfast.password", "a password in holdfast.url", action);
+      login.put("password", password);
+    }
+    return address.with(login);
   }
 
   static StoreAddress parse(String url) {
@@ -139,6 +217,9 @@ final class StoreChoice {
   static String storeLabel(String address) {
     String scheme =
         address.substring(0, Math.max(0, address.indexOf(':'))).toLowerCase(Locale.ROOT);
+    if (scheme.matches(SQL_SCHEMES)) {
+      return "jdbc";
+    }
     return scheme.startsWith("redis") ? "redis" : scheme;
   }
 }

@@ -1,0 +1,178 @@
+package dev.holdfast.spring.starter.jdbc;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.zaxxer.hikari.HikariDataSource;
+import com.zaxxer.hikari.HikariPoolMXBean;
+import dev.holdfast.Lease;
+import dev.holdfast.LockClient;
+import dev.holdfast.spring.Locked;
+import dev.holdfast.spring.Locks;
+import dev.holdfast.testing.server.DatabaseProgram;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import org.flywaydb.core.Flyway;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.springframework.boot.Banner;
+import org.springframework.boot.WebApplicationType;
+import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
+import org.springframework.boot.builder.SpringApplicationBuilder;
+import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.context.annotation.Import;
+import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.transaction.support.TransactionTemplate;
+
+/** Applications with Spring Boot's defaults that keep their locks in their database. */
+abstract class SqlStoreContract {
+
+  private static final Duration TIMEOUT = Duration.ofSeconds(30);
+
+  private final DatabaseProgram program;
+  private TestDatabase database;
+
+  SqlStoreContract(DatabaseProgram program) {
+    this.program = program;
+  }
+
+  @EnableAutoConfiguration
+  @Import(Orders.class)
+  static class Application {}
+
+  static class Orders {
+    @Locked("order")
+    public long token() {
+      return Locks.currentLease().orElseThrow().fencingToken();
+    }
+  }
+
+  @BeforeEach
+  void createDatabase() {
+    database = TestDatabase.create(program);
+  }
+
+  @Test
+  void waitersInTransactions_emptyThePool_andAllFinish() throws Exception {
+    int threads = 30;
+    ExecutorService executor = Executors.newFixedThreadPool(threads);
+    try (var context = start();
+        LockClient other = LockClient.connect(addressWithLogin())) {
+      JdbcTemplate jdbc = context.getBean(JdbcTemplate.class);
+      jdbc.execute("CREATE TABLE counter AS SELECT 0 AS total");
+      List<Future<?>> increments = new ArrayList<>();
+      try (Lease blocker = other.lock("counter").acquire(TIMEOUT)) {
+        for (int i = 0; i < threads; i++) {
+          increments.add(executor.submit(() -> increment(context)));
+        }
+        HikariPoolMXBean pool = context.getBean(HikariDataSource.class).getHikariPoolMXBean();
+        await().atMost(TIMEOUT).until(pool::getThreadsAwaitingConnection, it -> it == threads - 10);
+        await().atMost(TIMEOUT).until(() -> !other.lock("counter").inspect().queue().isEmpty());
+        assertThat(context.getBean(Orders.class).token()).isPositive();
+      }
+      for (Future<?> increment : increments) {
+        increment.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+      }
+      assertThat(jdbc.queryForObject("SELECT total FROM counter", Long.class)).isEqualTo(threads);
+    } finally {
+      executor.shutdownNow();
+    }
+  }
+
+  /** Waits for the lock inside a transaction, and releases it after the commit. */
+  private static void increment(ConfigurableApplicationContext context) {
+    JdbcTemplate jdbc = context.getBean(JdbcTemplate.class);
+    LockClient locks = context.getBean(LockClient.class);
+    context
+        .getBean(TransactionTemplate.class)
+        .execute(
+            transaction -> {
+              CompletableFuture<Lease> lease = locks.lock("counter").acquireAsync(TIMEOUT);
+              lease.join();
+              long total = jdbc.queryForObject("SELECT total FROM counter", Long.class);
+              jdbc.update("UPDATE counter SET total = ?", total + 1);
+              return lease.join();
+            })
+        .close();
+  }
+
+  @Test
+  @Tag("slow")
+  void flyway_createsTheTables_beforeTheClientConnects() {
+    if (program == DatabaseProgram.MARIADB) {
+      // Skips Flyway's search for stored procedures, whose system tables the test server lacks.
+      Flyway.configure().dataSource(database.url(), "root", "").load().baseline();
+    }
+    assertLocks(
+        "holdfast.jdbc.initialize-schema=never",
+        "spring.flyway.enabled=true",
+        "spring.flyway.locations=classpath:db/migration,classpath:dev/holdfast/jdbc/flyway/{vendor},"
+            + "classpath:dev/holdfast/guard/flyway/{vendor}");
+    assertThat(database.tables()).contains("flyway_schema_history", "holdfast_guard");
+  }
+
+  @Test
+  @Tag("slow")
+  void liquibase_createsTheTables_beforeALazyClientConnects() {
+    assertLocks(
+        "holdfast.jdbc.initialize-schema=never",
+        "spring.main.lazy-initialization=true",
+        "spring.liquibase.enabled=true",
+        "spring.liquibase.change-log=classpath:dev/holdfast/jdbc/liquibase/changelog.yaml");
+  }
+
+  @Test
+  @Tag("slow")
+  void jdbcUrl_takesItsLoginFromTheProperties() {
+    assertLocks(
+        "holdfast.store=",
+        "holdfast.url=" + database.url(),
+        "holdfast.username=" + database.name(),
+        "holdfast.password=" + TestDatabase.PASSWORD);
+  }
+
+  @Test
+  @Tag("slow")
+  void address_waitsForTheSqlScripts() {
+    assertLocks(
+        "holdfast.store=",
+        "holdfast.url=" + addressWithLogin(),
+        "holdfast.jdbc.initialize-schema=never",
+        "spring.sql.init.mode=always",
+        "spring.sql.init.schema-locations=classpath:dev/holdfast/jdbc/schema/%s.sql"
+            .formatted(database.isPostgres() ? "postgresql" : "mysql"));
+  }
+
+  private String addressWithLogin() {
+    String password = URLEncoder.encode(TestDatabase.PASSWORD, StandardCharsets.UTF_8);
+    return database
+        .url()
+        .substring("jdbc:".length())
+        .replace("//", "//" + database.name() + ":" + password + "@");
+  }
+
+  private void assertLocks(String... properties) {
+    try (var context = start(properties)) {
+      assertThat(context.getBean(Orders.class).token()).isEqualTo(database.recordedToken());
+    }
+  }
+
+  /** Passes the properties as arguments, which override the tests' application.properties. */
+  private ConfigurableApplicationContext start(String... properties) {
+    return new SpringApplicationBuilder(Application.class)
+        .web(WebApplicationType.NONE)
+        .bannerMode(Banner.Mode.OFF)
+        .properties(database.properties().toArray(String[]::new))
+        .run(Stream.of(properties).map(it -> "--" + it).toArray(String[]::new));
+  }
+}

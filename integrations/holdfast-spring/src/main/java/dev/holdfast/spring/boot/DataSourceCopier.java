@@ -1,0 +1,158 @@
+package dev.holdfast.spring.boot;
+
+import dev.holdfast.spring.boot.UnpooledDataSource.Login;
+import dev.holdfast.spring.boot.UnpooledDataSource.Opener;
+import dev.holdfast.spring.boot.UnpooledDataSource.Setup;
+import dev.holdfast.spring.fence.FencedDataSource;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Properties;
+import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
+import org.springframework.jdbc.datasource.AbstractDriverBasedDataSource;
+import org.springframework.jdbc.datasource.SimpleDriverDataSource;
+import org.springframework.util.ClassUtils;
+
+/**
+ * Derives a data source without a pool from one of the application's. Threads that wait for a lock
+ * inside transactions can empty a pool, so the lock client must not depend on it.
+ *
+ * <p>It reads the bean rather than {@code spring.datasource.*}: Spring Boot has applied its
+ * connection details and the pool's own properties to the bean, and a hand-made bean may ignore
+ * both. All libraries are optional, so their types appear only in nested classes.
+ */
+final class DataSourceCopier {
+
+  static final String MARK_A_BEAN =
+      "Set holdfast.url to the database instead of holdfast.store, or declare a DataSource without"
+          + " a pool for Holdfast:\n\n    @Bean(defaultCandidate = false)\n    @HoldfastDataSource\n"
+          + "    DataSource lockDataSource() { ... }";
+
+  private static final String SPRING_JDBC = "org.springframework.jdbc.datasource.";
+  private static final List<String> UNPOOLED_TYPES_OF_DRIVERS =
+      List.of(
+          "org.postgresql.ds.PGSimpleDataSource",
+          "org.mariadb.jdbc.MariaDbDataSource",
+          "com.mysql.cj.jdbc.MysqlDataSource");
+
+  private final Duration connectTimeout;
+  private final String clientName;
+
+  DataSourceCopier(Duration connectTimeout, String clientName) {
+    this.connectTimeout = connectTimeout;
+    this.clientName = clientName;
+  }
+
+  /**
+   * Returns a data source for the lock client. Opens no connection.
+   *
+   * @param trusted whether a data source of an unknown type may be used as it is
+   * @throws HoldfastConfigurationException if there is no safe way to connect
+   */
+  DataSource copy(DataSource bean, boolean trusted) {
+    DataSource source = unfenced(bean);
+    if (unwrap(source, SPRING_JDBC + "lookup.AbstractRoutingDataSource") != null) {
+      throw new HoldfastConfigurationException(
+          "holdfast.store=jdbc needs one database for all locks, but the DataSource is a router.",
+          "Annotate the DataSource bean of that database with @HoldfastDataSource. Or: "
+              + MARK_A_BEAN);
+    }
+    if (unwrap(source, "org.h2.jdbcx.JdbcDataSource") != null) {
+      throw DriverOpener.unsupportedDatabase("H2");
+    }
+    DataSource pool = unwrap(source, "com.zaxxer.hikari.HikariDataSource");
+    if (pool != null) {
+      return PoolSettings.Hikari.copy(pool, this);
+    }
+    pool = unwrap(source, "org.apache.tomcat.jdbc.pool.DataSource");
+    if (pool != null) {
+      return PoolSettings.Tomcat.copy(pool, this);
+    }
+    pool = unwrap(source, "org.apache.commons.dbcp2.BasicDataSource");
+    if (pool != null) {
+      return PoolSettings.Dbcp2.copy(pool, this);
+    }
+    DataSource driverBased = unwrap(source, SPRING_JDBC + "AbstractDriverBasedDataSource");
+    if (driverBased != null && isFromSpring(trusted ? source : driverBased)) {
+      return DriverBased.copy(driverBased, this);
+    }
+    if (trusted) {
+      return source;
+    }
+    for (String type : UNPOOLED_TYPES_OF_DRIVERS) {
+      DataSource unpooled = unwrap(source, type);
+      if (unpooled != null) {
+        return unpooled;
+      }
+    }
+    throw unknownSettings(source);
+  }
+
+  /** False for the application's subclasses, which may connect in another way. */
+  private static boolean isFromSpring(DataSource source) {
+    Class<?> type = ClassUtils.getUserClass(source);
+    return type.getName().startsWith(SPRING_JDBC) && DriverBased.isSupertypeOf(type);
+  }
+
+  /** Returns the opener for a pool's URL; see {@link DriverOpener}. */
+  Opener opener(
+      DataSource pool,
+      @Nullable String url,
+      @Nullable Object driver,
+      @Nullable Properties properties) {
+    if (url == null) {
+      throw unknownSettings(pool);
+    }
+    return new DriverOpener(url, driver, properties, connectTimeout, clientName);
+  }
+
+  /** Returns the opener for the data source from which a pool gets its physical connections. */
+  Opener opener(DataSource physical) {
+    return Opener.of(copy(physical, true));
+  }
+
+  static HoldfastConfigurationException unknownSettings(DataSource source) {
+    return new HoldfastConfigurationException(
+        "holdfast.store=jdbc opens its own connections, but cannot read the connection settings of "
+            + ClassUtils.getUserClass(source).getName()
+            + ".",
+        MARK_A_BEAN);
+  }
+
+  /** Returns the data source of this type that the given one is or wraps, if any. */
+  private static @Nullable DataSource unwrap(DataSource source, String typeName) {
+    try {
+      Class<?> type = ClassUtils.forName(typeName, DataSourceCopier.class.getClassLoader());
+      if (type.isInstance(source)) {
+        return source;
+      }
+      return source.isWrapperFor(type) && source.unwrap(type) instanceof DataSource wrapped
+          ? unfenced(wrapped)
+          : null;
+    } catch (ClassNotFoundException | LinkageError | SQLException | RuntimeException unsupported) {
+      return null;
+    }
+  }
+
+  private static DataSource unfenced(DataSource source) {
+    return source instanceof FencedDataSource proxy ? proxy.unfenced() : source;
+  }
+
+  /** Spring's data sources without a pool, and the one that shares a single connection. */
+  private static final class DriverBased {
+
+    static boolean isSupertypeOf(Class<?> type) {
+      return AbstractDriverBasedDataSource.class.isAssignableFrom(type);
+    }
+
+    static DataSource copy(DataSource bean, DataSourceCopier copier) {
+      AbstractDriverBasedDataSource source = (AbstractDriverBasedDataSource) bean;
+      Object driver = source instanceof SimpleDriverDataSource simple ? simple.getDriver() : null;
+      return new UnpooledDataSource(
+          copier.opener(bean, source.getUrl(), driver, source.getConnectionProperties()),
+          () -> new Login(source.getUsername(), source.getPassword()),
+          new Setup(source.getCatalog(), source.getSchema(), List.of()));
+    }
+  }
+}

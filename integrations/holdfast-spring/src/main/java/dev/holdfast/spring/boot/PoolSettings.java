@@ -1,0 +1,129 @@
+package dev.holdfast.spring.boot;
+
+import com.zaxxer.hikari.HikariConfig;
+import com.zaxxer.hikari.util.PropertyElf;
+import dev.holdfast.spring.boot.UnpooledDataSource.Login;
+import dev.holdfast.spring.boot.UnpooledDataSource.Opener;
+import dev.holdfast.spring.boot.UnpooledDataSource.Setup;
+import java.lang.reflect.Method;
+import java.util.List;
+import java.util.Properties;
+import javax.sql.DataSource;
+import org.apache.commons.dbcp2.BasicDataSource;
+import org.apache.tomcat.jdbc.pool.DataSourceProxy;
+import org.apache.tomcat.jdbc.pool.PoolConfiguration;
+import org.jspecify.annotations.Nullable;
+import org.springframework.beans.BeanUtils;
+import org.springframework.util.ClassUtils;
+import org.springframework.util.ReflectionUtils;
+
+/**
+ * Copies the connection settings of the pools that Spring Boot configures. Each pool has its own
+ * class, which is loaded only if the application uses that pool.
+ */
+final class PoolSettings {
+
+  private PoolSettings() {}
+
+  static final class Hikari {
+
+    private Hikari() {}
+
+    static DataSource copy(DataSource pool, DataSourceCopier copier) {
+      HikariConfig config = (HikariConfig) pool;
+      DataSource physical = physicalSource(config);
+      Opener opener =
+          physical != null
+              ? copier.opener(physical)
+              : copier.opener(
+                  pool,
+                  config.getJdbcUrl(),
+                  config.getDriverClassName(),
+                  config.getDataSourceProperties());
+      return new UnpooledDataSource(
+          opener,
+          () -> login(config),
+          new Setup(config.getCatalog(), config.getSchema(), config.getConnectionInitSql()));
+    }
+
+    private static @Nullable DataSource physicalSource(HikariConfig config) {
+      if (config.getDataSource() != null || config.getDataSourceClassName() == null) {
+        return config.getDataSource();
+      }
+      Class<?> type = ClassUtils.resolveClassName(config.getDataSourceClassName(), null);
+      DataSource source = BeanUtils.instantiateClass(type, DataSource.class);
+      PropertyElf.setTargetFromProperties(source, config.getDataSourceProperties());
+      return source;
+    }
+
+    /**
+     * Applications supply rotating passwords through a credentials provider (HikariCP 7), or by
+     * overriding {@code getCredentials} (6) or {@code getPassword} (5, and later with a flag).
+     */
+    private static Login login(HikariConfig config) {
+      Object provider = property(config, "getCredentialsProvider");
+      Object credentials =
+          provider == null
+                  && Boolean.getBoolean(
+                      "com.zaxxer.hikari.legacy.supportUserPassDataSourceOverride")
+              ? null
+              : property(provider == null ? config : provider, "getCredentials");
+      return credentials == null
+          ? new Login(config.getUsername(), config.getPassword())
+          : new Login(
+              (String) property(credentials, "getUsername"),
+              (String) property(credentials, "getPassword"));
+    }
+  }
+
+  static final class Tomcat {
+
+    private Tomcat() {}
+
+    static DataSource copy(DataSource pool, DataSourceCopier copier) {
+      // The pool's own getter hides the password.
+      PoolConfiguration config = ((DataSourceProxy) pool).getPoolProperties();
+      Opener opener =
+          config.getDataSource() instanceof DataSource physical
+              ? copier.opener(physical)
+              : copier.opener(
+                  pool, config.getUrl(), config.getDriverClassName(), config.getDbProperties());
+      return new UnpooledDataSource(
+          opener,
+          () -> new Login(config.getUsername(), config.getPassword()),
+          new Setup(config.getDefaultCatalog(), null, config.getInitSQL()));
+    }
+  }
+
+  static final class Dbcp2 {
+
+    private Dbcp2() {}
+
+    @SuppressWarnings("deprecation") // getPassword has no replacement.
+    static DataSource copy(DataSource pool, DataSourceCopier copier) {
+      BasicDataSource config = (BasicDataSource) pool;
+      // The getter is not public. Without the properties, the client might connect without TLS.
+      if (!(property(config, "getConnectionProperties") instanceof Properties properties)) {
+        throw DataSourceCopier.unknownSettings(pool);
+      }
+      Object driver = config.getDriver() != null ? config.getDriver() : config.getDriverClassName();
+      return new UnpooledDataSource(
+          copier.opener(pool, config.getUrl(), driver, properties),
+          () -> new Login(config.getUsername(), config.getPassword()),
+          new Setup(
+              config.getDefaultCatalog(),
+              config.getDefaultSchema(),
+              List.copyOf(config.getConnectionInitSqls())));
+    }
+  }
+
+  /** Calls a getter; returns null if this version of the pool lacks it. */
+  private static @Nullable Object property(Object target, String getter) {
+    Method method = ReflectionUtils.findMethod(target.getClass(), getter);
+    if (method == null) {
+      return null;
+    }
+    ReflectionUtils.makeAccessible(method);
+    return ReflectionUtils.invokeMethod(method, target);
+  }
+}

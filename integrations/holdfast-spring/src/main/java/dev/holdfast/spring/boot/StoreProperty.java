@@ -1,0 +1,53 @@
+package dev.holdfast.spring.boot;
+
+import dev.holdfast.spi.StoreAddress;
+import java.util.ArrayList;
+import java.util.List;
+import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.boot.context.properties.bind.PropertySourcesPlaceholdersResolver;
+import org.springframework.boot.context.properties.source.ConfigurationProperty;
+import org.springframework.boot.context.properties.source.ConfigurationPropertyName;
+import org.springframework.boot.context.properties.source.ConfigurationPropertySource;
+import org.springframework.boot.context.properties.source.ConfigurationPropertySources;
+import org.springframework.core.env.Environment;
+import org.springframework.core.env.SystemEnvironmentPropertySource;
+
+/**
+ * Reads {@code holdfast.store}. Normal binding would not do: {@code holdfast run} passes the
+ * address of its own store to its command in {@code HOLDFAST_STORE}, which must neither fail
+ * startup nor hide the application's setting.
+ */
+final class StoreProperty {
+
+  private static final ConfigurationPropertyName NAME =
+      ConfigurationPropertyName.of("holdfast.store");
+
+  private StoreProperty() {}
+
+  /**
+   * Returns whether the property selects the application's database.
+   *
+   * @throws HoldfastConfigurationException if it is neither {@code jdbc} nor empty
+   */
+  static boolean isJdbc(Environment environment) {
+    List<ConfigurationPropertySource> sources = new ArrayList<>();
+    ConfigurationPropertySources.get(environment).forEach(sources::add);
+    sources.removeIf(StoreProperty::hasAddressOfEnclosingRun);
+    Binder binder = new Binder(sources, new PropertySourcesPlaceholdersResolver(environment));
+    String value = String.valueOf(binder.bind(NAME.toString(), String.class).orElse("")).strip();
+    if (!value.isEmpty() && !value.equalsIgnoreCase("jdbc")) {
+      throw new HoldfastConfigurationException(
+          "holdfast.store=" + StoreAddress.redact(value) + " is not a valid value.",
+          "Set holdfast.store=jdbc to keep locks in the application's database. For any other"
+              + " store, remove it and set holdfast.url or spring.data.redis.*.");
+    }
+    return !value.isEmpty();
+  }
+
+  private static boolean hasAddressOfEnclosingRun(ConfigurationPropertySource source) {
+    ConfigurationProperty property = source.getConfigurationProperty(NAME);
+    return property != null
+        && source.getUnderlyingSource() instanceof SystemEnvironmentPropertySource
+        && property.getValue().toString().contains(":");
+  }
+}
