@@ -5,6 +5,7 @@
 #   ensure_maven    makes sure that `mvn` is there, 3.6.3 or newer
 #   ensure_redis    makes sure that `redis-server` is there, 6.2 or newer
 #   ensure_databases  makes sure that PostgreSQL's and MariaDB's servers are there
+#   ensure_pgbouncer  makes sure that `pgbouncer` is there
 #   ensure_faketime makes sure that there is libfaketime, by which tests step clocks of servers
 #   ensure_etcd     makes sure that `etcd` and `etcdctl` are there, 3.4 or newer
 #   ensure_promtool  makes sure that Prometheus' `promtool` is there
@@ -111,6 +112,14 @@ ensure_databases() {
   if ! command -v mariadbd >/dev/null 2>&1 && ! [ -x /usr/sbin/mariadbd ]; then
     _install "a MariaDB server" "a MariaDB server" mariadb-server-core mariadb-server
   fi
+  # mariadb-install-db runs this program, which Debian packages with the client.
+  command -v my_print_defaults >/dev/null 2>&1 ||
+    _install "MariaDB's tools" "MariaDB's my_print_defaults" mariadb-client-core mariadb-client
+}
+
+ensure_pgbouncer() {
+  command -v pgbouncer >/dev/null 2>&1 || [ -x /usr/sbin/pgbouncer ] ||
+    _install PgBouncer PgBouncer pgbouncer
 }
 
 # Where it can't be installed, the tests that need it say so and are skipped.

@@ -1,8 +1,5 @@
 package dev.holdfast.testing.server;
 
-import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
@@ -13,8 +10,16 @@ import java.util.stream.Stream;
  * <p>Test data is disposable, so by default all of them run without fsync.
  */
 public enum DatabaseProgram {
-  /** PostgreSQL. */
+  /** PostgreSQL. If {@code HOLDFAST_TEST_POSTGRES} is set, it is the path of {@code postgres}. */
   POSTGRESQL("postgresql", "database system is ready to accept", "QUIT") {
+    @Override
+    String findExecutable(String program) {
+      String chosen = System.getenv().getOrDefault("HOLDFAST_TEST_POSTGRES", "");
+      return chosen.isEmpty()
+          ? super.findExecutable(program)
+          : Path.of(chosen).resolveSibling(program).toString();
+    }
+
     @Override
     List<String> initCommand(Path data) {
       return List.of(
@@ -207,35 +212,7 @@ public enum DatabaseProgram {
     return stopSignal;
   }
 
-  /**
-   * Searches the PATH and Debian's install folders. On Debian, PostgreSQL's programs are not on the
-   * PATH, and MariaDB's are only on root's PATH.
-   */
   String findExecutable(String program) {
-    Stream<Path> path =
-        Stream.of(System.getenv("PATH").split(":", -1)).map(Path::of).map(Path::toAbsolutePath);
-    return Stream.of(path, postgresBinFolders(), Stream.of(Path.of("/usr/sbin")))
-        .flatMap(folders -> folders)
-        .map(folder -> folder.resolve(program))
-        .filter(Files::isExecutable)
-        .findFirst()
-        .orElseThrow(
-            () ->
-                new IllegalStateException(
-                    "No %s found: install the package %s, as dev/test does."
-                        .formatted(program, debianPackage)))
-        .toString();
-  }
-
-  private static Stream<Path> postgresBinFolders() {
-    Path versions = Path.of("/usr/lib/postgresql");
-    if (!Files.isDirectory(versions)) {
-      return Stream.empty();
-    }
-    try (Stream<Path> found = Files.list(versions)) {
-      return found.map(version -> version.resolve("bin")).toList().stream();
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
+    return Executables.find(program, debianPackage);
   }
 }

@@ -9,6 +9,7 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
@@ -32,7 +33,10 @@ public final class DatabaseServer implements AutoCloseable {
   private ServerProcess process;
 
   private DatabaseServer(
-      DatabaseProgram program, List<String> options, Function<Path, List<String>> initCommand)
+      DatabaseProgram program,
+      List<String> options,
+      Function<Path, List<String>> initCommand,
+      Map<String, String> files)
       throws IOException {
     this.program = program;
     this.options = options;
@@ -47,6 +51,9 @@ public final class DatabaseServer implements AutoCloseable {
     }
     try {
       initialize(initCommand.apply(data));
+      for (Map.Entry<String, String> file : files.entrySet()) {
+        Files.writeString(data.resolve(file.getKey()), file.getValue());
+      }
     } catch (IOException | RuntimeException | Error e) {
       FileTree.delete(folder);
       throw e;
@@ -63,6 +70,36 @@ public final class DatabaseServer implements AutoCloseable {
   /** Starts a server with further options of the form {@code --name=value}. */
   public static DatabaseServer startWith(DatabaseProgram program, String... options) {
     return start(program, List.of(options), program::initCommand);
+  }
+
+  /**
+   * Starts a server that checks the passwords and privileges of the users that a test creates. The
+   * user of {@link #jdbcUrl} still needs no password.
+   */
+  public static DatabaseServer startWithLogins(DatabaseProgram program, String... options) {
+    return switch (program) {
+      case POSTGRESQL -> {
+        String logins =
+            "host all holdfast 127.0.0.1/32 trust\nhost all all 127.0.0.1/32 scram-sha-256\n";
+        yield start(program, List.of(options), program::initCommand, Map.of("pg_hba.conf", logins));
+      }
+      case MARIADB ->
+          start(
+              program,
+              Stream.concat(Stream.of("--skip-grant-tables=OFF"), Stream.of(options)).toList(),
+              data ->
+                  List.of(
+                      program.findExecutable("mariadb-install-db"),
+                      "--no-defaults",
+                      "--datadir=" + data,
+                      "--auth-root-authentication-method=normal",
+                      "--skip-test-db",
+                      "--skip-name-resolve",
+                      "--innodb-log-file-size=4M",
+                      "--innodb-flush-method=nosync",
+                      "--innodb-flush-log-at-trx-commit=0"));
+      case MYSQL -> startWith(program, options);
+    };
   }
 
   /** Starts a server that syncs every commit to disk, as it does by default in production. */
@@ -102,9 +139,18 @@ public final class DatabaseServer implements AutoCloseable {
 
   private static DatabaseServer start(
       DatabaseProgram program, List<String> options, Function<Path, List<String>> initCommand) {
+    return start(program, options, initCommand, Map.of());
+  }
+
+  /** The last argument has the files to overwrite in the initialized data folder, by name. */
+  private static DatabaseServer start(
+      DatabaseProgram program,
+      List<String> options,
+      Function<Path, List<String>> initCommand,
+      Map<String, String> files) {
     DatabaseServer server;
     try {
-      server = new DatabaseServer(program, options, initCommand);
+      server = new DatabaseServer(program, options, initCommand, files);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

@@ -64,10 +64,26 @@ class DatabaseServerTest {
     }
   }
 
-  /** Returns the first value of the result, or an empty string if there is none. */
+  @Test
+  void pgBouncer_letsTwoClientsShareAServerConnection() throws Exception {
+    try (DatabaseServer server = DatabaseServer.start(DatabaseProgram.POSTGRESQL);
+        PgBouncer pooler = PgBouncer.inFrontOf(server);
+        Connection first = DriverManager.getConnection(pooler.jdbcUrl());
+        Connection second = DriverManager.getConnection(pooler.jdbcUrl())) {
+      assertThat(run(first, "SELECT pg_backend_pid()"))
+          .isEqualTo(run(second, "SELECT pg_backend_pid()"));
+    }
+  }
+
   private static String run(DatabaseServer server, String sql) throws SQLException {
-    try (Connection connection = DriverManager.getConnection(server.jdbcUrl());
-        Statement statement = connection.createStatement()) {
+    try (Connection connection = DriverManager.getConnection(server.jdbcUrl())) {
+      return run(connection, sql);
+    }
+  }
+
+  /** Returns the first value of the result, or an empty string if there is none. */
+  private static String run(Connection connection, String sql) throws SQLException {
+    try (Statement statement = connection.createStatement()) {
       if (!statement.execute(sql)) {
         return "";
       }
