@@ -221,6 +221,7 @@ final class GroupCommit {
 
   private Draft applyCalls(TrackedRow row, long now, Map<String, Long> expiries) {
     Draft draft = new Draft(row.row, now, expiries, clock.highestVersion());
+    draft.assumeReleased(row.possiblyReleased);
     List<Entry> orphans = row.own.orphansIn(row.row);
     if (row.hasWriter() && !orphans.isEmpty()) {
       orphans.forEach(draft::endLease);
@@ -299,7 +300,13 @@ final class GroupCommit {
       }
       case UNKNOWN -> {
         row.inDoubt = true;
-        row.failCalls(DatabaseFailure.unavailable("the outcome of a write is unknown"));
+        if (attempt.draft.isRepeatable()) {
+          row.outdated = true;
+          row.conflicts++;
+          row.possiblyReleased.addAll(attempt.draft.releasedRequests());
+        } else {
+          row.failCalls(DatabaseFailure.unavailable("the outcome of a write is unknown"));
+        }
       }
     }
   }
@@ -326,5 +333,6 @@ final class GroupCommit {
     row.conflicts = 0;
     row.calls.forEach(PendingCall::complete);
     row.calls.clear();
+    row.possiblyReleased.clear();
   }
 }

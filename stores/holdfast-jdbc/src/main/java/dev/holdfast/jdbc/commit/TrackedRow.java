@@ -3,8 +3,11 @@ package dev.holdfast.jdbc.commit;
 import dev.holdfast.jdbc.connection.Database;
 import dev.holdfast.jdbc.state.Row;
 import dev.holdfast.jdbc.state.RowKey;
+import dev.holdfast.spi.RequestId;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 
 /**
  * What this client knows about a row, and the calls that wait for it. Confined to the committer.
@@ -16,6 +19,9 @@ final class TrackedRow {
 
   /** In order of submission. */
   final List<PendingCall<?>> calls = new ArrayList<>();
+
+  /** The requests that the calls may have released in an attempt with an unknown outcome. */
+  final Set<RequestId> possiblyReleased = new HashSet<>();
 
   /** The last committed version that was seen. A row is assumed to be absent until it is read. */
   Row row;
@@ -69,6 +75,7 @@ final class TrackedRow {
   void failCalls(Throwable failure) {
     calls.forEach(call -> call.fail(failure));
     calls.clear();
+    possiblyReleased.clear();
     conflicts = 0;
   }
 }

@@ -36,6 +36,7 @@ public final class Draft {
   private final Set<String> sessionsToNotify = new HashSet<>();
   private final Map<RequestId, Long> reportedSequences = new HashMap<>();
   private final Set<RequestId> releasedRequests = new HashSet<>();
+  private Set<RequestId> possiblyReleased = Set.of();
   private Fields header;
   private long fence;
   private long lastSequence;
@@ -93,6 +94,23 @@ public final class Draft {
   /** The requests that their callers have released. */
   public Set<RequestId> releasedRequests() {
     return releasedRequests;
+  }
+
+  /**
+   * Whether the rules can be applied again if it is unknown whether this draft was written. That
+   * holds for changes of entries, which the rules find by their ids.
+   */
+  public boolean isRepeatable() {
+    return key().hasQueue() && header.equals(base.header()) && history.equals(base.history());
+  }
+
+  /** Names the requests that an earlier attempt of the same calls may have released. */
+  public void assumeReleased(Set<RequestId> requests) {
+    possiblyReleased = requests;
+  }
+
+  boolean wasPossiblyReleased(RequestId id) {
+    return possiblyReleased.contains(id);
   }
 
   /** Returns the next version of the row. */

@@ -105,7 +105,8 @@ public final class LockRules {
     Outcome outcome = Outcome.GONE;
     if (draft.isAlive(session)) {
       Entry entry = draft.find(id);
-      outcome = entry != null && draft.isLeased(entry) ? Outcome.RELEASED : Outcome.NOT_HOLDING;
+      boolean held = (entry != null && draft.isLeased(entry)) || draft.wasPossiblyReleased(id);
+      outcome = held ? Outcome.RELEASED : Outcome.NOT_HOLDING;
       if (entry != null) {
         draft.endLease(entry);
         draft.releasedRequests().add(id);
