@@ -1,0 +1,105 @@
+package dev.holdfast.jdbc;
+
+import static dev.holdfast.jdbc.RawSession.waitFor;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.holdfast.spi.Request;
+import dev.holdfast.spi.RequestAnswer;
+import dev.holdfast.tck.fixture.SessionLog.Event;
+import dev.holdfast.tck.fixture.Waits;
+import dev.holdfast.testing.proxy.TcpProxy;
+import dev.holdfast.testing.server.DatabaseProgram;
+import dev.holdfast.testing.server.PgBouncer;
+import java.net.URLEncoder;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/**
+ * PostgreSQL's notifications. A holder never polls its row, so it learns of a waiter only through a
+ * notification.
+ */
+class NotificationTest {
+
+  private final StoreFixture database = new StoreFixture(DatabaseProgram.POSTGRESQL);
+
+  @AfterEach
+  void close() {
+    database.close();
+  }
+
+  @Test
+  void withoutItsListenConnection_aWaiterPolls_untilItListensAgain() throws Exception {
+    TcpProxy proxy = database.proxy();
+    RawSession session = database.session(listenUrl(proxy.port()));
+    RawSession other = database.session();
+    Request held = other.acquire("job");
+    Request waiting = waitFor("job");
+    session.send(waiting);
+
+    proxy.refuse();
+    proxy.reset();
+    Waits.await("polling").until(() -> !isListening(session));
+    other.release(held);
+
+    Waits.await("the grant").until(() -> session.log().grants().size() == 1);
+    assertThat(session.log().grants().get(0).id()).isEqualTo(waiting.id());
+    proxy.restore();
+    Waits.await("listening").until(() -> isListening(session));
+    assertIsNotified(session);
+  }
+
+  @Test
+  void behindPgBouncer_aClientWarnsAndPolls() throws Exception {
+    PgBouncer pooler = database.closeLater(PgBouncer.inFrontOf(database.server()));
+    LogCapture log = database.closeLater(new LogCapture());
+
+    RawSession session = database.sessionAt(database.tables().uriThrough(pooler.port()));
+
+    assertThat(isListening(session)).isFalse();
+    Waits.await("the warning")
+        .until(() -> log.messages().stream().anyMatch(line -> line.contains("set listenUrl")));
+    // The pooler's server connections, which the application shares, have no subscription.
+    assertThat(log.messages()).noneMatch(line -> line.contains("LISTEN"));
+  }
+
+  @Test
+  void behindPgBouncer_listenUrlRestoresNotifications() throws Exception {
+    PgBouncer pooler = database.closeLater(PgBouncer.inFrontOf(database.server()));
+    String uri = database.tables().uriThrough(pooler.port());
+
+    RawSession session = database.sessionAt(uri + "&" + listenUrl(database.server().port()));
+
+    assertThat(isListening(session)).isTrue();
+    assertIsNotified(session);
+  }
+
+  @Test
+  void listenUrlOfAnotherDatabase_isDetected_andWaitersPoll() throws Exception {
+    String elsewhere = listenUrl(database.server().port()).replace("postgres%3F", "template1%3F");
+
+    RawSession session = database.session(elsewhere, "timeout=1s");
+
+    assertThat(isListening(session)).isFalse();
+  }
+
+  private static String listenUrl(int port) {
+    String address = "postgresql://127.0.0.1:" + port + "/postgres?user=holdfast";
+    return "listenUrl=" + URLEncoder.encode(address, UTF_8);
+  }
+
+  /** A client that is not notified of later waiters must assume that there are some. */
+  private static boolean isListening(RawSession session) {
+    Request probe = waitFor("probe");
+    RequestAnswer answer = session.send(probe);
+    session.release(probe);
+    return !((RequestAnswer.Granted) answer).grant().othersWait();
+  }
+
+  private void assertIsNotified(RawSession session) {
+    Request held = session.acquire("notified");
+    database.session().send(waitFor("notified"));
+    Waits.await("the notification")
+        .until(() -> session.log().events().contains(new Event.OthersWait(held.id())));
+  }
+}

@@ -1,0 +1,102 @@
+package dev.holdfast.jdbc;
+
+import static dev.holdfast.tck.fixture.TestSession.await;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.holdfast.engine.time.SystemTime;
+import dev.holdfast.engine.time.TimerThread;
+import dev.holdfast.spi.LockStore;
+import dev.holdfast.spi.LockStoreProvider;
+import dev.holdfast.spi.ReleaseAnswer;
+import dev.holdfast.spi.RenewAnswer;
+import dev.holdfast.spi.Request;
+import dev.holdfast.spi.RequestAnswer;
+import dev.holdfast.spi.RequestId;
+import dev.holdfast.spi.ResourceId;
+import dev.holdfast.spi.ResourceKind;
+import dev.holdfast.spi.StoreAddress;
+import dev.holdfast.spi.StoreContext;
+import dev.holdfast.spi.StoreSession;
+import dev.holdfast.tck.fixture.SessionLog;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.UUID;
+
+/**
+ * A store with one session and no engine, so nothing is renewed, retried or released by itself. Its
+ * TTL outlasts the test. Thread-safe.
+ */
+final class RawSession implements AutoCloseable {
+
+  static final Duration TTL = Duration.ofMinutes(5);
+
+  private final TimerThread timer = new TimerThread("holdfast-test-timer");
+  private final SessionLog log = new SessionLog();
+  private final LockStore store;
+  private final StoreSession session;
+
+  RawSession(LockStoreProvider provider, StoreAddress address) {
+    store = provider.create(address, new StoreContext("raw", "host", 1, new SystemTime(), timer));
+    await(store.connect());
+    session = await(store.openSession(0, TTL, log));
+    // Opening a session starts a sweep. This read follows it, and also reads the server's clock.
+    await(store.inspect(lock("unused")));
+  }
+
+  static ResourceId lock(String name) {
+    return new ResourceId(ResourceKind.LOCK, name);
+  }
+
+  /** A new request that waits in the queue if the lock is held. */
+  static Request waitFor(String name) {
+    return newRequest(name, true);
+  }
+
+  /** A new request that is refused if the lock is held. */
+  static Request tryOnce(String name) {
+    return newRequest(name, false);
+  }
+
+  private static Request newRequest(String name, boolean mayWait) {
+    RequestId id = new RequestId(UUID.randomUUID().toString());
+    return new Request(id, lock(name), mayWait, true, Optional.empty(), "main", "");
+  }
+
+  String id() {
+    return session.id();
+  }
+
+  SessionLog log() {
+    return log;
+  }
+
+  StoreSession spi() {
+    return session;
+  }
+
+  RequestAnswer send(Request request) {
+    return await(session.request(request));
+  }
+
+  /** Acquires a lock that must be free. */
+  Request acquire(String name) {
+    Request request = tryOnce(name);
+    assertThat(send(request)).isInstanceOf(RequestAnswer.Granted.class);
+    return request;
+  }
+
+  ReleaseAnswer.Outcome release(Request request) {
+    return await(session.release(request.resource(), request.id())).outcome();
+  }
+
+  RenewAnswer renew() {
+    return await(session.renew());
+  }
+
+  /** Disconnects and leaves the session's row, as a killed process does. */
+  @Override
+  public void close() {
+    await(store.close());
+    timer.close();
+  }
+}

@@ -1,0 +1,135 @@
+package dev.holdfast.jdbc;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.holdfast.Lease;
+import dev.holdfast.LockClient;
+import dev.holdfast.jdbc.state.Entry;
+import dev.holdfast.jdbc.state.Row;
+import dev.holdfast.spi.RenewAnswer;
+import dev.holdfast.spi.Request;
+import dev.holdfast.spi.SessionListener.Known;
+import dev.holdfast.tck.fixture.SessionLog.Event;
+import dev.holdfast.tck.fixture.TestSession;
+import dev.holdfast.tck.fixture.Waits;
+import dev.holdfast.testing.server.DatabaseProgram;
+import dev.holdfast.testing.server.DatabaseServer;
+import dev.holdfast.testing.server.PgBouncer;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** Crashes and restores of a single server. */
+class RecoveryTest {
+
+  @OnEachDatabase
+  @Tag("slow")
+  void leasesAndQueue_surviveACrashWithinTheTtl(StoreFixture database) throws Exception {
+    // This PostgreSQL has synchronous_commit=off, which the store overrides for its own writes.
+    DatabaseServer server =
+        database.useOwnServer(
+            database.isPostgres() ? DatabaseServer::start : DatabaseServer::startDurable);
+    LockClient holder = database.client();
+    LockClient first = database.client();
+    LockClient second = database.client();
+    Lease lease = holder.lock("job").acquire();
+    CompletableFuture<Lease> firstLease = first.lock("job").acquireAsync(Duration.ofMinutes(1));
+    database.awaitEntries("job", 2);
+    CompletableFuture<Lease> secondLease = second.lock("job").acquireAsync(Duration.ofMinutes(1));
+    database.awaitEntries("job", 3);
+    List<Entry> before = database.row("job").entries();
+
+    server.crash();
+    server.restart();
+
+    assertThat(database.row("job").entries()).isEqualTo(before);
+    Waits.await("a new connection").ignoreExceptions().until(holder.lock("job")::isLocked);
+    assertThat(lease.isHeld()).isTrue();
+    lease.close();
+    Lease next = TestSession.await(firstLease);
+    assertThat(secondLease).isNotDone();
+    next.close();
+    assertThat(List.of(lease, next, TestSession.await(secondLease)))
+        .extracting(Lease::fencingToken)
+        .isSorted()
+        .doesNotHaveDuplicates();
+  }
+
+  @OnEachDatabase
+  void restoreThatLosesAGrant_isReportedByTheRenewal_andTokensStillIncrease(StoreFixture database)
+      throws Exception {
+    RawSession loser = database.session();
+    loser.release(loser.acquire("job"));
+    Row backup = database.row("job");
+    Request lost = loser.acquire("job");
+    long lostSequence = database.row("job").entries().get(0).sequence();
+
+    database.restore(backup);
+    database.session().acquire("job");
+
+    assertThat(database.row("job").entries().get(0).sequence()).isGreaterThan(lostSequence);
+    assertThat(loser.log().count(Event.Missing.class)).isZero();
+    TestSession.await(loser.spi().renew(List.of(new Known(lost.id(), lost.resource(), true))));
+    assertThat(loser.log().events()).contains(new Event.Missing(Set.of(lost.id())));
+  }
+
+  @OnEachDatabase
+  @Tag("slow")
+  void releaseThatACrashHasLost_isRepeatedForItsLiveSession(StoreFixture database)
+      throws Exception {
+    DatabaseServer server = database.useOwnServer(DatabaseServer::startDurable);
+    RawSession session = database.session();
+    loseARelease(database, session);
+    Request kept = session.acquire("kept");
+
+    server.crash();
+    server.restart();
+
+    Waits.await("a renewal").ignoreExceptions().until(session::renew, RenewAnswer.RENEWED::equals);
+    assertOnlyTheLostReleaseIsRepeated(database, session, kept);
+  }
+
+  /** The client's connections stay open, so only the server's identity reveals the restart. */
+  @Test
+  @Tag("slow")
+  void releaseThatWasLostBehindAPooler_isRepeatedForItsLiveSession() throws Exception {
+    try (StoreFixture database = new StoreFixture(DatabaseProgram.POSTGRESQL)) {
+      DatabaseServer server = database.useOwnServer(DatabaseServer::startDurable);
+      PgBouncer pooler = database.closeLater(PgBouncer.inFrontOf(server));
+      RawSession session = database.sessionAt(database.tables().uriThrough(pooler.port()));
+      loseARelease(database, session);
+
+      server.crash();
+      server.restart();
+      Request kept = session.acquire("kept");
+
+      assertThat(session.renew()).isEqualTo(RenewAnswer.RENEWED);
+      assertOnlyTheLostReleaseIsRepeated(database, session, kept);
+    }
+  }
+
+  @OnEachDatabase
+  void serverIdentity_isTheSameForAllConnections(StoreFixture database) throws Exception {
+    assertThat(database.connectTo(database.server()).serverIdentity())
+        .isEqualTo(database.direct().serverIdentity());
+  }
+
+  private static void loseARelease(StoreFixture database, RawSession session) throws SQLException {
+    Request released = session.acquire("released");
+    Row beforeTheRelease = database.row("released");
+    session.release(released);
+    database.restore(beforeTheRelease);
+  }
+
+  private static void assertOnlyTheLostReleaseIsRepeated(
+      StoreFixture database, RawSession session, Request kept) throws SQLException {
+    database.awaitEntries("released", 0);
+    assertThat(database.row("kept").entries()).extracting(Entry::id).containsExactly(kept.id());
+    assertThat(session.log().events()).isEmpty();
+    assertThat(session.renew()).isEqualTo(RenewAnswer.RENEWED);
+  }
+}

@@ -1,0 +1,154 @@
+package dev.holdfast.jdbc;
+
+import static java.util.concurrent.TimeUnit.SECONDS;
+
+import dev.holdfast.tck.fixture.Waits;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Method;
+import java.lang.reflect.Proxy;
+import java.sql.Connection;
+import java.sql.PreparedStatement;
+import java.sql.SQLException;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
+import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A data source that delays or redirects single statements, as a network or a proxy does. Every
+ * statement still runs on a real server. Thread-safe.
+ */
+final class StatementInterceptor {
+
+  /** A write that has not reached the server. */
+  static final class HeldWrite {
+    private final boolean timesOut;
+    private final CompletableFuture<PreparedStatement> arrived = new CompletableFuture<>();
+    private final CompletableFuture<Integer> delivered = new CompletableFuture<>();
+
+    private HeldWrite(boolean timesOut) {
+      this.timesOut = timesOut;
+    }
+
+    PreparedStatement awaitArrival() throws Exception {
+      return arrived.get(Waits.TIMEOUT.toSeconds(), SECONDS);
+    }
+
+    /** Runs the statement on its original connection, and returns the number of written rows. */
+    int deliver() throws Exception {
+      return deliverAndThen(() -> {});
+    }
+
+    /** Also runs an action after the statement, before the client has its response. */
+    int deliverAndThen(Runnable action) throws Exception {
+      PreparedStatement statement = awaitArrival();
+      int count = statement.executeUpdate();
+      action.run();
+      if (timesOut) {
+        statement.getConnection().close();
+      }
+      delivered.complete(count);
+      return count;
+    }
+  }
+
+  private static final Set<String> CLOSING = Set.of("close", "abort");
+
+  private final DataSource target;
+  private final AtomicReference<@Nullable HeldWrite> armed = new AtomicReference<>();
+  private volatile @Nullable Connection replica;
+
+  StatementInterceptor(DataSource target) {
+    this.target = target;
+  }
+
+  /** Blocks the client in its next write of a resource row, until the write is delivered. */
+  HeldWrite holdNextWrite() {
+    return arm(new HeldWrite(false));
+  }
+
+  /** Reports a timeout for the next write of a resource row, which can be delivered later. */
+  HeldWrite timeOutNextWrite() {
+    return arm(new HeldWrite(true));
+  }
+
+  private HeldWrite arm(HeldWrite write) {
+    armed.set(write);
+    return write;
+  }
+
+  /** Sends every SELECT to another server from now on; null ends that. */
+  void sendReadsTo(@Nullable Connection other) {
+    replica = other;
+  }
+
+  DataSource dataSource() {
+    return proxy(
+        DataSource.class,
+        (self, method, arguments) -> {
+          Object result = invoke(target, method, arguments);
+          return result instanceof Connection connection ? intercept(connection) : result;
+        });
+  }
+
+  private Connection intercept(Connection connection) {
+    // The server's end of a connection stays open while a statement is on its way.
+    AtomicBoolean inFlight = new AtomicBoolean();
+    return proxy(
+        Connection.class,
+        (self, method, arguments) -> {
+          if (method.getName().equals("prepareStatement")) {
+            return prepare(connection, (String) arguments[0], inFlight);
+          }
+          boolean ignored = inFlight.get() && CLOSING.contains(method.getName());
+          return ignored ? null : invoke(connection, method, arguments);
+        });
+  }
+
+  private PreparedStatement prepare(Connection connection, String text, AtomicBoolean inFlight)
+      throws SQLException {
+    Connection reads = replica;
+    if (reads != null && text.startsWith("SELECT")) {
+      return reads.prepareStatement(text);
+    }
+    PreparedStatement statement = connection.prepareStatement(text);
+    boolean writesResource = text.matches("(UPDATE|INSERT( IGNORE)? INTO) \\w+_resource .*");
+    HeldWrite held = writesResource ? armed.getAndSet(null) : null;
+    if (held == null) {
+      return statement;
+    }
+    return proxy(
+        PreparedStatement.class,
+        (self, method, arguments) -> {
+          if (!method.getName().equals("executeUpdate")) {
+            boolean ignored = inFlight.get() && CLOSING.contains(method.getName());
+            return ignored ? null : invoke(statement, method, arguments);
+          }
+          inFlight.set(held.timesOut);
+          held.arrived.complete(statement);
+          if (held.timesOut) {
+            throw new SQLException("Read timed out", "08006");
+          }
+          return held.delivered.get(Waits.TIMEOUT.toSeconds(), SECONDS);
+        });
+  }
+
+  private static <T> T proxy(Class<T> type, InvocationHandler handler) {
+    return type.cast(
+        Proxy.newProxyInstance(
+            StatementInterceptor.class.getClassLoader(), new Class<?>[] {type}, handler));
+  }
+
+  private static @Nullable Object invoke(Object target, Method method, Object[] arguments)
+      throws Throwable {
+    try {
+      return method.invoke(target, arguments);
+    } catch (InvocationTargetException thrown) {
+      throw Objects.requireNonNull(thrown.getCause());
+    }
+  }
+}
