@@ -4,6 +4,7 @@
 #   ensure_valkey   exports HOLDFAST_TEST_VALKEY, the path of valkey-server
 #   ensure_redis8   exports HOLDFAST_TEST_REDIS8, the path of a redis-server of version 8
 #   ensure_mysql    exports HOLDFAST_TEST_MYSQL, the path of a mysqld of MySQL 8.4
+#   ensure_postgres exports HOLDFAST_TEST_POSTGRES, the path of a postgres of version 18
 #
 # A variable that is already set is kept. Otherwise the server is installed once with micromamba,
 # into the user's cache folder. On failure, each prints the reason and returns 1.
@@ -23,10 +24,20 @@ ensure_mysql() {
     export HOLDFAST_TEST_MYSQL
 }
 
+# PostgreSQL refuses to run as root, and the user that tests choose instead cannot read root's home.
+ensure_postgres() {
+  _cache=
+  [ "$(id -u)" -ne 0 ] || _cache=/var/cache
+  HOLDFAST_TEST_POSTGRES=$(
+    _conda_server postgresql 18.6 "${HOLDFAST_TEST_POSTGRES:-}" postgres "$_cache"
+  ) && export HOLDFAST_TEST_POSTGRES
+}
+
 # Prints the absolute path of a server program.
-# $1: the package; $2: its version; $3: a path to use instead; $4: the program's name, if not $1.
+# $1: the package; $2: its version; $3: a path to use instead; $4: the program's name, if not $1;
+# $5: the cache folder, if not the user's.
 _conda_server() {
-  _prefix=${XDG_CACHE_HOME:-$HOME/.cache}/holdfast/test-servers/$1-$2
+  _prefix=${5:-${XDG_CACHE_HOME:-$HOME/.cache}}/holdfast/test-servers/$1-$2
   _program=${3:-$_prefix/bin/${4:-$1}}
   if [ -z "$3" ] && ! "$_program" --version >/dev/null 2>&1; then
     if ! command -v micromamba >/dev/null 2>&1; then
