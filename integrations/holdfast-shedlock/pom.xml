@@ -58,6 +58,32 @@
       <scope>test</scope>
     </dependency>
     <dependency>
+      <groupId>dev.holdfast</groupId>
+      <artifactId>holdfast-jdbc</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.postgresql</groupId>
+      <artifactId>postgresql</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>com.zaxxer</groupId>
+      <artifactId>HikariCP</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.springframework</groupId>
+      <artifactId>spring-jdbc</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>net.javacrumbs.shedlock</groupId>
+      <artifactId>shedlock-provider-jdbc-template</artifactId>
+      <version>${shedlock.version}</version>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
       <!-- The tests that ShedLock's own providers pass, and none of the libraries that they bring. -->
       <groupId>net.javacrumbs.shedlock</groupId>
       <artifactId>shedlock-test-support</artifactId>
@@ -107,6 +133,9 @@
             <configuration>
               <classpathDependencyExcludes>
                 <classpathDependencyExclude>net.javacrumbs.shedlock:shedlock-core</classpathDependencyExclude>
+                <classpathDependencyExclude>net.javacrumbs.shedlock:shedlock-provider-jdbc-template</classpathDependencyExclude>
+                <classpathDependencyExclude>org.springframework:*</classpathDependencyExclude>
+                <classpathDependencyExclude>io.micrometer:*</classpathDependencyExclude>
               </classpathDependencyExcludes>
               <additionalClasspathDependencies>
                 <additionalClasspathDependency>
@@ -120,9 +149,25 @@
                     </exclusion>
                   </exclusions>
                 </additionalClasspathDependency>
+                <additionalClasspathDependency>
+                  <groupId>net.javacrumbs.shedlock</groupId>
+                  <artifactId>shedlock-provider-jdbc-template</artifactId>
+                  <version>${shedlock.newest.version}</version>
+                  <exclusions>
+                    <exclusion>
+                      <groupId>org.jspecify</groupId>
+                      <artifactId>jspecify</artifactId>
+                    </exclusion>
+                    <exclusion>
+                      <groupId>org.slf4j</groupId>
+                      <artifactId>slf4j-api</artifactId>
+                    </exclusion>
+                  </exclusions>
+                </additionalClasspathDependency>
               </additionalClasspathDependencies>
               <includes>
                 <include>**/HoldfastLockProviderTest.java</include>
+                <include>**/RollingDeployTest.java</include>
               </includes>
             </configuration>
           </execution>

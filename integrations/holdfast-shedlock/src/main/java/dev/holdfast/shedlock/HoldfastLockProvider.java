@@ -8,7 +8,10 @@ import java.util.Objects;
 import java.util.Optional;
 import net.javacrumbs.shedlock.core.ExtensibleLockProvider;
 import net.javacrumbs.shedlock.core.LockConfiguration;
+import net.javacrumbs.shedlock.core.LockProvider;
 import net.javacrumbs.shedlock.core.SimpleLock;
+import net.javacrumbs.shedlock.support.KeepAliveLockProvider;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A ShedLock provider backed by Holdfast: a job that is due in several processes runs in one.
@@ -29,6 +32,8 @@ import net.javacrumbs.shedlock.core.SimpleLock;
  *       DistributedLock#atLeast}.
  * </ul>
  *
+ * <p>To replace another provider in a rolling deploy, use {@link #alsoLocking}.
+ *
  * <p>A lock can be extended; a provider that keeps locks alive, such as ShedLock's {@code
  * KeepAliveLockProvider}, may wrap it. Thread-safe. The caller must close the client.
  */
@@ -36,6 +41,7 @@ public final class HoldfastLockProvider implements ExtensibleLockProvider {
 
   private final LockClient client;
   private final String prefix;
+  private final @Nullable LockProvider oldProvider;
 
   /**
    * Creates a provider that uses ShedLock's lock names unchanged.
@@ -45,6 +51,7 @@ public final class HoldfastLockProvider implements ExtensibleLockProvider {
   public HoldfastLockProvider(LockClient client) {
     this.client = Objects.requireNonNull(client, "client");
     this.prefix = "";
+    this.oldProvider = null;
   }
 
   /**
@@ -57,6 +64,47 @@ public final class HoldfastLockProvider implements ExtensibleLockProvider {
   public HoldfastLockProvider(LockClient client, String prefix) {
     this.client = Objects.requireNonNull(client, "client");
     this.prefix = Objects.requireNonNull(prefix, "prefix") + ":";
+    this.oldProvider = null;
+  }
+
+  private HoldfastLockProvider(HoldfastLockProvider base, LockProvider oldProvider) {
+    this.client = base.client;
+    this.prefix = base.prefix;
+    this.oldProvider = oldProvider;
+  }
+
+  /**
+   * Returns a provider that also takes the lock of the provider that it replaces. Deploy it to
+   * every instance, and then deploy one without the old provider. Any two instances that run
+   * together then have a lock in common.
+   *
+   * <p>It takes Holdfast's lock first and releases it last. If the old provider refuses or throws,
+   * Holdfast's lock is released at once, whatever {@code lockAtLeastFor} is. The old lock gets the
+   * name without the prefix, both durations and every extension. A failure to release it is logged.
+   *
+   * @param oldProvider the provider that the other instances use, configured as it is there
+   * @return a new provider; this one is unchanged
+   * @throws IllegalArgumentException if it is a {@code KeepAliveLockProvider}, which must wrap the
+   *     returned provider instead, or if it takes the same locks as this provider
+   * @throws IllegalStateException if this provider already has an old provider
+   */
+  public HoldfastLockProvider alsoLocking(LockProvider oldProvider) {
+    Objects.requireNonNull(oldProvider, "oldProvider");
+    if (this.oldProvider != null) {
+      throw new IllegalStateException("This provider already has an old provider");
+    }
+    if (oldProvider instanceof KeepAliveLockProvider) {
+      throw new IllegalArgumentException(
+          "This KeepAliveLockProvider would extend only the old lock. Pass the provider that it"
+              + " wraps, and put the KeepAliveLockProvider around the result.");
+    }
+    if (oldProvider instanceof HoldfastLockProvider other
+        && other.client.equals(client)
+        && other.prefix.equals(prefix)) {
+      throw new IllegalArgumentException(
+          "The old provider has the same client and prefix, so no job could take both locks");
+    }
+    return new HoldfastLockProvider(this, oldProvider);
   }
 
   /**
@@ -78,7 +126,7 @@ public final class HoldfastLockProvider implements ExtensibleLockProvider {
     }
   }
 
-  private static Optional<SimpleLock> acquire(
+  private Optional<SimpleLock> acquire(
       DistributedLock lock, LockConfiguration configuration, boolean storeEnforcesMinimumHold) {
     Optional<Lease> lease;
     try {
@@ -87,6 +135,10 @@ public final class HoldfastLockProvider implements ExtensibleLockProvider {
       Thread.currentThread().interrupt();
       return Optional.empty();
     }
-    return lease.flatMap(held -> JobLock.begin(configuration, held, storeEnforcesMinimumHold));
+    return lease.flatMap(
+        held ->
+            oldProvider == null
+                ? JobLock.begin(configuration, held, storeEnforcesMinimumHold)
+                : BothLocks.begin(configuration, held, storeEnforcesMinimumHold, oldProvider));
   }
 }

@@ -5,7 +5,6 @@ import static org.awaitility.Awaitility.await;
 
 import dev.holdfast.LockClient;
 import java.time.Duration;
-import net.javacrumbs.shedlock.core.ExtensibleLockProvider;
 import net.javacrumbs.shedlock.test.support.AbstractExtensibleLockProviderIntegrationTest;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -30,7 +29,7 @@ abstract class ProviderContract extends AbstractExtensibleLockProviderIntegratio
   }
 
   @Override
-  protected ExtensibleLockProvider getLockProvider() {
+  protected HoldfastLockProvider getLockProvider() {
     return new HoldfastLockProvider(client, "jobs");
   }
 

@@ -1,0 +1,142 @@
+package dev.holdfast.shedlock;
+
+import dev.holdfast.HoldfastException;
+import dev.holdfast.Lease;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.time.Duration;
+import java.util.Optional;
+import net.javacrumbs.shedlock.core.LockConfiguration;
+import net.javacrumbs.shedlock.core.LockProvider;
+import net.javacrumbs.shedlock.core.SimpleLock;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Holdfast's lock and the old provider's, for one run of a job. Used by one thread at a time.
+ *
+ * <p>Holdfast's is taken first, because its {@code lockAtLeastFor} can be undone if the other is
+ * refused. Unlike an {@code AbstractSimpleLock}, this one can be unlocked after a refused
+ * extension, because one of its two locks may still be held.
+ */
+final class BothLocks implements SimpleLock {
+
+  private static final Logger LOGGER = System.getLogger(BothLocks.class.getName());
+
+  /** How long an old provider that hangs can keep Holdfast's lock from other instances. */
+  private static final Duration OLD_ATTEMPT_MAX = Duration.ofMinutes(1);
+
+  private final String name;
+  // Each is null once it has refused an extension.
+  private @Nullable SimpleLock holdfast;
+  private @Nullable SimpleLock old;
+  private boolean valid = true;
+
+  private BothLocks(String name, SimpleLock holdfast, SimpleLock old) {
+    this.name = name;
+    this.holdfast = holdfast;
+    this.old = old;
+  }
+
+  /** Adds the old provider's lock to Holdfast's. Releases the lease unless both are then held. */
+  static Optional<SimpleLock> begin(
+      LockConfiguration configuration,
+      Lease lease,
+      boolean storeEnforcesMinimumHold,
+      LockProvider oldProvider) {
+    String name = configuration.getName();
+    Optional<SimpleLock> both = Optional.empty();
+    try {
+      Optional<SimpleLock> old =
+          lease.closeAfter(OLD_ATTEMPT_MAX) ? oldProvider.lock(configuration) : Optional.empty();
+      if (old.isPresent()) {
+        // Empty if the lease has ended while the old provider waited for its database.
+        both =
+            JobLock.begin(configuration, lease, storeEnforcesMinimumHold)
+                .map(holdfast -> new BothLocks(name, holdfast, old.get()));
+        if (both.isEmpty()) {
+          unlockOld(old.get(), name);
+        }
+      }
+      return both;
+    } finally {
+      if (both.isEmpty()) {
+        abandon(lease, configuration);
+      }
+    }
+  }
+
+  /** Releases the lease of a job that did not run, which must not delay the next attempt. */
+  private static void abandon(Lease lease, LockConfiguration configuration) {
+    try (lease) {
+      if (!configuration.getLockAtLeastFor().isZero()) {
+        boolean unused = lease.holdAtLeast(Duration.ZERO);
+      }
+    } catch (UnsupportedOperationException holdAtLeastUnsupported) {
+      // Such a lease has no minimum hold time in the store.
+    } catch (HoldfastException failure) {
+      LOGGER.log(
+          Level.WARNING,
+          "The job ''{0}'' did not run, and its lock may remain for lockAtLeastFor: {1}",
+          configuration.getName(),
+          failure.getMessage());
+    }
+  }
+
+  /** Extends the old lock first, so that nothing changes if its provider cannot extend locks. */
+  @Override
+  public Optional<SimpleLock> extend(Duration lockAtMostFor, Duration lockAtLeastFor) {
+    requireValid();
+    if (old == null || holdfast == null) {
+      return Optional.empty();
+    }
+    old = old.extend(lockAtMostFor, lockAtLeastFor).orElse(null);
+    if (old == null) {
+      return Optional.empty();
+    }
+    holdfast = holdfast.extend(lockAtMostFor, lockAtLeastFor).orElse(null);
+    if (holdfast == null) {
+      return Optional.empty();
+    }
+    valid = false;
+    return Optional.of(new BothLocks(name, holdfast, old));
+  }
+
+  @Override
+  public void unlock() {
+    requireValid();
+    valid = false;
+    try {
+      if (old != null) {
+        unlockOld(old, name);
+      }
+    } finally {
+      if (holdfast != null) {
+        holdfast.unlock();
+      }
+    }
+  }
+
+  /** Logs a failure instead of throwing, which would mask the job's own exception. */
+  private static void unlockOld(SimpleLock lock, String name) {
+    // Connection pools and Redis clients can refuse an interrupted thread.
+    boolean interrupted = Thread.interrupted();
+    try {
+      lock.unlock();
+    } catch (RuntimeException failure) {
+      LOGGER.log(
+          Level.WARNING,
+          "The old provider's lock '" + name + "' may remain until its lockAtMostFor has passed",
+          failure);
+    } finally {
+      if (interrupted) {
+        Thread.currentThread().interrupt();
+      }
+    }
+  }
+
+  private void requireValid() {
+    if (!valid) {
+      throw new IllegalStateException("The lock '" + name + "' was already unlocked or extended");
+    }
+  }
+}

@@ -1,0 +1,20 @@
+package dev.holdfast.shedlock;
+
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.Tag;
+
+/** Runs ShedLock's provider tests on the SQL store. */
+@Tag("slow")
+class PostgresProviderTest extends ProviderContract {
+
+  private static final Database DATABASE = new Database();
+
+  PostgresProviderTest() {
+    super(DATABASE.uri());
+  }
+
+  @AfterAll
+  static void stop() {
+    DATABASE.close();
+  }
+}
