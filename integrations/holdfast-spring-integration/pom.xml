@@ -19,7 +19,19 @@
   <properties>
     <doclint.packages>dev.holdfast.spring.integration</doclint.packages>
     <automatic.module.name>dev.holdfast.spring.integration</automatic.module.name>
+    <spring.version>${spring7.version}</spring.version>
   </properties>
+
+  <dependencyManagement>
+    <dependencies>
+      <dependency>
+        <!-- HikariCP and our silent binding ask for different ones. -->
+        <groupId>org.slf4j</groupId>
+        <artifactId>slf4j-api</artifactId>
+        <version>${slf4j.version}</version>
+      </dependency>
+    </dependencies>
+  </dependencyManagement>
 
   <dependencies>
     <dependency>
@@ -45,6 +57,32 @@
     <dependency>
       <groupId>dev.holdfast</groupId>
       <artifactId>holdfast-testing</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>dev.holdfast</groupId>
+      <artifactId>holdfast-jdbc</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.postgresql</groupId>
+      <artifactId>postgresql</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>com.zaxxer</groupId>
+      <artifactId>HikariCP</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.springframework.integration</groupId>
+      <artifactId>spring-integration-jdbc</artifactId>
+      <version>${spring-integration.version}</version>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.slf4j</groupId>
+      <artifactId>slf4j-nop</artifactId>
       <scope>test</scope>
     </dependency>
     <dependency>
@@ -86,13 +124,14 @@
               <additionalClasspathDependencies>
                 <additionalClasspathDependency>
                   <groupId>org.springframework.integration</groupId>
-                  <artifactId>spring-integration-core</artifactId>
+                  <artifactId>spring-integration-jdbc</artifactId>
                   <version>${spring-integration6.version}</version>
                 </additionalClasspathDependency>
               </additionalClasspathDependencies>
               <excludes>
                 <!-- What 6.5 does not have. -->
                 <exclude>**/TimedLockTest.java</exclude>
+                <exclude>**/OldLockTtlTest.java</exclude>
               </excludes>
             </configuration>
           </execution>

@@ -6,6 +6,7 @@ import java.util.Objects;
 import java.util.concurrent.locks.Lock;
 import org.jspecify.annotations.Nullable;
 import org.springframework.integration.support.locks.ExpirableLockRegistry;
+import org.springframework.integration.support.locks.LockRegistry;
 import org.springframework.integration.support.locks.RenewableLockRegistry;
 import org.springframework.scheduling.TaskScheduler;
 import org.springframework.util.ClassUtils;
@@ -31,12 +32,14 @@ import org.springframework.util.ClassUtils;
  *       notified of.
  * </ul>
  *
+ * <p>To replace another registry in a rolling deploy, use {@link #alsoLocking}.
+ *
  * <p>Thread-safe. The caller must close the client after the registry's users have stopped.
  */
 @SuppressWarnings("rawtypes")
 public final class HoldfastLockRegistry implements ExpirableLockRegistry, RenewableLockRegistry {
 
-  private static final boolean TIMED_LOCK_API_PRESENT =
+  static final boolean TIMED_LOCK_API_PRESENT =
       ClassUtils.isPresent(
           "org.springframework.integration.support.locks.DistributedLock",
           HoldfastLockRegistry.class.getClassLoader());
@@ -45,6 +48,9 @@ public final class HoldfastLockRegistry implements ExpirableLockRegistry, Renewa
   private final String prefix;
   private final Holds holds = new Holds();
   private final Expiry expiry;
+  private final @Nullable LockRegistry oldRegistry;
+  // Set by any thread. Kept only for the old registry of a later alsoLocking call.
+  private volatile @Nullable TaskScheduler renewalScheduler;
 
   /**
    * Creates a registry with a name prefix, to separate registries that share a store.
@@ -69,6 +75,48 @@ public final class HoldfastLockRegistry implements ExpirableLockRegistry, Renewa
     this.expiry = new Expiry(expireAfter);
     this.client = Objects.requireNonNull(client, "client");
     this.prefix = Objects.requireNonNull(registryKey, "registryKey") + ":";
+    this.oldRegistry = null;
+  }
+
+  private HoldfastLockRegistry(HoldfastLockRegistry base, LockRegistry oldRegistry) {
+    this.expiry = new Expiry(base.expiry.defaultTtl());
+    this.client = base.client;
+    this.prefix = base.prefix;
+    this.oldRegistry = oldRegistry;
+  }
+
+  /**
+   * Returns a registry that also takes the locks of the registry that it replaces. Deploy it to
+   * every instance, and then deploy one without the old registry. Any two instances that run
+   * together then have a lock in common.
+   *
+   * <p>It takes Holdfast's lock first and releases it last. One timeout covers both, and a call
+   * that fails leaves neither locked. The old registry's exceptions reach the caller.
+   *
+   * <p><b>The old lock still expires</b>, and then no longer excludes old instances. It gets every
+   * re-entry, {@code renewLock} call and renewal scheduler, and with Spring Integration 7 every
+   * TTL. The client does not renew it.
+   *
+   * @param oldRegistry the registry that the other instances use, configured as it is there; its
+   *     locks must be reentrant, and the caller remains responsible for destroying it
+   * @return a new registry with this one's settings; this one is unchanged
+   * @throws IllegalArgumentException if the old registry takes the same locks as this one
+   * @throws IllegalStateException if this registry already has an old registry
+   */
+  public HoldfastLockRegistry alsoLocking(LockRegistry oldRegistry) {
+    Objects.requireNonNull(oldRegistry, "oldRegistry");
+    if (this.oldRegistry != null) {
+      throw new IllegalStateException("This registry already has an old registry");
+    }
+    if (oldRegistry instanceof HoldfastLockRegistry other
+        && other.client.equals(client)
+        && other.prefix.equals(prefix)) {
+      throw new IllegalArgumentException(
+          "The old registry has the same client and key, so no thread could take both locks");
+    }
+    HoldfastLockRegistry both = new HoldfastLockRegistry(this, oldRegistry);
+    both.setRenewalTaskScheduler(renewalScheduler);
+    return both;
   }
 
   /**
@@ -82,9 +130,10 @@ public final class HoldfastLockRegistry implements ExpirableLockRegistry, Renewa
   @Override
   public Lock obtain(Object lockKey) {
     dev.holdfast.DistributedLock lock = client.lock(name(lockKey));
+    OldLock old = oldRegistry == null ? null : new OldLock(oldRegistry, lockKey);
     return TIMED_LOCK_API_PRESENT
-        ? TimedLock.of(lock, holds, expiry)
-        : new RegistryLock(lock, holds, expiry);
+        ? TimedLock.of(lock, holds, expiry, old)
+        : new RegistryLock(lock, holds, expiry, old);
   }
 
   private String name(Object lockKey) {
@@ -101,11 +150,18 @@ public final class HoldfastLockRegistry implements ExpirableLockRegistry, Renewa
    * Discards the registry's bookkeeping for locks that were lost or have expired, and that their
    * threads have not unlocked. The registry keeps no other state for locks that are not held.
    *
+   * <p>With an {@linkplain #alsoLocking old registry}, only forwards the call to it, because those
+   * threads must still be able to unlock the old lock.
+   *
    * @param age the minimum time since their acquisition, in milliseconds
    */
   @Override
   public void expireUnusedOlderThan(long age) {
-    holds.removeEnded(age);
+    if (oldRegistry == null) {
+      holds.removeEnded(age);
+    } else if (oldRegistry instanceof ExpirableLockRegistry expirable) {
+      expirable.expireUnusedOlderThan(age);
+    }
   }
 
   /**
@@ -117,8 +173,7 @@ public final class HoldfastLockRegistry implements ExpirableLockRegistry, Renewa
    */
   @Override
   public void renewLock(Object lockKey) {
-    Hold hold = holds.requireOwned(name(lockKey));
-    hold.renew(expiry.effectiveTtl(hold.ttl()));
+    renewLock(lockKey, holds.requireOwned(name(lockKey)).ttl());
   }
 
   /**
@@ -131,6 +186,9 @@ public final class HoldfastLockRegistry implements ExpirableLockRegistry, Renewa
   @Override
   public void renewLock(Object lockKey, Duration ttl) {
     holds.requireOwned(name(lockKey)).renew(expiry.effectiveTtl(ttl));
+    if (oldRegistry != null) {
+      new OldLock(oldRegistry, lockKey).renew(ttl);
+    }
   }
 
   /**
@@ -142,6 +200,10 @@ public final class HoldfastLockRegistry implements ExpirableLockRegistry, Renewa
   @Override
   public void setRenewalTaskScheduler(@Nullable TaskScheduler renewalTaskScheduler) {
     expiry.setAutoRenewal(renewalTaskScheduler != null);
+    renewalScheduler = renewalTaskScheduler;
+    if (renewalTaskScheduler != null && oldRegistry instanceof RenewableLockRegistry renewable) {
+      renewable.setRenewalTaskScheduler(renewalTaskScheduler);
+    }
   }
 
   @Override

@@ -24,11 +24,13 @@ class RegistryLock implements Lock {
   private final DistributedLock lock;
   private final Holds holds;
   private final Expiry expiry;
+  private final @Nullable OldLock old;
 
-  RegistryLock(DistributedLock lock, Holds holds, Expiry expiry) {
+  RegistryLock(DistributedLock lock, Holds holds, Expiry expiry, @Nullable OldLock old) {
     this.lock = lock;
     this.holds = holds;
     this.expiry = expiry;
+    this.old = old;
   }
 
   @Override
@@ -42,7 +44,7 @@ class RegistryLock implements Lock {
    * @param ttl the time after which the lock expires
    */
   final void lockWithTtl(Duration ttl) {
-    boolean unused = tryReenter(ttl) || registerHold(acquireUninterruptibly(FOREVER), ttl);
+    boolean unused = tryReenter(ttl) || registerHold(acquireUninterruptibly(FOREVER, ttl), ttl);
   }
 
   @Override
@@ -53,7 +55,7 @@ class RegistryLock implements Lock {
   @Override
   public final boolean tryLock() {
     Duration ttl = expiry.defaultTtl();
-    return tryReenter(ttl) || registerHold(acquireUninterruptibly(Duration.ZERO), ttl);
+    return tryReenter(ttl) || registerHold(acquireUninterruptibly(Duration.ZERO, ttl), ttl);
   }
 
   @Override
@@ -66,7 +68,8 @@ class RegistryLock implements Lock {
     if (Thread.interrupted()) {
       throw new InterruptedException("Interrupted before acquiring '" + lock.name() + "'");
     }
-    return tryReenter(ttl) || registerHold(acquire(wait.isNegative() ? Duration.ZERO : wait), ttl);
+    return tryReenter(ttl)
+        || registerHold(acquire(wait.isNegative() ? Duration.ZERO : wait, ttl), ttl);
   }
 
   private boolean tryReenter(Duration ttl) {
@@ -75,6 +78,7 @@ class RegistryLock implements Lock {
       return false;
     }
     if (hold.reenter(expiry.effectiveTtl(ttl))) {
+      reenterOld(hold, ttl);
       return true;
     }
     if (hold.isEndKnownToOwner()) {
@@ -90,6 +94,17 @@ class RegistryLock implements Lock {
             + "': its work is no longer protected.");
   }
 
+  private void reenterOld(Hold reentered, Duration ttl) {
+    if (old != null) {
+      try {
+        old.reenter(ttl);
+      } catch (RuntimeException | Error failure) {
+        reentered.unlock();
+        throw failure;
+      }
+    }
+  }
+
   private boolean registerHold(Optional<Lease> lease, Duration ttl) {
     String name = lock.name();
     lease.ifPresent(
@@ -98,7 +113,11 @@ class RegistryLock implements Lock {
     return lease.isPresent();
   }
 
-  private Optional<Lease> acquire(Duration wait) throws InterruptedException {
+  private Optional<Lease> acquire(Duration wait, Duration ttl) throws InterruptedException {
+    return old == null ? acquireLease(wait) : old.acquireBoth(this::acquireLease, wait, ttl);
+  }
+
+  private Optional<Lease> acquireLease(Duration wait) throws InterruptedException {
     try {
       return lock.tryAcquire(wait);
     } catch (HoldfastException failure) {
@@ -110,21 +129,8 @@ class RegistryLock implements Lock {
    * Retries after an interrupt, which loses the request's position in the queue. The interrupt flag
    * is restored on return.
    */
-  private Optional<Lease> acquireUninterruptibly(Duration wait) {
-    boolean interrupted = Thread.interrupted();
-    try {
-      while (true) {
-        try {
-          return acquire(wait);
-        } catch (InterruptedException ignored) {
-          interrupted = true;
-        }
-      }
-    } finally {
-      if (interrupted) {
-        Thread.currentThread().interrupt();
-      }
-    }
+  private Optional<Lease> acquireUninterruptibly(Duration wait, Duration ttl) {
+    return Interrupts.retry(() -> acquire(wait, ttl));
   }
 
   @Override
@@ -132,6 +138,18 @@ class RegistryLock implements Lock {
     Hold hold = holds.requireOwned(lock.name());
     if (hold.isLastUnlock()) {
       holds.end(lock.name());
+    }
+    try {
+      if (old != null) {
+        old.unlock();
+      }
+    } catch (RuntimeException | Error failure) {
+      try {
+        hold.unlock();
+      } catch (RuntimeException alsoFailed) {
+        failure.addSuppressed(alsoFailed);
+      }
+      throw failure;
     }
     hold.unlock();
   }

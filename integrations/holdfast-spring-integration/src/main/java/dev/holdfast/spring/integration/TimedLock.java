@@ -1,7 +1,9 @@
 package dev.holdfast.spring.integration;
 
 import java.time.Duration;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Lock;
+import org.jspecify.annotations.Nullable;
 import org.springframework.integration.support.locks.DistributedLock;
 
 /**
@@ -10,16 +12,25 @@ import org.springframework.integration.support.locks.DistributedLock;
  */
 final class TimedLock extends RegistryLock implements DistributedLock {
 
-  private TimedLock(dev.holdfast.DistributedLock lock, Holds holds, Expiry expiry) {
-    super(lock, holds, expiry);
+  private TimedLock(
+      dev.holdfast.DistributedLock lock, Holds holds, Expiry expiry, @Nullable OldLock old) {
+    super(lock, holds, expiry, old);
   }
 
   /**
    * Creates a lock. The return type is {@link Lock}, so that the JVM can verify the calling class
    * without loading this one.
    */
-  static Lock of(dev.holdfast.DistributedLock lock, Holds holds, Expiry expiry) {
-    return new TimedLock(lock, holds, expiry);
+  static Lock of(
+      dev.holdfast.DistributedLock lock, Holds holds, Expiry expiry, @Nullable OldLock old) {
+    return new TimedLock(lock, holds, expiry, old);
+  }
+
+  /** Locks another registry's lock, with the TTL if that lock accepts one. */
+  static boolean tryLockOther(Lock other, Duration wait, Duration ttl) throws InterruptedException {
+    return other instanceof DistributedLock timed
+        ? timed.tryLock(wait, ttl)
+        : other.tryLock(wait.toMillis(), TimeUnit.MILLISECONDS);
   }
 
   @Override

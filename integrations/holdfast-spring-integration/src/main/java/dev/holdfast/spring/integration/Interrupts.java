@@ -1,0 +1,30 @@
+package dev.holdfast.spring.integration;
+
+/** Makes interruptible calls on behalf of methods that must ignore interrupts. */
+final class Interrupts {
+
+  /** A call that has no effect if it is interrupted. */
+  interface Call<T> {
+    T run() throws InterruptedException;
+  }
+
+  private Interrupts() {}
+
+  /** Repeats the call after each interrupt, and restores the interrupt flag on return. */
+  static <T> T retry(Call<T> call) {
+    boolean interrupted = Thread.interrupted();
+    try {
+      while (true) {
+        try {
+          return call.run();
+        } catch (InterruptedException ignored) {
+          interrupted = true;
+        }
+      }
+    } finally {
+      if (interrupted) {
+        Thread.currentThread().interrupt();
+      }
+    }
+  }
+}

@@ -1,0 +1,160 @@
+package dev.holdfast.spring.integration;
+
+import dev.holdfast.Lease;
+import dev.holdfast.LockLostException;
+import dev.holdfast.ReleaseUnknownException;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.Lock;
+import org.springframework.dao.CannotAcquireLockException;
+import org.springframework.integration.support.locks.LockRegistry;
+import org.springframework.integration.support.locks.RenewableLockRegistry;
+
+/**
+ * One key of the registry that a {@link HoldfastLockRegistry} replaces. It is locked and unlocked
+ * as often as Holdfast's lock, by the same thread. Immutable.
+ *
+ * <p>It is locked second, because it could expire during a wait for Holdfast's lock, whereas a
+ * lease is renewed. A TTL of {@link Expiry#NEVER} stands for the old registry's default.
+ */
+@SuppressWarnings("rawtypes")
+final class OldLock {
+
+  /**
+   * How long a lease is kept while the old lock is busy. Spring's registries let a hung thread
+   * block its own process beyond the TTL; a waiter there must not keep the other processes out too.
+   */
+  private static final Duration ATTEMPT_MAX = Duration.ofSeconds(1);
+
+  private static final int CAUSES_MAX = 20;
+
+  /** Acquires Holdfast's lock. */
+  interface LeaseSource {
+    Optional<Lease> acquire(Duration wait) throws InterruptedException;
+  }
+
+  private final LockRegistry registry;
+  private final Object key;
+
+  OldLock(LockRegistry registry, Object key) {
+    this.registry = registry;
+    this.key = key;
+  }
+
+  /** Acquires a lease and then this lock, within one timeout. Holds both or neither afterwards. */
+  Optional<Lease> acquireBoth(LeaseSource source, Duration wait, Duration ttl)
+      throws InterruptedException {
+    long startNanos = System.nanoTime();
+    do {
+      Optional<Lease> lease = source.acquire(remaining(wait, startNanos));
+      Duration attempt = Collections.min(List.of(remaining(wait, startNanos), ATTEMPT_MAX));
+      if (lease.isEmpty() || lockOrRelease(lease.get(), attempt, ttl)) {
+        return lease;
+      }
+    } while (!remaining(wait, startNanos).isZero());
+    return Optional.empty();
+  }
+
+  private static Duration remaining(Duration wait, long startNanos) {
+    Duration left = wait.minusNanos(System.nanoTime() - startNanos);
+    return left.isNegative() ? Duration.ZERO : left;
+  }
+
+  private boolean lockOrRelease(Lease lease, Duration wait, Duration ttl)
+      throws InterruptedException {
+    boolean both = false;
+    try {
+      if (tryLock(wait, ttl)) {
+        both = lease.isHeld();
+        if (!both) {
+          unlock();
+        }
+      }
+      return both;
+    } finally {
+      if (!both) {
+        release(lease);
+      }
+    }
+  }
+
+  private static void release(Lease lease) {
+    try {
+      lease.close();
+    } catch (LockLostException | ReleaseUnknownException ignored) {
+      // The lease has protected nothing, and the client repeats an unconfirmed release.
+    }
+  }
+
+  private boolean tryLock(Duration wait, Duration ttl) throws InterruptedException {
+    // Never cached here, because registries evict unused locks and then reject them.
+    Lock lock = registry.obtain(key);
+    try {
+      return isForwarded(ttl)
+          ? TimedLock.tryLockOther(lock, wait, ttl)
+          : lock.tryLock(wait.toMillis(), TimeUnit.MILLISECONDS);
+    } catch (RuntimeException failure) {
+      throwIfCausedByInterrupt(failure);
+      throw failure;
+    }
+  }
+
+  private static boolean isForwarded(Duration ttl) {
+    return HoldfastLockRegistry.TIMED_LOCK_API_PRESENT && !ttl.equals(Expiry.NEVER);
+  }
+
+  /** {@code JdbcLockRegistry} reports an interrupt as a {@link CannotAcquireLockException}. */
+  private static void throwIfCausedByInterrupt(RuntimeException failure)
+      throws InterruptedException {
+    Throwable cause = failure;
+    for (int depth = 0; cause != null && depth < CAUSES_MAX; depth++) {
+      if (cause instanceof InterruptedException interrupt) {
+        boolean unused = Thread.interrupted();
+        throw interrupt;
+      }
+      cause = cause.getCause();
+    }
+  }
+
+  /**
+   * Locks again, which restarts the TTL in Spring's registries. Ignores interrupts.
+   *
+   * @throws CannotAcquireLockException if the lock has expired and has another owner
+   */
+  void reenter(Duration ttl) {
+    if (!Interrupts.retry(() -> tryLock(Duration.ZERO, ttl))) {
+      throw new CannotAcquireLockException(
+          "The old registry's lock '" + key + "' has expired, and now has another owner");
+    }
+  }
+
+  /** Restarts the TTL, or throws {@link IllegalStateException} if the lock was lost. */
+  void renew(Duration ttl) {
+    if (registry instanceof RenewableLockRegistry renewable) {
+      if (isForwarded(ttl)) {
+        renewable.renewLock(key, ttl);
+      } else {
+        renewable.renewLock(key);
+      }
+    } else if (Interrupts.retry(() -> tryLock(Duration.ZERO, ttl))) {
+      unlock();
+    } else {
+      throw new IllegalStateException("The old registry's lock '" + key + "' was lost");
+    }
+  }
+
+  void unlock() {
+    // Connection pools and Redis clients can refuse an interrupted thread.
+    boolean interrupted = Thread.interrupted();
+    try {
+      registry.obtain(key).unlock();
+    } finally {
+      if (interrupted) {
+        Thread.currentThread().interrupt();
+      }
+    }
+  }
+}
