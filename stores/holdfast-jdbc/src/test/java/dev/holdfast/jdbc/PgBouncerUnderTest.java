@@ -1,13 +1,14 @@
 package dev.holdfast.jdbc;
 
 import dev.holdfast.testing.server.DatabaseProgram;
+import dev.holdfast.testing.server.DatabaseServer;
 import dev.holdfast.testing.server.PgBouncer;
 
 /** PostgreSQL behind PgBouncer in transaction mode, which the client must detect by itself. */
 public final class PgBouncerUnderTest extends JdbcUnderTest {
 
-  private final PgBouncer pooler =
-      PgBouncer.inFrontOf(SharedServers.of(DatabaseProgram.POSTGRESQL));
+  private final DatabaseServer server = SharedServers.of(DatabaseProgram.POSTGRESQL);
+  private final PgBouncer pooler = PgBouncer.inFrontOf(server);
 
   public PgBouncerUnderTest() {
     super(DatabaseProgram.POSTGRESQL, false);
@@ -15,7 +16,7 @@ public final class PgBouncerUnderTest extends JdbcUnderTest {
 
   @Override
   public String uri() {
-    return tables.uriThrough(pooler.port()) + "&connectTimeout=1m";
+    return super.uri().replace(":" + server.port() + "/", ":" + pooler.port() + "/");
   }
 
   @Override
