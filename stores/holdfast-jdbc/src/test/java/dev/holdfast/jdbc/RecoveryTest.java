@@ -6,12 +6,16 @@ import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
 import dev.holdfast.jdbc.state.Entry;
 import dev.holdfast.jdbc.state.Row;
+import dev.holdfast.jdbc.state.RowKey;
 import dev.holdfast.spi.RenewAnswer;
 import dev.holdfast.spi.Request;
+import dev.holdfast.spi.ResourceId;
+import dev.holdfast.spi.ResourceKind;
 import dev.holdfast.spi.SessionListener.Known;
 import dev.holdfast.tck.fixture.SessionLog.Event;
 import dev.holdfast.tck.fixture.TestSession;
 import dev.holdfast.tck.fixture.Waits;
+import dev.holdfast.testing.proxy.TcpProxy;
 import dev.holdfast.testing.server.DatabaseProgram;
 import dev.holdfast.testing.server.DatabaseServer;
 import dev.holdfast.testing.server.PgBouncer;
@@ -110,6 +114,23 @@ class RecoveryTest {
       assertThat(session.renew()).isEqualTo(RenewAnswer.RENEWED);
       assertOnlyTheLostReleaseIsRepeated(database, session, kept);
     }
+  }
+
+  @OnEachDatabase
+  void partialReleaseThatWasLost_isRepeated(StoreFixture database) throws Exception {
+    TcpProxy proxy = database.proxy();
+    LockClient holder = database.connect(database.tables().uriThrough(proxy.port()) + "&ttl=6s");
+    holder.semaphore("pool").trySetPermits(5);
+    var permits = holder.semaphore("pool").acquire(5);
+    Row backup = database.tables().row(RowKey.of(new ResourceId(ResourceKind.SEMAPHORE, "pool")));
+    permits.release(4);
+
+    database.restore(backup);
+    proxy.cut();
+
+    LockClient other = database.client();
+    Waits.await("the repair").until(() -> other.semaphore("pool").availablePermits() == 4);
+    assertThat(permits.count()).isOne();
   }
 
   @OnEachDatabase

@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
 import dev.holdfast.jdbc.state.Entry;
+import dev.holdfast.jdbc.state.RowKey;
 import dev.holdfast.jdbc.table.RowReader;
 import dev.holdfast.spi.Request;
 import dev.holdfast.tck.fixture.Waits;
@@ -40,6 +41,23 @@ class SweepTest {
     assertThat(client.countDownLatch("latch").getCount()).isEqualTo(2);
     held.close();
     assertThat(client.lock("unused").acquire().fencingToken()).isGreaterThan(held.fencingToken());
+  }
+
+  @OnEachDatabase
+  void shortLivedClient_continuesTheSweepOfAnEarlierOne(StoreFixture database) throws Exception {
+    String insert = "INSERT INTO " + database.resourceTable() + " VALUES (?, ?, 0, ?)";
+    long now = database.clock();
+    for (int i = 0; i < RowReader.PAGE_SIZE; i++) {
+      database.update(insert, StoreFixture.keyOf("new" + i).bytes(), now, new byte[0]);
+    }
+    database.update(insert, StoreFixture.keyOf("old").bytes(), 1L, new byte[0]);
+
+    database.session();
+    Waits.await("the cursor").until(() -> database.tables().row(RowKey.SWEEP).exists());
+    assertThat(database.row("old").exists()).isTrue();
+
+    database.session();
+    Waits.await("the second page").until(() -> !database.row("old").exists());
   }
 
   @OnEachDatabase

@@ -3,9 +3,11 @@ package dev.holdfast.jdbc.admin;
 import static java.util.concurrent.TimeUnit.MINUTES;
 
 import dev.holdfast.jdbc.commit.Change;
+import dev.holdfast.jdbc.commit.Change.Mode;
 import dev.holdfast.jdbc.commit.Committer;
 import dev.holdfast.jdbc.connection.Worker;
 import dev.holdfast.jdbc.state.RowKey;
+import dev.holdfast.jdbc.state.SweepCursor;
 import dev.holdfast.jdbc.table.RowReader;
 import dev.holdfast.jdbc.table.RowReader.Summary;
 import dev.holdfast.jdbc.table.Tables;
@@ -61,7 +63,16 @@ public final class Sweeper {
       return;
     }
     var unused = worker.submit(Sweeper::reapSessions);
-    sweep(1 + committer.takeCreatedRowCount() * SCANNED_PER_CREATED_ROW / RowReader.PAGE_SIZE);
+    long pages =
+        1 + committer.takeCreatedRowCount() * SCANNED_PER_CREATED_ROW / RowReader.PAGE_SIZE;
+    var unusedStart =
+        committer
+            .submit(new Change<>(RowKey.SWEEP, null, Mode.INSPECT, SweepCursor::get))
+            .whenComplete(
+                (stored, failure) -> {
+                  cursor = stored == null ? START : stored;
+                  sweep(pages);
+                });
   }
 
   private static int reapSessions(Tables tables) throws SQLException {
@@ -83,10 +94,18 @@ public final class Sweeper {
                   if (failure == null && cursor.length > 0 && (mostlyDeleted || pagesLeft > 1)) {
                     sweep(mostlyDeleted ? pagesLeft : pagesLeft - 1);
                   } else {
-                    dueNanos = time.nanos() + INTERVAL_NANOS;
-                    running.set(false);
+                    finish();
                   }
                 });
+  }
+
+  private void finish() {
+    byte[] last = cursor;
+    var unused =
+        committer.submit(
+            new Change<>(RowKey.SWEEP, null, Mode.TIMED, draft -> SweepCursor.set(draft, last)));
+    dueNanos = time.nanos() + INTERVAL_NANOS;
+    running.set(false);
   }
 
   private Page deleteUnused(Tables tables) throws SQLException {

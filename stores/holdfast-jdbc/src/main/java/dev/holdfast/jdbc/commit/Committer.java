@@ -28,6 +28,7 @@ public final class Committer {
 
   private final Worker worker;
   private final Database database;
+  private final String clientId;
   private final TimeSource time;
   private final Duration timeout;
   private final BooleanSupplier listening;
@@ -48,9 +49,15 @@ public final class Committer {
    *
    * @param listening whether the client currently receives notifications
    */
-  public Committer(Worker worker, TimeSource time, Duration timeout, BooleanSupplier listening) {
+  public Committer(
+      Worker worker,
+      String clientId,
+      TimeSource time,
+      Duration timeout,
+      BooleanSupplier listening) {
     this.worker = worker;
     this.database = worker.database();
+    this.clientId = clientId;
     this.time = time;
     this.timeout = timeout;
     this.listening = listening;
@@ -154,7 +161,7 @@ public final class Committer {
 
   private GroupCommit newCommit(Tables tables) {
     return new GroupCommit(
-        tables, database.generation(), sessions, clock, time, listening.getAsBoolean());
+        tables, clientId, database.generation(), sessions, clock, time, listening.getAsBoolean());
   }
 
   /** Fails the calls that were queued during a connection failure, or have run out of time. */

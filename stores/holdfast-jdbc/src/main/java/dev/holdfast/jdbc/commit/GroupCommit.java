@@ -1,17 +1,19 @@
 package dev.holdfast.jdbc.commit;
 
 import static java.util.concurrent.TimeUnit.MICROSECONDS;
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+import static java.util.concurrent.TimeUnit.NANOSECONDS;
 import static java.util.concurrent.TimeUnit.SECONDS;
 
 import dev.holdfast.jdbc.commit.Change.Mode;
 import dev.holdfast.jdbc.connection.Channels;
 import dev.holdfast.jdbc.connection.DatabaseFailure;
-import dev.holdfast.jdbc.state.Cleanup;
 import dev.holdfast.jdbc.state.Draft;
 import dev.holdfast.jdbc.state.Entry;
 import dev.holdfast.jdbc.state.RefusedChangeException;
 import dev.holdfast.jdbc.state.Row;
 import dev.holdfast.jdbc.state.RowKey;
+import dev.holdfast.jdbc.state.WriteTurns;
 import dev.holdfast.jdbc.table.RowReader;
 import dev.holdfast.jdbc.table.RowWrite;
 import dev.holdfast.jdbc.table.RowWriter.Condition;
@@ -47,6 +49,10 @@ final class GroupCommit {
 
   private static final int GUESSED_SESSIONS_MAX = 256;
 
+  // A turn covers the backoff, the reservation and the next attempt.
+  private static final long TURN_MICROS_MIN = MILLISECONDS.toMicros(25);
+  private static final int ATTEMPTS_PER_TURN = 6;
+
   /**
    * A draft that needs a write.
    *
@@ -56,6 +62,7 @@ final class GroupCommit {
       TrackedRow tracked, Draft draft, RowWrite write, @Nullable String unreadSession) {}
 
   private final Tables tables;
+  private final String clientId;
   private final int generation;
   private final Map<String, LocalSession> sessions;
   private final ServerClock clock;
@@ -67,12 +74,14 @@ final class GroupCommit {
 
   GroupCommit(
       Tables tables,
+      String clientId,
       int generation,
       Map<String, LocalSession> sessions,
       ServerClock clock,
       TimeSource time,
       boolean listening) {
     this.tables = tables;
+    this.clientId = clientId;
     this.generation = generation;
     this.sessions = sessions;
     this.clock = clock;
@@ -82,6 +91,7 @@ final class GroupCommit {
 
   /** Returns the number of rows that it tried to insert. */
   long run(List<TrackedRow> rows) throws SQLException {
+    long startNanos = time.nanos();
     List<TrackedRow> toRead = new ArrayList<>();
     for (TrackedRow row : rows) {
       if (!draftFromCache(row)) {
@@ -95,7 +105,18 @@ final class GroupCommit {
       write(statement);
     }
     Channels.notify(tables, sessionsToNotify);
+    reserveTurns(rows, time.nanos() - startNanos);
     return attempts.stream().filter(attempt -> !attempt.write.before().exists()).count();
+  }
+
+  private void reserveTurns(List<TrackedRow> rows, long attemptNanos) throws SQLException {
+    long micros = TURN_MICROS_MIN + ATTEMPTS_PER_TURN * NANOSECONDS.toMicros(attemptNanos);
+    for (TrackedRow row : rows) {
+      if (row.isStarving(time.nanos())
+          && !WriteTurns.queue(row.row, clock.estimate()).contains(clientId)) {
+        tables.writer().append(row.key, WriteTurns.reservation(clientId, clock.estimate(), micros));
+      }
+    }
   }
 
   /**
@@ -222,17 +243,23 @@ final class GroupCommit {
   private Draft applyCalls(TrackedRow row, long now, Map<String, Long> expiries) {
     Draft draft = new Draft(row.row, now, expiries, clock.highestVersion());
     draft.assumeReleased(row.possiblyReleased);
-    List<Entry> orphans = row.own.orphansIn(row.row);
-    if (row.hasWriter() && !orphans.isEmpty()) {
-      orphans.forEach(draft::endLease);
-      Cleanup.apply(draft);
+    if (row.hasWriter() && row.own.needsRepair(row.row)) {
+      row.own.repair(row.row, draft);
     }
     long nowNanos = time.nanos();
     row.calls.forEach(call -> call.attempt(draft, nowNanos));
     return draft;
   }
 
+  /** Prepares a write, unless it is another client's turn. */
   private void addAttempt(TrackedRow row, Draft draft, long now, @Nullable String unreadSession) {
+    List<String> turns = WriteTurns.queue(row.row, now);
+    if (!turns.isEmpty() && !turns.get(0).equals(clientId)) {
+      row.outdated = true;
+      row.conflicts++;
+      return;
+    }
+    WriteTurns.endTurn(draft, clientId);
     attempts.add(new Attempt(row, draft, new RowWrite(row.row, draft.toRow()), unreadSession));
     earliestNow = Math.min(earliestNow, now);
   }

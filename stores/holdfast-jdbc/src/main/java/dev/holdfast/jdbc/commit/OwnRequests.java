@@ -1,11 +1,14 @@
 package dev.holdfast.jdbc.commit;
 
+import dev.holdfast.jdbc.state.Cleanup;
 import dev.holdfast.jdbc.state.Draft;
 import dev.holdfast.jdbc.state.Entry;
 import dev.holdfast.jdbc.state.LatchRules;
+import dev.holdfast.jdbc.state.LockRules;
 import dev.holdfast.jdbc.state.Row;
 import dev.holdfast.jdbc.state.RowKey;
 import dev.holdfast.spi.Grant;
+import dev.holdfast.spi.Request;
 import dev.holdfast.spi.RequestId;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -44,6 +47,9 @@ final class OwnRequests {
 
     boolean waitersReported;
 
+    /** The fewest units that the grant was seen to have. */
+    int units = Request.ALL;
+
     Own(LocalSession session) {
       this.session = session;
     }
@@ -73,19 +79,42 @@ final class OwnRequests {
     return requests.isEmpty();
   }
 
-  /** The position of the first own waiter or subscription, from 1; 0 if there is none. */
+  /** The position of the first own waiter, from 1, or an awaited latch's count; 0 for neither. */
   int firstWaitingPosition(Row row) {
     int position = 0;
     for (Entry entry : row.entries()) {
       position += entry.granted() ? 0 : 1;
       if (!entry.granted() && requests.containsKey(entry.id())) {
-        return row.key().isLatch() ? 1 : position;
+        return row.key().isLatch()
+            ? (int) Math.max(1, Math.min(Integer.MAX_VALUE, LatchRules.countOf(row)))
+            : position;
       }
     }
     return 0;
   }
 
-  List<Entry> orphansIn(Row row) {
+  /** Whether the row has orphans, or units whose release a failover has lost. */
+  boolean needsRepair(Row row) {
+    return !orphansIn(row).isEmpty() || row.entries().stream().anyMatch(this::hasRegainedUnits);
+  }
+
+  /** Applies the releases that are missing from the row to its draft. */
+  void repair(Row row, Draft draft) {
+    orphansIn(row).forEach(draft::endLease);
+    for (Entry entry : row.entries()) {
+      if (hasRegainedUnits(entry)) {
+        LockRules.shrink(draft, entry.id(), Objects.requireNonNull(requests.get(entry.id())).units);
+      }
+    }
+    Cleanup.apply(draft);
+  }
+
+  private boolean hasRegainedUnits(Entry entry) {
+    Own own = requests.get(entry.id());
+    return own != null && own.matches(entry) && entry.granted() && entry.units() > own.units;
+  }
+
+  private List<Entry> orphansIn(Row row) {
     return row.entries().stream()
         .filter(entry -> row.key().isResource() && !entry.released())
         .filter(entry -> sessions.containsKey(entry.session()) && !requests.containsKey(entry.id()))
@@ -119,6 +148,7 @@ final class OwnRequests {
             (id, sequence) -> {
               Own own = requests.get(id);
               if (own != null) {
+                own.units = own.sequence == sequence ? own.units : Request.ALL;
                 own.sequence = sequence;
                 own.releasing = draft.releasedRequests().contains(id);
               }
@@ -156,6 +186,7 @@ final class OwnRequests {
       }
       absent.remove(entry.id());
       own.deadline = entry.deadline();
+      own.units = entry.granted() ? Math.min(own.units, entry.units()) : own.units;
       if (row.key().isLatch()) {
         reportLatchEnd(own, entry);
       } else if (own.awaitsEvents() && entry.granted()) {

@@ -112,7 +112,9 @@ final class RowSchedule {
     if (row.isIdle()) {
       retire(row);
     } else if (!row.calls.isEmpty()) {
-      schedule(row, nowNanos + backoff(row));
+      // A starving row waits for its turn, and must not miss it.
+      long backoff = backoff(row);
+      schedule(row, nowNanos + (row.isStarving(nowNanos) ? backoff / 8 : backoff));
     } else if (row.inDoubt || row.outdated) {
       schedulePoll(row, listening || row.inDoubt ? FALLBACK_POLL_NANOS : POLL_NANOS_MAX, nowNanos);
     } else {

@@ -4,6 +4,7 @@ import dev.holdfast.jdbc.connection.Database;
 import dev.holdfast.jdbc.state.Row;
 import dev.holdfast.jdbc.state.RowKey;
 import dev.holdfast.spi.RequestId;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -13,6 +14,9 @@ import java.util.Set;
  * What this client knows about a row, and the calls that wait for it. Confined to the committer.
  */
 final class TrackedRow {
+
+  private static final int STARVING_CONFLICTS = 3;
+  private static final Duration STARVING_TIME = Duration.ofMillis(50);
 
   final RowKey key;
   final OwnRequests own;
@@ -62,9 +66,17 @@ final class TrackedRow {
     return calls.isEmpty() && own.isEmpty() && !inDoubt;
   }
 
-  /** Whether the row is known to contain orphans. */
+  /** Whether the row is known to lack a release of this client. */
   boolean needsCleanup() {
-    return !outdated && !inDoubt && !own.orphansIn(row).isEmpty();
+    return !outdated && !inDoubt && own.needsRepair(row);
+  }
+
+  /** Whether the calls have lost to other clients for so long that they need a turn. */
+  boolean isStarving(long nowNanos) {
+    return conflicts >= STARVING_CONFLICTS
+        && !blocked
+        && !calls.isEmpty()
+        && calls.get(0).hasBeenRetriedFor(STARVING_TIME, nowNanos);
   }
 
   /** Whether any call may write. */

@@ -109,9 +109,14 @@ public final class Connector {
       // At REPEATABLE READ, a write that waits for a fenced transaction would also lock its
       // session's row, and so block renewals.
       connection.setTransactionIsolation(Connection.TRANSACTION_READ_COMMITTED);
-      sql.update("SET SESSION innodb_lock_wait_timeout = 1");
+      sql.update("SET SESSION innodb_lock_wait_timeout = 1, lock_wait_timeout = 1");
     } else if (PostgresDriver.isUsedBy(connection) && PostgresDriver.isBehindPooler(sql)) {
       PostgresDriver.disableNamedStatements(connection);
+    } else {
+      // A backend that waits for a table lock outlives its connection, so each timeout would leak
+      // one.
+      sql.text(
+          "SELECT set_config('lock_timeout', ?, false)", options.timeout().toMillis() / 2 + "ms");
     }
     return new Tables(sql, dialect, options.names());
   }

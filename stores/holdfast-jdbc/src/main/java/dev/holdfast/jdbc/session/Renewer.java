@@ -15,8 +15,10 @@ import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
 
 /**
  * Renews one session, on a connection that no lock traffic can delay. Each renewal also verifies
@@ -27,6 +29,7 @@ final class Renewer {
   private final Sessions client;
   private final LocalSession session;
   private final Duration timeout;
+  private final AtomicInteger attemptsInProgress = new AtomicInteger();
 
   /** The requests whose release is unconfirmed, and which may therefore be absent. */
   private final Set<RequestId> releasing = ConcurrentHashMap.newKeySet();
@@ -50,22 +53,43 @@ final class Renewer {
     releasing.remove(id);
   }
 
+  /** An attempt that overlaps another skips the checks, so that slow checks do not add up. */
   CompletionStage<RenewAnswer> renew(List<Known> held) {
+    boolean alone = attemptsInProgress.getAndIncrement() == 0;
+    return client
+        .renewals()
+        .submit(timeout, this::extend)
+        .thenCompose(
+            extended ->
+                extended && alone
+                    ? runChecks(held)
+                    : CompletableFuture.completedFuture(
+                        extended ? RenewAnswer.RENEWED : RenewAnswer.GONE))
+        .whenComplete((answer, failure) -> attemptsInProgress.decrementAndGet());
+  }
+
+  private boolean extend(Tables tables) throws SQLException {
+    boolean extended = tables.sessions().renew(session.id(), session.ttl());
+    if (!extended) {
+      // On a lagging replica, the update could also match nothing.
+      tables.requireWritable();
+    }
+    return extended;
+  }
+
+  /** The renewal counts even if these fail, for example while the resource table is locked. */
+  private CompletionStage<RenewAnswer> runChecks(List<Known> held) {
     return client
         .renewals()
         .submit(
             timeout,
             tables -> {
-              if (!tables.sessions().renew(session.id(), session.ttl())) {
-                // The update on a lagging replica could also match nothing; a read rejects that.
-                tables.reader().read(List.of(), List.of(), List.of());
-                return RenewAnswer.GONE;
-              }
-              verify(tables, held);
               detectServerChange(tables);
+              verify(tables, held);
               client.onRenewed();
               return RenewAnswer.RENEWED;
-            });
+            })
+        .exceptionally(failure -> RenewAnswer.RENEWED);
   }
 
   private void verify(Tables tables, List<Known> held) throws SQLException {

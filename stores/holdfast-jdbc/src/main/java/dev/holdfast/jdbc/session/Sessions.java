@@ -48,7 +48,9 @@ public final class Sessions {
     changes = new Worker(connector);
     renewals = new Worker(connector);
     listener = new NotificationListener(connector, changes, clientId);
-    committer = new Committer(changes, context.time(), options().timeout(), listener::isListening);
+    committer =
+        new Committer(
+            changes, clientId, context.time(), options().timeout(), listener::isListening);
     sweeper = new Sweeper(changes, committer, context.time());
     changes.start("changes", () -> Math.min(committer.runCycle(), changes.database().reconnect()));
     renewals.start("renewals", () -> Long.MAX_VALUE);

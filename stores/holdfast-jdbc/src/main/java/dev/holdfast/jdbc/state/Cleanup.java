@@ -11,6 +11,7 @@ public final class Cleanup {
    * @return whether the row has changed
    */
   public static boolean apply(Draft draft) {
+    WriteTurns.removeExpired(draft);
     if (draft.key().hasQueue()) {
       LockRules.grantWaiters(draft);
     } else if (draft.key().isLatch()) {

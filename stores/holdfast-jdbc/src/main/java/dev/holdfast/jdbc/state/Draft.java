@@ -101,7 +101,10 @@ public final class Draft {
    * holds for changes of entries, which the rules find by their ids.
    */
   public boolean isRepeatable() {
-    return key().hasQueue() && header.equals(base.header()) && history.equals(base.history());
+    return key().hasQueue()
+        && header.equals(base.header())
+        && appliedCommands()
+            .equals(base.history().stream().filter(line -> line.has("done")).toList());
   }
 
   /** Names the requests that an earlier attempt of the same calls may have released. */
@@ -234,6 +237,22 @@ public final class Draft {
 
   void forgetApplied(Predicate<Fields> condition) {
     changed |= history.removeIf(line -> line.has("done") && condition.test(line));
+  }
+
+  /** Removes and returns the history lines that have a field. */
+  List<Fields> removeLines(String field) {
+    List<Fields> removed = history.stream().filter(line -> line.has(field)).toList();
+    history.removeIf(line -> line.has(field));
+    return removed;
+  }
+
+  /** Adds a history line, which alone is no reason to write the row. */
+  void addLine(Fields line) {
+    history.add(line);
+  }
+
+  void markChanged() {
+    changed = true;
   }
 
   private void reserve(Fields line) {

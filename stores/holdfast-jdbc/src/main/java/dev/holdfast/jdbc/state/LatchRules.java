@@ -93,6 +93,10 @@ public final class LatchRules {
     return subscription.fields().number("round");
   }
 
+  public static long countOf(Row latch) {
+    return latch.header().number("count");
+  }
+
   static LatchState state(Draft draft) {
     Fields header = draft.header();
     return new LatchState(header.number("round"), header.number("from"), header.number("count"));

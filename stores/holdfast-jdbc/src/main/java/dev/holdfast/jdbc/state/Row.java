@@ -10,7 +10,7 @@ import java.util.List;
  *
  * <p>The state is empty if the resource is unused. Otherwise it has a header line with the format
  * number, the {@linkplain Entry entries} in arrival order, and then the history: the ids of applied
- * commands, and any line of an unknown type.
+ * commands, reserved {@linkplain WriteTurns turns}, and any line of an unknown type.
  */
 public final class Row {
 
@@ -39,6 +39,11 @@ public final class Row {
     this.header = header;
     this.entries = List.copyOf(entries);
     this.history = List.copyOf(history);
+  }
+
+  /** The header of a row that has no other fields in it. */
+  public static byte[] emptyHeader() {
+    return (FORMAT.text() + "\n").getBytes(UTF_8);
   }
 
   /** A row that does not exist. */

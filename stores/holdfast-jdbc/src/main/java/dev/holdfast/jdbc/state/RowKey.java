@@ -17,6 +17,9 @@ public record RowKey(char kind, String name) implements Comparable<RowKey> {
   private static final char LATCH = 'C';
   private static final char REVOCATIONS = 'R';
 
+  /** The row of the {@link SweepCursor}. */
+  public static final RowKey SWEEP = new RowKey('W', "");
+
   public static RowKey of(ResourceId resource) {
     char kind =
         switch (resource.kind()) {
@@ -38,7 +41,9 @@ public record RowKey(char kind, String name) implements Comparable<RowKey> {
       return Optional.empty();
     }
     RowKey key = new RowKey((char) bytes[0], new String(bytes, 1, bytes.length - 1, UTF_8));
-    return key.isResource() || key.kind == REVOCATIONS ? Optional.of(key) : Optional.empty();
+    return key.isResource() || key.kind == REVOCATIONS || key.equals(SWEEP)
+        ? Optional.of(key)
+        : Optional.empty();
   }
 
   public byte[] bytes() {

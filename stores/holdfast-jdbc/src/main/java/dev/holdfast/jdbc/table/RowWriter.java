@@ -1,5 +1,7 @@
 package dev.holdfast.jdbc.table;
 
+import dev.holdfast.jdbc.state.Row;
+import dev.holdfast.jdbc.state.RowKey;
 import java.sql.SQLException;
 import java.util.Collections;
 import java.util.List;
@@ -58,6 +60,27 @@ public abstract sealed class RowWriter permits PostgresWriter, InnoDbWriter {
         throw error;
       }
       return Collections.nCopies(writes.size(), Outcome.BLOCKED);
+    }
+  }
+
+  /** Appends a line to an existing row, whatever its version. Does nothing if the row is locked. */
+  public final void append(RowKey key, byte[] line) throws SQLException {
+    String state = "CASE WHEN length(state) = 0 THEN ? ELSE state END";
+    try {
+      sql.update(
+          "UPDATE %s SET version = GREATEST(version + 1, %s), state = %s WHERE name = ? AND %s"
+              .formatted(
+                  names.resource(),
+                  dialect.clock,
+                  dialect == Dialect.MYSQL ? "CONCAT(" + state + ", ?)" : state + " || ?",
+                  dialect.writeSettings(false)),
+          Row.emptyHeader(),
+          line,
+          key.bytes());
+    } catch (SQLException error) {
+      if (!Dialect.isContention(error)) {
+        throw error;
+      }
     }
   }
 

@@ -53,7 +53,7 @@ public final class Schema {
         // On PostgreSQL, IF NOT EXISTS fails if another client creates the table concurrently.
         boolean lostRace =
             List.of("23505", "42P07", "42710").contains(String.valueOf(error.getSQLState()));
-        if (!lostRace || attempt == CREATE_ATTEMPTS_MAX) {
+        if (!(lostRace || Dialect.isContention(error)) || attempt == CREATE_ATTEMPTS_MAX) {
           throw error;
         }
       }
@@ -69,9 +69,7 @@ public final class Schema {
 
   /** Refuses a replica, and a cluster in which several servers accept conflicting writes. */
   public void verifyPrimary() throws SQLException {
-    if (!sql.text("SELECT " + tables.dialect().isReplica).equals("0")) {
-      throw UnusableDatabaseException.replica();
-    }
+    tables.requireWritable();
     if (tables.dialect() == Dialect.POSTGRESQL) {
       return;
     }

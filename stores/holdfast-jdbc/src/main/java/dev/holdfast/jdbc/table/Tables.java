@@ -17,6 +17,13 @@ public record Tables(Sql sql, Dialect dialect, TableNames names) {
     return dialect == Dialect.POSTGRESQL ? new PostgresWriter(this) : new InnoDbWriter(this);
   }
 
+  /** Throws {@link UnusableDatabaseException} if a replica responds. */
+  public void requireWritable() throws SQLException {
+    if (!sql.text("SELECT " + dialect.isReplica).equals("0")) {
+      throw UnusableDatabaseException.replica();
+    }
+  }
+
   /** Returns a text that changes when another server process responds. */
   public String serverIdentity() throws SQLException {
     return sql.text("SELECT " + dialect.serverIdentity);

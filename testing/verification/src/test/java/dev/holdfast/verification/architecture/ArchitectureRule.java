@@ -201,6 +201,7 @@ enum ArchitectureRule {
       noClasses()
           .that()
           .resideInAPackage("dev.holdfast.spring..")
+          .and(not(Exemptions.of(Exemptions.MAY_USE_STORE_INTERNALS)))
           .should()
           .dependOnClassesThat(internalClasses()),
       SpringDependingOnEngine.class),

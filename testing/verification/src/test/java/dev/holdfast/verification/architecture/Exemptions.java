@@ -24,6 +24,8 @@ final class Exemptions {
           "JDBC calls block, so it starts the threads that own the connections.",
           "dev.holdfast.jdbc.connection.NotificationListener",
           "Its own thread waits between connection attempts.",
+          "dev.holdfast.jdbc.fence.LeaseFence",
+          "It restores the interrupt flag of the application's thread.",
           "dev.holdfast.memory.MemorySpace",
           "It simulates the server, so it must serialize commands itself.",
           "dev.holdfast.memory.MemorySpaces",
@@ -43,6 +45,10 @@ final class Exemptions {
           "It parses PEM files with Netty, which the Apache client also uses.",
           "dev.holdfast.spring.intercept.ReactiveCalls",
           "Methods of Spring beans return Reactor types, which the Redis driver also uses.");
+
+  /** Class name to reason. */
+  static final Map<String, String> MAY_USE_STORE_INTERNALS =
+      Map.of("dev.holdfast.spring.fence.LockRow", "It shares the SQL of the check with JdbcFence.");
 
   private Exemptions() {}
 

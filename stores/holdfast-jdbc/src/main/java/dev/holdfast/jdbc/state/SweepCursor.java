@@ -1,0 +1,22 @@
+package dev.holdfast.jdbc.state;
+
+import java.util.HexFormat;
+
+/** Where the next sweep starts. It is stored, so that short-lived clients continue each other's. */
+public final class SweepCursor {
+
+  private static final String AFTER = "after";
+
+  private SweepCursor() {}
+
+  /** Returns the last key that was scanned; empty at the start of the table. */
+  public static byte[] get(Draft draft) {
+    return HexFormat.of().parseHex(draft.header().get(AFTER));
+  }
+
+  /** Returns whether the row has changed. */
+  public static boolean set(Draft draft, byte[] key) {
+    draft.setHeader(draft.header().with(AFTER, HexFormat.of().formatHex(key)));
+    return draft.hasChanged();
+  }
+}

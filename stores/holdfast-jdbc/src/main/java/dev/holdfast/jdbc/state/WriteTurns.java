@@ -1,0 +1,69 @@
+package dev.holdfast.jdbc.state;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.util.List;
+
+/**
+ * Keeps a slow client from losing every compare-and-set to faster ones. It appends a reservation to
+ * the row without comparing the version, and the others do not write before it. Reservations are
+ * served in FIFO order and expire within a second. They affect only liveness.
+ */
+public final class WriteTurns {
+
+  private static final String CLIENT = "turn";
+  private static final long TURN_MICROS_MAX = 500_000;
+  private static final long ALL_TURNS_MICROS_MAX = 1_000_000;
+
+  private WriteTurns() {}
+
+  /** Returns the line with which a client reserves a turn of the given length. */
+  public static byte[] reservation(String client, long now, long micros) {
+    Fields line =
+        Fields.NONE
+            .with(CLIENT, client)
+            .with("at", now)
+            .with("for", Math.min(micros, TURN_MICROS_MAX));
+    return (line.text() + "\n").getBytes(UTF_8);
+  }
+
+  /** Returns the clients whose reservations have not expired, first turn first. */
+  public static List<String> queue(Row row, long now) {
+    return unexpired(row.history(), now).stream().map(line -> line.get(CLIENT)).toList();
+  }
+
+  /** Removes the client's own and the expired reservations, and starts the next turn. */
+  public static void endTurn(Draft draft, String client) {
+    List<Fields> remaining = unexpired(draft.removeLines(CLIENT), draft.now());
+    for (Fields line : remaining) {
+      if (!line.get(CLIENT).equals(client)) {
+        draft.addLine(line.with("at", draft.now()));
+      }
+    }
+  }
+
+  /** Has the row written if only expired reservations are left, so that it can become empty. */
+  static void removeExpired(Draft draft) {
+    List<Fields> lines = draft.removeLines(CLIENT);
+    if (!lines.isEmpty() && unexpired(lines, draft.now()).isEmpty()) {
+      draft.markChanged();
+    } else {
+      lines.forEach(draft::addLine);
+    }
+  }
+
+  /** The turns count from the latest reservation, since each one invalidates earlier reads. */
+  private static List<Fields> unexpired(List<Fields> history, long now) {
+    List<Fields> lines = history.stream().filter(line -> line.has(CLIENT)).toList();
+    long elapsed = now - lines.stream().mapToLong(line -> line.number("at")).max().orElse(0);
+    // The absolute value also ends the turns after the clock has stepped back.
+    if (Math.abs(elapsed) >= ALL_TURNS_MICROS_MAX) {
+      return List.of();
+    }
+    int first = 0;
+    while (first < lines.size() && elapsed >= lines.get(first).number("for")) {
+      elapsed -= lines.get(first++).number("for");
+    }
+    return lines.subList(first, lines.size());
+  }
+}
