@@ -112,6 +112,15 @@ final class DataSourceCopier {
     return Opener.of(copy(physical, true));
   }
 
+  /** Sets the connect timeout on a data source that the application does not share. */
+  void limitLoginTime(DataSource own) {
+    try {
+      own.setLoginTimeout(Math.toIntExact(connectTimeout.plusMillis(999).toSeconds()));
+    } catch (SQLException | UnsupportedOperationException unsupported) {
+      // The store still stops waiting for the attempt.
+    }
+  }
+
   static HoldfastConfigurationException unknownSettings(DataSource source) {
     return new HoldfastConfigurationException(
         "holdfast.store=jdbc opens its own connections, but cannot read the connection settings of "

@@ -31,7 +31,7 @@ final class PoolSettings {
 
     static DataSource copy(DataSource pool, DataSourceCopier copier) {
       HikariConfig config = (HikariConfig) pool;
-      DataSource physical = physicalSource(config);
+      DataSource physical = physicalSource(config, copier);
       Opener opener =
           physical != null
               ? copier.opener(physical)
@@ -46,13 +46,15 @@ final class PoolSettings {
           new Setup(config.getCatalog(), config.getSchema(), config.getConnectionInitSql()));
     }
 
-    private static @Nullable DataSource physicalSource(HikariConfig config) {
+    private static @Nullable DataSource physicalSource(
+        HikariConfig config, DataSourceCopier copier) {
       if (config.getDataSource() != null || config.getDataSourceClassName() == null) {
         return config.getDataSource();
       }
       Class<?> type = ClassUtils.resolveClassName(config.getDataSourceClassName(), null);
       DataSource source = BeanUtils.instantiateClass(type, DataSource.class);
       PropertyElf.setTargetFromProperties(source, config.getDataSourceProperties());
+      copier.limitLoginTime(source);
       return source;
     }
 

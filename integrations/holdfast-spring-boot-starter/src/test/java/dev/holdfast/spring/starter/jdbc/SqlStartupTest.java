@@ -7,23 +7,25 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.holdfast.LockClient;
-import dev.holdfast.jdbc.JdbcLocks;
 import dev.holdfast.spring.boot.LockHealth;
 import dev.holdfast.testing.server.DatabaseProgram;
 import dev.holdfast.testing.server.DatabaseServer;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
-import java.sql.Connection;
-import java.sql.DriverManager;
 import java.time.Duration;
 import java.util.List;
+import javax.sql.DataSource;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.boot.jdbc.init.DataSourceScriptDatabaseInitializer;
+import org.springframework.boot.sql.init.DatabaseInitializationSettings;
+import org.springframework.boot.sql.init.dependency.DatabaseInitializationDependencyConfigurer;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
-import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Import;
 
 /** What the SQL store does at startup, and what it says if it cannot start. */
 @Tag("slow")
@@ -44,32 +46,6 @@ class SqlStartupTest {
   }
 
   @Test
-  void userWithoutDdlPrivilege_isToldWhatToDo_andNeedsOnlyTablePrivileges() throws Exception {
-    String name = database.name();
-    JdbcTemplate admin = database.admin();
-    admin.execute("ALTER SCHEMA " + name + " OWNER TO holdfast");
-    admin.execute("GRANT USAGE ON SCHEMA %1$s TO %1$s".formatted(name));
-    runner(database)
-        .run(
-            context ->
-                assertThat(analysis(context))
-                    .contains("permission denied for schema", "initialize-schema", "Liquibase"));
-    try (Connection connection = DriverManager.getConnection(database.server().jdbcUrl())) {
-      connection.setSchema(name);
-      JdbcLocks.createTables(connection);
-    }
-    runner(database)
-        .run(
-            context ->
-                assertThat(analysis(context)).contains("permission denied for table", "DELETE"));
-    admin.execute(
-        "GRANT SELECT, INSERT, UPDATE, DELETE ON ALL TABLES IN SCHEMA %1$s TO %1$s"
-            .formatted(name));
-    runner(database)
-        .run(context -> assertThat(lockOnce(context)).isEqualTo(database.recordedToken()));
-  }
-
-  @Test
   void wrongPassword_failsStartup_withoutBeingPrinted() {
     String url = database.url() + "?user=" + database.name() + "&password=s3cr3t";
     runner()
@@ -83,6 +59,23 @@ class SqlStartupTest {
   @Test
   void embeddedDatabase_isRefused() {
     runner().run(context -> assertThat(analysis(context)).contains("jdbc:h2", "starter-test"));
+  }
+
+  @Import(DatabaseInitializationDependencyConfigurer.class)
+  static class MigrationWithLocks {
+    @Bean
+    DataSourceScriptDatabaseInitializer migration(DataSource source, LockClient unusedLocks) {
+      return new DataSourceScriptDatabaseInitializer(source, new DatabaseInitializationSettings());
+    }
+  }
+
+  @Test
+  void withAnotherStore_aMigrationMayDependOnTheClient_andNoTableIsCreated() {
+    runner(database)
+        .withPropertyValues("holdfast.store=", "holdfast.url=memory:")
+        .withUserConfiguration(MigrationWithLocks.class)
+        .run(context -> assertThat(lockOnce(context)).isPositive());
+    assertThat(database.tables()).isEmpty();
   }
 
   @Test

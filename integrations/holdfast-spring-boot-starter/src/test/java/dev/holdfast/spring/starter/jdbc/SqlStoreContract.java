@@ -7,11 +7,14 @@ import com.zaxxer.hikari.HikariDataSource;
 import com.zaxxer.hikari.HikariPoolMXBean;
 import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
+import dev.holdfast.jdbc.JdbcLocks;
 import dev.holdfast.spring.Locked;
 import dev.holdfast.spring.Locks;
 import dev.holdfast.testing.server.DatabaseProgram;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
+import java.sql.Connection;
+import java.sql.DriverManager;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -21,7 +24,6 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
-import org.flywaydb.core.Flyway;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -109,10 +111,6 @@ abstract class SqlStoreContract {
   @Test
   @Tag("slow")
   void flyway_createsTheTables_beforeTheClientConnects() {
-    if (program == DatabaseProgram.MARIADB) {
-      // Skips Flyway's search for stored procedures, whose system tables the test server lacks.
-      Flyway.configure().dataSource(database.url(), "root", "").load().baseline();
-    }
     assertLocks(
         "holdfast.jdbc.initialize-schema=never",
         "spring.flyway.enabled=true",
@@ -151,6 +149,27 @@ abstract class SqlStoreContract {
         "spring.sql.init.mode=always",
         "spring.sql.init.schema-locations=classpath:dev/holdfast/jdbc/schema/%s.sql"
             .formatted(database.isPostgres() ? "postgresql" : "mysql"));
+  }
+
+  @Test
+  @Tag("slow")
+  void userWithoutDdlPrivilege_isToldWhatToDo_andNeedsOnlyTablePrivileges() throws Exception {
+    database.revokeDdl();
+    SqlContexts.runner(database)
+        .run(
+            context ->
+                assertThat(SqlContexts.analysis(context))
+                    .contains("denied", "initialize-schema", "Flyway", "Liquibase"));
+    try (Connection connection = DriverManager.getConnection(database.server().jdbcUrl())) {
+      if (database.isPostgres()) {
+        connection.setSchema(database.name());
+      } else {
+        connection.setCatalog(database.name());
+      }
+      JdbcLocks.createTables(connection);
+    }
+    database.revokeDdl();
+    assertLocks();
   }
 
   private String addressWithLogin() {

@@ -4,11 +4,6 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.holdfast.testing.server.DatabaseProgram;
 import dev.holdfast.testing.server.DatabaseServer;
-import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
@@ -16,10 +11,7 @@ import java.util.UUID;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 
-/**
- * An empty schema on a shared server. On PostgreSQL, it belongs to a user of the same name, who
- * must give the password.
- */
+/** An empty schema on a shared server, and a user of the same name who needs a password. */
 record TestDatabase(DatabaseServer server, String name) {
 
   static final String PASSWORD = "s3cr3t&p@ss/word";
@@ -33,14 +25,13 @@ record TestDatabase(DatabaseServer server, String name) {
     String name = "t" + UUID.randomUUID().toString().replace("-", "").substring(0, 20);
     TestDatabase database = new TestDatabase(server(program), name);
     JdbcTemplate admin = database.admin();
-    if (program != DatabaseProgram.MARIADB) {
-      String keyword = database.isPostgres() ? "PASSWORD" : "IDENTIFIED BY";
-      admin.execute("CREATE USER %s %s '%s'".formatted(name, keyword, PASSWORD));
-    }
-    admin.execute(
-        "CREATE SCHEMA " + name + (database.isPostgres() ? " AUTHORIZATION " + name : ""));
-    if (program == DatabaseProgram.MYSQL) {
-      admin.execute("GRANT ALL ON *.* TO " + name);
+    if (database.isPostgres()) {
+      admin.execute("CREATE USER %s PASSWORD '%s'".formatted(name, PASSWORD));
+      admin.execute("CREATE SCHEMA %1$s AUTHORIZATION %1$s".formatted(name));
+    } else {
+      admin.execute("CREATE USER %s IDENTIFIED BY '%s'".formatted(name, PASSWORD));
+      admin.execute("CREATE SCHEMA " + name);
+      admin.execute("GRANT ALL ON %1$s.* TO %1$s".formatted(name));
     }
     return database;
   }
@@ -50,23 +41,9 @@ record TestDatabase(DatabaseServer server, String name) {
   }
 
   private static DatabaseServer start(DatabaseProgram program) {
-    DatabaseServer server =
-        program == DatabaseProgram.POSTGRESQL
-            ? DatabaseServer.startWith(program, "--hba_file=" + passwordRules())
-            : DatabaseServer.start(program);
+    DatabaseServer server = DatabaseServer.startWithLogins(program);
     Runtime.getRuntime().addShutdownHook(new Thread(server::close));
     return server;
-  }
-
-  private static Path passwordRules() {
-    try {
-      Path file = Files.createTempFile("holdfast-hba-", ".conf");
-      file.toFile().deleteOnExit();
-      Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rw-r--r--"));
-      return Files.writeString(file, "host all holdfast all trust\nhost all all all password\n");
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
   }
 
   boolean isPostgres() {
@@ -90,6 +67,19 @@ record TestDatabase(DatabaseServer server, String name) {
   /** Has all privileges, and needs table names with their schema. */
   JdbcTemplate admin() {
     return new JdbcTemplate(new DriverManagerDataSource(server.jdbcUrl()));
+  }
+
+  /** Leaves the user only the privileges to read and write the tables that exist now. */
+  void revokeDdl() {
+    String privileges = "GRANT SELECT, INSERT, UPDATE, DELETE ON ";
+    List<String> statements =
+        isPostgres()
+            ? List.of(
+                "ALTER SCHEMA %1$s OWNER TO holdfast",
+                "GRANT USAGE ON SCHEMA %1$s TO %1$s",
+                privileges + "ALL TABLES IN SCHEMA %1$s TO %1$s")
+            : List.of("REVOKE ALL ON %1$s.* FROM %1$s", privileges + "%1$s.* TO %1$s");
+    statements.forEach(statement -> admin().execute(statement.formatted(name)));
   }
 
   List<String> tables() {
