@@ -1,0 +1,259 @@
+package dev.holdfast.jdbc;
+
+import dev.holdfast.Lease;
+import dev.holdfast.LockLostException;
+import dev.holdfast.jdbc.fence.FenceSettings;
+import dev.holdfast.jdbc.fence.LeaseFence;
+import dev.holdfast.jdbc.fence.LeaseFence.Grant;
+import dev.holdfast.jdbc.table.Dialect;
+import dev.holdfast.spi.DurationText;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A transaction that commits only while a lease of the SQL store is held. The data must be in the
+ * same database as the lock; no further table is needed.
+ *
+ * <pre>{@code
+ * connection.setAutoCommit(false);
+ * try (JdbcFence fence = JdbcFence.begin(connection, lease)) {
+ *   ... read and write what the lock protects ...
+ *   fence.commit();
+ * }
+ * }</pre>
+ *
+ * <p><b>Guarantee.</b> The transaction commits before the lock is granted to a conflicting holder,
+ * or not at all. A later holder therefore reads what it wrote. This requires READ COMMITTED or
+ * above, and a transaction that begins after the lease was acquired.
+ *
+ * <p><b>Cost.</b> The lock's row is locked from the check to the commit, and the lease is released
+ * through the database instead of being handed to another thread. The database ends the connection
+ * if the transaction stays idle, so that a paused holder cannot block others.
+ *
+ * <p><b>Limit.</b> It does not stop a writer that checks only a {@code JdbcGuard}. While there are
+ * such writers for a name, check that guard too.
+ *
+ * <p>Like its connection, an instance is used by one thread at a time.
+ */
+public final class JdbcFence implements AutoCloseable {
+
+  /** PostgreSQL stores its timeouts as 32-bit milliseconds. */
+  private static final Duration IDLE_TIMEOUT_MAX = Duration.ofDays(24);
+
+  private final Connection connection;
+  private final List<LeaseFence> locks;
+  private boolean ended;
+  private boolean closed;
+
+  private JdbcFence(
+      Connection connection, Lease lease, boolean exclusive, @Nullable Duration idleTimeout)
+      throws SQLException {
+    if (idleTimeout != null && idleTimeout.compareTo(Duration.ZERO) <= 0) {
+      throw new IllegalArgumentException(
+          "The idle timeout must be positive, not " + DurationText.of(idleTimeout));
+    }
+    if (connection.getAutoCommit()) {
+      throw new IllegalStateException(
+          "A fence protects the writes of one transaction, so turn auto-commit off first");
+    }
+    this.connection = connection;
+    this.locks =
+        lease.members().stream()
+            .map(member -> LeaseFence.of(member, exclusive).orElseThrow(() -> foreignLease(member)))
+            .sorted(LeaseFence.KEY_ORDER)
+            .toList();
+    Duration idle =
+        idleTimeout == null
+            ? Collections.min(locks.stream().map(LeaseFence::sessionTtl).toList())
+            : idleTimeout;
+    FenceSettings.limitIdleTime(connection, Collections.min(List.of(idle, IDLE_TIMEOUT_MAX)));
+  }
+
+  /**
+   * Fences the connection's transaction with an exclusive lease. The transaction may then be idle
+   * for at most the lease's session TTL. Call this before its first query or savepoint.
+   *
+   * @param connection a connection to the lock's database, with auto-commit off
+   * @param lease a lease of a lock, a write lock or a multi-lock of those
+   * @return the fence, which the caller must close
+   * @throws LockLostException if the lease has ended
+   * @throws IllegalArgumentException if the lease is not from a lock of the SQL store
+   * @throws IllegalStateException if auto-commit is on
+   * @throws SQLException if the database is not supported, or a statement fails
+   */
+  public static JdbcFence begin(Connection connection, Lease lease) throws SQLException {
+    return new JdbcFence(connection, lease, true, null);
+  }
+
+  /**
+   * Like {@link #begin(Connection, Lease)}, with another idle timeout.
+   *
+   * @param connection a connection to the lock's database, with auto-commit off
+   * @param lease a lease of a lock, a write lock or a multi-lock of those
+   * @param idleTimeout positive; the longest pause between two statements, and so the longest time
+   *     for which a paused holder blocks others. MariaDB and MySQL round it up to seconds. A
+   *     shorter timeout of the connection is kept
+   * @return the fence, which the caller must close
+   * @throws SQLException if the database is not supported, or a statement fails
+   */
+  public static JdbcFence begin(Connection connection, Lease lease, Duration idleTimeout)
+      throws SQLException {
+    return new JdbcFence(
+        connection, lease, true, Objects.requireNonNull(idleTimeout, "idleTimeout"));
+  }
+
+  /**
+   * Like {@link #begin(Connection, Lease)}, but excludes only writers.
+   *
+   * @param connection a connection to the lock's database, with auto-commit off
+   * @param lease a read lease, a downgraded lease, or a multi-lock's lease that includes one
+   * @return the fence, which the caller must close
+   * @throws SQLException if the database is not supported, or a statement fails
+   */
+  public static JdbcFence beginReader(Connection connection, Lease lease) throws SQLException {
+    return new JdbcFence(connection, lease, false, null);
+  }
+
+  /**
+   * Like {@link #begin(Connection, Lease, Duration)}, but excludes only writers.
+   *
+   * @param connection a connection to the lock's database, with auto-commit off
+   * @param lease a read lease, a downgraded lease, or a multi-lock's lease that includes one
+   * @param idleTimeout positive; the longest pause between two statements
+   * @return the fence, which the caller must close
+   * @throws SQLException if the database is not supported, or a statement fails
+   */
+  public static JdbcFence beginReader(Connection connection, Lease lease, Duration idleTimeout)
+      throws SQLException {
+    return new JdbcFence(
+        connection, lease, false, Objects.requireNonNull(idleTimeout, "idleTimeout"));
+  }
+
+  private static IllegalArgumentException foreignLease(Lease lease) {
+    return new IllegalArgumentException(
+        lease + " is not the lease of a lock in the SQL store; check it with a JdbcGuard");
+  }
+
+  /**
+   * Calls {@link #check}, then commits.
+   *
+   * @throws LockLostException if the lease has ended; nothing was committed
+   * @throws SQLException if the check or the commit fails; in the latter case, the outcome may be
+   *     unknown
+   */
+  public void commit() throws SQLException {
+    check();
+    ended = true;
+    connection.commit();
+  }
+
+  /**
+   * Verifies the lease, and delays the next conflicting grant until the transaction ends. Use this
+   * instead of {@link #commit} if a framework commits. Flush its writes first, and let it commit
+   * before this fence is closed. If this method throws, it has rolled the transaction back.
+   *
+   * @throws LockLostException if the lease has ended
+   * @throws IllegalStateException if the connection leads to another database, the transaction's
+   *     snapshot is older than the lease, the lease is not exclusive although {@link #begin}
+   *     requires that, or the transaction has ended
+   * @throws SQLException if a database error occurs. PostgreSQL refuses the check in a read-only
+   *     transaction, which needs only {@link Lease#requireRemaining} after its last query
+   */
+  public void check() throws SQLException {
+    if (ended || connection.getAutoCommit()) {
+      throw new IllegalStateException("The fenced transaction has ended; begin a new fence");
+    }
+    try {
+      requireLeases();
+      for (LeaseFence lock : locks) {
+        lockRow(lock);
+      }
+      // Taking the row locks may have waited.
+      requireLeases();
+    } catch (SQLException | RuntimeException failure) {
+      rollBackAfter(failure);
+      throw failure;
+    }
+  }
+
+  private void requireLeases() {
+    locks.forEach(lock -> lock.lease().requireRemaining(Duration.ZERO));
+  }
+
+  private void lockRow(LeaseFence lock) throws SQLException {
+    SQLException error = null;
+    try {
+      Grant grant = lock.lock(connection);
+      if (grant == Grant.VALID) {
+        return;
+      }
+      if (grant == Grant.SUPERSEDED) {
+        throw new IllegalStateException(
+            "The lease of '%s' is not exclusive; for a read or downgraded lease, use beginReader"
+                .formatted(lock.lease().name()));
+      }
+    } catch (SQLException failure) {
+      if (!Dialect.isContention(failure) && !isMissingTable(failure)) {
+        throw failure;
+      }
+      error = failure;
+    }
+    // The store may need the rows that this transaction has locked.
+    connection.rollback();
+    lock.requireHeldInStore();
+    if (error != null && !isMissingTable(error)) {
+      throw error;
+    }
+    throw new IllegalStateException(
+        ("The lease of '%s' is held, but this transaction does not see its grant in %s. Begin the"
+                + " transaction after acquiring the lease, and in the lock's database. For another"
+                + " database, use a JdbcGuard")
+            .formatted(lock.lease().name(), lock.table()),
+        error);
+  }
+
+  private static boolean isMissingTable(SQLException error) {
+    return "42P01".equals(error.getSQLState()) || "42S02".equals(error.getSQLState());
+  }
+
+  private void rollBackAfter(Exception failure) {
+    ended = true;
+    try {
+      connection.rollback();
+    } catch (SQLException rollbackFailure) {
+      failure.addSuppressed(rollbackFailure);
+    }
+  }
+
+  /**
+   * Rolls back whatever was not committed, and restores the connection's idle timeout. Does not
+   * close the connection or the lease. Later calls do nothing.
+   *
+   * @throws SQLException if that fails before the transaction has ended
+   */
+  @Override
+  public void close() throws SQLException {
+    if (closed) {
+      return;
+    }
+    boolean outcomeReported = ended;
+    closed = true;
+    ended = true;
+    try {
+      if (!connection.getAutoCommit()) {
+        connection.rollback();
+      }
+      FenceSettings.restoreIdleTime(connection);
+    } catch (SQLException failure) {
+      // An exception after a successful commit would invite a retry that writes twice.
+      if (!outcomeReported) {
+        throw failure;
+      }
+    }
+  }
+}

@@ -1,0 +1,509 @@
+package dev.holdfast.jdbc;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
+import static org.awaitility.Awaitility.await;
+
+import dev.holdfast.DistributedLock;
+import dev.holdfast.DistributedReadWriteLock;
+import dev.holdfast.Lease;
+import dev.holdfast.LockClient;
+import dev.holdfast.LockLostException;
+import dev.holdfast.jdbc.state.RowKey;
+import dev.holdfast.jdbc.table.Sql;
+import dev.holdfast.testing.server.DatabaseProgram;
+import dev.holdfast.testing.server.DatabaseServer;
+import java.sql.Connection;
+import java.sql.DriverManager;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeoutException;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Tests {@link JdbcFence} on one kind of database. Each test has its own lock and counter. */
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+abstract class JdbcFenceContract {
+
+  enum Isolation {
+    READ_COMMITTED(Connection.TRANSACTION_READ_COMMITTED),
+    REPEATABLE_READ(Connection.TRANSACTION_REPEATABLE_READ),
+    SERIALIZABLE(Connection.TRANSACTION_SERIALIZABLE);
+
+    final int level;
+
+    Isolation(int level) {
+      this.level = level;
+    }
+  }
+
+  static final Duration WAIT = Duration.ofSeconds(30);
+
+  /** How long a test watches for a grant that must not happen. */
+  private static final Duration BLOCKED = Duration.ofMillis(200);
+
+  private final DatabaseProgram program;
+  private final String driverOptions;
+  private TestTables tables;
+  private String counters;
+  private LockClient first;
+  private LockClient second;
+
+  DatabaseServer server;
+  String name;
+
+  /** The application's connection, with auto-commit off. */
+  Connection connection;
+
+  Connection observer;
+
+  JdbcFenceContract(DatabaseProgram program, String driverOptions) {
+    this.program = program;
+    this.driverOptions = driverOptions;
+  }
+
+  @BeforeAll
+  void start() throws SQLException {
+    server = SharedServers.of(program);
+    tables = new TestTables(server);
+    counters = tables.names().prefix() + "_counter";
+    observer = DriverManager.getConnection(server.jdbcUrl());
+    execute(observer, "CREATE TABLE " + counters + " (id VARCHAR(80) PRIMARY KEY, n INT)");
+    first = client("");
+    second = client("");
+  }
+
+  @AfterAll
+  void stop() throws SQLException {
+    if (second != null) {
+      first.close();
+      second.close();
+      observer.close();
+      tables.close();
+    }
+  }
+
+  @BeforeEach
+  void openCounter() throws SQLException {
+    name = UUID.randomUUID().toString();
+    execute(observer, "INSERT INTO %s VALUES ('%s', 0)".formatted(counters, name));
+    connection = connect();
+  }
+
+  @AfterEach
+  void closeConnection() throws SQLException {
+    connection.close();
+  }
+
+  private LockClient client(String options) {
+    return LockClient.connect(tables.uri() + driverOptions + options);
+  }
+
+  private Connection connect() throws SQLException {
+    Connection opened = DriverManager.getConnection(server.jdbcUrl() + driverOptions);
+    opened.setAutoCommit(false);
+    return opened;
+  }
+
+  static void execute(Connection target, String sql) throws SQLException {
+    new Sql(target).update(sql);
+  }
+
+  private int read(Connection source) throws SQLException {
+    return Integer.parseInt(
+        new Sql(source).text("SELECT n FROM " + counters + " WHERE id = ?", name));
+  }
+
+  private void increment(Connection target) throws SQLException {
+    new Sql(target)
+        .update("UPDATE " + counters + " SET n = ? WHERE id = ?", read(target) + 1, name);
+  }
+
+  private JdbcFence beginAndIncrement(Lease lease) throws SQLException {
+    JdbcFence fence = JdbcFence.begin(connection, lease);
+    increment(connection);
+    return fence;
+  }
+
+  private void commitIncrement(Lease lease) throws SQLException {
+    try (JdbcFence fence = beginAndIncrement(lease)) {
+      fence.commit();
+    }
+  }
+
+  private void commitIncrementAsReader(Lease lease) throws SQLException {
+    try (JdbcFence fence = JdbcFence.beginReader(connection, lease)) {
+      increment(connection);
+      fence.commit();
+    }
+  }
+
+  /** Ends a client's session in the database; the client learns of it at its next renewal. */
+  private void endSession(LockClient client) {
+    tables.run(t -> t.sessions().delete(client.status().sessions().get(0).id()));
+  }
+
+  private void assertRejected(JdbcFence fence) throws SQLException {
+    assertThatThrownBy(fence::commit).isInstanceOf(LockLostException.class);
+    // A caller that ignores the exception must not be able to commit the write.
+    connection.commit();
+    assertThat(read(observer)).isZero();
+  }
+
+  private static void assertBlocked(CompletableFuture<?> future) {
+    assertThatThrownBy(() -> future.get(BLOCKED.toMillis(), MILLISECONDS))
+        .isInstanceOf(TimeoutException.class);
+  }
+
+  private CompletableFuture<Lease> enqueue(DistributedLock lock) {
+    CompletableFuture<Lease> waiter = lock.acquireAsync(WAIT);
+    await()
+        .pollInterval(Duration.ofMillis(5))
+        .until(() -> !first.lock(name).inspect().queue().isEmpty());
+    return waiter;
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void waiterArrivesDuringTheTransaction_checkPasses(Isolation isolation) throws Exception {
+    connection.setTransactionIsolation(isolation.level);
+    CompletableFuture<Lease> waiter;
+    try (Lease lease = first.lock(name).acquire(WAIT);
+        JdbcFence fence = beginAndIncrement(lease)) {
+      waiter = enqueue(second.lock(name));
+      fence.commit();
+    }
+    waiter.join().close();
+    assertThat(read(observer)).isOne();
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void grantBeforeTheCheck_rejectsAHolderThatIsUnaware(Isolation isolation) throws Exception {
+    connection.setTransactionIsolation(isolation.level);
+    LockClient holder = client("");
+    Lease lease = holder.lock(name).acquire(WAIT);
+    try (holder;
+        JdbcFence fence = beginAndIncrement(lease)) {
+      // On PostgreSQL, the check must follow this change of the row to the grant after it.
+      enqueue(first.lock(name)).cancel(false);
+      endSession(holder);
+      second.readWriteLock(name).readLock().acquire(WAIT).close();
+      assertThat(lease.isHeld()).isTrue();
+      assertRejected(fence);
+    }
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void grantAfterTheCheck_waitsForTheCommit(Isolation isolation) throws Exception {
+    connection.setTransactionIsolation(isolation.level);
+    LockClient holder = client("");
+    try (holder;
+        JdbcFence fence = beginAndIncrement(holder.lock(name).acquire(WAIT))) {
+      fence.check();
+      endSession(holder);
+      CompletableFuture<Lease> successor = second.lock(name).acquireAsync(WAIT);
+      assertBlocked(successor);
+      connection.commit();
+      try (Lease unusedLease = successor.join()) {
+        assertThat(read(observer)).isOne();
+      }
+    }
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void grantCommittingDuringTheCheck_rejectsIt(Isolation isolation) throws Exception {
+    connection.setTransactionIsolation(isolation.level);
+    LockClient holder = client("");
+    try (holder;
+        JdbcFence fence = beginAndIncrement(holder.lock(name).acquire(WAIT));
+        Connection granting = connect()) {
+      // The write of a grant, held open: the fence moves on, and the holder's entry is gone.
+      new Sql(granting)
+          .update(
+              "UPDATE %s SET version = version + 1, fence = fence + 1024, state = '' WHERE name = ?"
+                  .formatted(tables.names().resource()),
+              new RowKey('L', name).bytes());
+      CompletableFuture<Throwable> outcome =
+          CompletableFuture.supplyAsync(
+              () -> catchThrowable(fence::commit), task -> new Thread(task).start());
+      assertBlocked(outcome);
+      granting.commit();
+      assertThat(outcome.join()).isInstanceOf(LockLostException.class);
+      assertThat(read(observer)).isZero();
+    }
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void leaseEndsBetweenCheckAndCommit_nextThreadWaitsForTheCommit(Isolation isolation)
+      throws Exception {
+    connection.setTransactionIsolation(isolation.level);
+    Lease lease = first.lock(name).acquire(WAIT);
+    CompletableFuture<Lease> nextThread = first.lock(name).acquireAsync(WAIT);
+    try (JdbcFence fence = beginAndIncrement(lease)) {
+      fence.check();
+      CompletableFuture<Void> release = lease.closeAsync();
+      assertBlocked(nextThread);
+      connection.commit();
+      release.join();
+    }
+    try (Lease unused = nextThread.join()) {
+      assertThat(read(observer)).isOne();
+    }
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  @Tag("slow")
+  void writeWaitsForACheckedRow_renewalsAndOtherNamesProceed(Isolation isolation) throws Exception {
+    connection.setTransactionIsolation(isolation.level);
+    try (LockClient holder = client("&ttl=3s");
+        Lease other = holder.lock(name + "'").acquire(WAIT)) {
+      Lease lease = holder.lock(name).acquire(WAIT);
+      CompletableFuture<Lease> nextThread = holder.lock(name).acquireAsync(WAIT);
+      try (JdbcFence fence = JdbcFence.begin(connection, lease, WAIT)) {
+        increment(connection);
+        fence.check();
+        var unused = lease.closeAsync();
+        String expiry = expiryOf(holder);
+        await().pollInterval(Duration.ofMillis(20)).until(() -> !expiryOf(holder).equals(expiry));
+        holder.lock(name + "''").acquire(WAIT).close();
+        assertThat(nextThread).isNotDone();
+        assertThat(other.isHeld()).isTrue();
+        connection.commit();
+      }
+      nextThread.join().close();
+    }
+    assertThat(read(observer)).isOne();
+  }
+
+  private String expiryOf(LockClient client) throws SQLException {
+    return new Sql(observer)
+        .text(
+            "SELECT expires FROM " + tables.names().session() + " WHERE id = ?",
+            client.status().sessions().get(0).id().getBytes(UTF_8));
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void readLease_passesBesideOtherReaders_andFailsAfterAWriter(Isolation isolation)
+      throws Exception {
+    connection.setTransactionIsolation(isolation.level);
+    LockClient holder = client("");
+    Lease lease = holder.readWriteLock(name).readLock().acquire(WAIT);
+    try (JdbcFence fence = JdbcFence.beginReader(connection, lease)) {
+      read(connection);
+      second.readWriteLock(name).readLock().acquire(WAIT).close();
+      fence.commit();
+    }
+    try (holder;
+        JdbcFence fence = JdbcFence.beginReader(connection, lease, WAIT)) {
+      increment(connection);
+      endSession(holder);
+      second.lock(name).acquire(WAIT).close();
+      second.readWriteLock(name).readLock().acquire(WAIT).close();
+      assertRejected(fence);
+    }
+  }
+
+  @Test
+  @SuppressWarnings("LockNotBeforeTry") // The order of the unlocks is under test.
+  void downgrade_rejectsTheOpenWrite_andLeavesAReadLease() throws Exception {
+    connection.setTransactionIsolation(Connection.TRANSACTION_READ_COMMITTED);
+    DistributedReadWriteLock lock = first.readWriteLock(name);
+    lock.writeLock().lock();
+    Lease lease = lock.writeLock().currentLease().orElseThrow();
+    lock.readLock().lock();
+    JdbcFence fence = beginAndIncrement(lease);
+    lock.writeLock().unlock();
+    try (Lease otherReader = second.readWriteLock(name).readLock().acquire(WAIT)) {
+      try (fence) {
+        assertThatThrownBy(fence::commit).hasMessageContaining("use beginReader");
+      }
+      commitIncrementAsReader(lease);
+      commitIncrementAsReader(otherReader);
+    }
+    lock.readLock().unlock();
+    assertThat(read(observer)).isEqualTo(2);
+  }
+
+  @Test
+  @SuppressWarnings("LockNotBeforeTry") // The order of the unlocks is under test.
+  void readLeaseInsideAWriteLock_andAHandedOffLease_pass() throws Exception {
+    Lease earlier = first.lock(name).acquire(WAIT);
+    CompletableFuture<Lease> next = first.lock(name).acquireAsync(WAIT);
+    earlier.close();
+    try (Lease lease = next.join()) {
+      commitIncrement(lease);
+    }
+    DistributedReadWriteLock lock = first.readWriteLock(name);
+    lock.writeLock().lock();
+    lock.readLock().lock();
+    commitIncrementAsReader(lock.readLock().currentLease().orElseThrow());
+    lock.readLock().unlock();
+    lock.writeLock().unlock();
+    assertThat(read(observer)).isEqualTo(2);
+  }
+
+  @Test
+  void multiLock_isRejectedIfOneMemberIsLost() throws Exception {
+    LockClient holder = client("");
+    DistributedLock both = first.multiLock(holder.lock(name + "'"), first.lock(name));
+    Lease lease = both.acquire(WAIT);
+    try (JdbcFence fence = JdbcFence.begin(connection, lease)) {
+      fence.commit();
+    }
+    try (holder;
+        JdbcFence fence = beginAndIncrement(lease)) {
+      endSession(holder);
+      second.lock(name + "'").acquire(WAIT).close();
+      assertRejected(fence);
+      assertThatThrownBy(lease::close).isInstanceOf(LockLostException.class);
+    }
+  }
+
+  @Test
+  void grantThatARestoreHasLost_isRejected() throws Exception {
+    LockClient holder = client("");
+    try (holder;
+        JdbcFence fence = beginAndIncrement(holder.lock(name).acquire(WAIT))) {
+      tables.deleteRow(new RowKey('L', name));
+      assertRejected(fence);
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  @Tag("slow")
+  void idleTransaction_isEndedAfterTheTtl_whichFreesItsRows(boolean checked) throws Exception {
+    LockClient holder = client("&ttl=1s");
+    try (holder) {
+      JdbcFence fence = beginAndIncrement(holder.lock(name).acquire(WAIT));
+      if (checked) {
+        fence.check();
+      }
+      endSession(holder);
+      try (Lease lease = second.lock(name).acquire(WAIT);
+          Connection successor = connect();
+          JdbcFence successorFence = JdbcFence.begin(successor, lease)) {
+        increment(successor);
+        successorFence.commit();
+      }
+      assertThatThrownBy(connection::commit).isInstanceOf(SQLException.class);
+    }
+    assertThat(read(observer)).isOne();
+  }
+
+  @Test
+  void idleTimeout_isNeverRaised_andIsRestored() throws Exception {
+    boolean postgres = program == DatabaseProgram.POSTGRESQL;
+    String query =
+        postgres
+            ? "SHOW idle_in_transaction_session_timeout"
+            : "SELECT CONCAT(@@wait_timeout, 's')";
+    execute(
+        connection,
+        postgres ? "SET idle_in_transaction_session_timeout = '50s'" : "SET wait_timeout = 50");
+    connection.commit();
+    List<String> seen = new ArrayList<>();
+    try (Lease lease = first.lock(name).acquire(WAIT)) {
+      try (JdbcFence fence = JdbcFence.begin(connection, lease)) {
+        seen.add(new Sql(connection).text(query));
+        fence.commit();
+      }
+      try (JdbcFence unused = JdbcFence.begin(connection, lease, Duration.ofDays(400))) {
+        seen.add(new Sql(connection).text(query));
+      }
+    }
+    seen.add(new Sql(connection).text(query));
+    assertThat(seen).containsExactly("30s", "50s", "50s");
+  }
+
+  @Test
+  void closeWithoutACommit_rollsBack() throws Exception {
+    try (Lease lease = first.lock(name).acquire(WAIT)) {
+      JdbcFence fence = beginAndIncrement(lease);
+      fence.close();
+      assertThatThrownBy(fence::commit).isInstanceOf(IllegalStateException.class);
+    }
+    connection.commit();
+    assertThat(read(observer)).isZero();
+  }
+
+  @Test
+  void snapshotOlderThanTheLease_isRejected() throws Exception {
+    connection.setTransactionIsolation(Connection.TRANSACTION_REPEATABLE_READ);
+    first.lock(name).acquire(WAIT).close();
+    read(connection);
+    increment(observer);
+    try (Lease lease = first.lock(name).acquire(WAIT);
+        JdbcFence fence = JdbcFence.begin(connection, lease)) {
+      assertThat(read(connection)).isZero();
+      Throwable failure = catchThrowable(fence::commit);
+      if (program == DatabaseProgram.POSTGRESQL) {
+        assertThat(failure).hasFieldOrPropertyWithValue("SQLState", "40001");
+      } else {
+        assertThat(failure).hasMessageContaining("Begin the transaction after acquiring");
+      }
+    }
+  }
+
+  /** A reader's fence value would also be admitted by the other database's row of that name. */
+  @Test
+  void leaseFromAnotherDatabase_isRefused_whetherOrNotThisOneHasLockTables() throws Exception {
+    String schema = tables.names().prefix() + "_other";
+    execute(observer, "CREATE SCHEMA " + schema);
+    String uri =
+        program == DatabaseProgram.POSTGRESQL
+            ? server.jdbcUrl() + "&currentSchema=" + schema
+            : server.jdbcUrl().replace("/holdfast?", "/" + schema + "?");
+    for (String prefix : List.of(tables.names().prefix(), "elsewhere")) {
+      try (LockClient other = LockClient.connect(uri + "&createTables=true&prefix=" + prefix);
+          Lease unused = first.readWriteLock(name).readLock().acquire(WAIT);
+          Lease lease = other.readWriteLock(name).readLock().acquire(WAIT)) {
+        second.readWriteLock(name).readLock().acquire(WAIT).close();
+        assertThatThrownBy(() -> commitIncrementAsReader(lease))
+            .isInstanceOf(IllegalStateException.class)
+            .hasMessageContaining("For another database, use a JdbcGuard");
+      }
+    }
+    assertThat(read(observer)).isZero();
+  }
+
+  @Test
+  void invalidArguments_areRefused() throws Exception {
+    try (LockClient memory = LockClient.connect("memory:");
+        Lease foreign = memory.lock(name).acquire(WAIT)) {
+      assertThatThrownBy(() -> JdbcFence.begin(connection, foreign))
+          .isInstanceOf(IllegalArgumentException.class)
+          .hasMessageContaining("not the lease of a lock in the SQL store");
+    }
+    Lease lease = first.lock(name).acquire(WAIT);
+    assertThatThrownBy(() -> JdbcFence.begin(observer, lease))
+        .isInstanceOf(IllegalStateException.class)
+        .hasMessageContaining("auto-commit");
+    assertThatThrownBy(() -> JdbcFence.begin(connection, lease, Duration.ZERO))
+        .isInstanceOf(IllegalArgumentException.class);
+    lease.close();
+    assertThatThrownBy(() -> JdbcFence.begin(connection, lease))
+        .isInstanceOf(LockLostException.class);
+  }
+}
