@@ -11,7 +11,7 @@ public record FencingSettings(InitializeSchema initializeSchema) {
 
   /** When to create the guard table. Only applications with a fenced method create it. */
   public enum InitializeSchema {
-    /** In every database that fenced methods use. */
+    /** In every database in which fenced methods need it. */
     ALWAYS,
     /** Only in an in-memory H2 database. The default. */
     EMBEDDED,

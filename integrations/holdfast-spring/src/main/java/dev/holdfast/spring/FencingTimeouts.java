@@ -11,7 +11,8 @@ import java.time.Duration;
  * @param maxWait the longest wait for a lock's guard row, or for a read replica to catch up; a
  *     shorter {@link Locked#waitFor} lowers it, but not below one second
  * @param idleTimeout how long a fenced transaction may be idle before the database ends its
- *     session; zero for no limit. MariaDB and MySQL round it up to seconds; H2 and SQLite ignore it
+ *     session. Zero means the session TTL for a lock of the SQL store in the same database, and
+ *     otherwise no limit. MariaDB and MySQL round it up to seconds; H2 and SQLite ignore it
  */
 public record FencingTimeouts(Duration maxWait, Duration idleTimeout) {
 
@@ -38,7 +39,7 @@ public record FencingTimeouts(Duration maxWait, Duration idleTimeout) {
   }
 
   /**
-   * The defaults: a five-second wait and no idle timeout.
+   * The defaults: a five-second wait and an idle timeout of zero.
    *
    * @return the defaults
    */

@@ -167,7 +167,8 @@ public @interface Locked {
    * Whether the database rejects this method's writes once the lock is lost. Before the first JDBC
    * statement on the method's thread, the fencing token is recorded in the lock's guard row, a
    * database row that stores the lock's highest token. Both the token and the lease are checked
-   * before every commit.
+   * before every commit. A lock of the SQL store in the same database is checked against its own
+   * row, and needs no guard row.
    *
    * <p>A rejected call throws {@link FencedRollbackException} if it has committed nothing, and
    * {@link PartialCommitException} otherwise, regardless of {@link #onLost}. A call that loses the

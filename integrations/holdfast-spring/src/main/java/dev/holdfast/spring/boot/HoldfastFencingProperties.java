@@ -9,8 +9,8 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  *
  * @param maxWait The longest wait of a fenced method for the database row that stores its lock's
  *     fencing token, or for a read replica to catch up.
- * @param idleTimeout How long a fenced transaction may be idle before the database ends it; 0 for
- *     no limit.
+ * @param idleTimeout How long a fenced transaction may be idle before the database ends it. 0 means
+ *     the session TTL if the lock is in the same database, and otherwise no limit.
  */
 @ConfigurationProperties("holdfast.fencing")
 public record HoldfastFencingProperties(

@@ -2,6 +2,7 @@ package dev.holdfast.spring.fence;
 
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.List;
 import java.util.function.Predicate;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
@@ -26,6 +27,18 @@ interface CommitCheck {
     READ_ONLY,
     /** Read only: no fenced call can write to this database, so it needs no fencing. */
     UNGUARDED
+  }
+
+  /**
+   * How a call is fenced on a connection.
+   *
+   * @param lockRows the locks whose own rows are in the connection's database, in locking order
+   */
+  record Plan(Access access, List<LockRow> lockRows, boolean usesGuardTable) {
+
+    static Plan guardTableOnly(Access access) {
+      return new Plan(access, List.of(), true);
+    }
   }
 
   /**
@@ -56,12 +69,12 @@ interface CommitCheck {
    * Records the tokens, so that earlier holders can no longer commit. The connection has no open
    * transaction before or after this call.
    */
-  Access recordTokens(Fence fence, FirstUse use) throws SQLException;
+  Plan recordTokens(Fence fence, FirstUse use) throws SQLException;
 
   /**
    * Like {@link #recordTokens}, but inside an open transaction that has switched to another schema.
    */
-  void recordTokensInTransaction(Fence fence, Connection connection) throws SQLException;
+  Plan recordTokensInTransaction(Fence fence, Connection connection) throws SQLException;
 
   /**
    * Verifies the tokens, and blocks later holders until the transaction ends.
@@ -70,6 +83,6 @@ interface CommitCheck {
    *     must be locked but not modified: this transaction may be read-only, or the change would
    *     make another transaction of the call fail
    */
-  void beforeCommit(Fence fence, Connection connection, Predicate<Fence> skipRowUpdate)
+  void beforeCommit(Fence fence, Connection connection, Plan plan, Predicate<Fence> skipRowUpdate)
       throws SQLException;
 }

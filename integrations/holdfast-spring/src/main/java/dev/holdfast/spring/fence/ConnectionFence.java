@@ -2,10 +2,12 @@ package dev.holdfast.spring.fence;
 
 import dev.holdfast.spring.fence.CommitCheck.Access;
 import dev.holdfast.spring.fence.CommitCheck.FirstUse;
+import dev.holdfast.spring.fence.CommitCheck.Plan;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.List;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 
@@ -33,12 +35,15 @@ final class ConnectionFence {
   @Nullable DataSource routedBy;
 
   /**
-   * The call whose tokens are recorded in this database. {@code access} says what that call may do
-   * on this connection.
+   * The call whose tokens are recorded in this database. {@code plan} says what that call may do on
+   * this connection, and what its commits must check.
    */
   private @Nullable Fence callWithRecordedTokens;
 
-  private Access access = Access.UNGUARDED;
+  private Plan plan = Plan.guardTableOnly(Access.UNGUARDED);
+
+  /** Whether another schema has been selected since {@code plan} was made. */
+  private boolean schemaSwitched;
 
   /** The most conservative {@link SqlKind} among the open transaction's statements. */
   private SqlKind transactionKind = SqlKind.NONE;
@@ -70,11 +75,11 @@ final class ConnectionFence {
   }
 
   boolean isWritable() {
-    return callWithRecordedTokens != null && access == Access.WRITABLE;
+    return callWithRecordedTokens != null && plan.access() == Access.WRITABLE;
   }
 
   boolean isReplica() {
-    return access == Access.REPLICA;
+    return plan.access() == Access.REPLICA;
   }
 
   /**
@@ -101,11 +106,19 @@ final class ConnectionFence {
       owningCall = fence;
       // Do not set the idle timeout before a SET statement: it locks no rows, and SET TRANSACTION
       // must be the transaction's first statement.
-      if (idleTimeoutReset == null && !kind.isSetting() && access != Access.UNGUARDED) {
-        idleTimeoutReset = Fence.callUnfenced(() -> fence.setup.limitIdleTime(connection));
+      if (!kind.isSetting() && plan.access() != Access.UNGUARDED) {
+        limitIdleTime(fence);
       }
     }
     transactionKind = transactionKind.combine(kind);
+  }
+
+  private void limitIdleTime(Fence fence) throws SQLException {
+    if (idleTimeoutReset == null) {
+      // A transaction on a replica blocks no other holder.
+      List<LockRow> rows = isReplica() ? List.of() : plan.lockRows();
+      idleTimeoutReset = Fence.callUnfenced(() -> fence.setup.limitIdleTime(connection, rows));
+    }
   }
 
   /**
@@ -134,8 +147,10 @@ final class ConnectionFence {
         verifyOrRejectCall(owningCall, false);
       }
       callWithRecordedTokens = null;
+      schemaSwitched = true;
     } else if (fence != null
-        && (callWithRecordedTokens != fence || (access == Access.UNGUARDED && kind.writes()))) {
+        && (callWithRecordedTokens != fence
+            || (plan.access() == Access.UNGUARDED && kind.writes()))) {
       recordTokens(fence, kind.writes());
       // A lease may have expired while waiting for the guard row or a replica.
       fence.requireLeases();
@@ -166,12 +181,13 @@ final class ConnectionFence {
       // Ends a transaction that has only read, and with it any snapshot from before the lock.
       transactionEnded();
       FirstUse use = new FirstUse(connection, source, readOnly, routedBy, isWrite);
-      access = Fence.callUnfenced(() -> check.recordTokens(fence, use));
+      plan = Fence.callUnfenced(() -> check.recordTokens(fence, use));
+      schemaSwitched = false;
     } else if ((readOnly || routedBy != null) && !isWrite) {
-      access = Access.READ_ONLY;
+      plan = Plan.guardTableOnly(Access.READ_ONLY);
     } else {
-      Fence.runUnfenced(() -> check.recordTokensInTransaction(fence, connection));
-      access = Access.WRITABLE;
+      plan = Fence.callUnfenced(() -> check.recordTokensInTransaction(fence, connection));
+      schemaSwitched = false;
     }
     callWithRecordedTokens = fence;
   }
@@ -209,7 +225,11 @@ final class ConnectionFence {
    */
   void afterCommitInSql() {
     transactionKind = SqlKind.FUNCTION_CALL;
-    resetIdleTimeout();
+    // PostgreSQL's timeout ended with the commit. Elsewhere it stays, because the transaction may
+    // still be open and hold the rows that the check has locked.
+    if (idleTimeoutReset == SqlDialect.NO_RESET) {
+      idleTimeoutReset = null;
+    }
   }
 
   /**
@@ -251,22 +271,26 @@ final class ConnectionFence {
     if (dialect == null) {
       return false;
     }
-    boolean writeIntended = access == Access.WRITABLE && !readOnly;
+    boolean writeIntended = plan.access() == Access.WRITABLE && !readOnly;
     if (!(transactionKind.writes() && writeIntended) && !dialect.mayHaveWritten(connection)) {
       return false;
     }
     // Only PostgreSQL can confirm a write. Elsewhere, a function in a query is most likely a
     // built-in one.
     boolean wrote = transactionKind.writes() || dialect == SqlDialect.POSTGRESQL;
-    if (!wrote && access == Access.UNGUARDED) {
+    if (!wrote && plan.access() == Access.UNGUARDED) {
       return !readOnly;
     }
+    CommitCheck check = fence.setup.check();
     try {
-      fence
-          .setup
-          .check()
-          .beforeCommit(
-              fence, connection, it -> !writeIntended || anotherConnectionHasSnapshot(it));
+      if (schemaSwitched && !fence.lockRows().isEmpty()) {
+        // The schema determines which of the tables are visible.
+        plan = check.recordTokensInTransaction(fence, connection);
+        schemaSwitched = false;
+      }
+      limitIdleTime(fence);
+      check.beforeCommit(
+          fence, connection, plan, it -> !writeIntended || anotherConnectionHasSnapshot(it));
     } catch (SQLException error) {
       if (dialect.provesThatNothingWasWritten(error)) {
         return false;

@@ -24,8 +24,8 @@ import org.springframework.transaction.TransactionException;
 /**
  * The state of one call of a fenced method ({@code @Locked(fenced = true)}): its lease, its
  * connections and the outcome of its transactions. Such a call may commit only while its fencing
- * token is the highest in the lock's guard row, a row in the application's database. Confined to
- * its thread.
+ * token is the highest in the lock's guard row, a row in the application's database, or while the
+ * lock's own row in that database shows its grant. Confined to its thread.
  */
 final class Fence {
 
@@ -67,11 +67,16 @@ final class Fence {
   /** The guard row as this call last saw it in a writable database. */
   GuardTable.@Nullable Row recordedRow;
 
+  /** Whether this call has seen a writable database in which it needs no guard table. */
+  boolean lockRowsSuffice;
+
   private final String methodName;
   private final String store;
+  private final boolean inSqlStore;
   private boolean reachedCommit;
   private boolean mayHaveCommitted;
   private @Nullable RuntimeException rejection;
+  private @Nullable LockRow lockRow;
 
   Fence(
       String methodName,
@@ -84,6 +89,7 @@ final class Fence {
     this.methodName = methodName;
     this.lease = lease;
     this.store = store;
+    this.inSqlStore = LockRowCheck.isSqlStore(store);
     this.exclusive = exclusive;
     this.maxWait = maxWait;
     this.setup = setup;
@@ -119,6 +125,21 @@ final class Fence {
           work.run();
           return true;
         });
+  }
+
+  /** The rows of those locks in {@link #callChain} that are in a SQL store, in locking order. */
+  List<LockRow> lockRows() {
+    return callChain.stream()
+        .flatMap(fence -> Stream.ofNullable(fence.lockRow()))
+        .sorted()
+        .toList();
+  }
+
+  private @Nullable LockRow lockRow() {
+    if (lockRow == null && inSqlStore) {
+      lockRow = LockRow.of(this);
+    }
+    return lockRow;
   }
 
   /** Recorded before the commit, because a commit that fails may still have taken effect. */
@@ -186,6 +207,12 @@ final class Fence {
     String message =
         "%s could not use lock '%s' within %s: %s"
             .formatted(methodName, lease.name(), DurationText.of(maxWait), reason);
+    return reject(new LockNotAcquiredException(message, lease.name(), store, null));
+  }
+
+  /** Rejects the call for a reason that a retry will not meet. */
+  RuntimeException rejectAsRetryable(String reason) {
+    String message = "%s could not use lock '%s': %s".formatted(methodName, lease.name(), reason);
     return reject(new LockNotAcquiredException(message, lease.name(), store, null));
   }
 

@@ -1,6 +1,8 @@
 package dev.holdfast.spring.fence;
 
+import dev.holdfast.LockClient;
 import dev.holdfast.guard.jdbc.JdbcGuard;
+import dev.holdfast.guard.spring.JdbcTemplateGuard;
 import dev.holdfast.spring.FencingSettings;
 import dev.holdfast.spring.FencingSettings.InitializeSchema;
 import dev.holdfast.spring.FencingTimeouts;
@@ -8,17 +10,22 @@ import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.BeanFactoryUtils;
 import org.springframework.beans.factory.ListableBeanFactory;
+import org.springframework.beans.factory.config.SingletonBeanRegistry;
 import org.springframework.dao.DataAccessException;
 import org.springframework.dao.DataAccessResourceFailureException;
 import org.springframework.jdbc.UncategorizedSQLException;
@@ -65,11 +72,19 @@ public final class Fencing {
       return managers.stream().map(it -> it.source).distinct().toList();
     }
 
-    SqlDialect.Reset limitIdleTime(Connection connection) throws SQLException {
-      SqlDialect dialect = timeouts.idleTimeout().isZero() ? null : SqlDialect.of(connection);
-      return dialect == null
-          ? SqlDialect.NO_RESET
-          : dialect.limitIdleTime(connection, timeouts.idleTimeout());
+    /**
+     * Applies the configured idle timeout. The default is the session TTL of locks in the SQL
+     * store, because a transaction that has locked one of their rows keeps others from acquiring
+     * the lock.
+     */
+    SqlDialect.Reset limitIdleTime(Connection connection, List<LockRow> lockRows)
+        throws SQLException {
+      Duration idle = timeouts.idleTimeout();
+      if (idle.isZero() && !lockRows.isEmpty()) {
+        idle = Collections.min(lockRows.stream().map(LockRow::sessionTtl).toList());
+      }
+      SqlDialect dialect = idle.isZero() ? null : SqlDialect.of(connection);
+      return dialect == null ? SqlDialect.NO_RESET : dialect.limitIdleTime(connection, idle);
     }
   }
 
@@ -97,12 +112,16 @@ public final class Fencing {
 
   /**
    * Creates the guard table, which stores the fencing tokens, in the primary transaction manager's
-   * database, so that a failure shows at startup.
+   * database, so that a failure shows at startup. With the SQL store, only a call can tell whether
+   * the table is needed.
    */
   void prepare(String methodName) {
     FencedManager primary = setup(methodName).primary();
     InitializeSchema mode = schemaInitialization();
     if (primary == null || mode == InitializeSchema.NEVER || prepared.getAndSet(true)) {
+      return;
+    }
+    if (mode == InitializeSchema.ALWAYS && usesOnlySqlStores() && !declaresGuard()) {
       return;
     }
     try {
@@ -121,6 +140,26 @@ public final class Fencing {
       }
       LOGGER.log(Level.DEBUG, "The first fenced call will initialize the guard table", failure);
     }
+  }
+
+  /** Does not create a lazy client. */
+  private boolean usesOnlySqlStores() {
+    String[] names = beans.getBeanNamesForType(LockClient.class, false, false);
+    return names.length > 0
+        && beans instanceof SingletonBeanRegistry registry
+        && Arrays.stream(names)
+            .allMatch(
+                name ->
+                    registry.getSingleton(name) instanceof LockClient client
+                        && LockRowCheck.isSqlStore(String.valueOf(client.store())));
+  }
+
+  private boolean declaresGuard() {
+    return Stream.of(JdbcGuard.class, JdbcTemplateGuard.class)
+        .anyMatch(
+            type ->
+                BeanFactoryUtils.beanNamesForTypeIncludingAncestors(beans, type, true, false).length
+                    > 0);
   }
 
   private InitializeSchema schemaInitialization() {
@@ -153,7 +192,7 @@ public final class Fencing {
             managers,
             managers.stream().filter(it -> it.manager == primary).findAny().orElse(null),
             bypassableSources(managers),
-            guardTable(),
+            new LockRowCheck(guardTable(), declaresGuard()),
             beans.getBeanProvider(FencingTimeouts.class).getIfAvailable(FencingTimeouts::defaults),
             beans.getBeanProvider(TestTransactions.class).getIfAvailable(() -> () -> false));
     synchronized (this) {

@@ -35,6 +35,10 @@ final class GuardTable implements CommitCheck {
     this.schemaInitialization = schemaInitialization;
   }
 
+  String name() {
+    return guard.table();
+  }
+
   /** Creates the table if the settings enable that for this database. Requires auto-commit. */
   boolean create(Connection connection) throws SQLException {
     boolean enabled =
@@ -53,8 +57,8 @@ final class GuardTable implements CommitCheck {
   }
 
   @Override
-  public Access recordTokens(Fence fence, FirstUse use) throws SQLException {
-    return recordTokens(fence, use, true);
+  public Plan recordTokens(Fence fence, FirstUse use) throws SQLException {
+    return Plan.guardTableOnly(recordTokens(fence, use, true));
   }
 
   /** Records the tokens if the connection leads to a writable database with the table. */
@@ -140,7 +144,7 @@ final class GuardTable implements CommitCheck {
    * Whether the pool, rather than the application, has set the read-only flag, as is usual for
    * replicas.
    */
-  private static boolean isReadOnlyPool(FirstUse use) throws SQLException {
+  static boolean isReadOnlyPool(FirstUse use) throws SQLException {
     return !use.readOnly() && use.connection().isReadOnly();
   }
 
@@ -190,7 +194,7 @@ final class GuardTable implements CommitCheck {
     try (var unusedReadOnlyReset = makeWritable(use);
         var unusedAutoCommitReset = withAutoCommit(connection, false)) {
       for (int attempt = 1; ; attempt++) {
-        try (var unusedIdleTimeoutReset = fence.setup.limitIdleTime(connection);
+        try (var unusedIdleTimeoutReset = fence.setup.limitIdleTime(connection, fence.lockRows());
             SqlDialect.Reset unusedRollback = connection::rollback) {
           Row row =
               checkAndLockRow(
@@ -251,9 +255,10 @@ final class GuardTable implements CommitCheck {
   }
 
   @Override
-  public void recordTokensInTransaction(Fence innermost, Connection connection)
+  public Plan recordTokensInTransaction(Fence innermost, Connection connection)
       throws SQLException {
     checkAll(innermost, connection, fence -> true);
+    return Plan.guardTableOnly(Access.WRITABLE);
   }
 
   /**
@@ -262,7 +267,8 @@ final class GuardTable implements CommitCheck {
    * replica has caught up.
    */
   @Override
-  public void beforeCommit(Fence innermost, Connection connection, Predicate<Fence> skipRowUpdate)
+  public void beforeCommit(
+      Fence innermost, Connection connection, Plan plan, Predicate<Fence> skipRowUpdate)
       throws SQLException {
     checkAll(innermost, connection, fence -> fence.exclusive && !skipRowUpdate.test(fence));
   }

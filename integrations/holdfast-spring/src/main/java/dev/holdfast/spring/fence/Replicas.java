@@ -20,6 +20,12 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  */
 final class Replicas {
 
+  /** JDBC work with an argument. */
+  @FunctionalInterface
+  interface SqlConsumer<T> {
+    void accept(T argument) throws SQLException;
+  }
+
   // The pause between polls doubles from 1 ms. When it reaches this value, the token may be
   // recorded again on other primaries.
   private static final long RECORD_AGAIN_AT_PAUSE_MILLIS = 16;
@@ -32,15 +38,19 @@ final class Replicas {
    * already.
    */
   static void recordIfNeeded(GuardTable table, Fence fence, DataSource source) throws SQLException {
+    if (needsPrimary(fence, fence.recordedRow != null)) {
+      recordTokensOnPrimary(table, fence, source);
+    }
+  }
+
+  /** {@code fencedOnPrimary} says whether the call has already done its work on some primary. */
+  static boolean needsPrimary(Fence fence, boolean fencedOnPrimary) {
     // Avoid a second connection to the primary, which could deadlock the pool. With several
     // primaries, the token may have gone to the wrong one. An exclusive holder notices that when
     // its token does not reach the replica; a read-lock holder cannot, so it always records again.
     boolean connectedToPrimary =
-        fence.recordedRow != null
-            && fence.connections.stream().anyMatch(ConnectionFence::isWritable);
-    if (!connectedToPrimary || (!fence.exclusive && hasSeveralPrimaries(fence))) {
-      recordTokensOnPrimary(table, fence, source);
-    }
+        fencedOnPrimary && fence.connections.stream().anyMatch(ConnectionFence::isWritable);
+    return !connectedToPrimary || (!fence.exclusive && hasSeveralPrimaries(fence));
   }
 
   private static boolean hasSeveralPrimaries(Fence fence) {
@@ -61,11 +71,16 @@ final class Replicas {
 
   private static void recordTokensOnPrimary(GuardTable table, Fence fence, DataSource source)
       throws SQLException {
+    onPrimary(source, connection -> table.recordIfWritable(fence, connection, source));
+  }
+
+  /** Runs work on a new connection to the writable side of a data source. */
+  static void onPrimary(DataSource source, SqlConsumer<Connection> work) throws SQLException {
     // Clear the read-only flag, because routing data sources commonly use it to choose a replica.
     boolean readOnly = TransactionSynchronizationManager.isCurrentTransactionReadOnly();
     TransactionSynchronizationManager.setCurrentTransactionReadOnly(false);
     try (Connection connection = source.getConnection()) {
-      table.recordIfWritable(fence, connection, source);
+      work.accept(connection);
     } finally {
       TransactionSynchronizationManager.setCurrentTransactionReadOnly(readOnly);
     }
@@ -83,6 +98,10 @@ final class Replicas {
         recordIfNeeded(table, fence, primary);
       }
     }
+    if (fence.recordedRow == null && fence.lockRowsSuffice && use.routedBy() != null) {
+      // The call has only seen a primary without a guard table, which is not this replica's.
+      recordTokensOnPrimary(table, fence, use.routedBy());
+    }
     if (fence.recordedRow == null) {
       throw fence.rejectAsUnfenceable(
           "it reads from a database where it cannot write the guard table, and no transaction"
@@ -90,12 +109,40 @@ final class Replicas {
               + " the primary the default target of the router",
           null);
     }
+    await(
+        fence,
+        () -> hasCaughtUp(fence, poll(use, readRow)),
+        pause -> {
+          if (pause == RECORD_AGAIN_AT_PAUSE_MILLIS
+              && fence.exclusive
+              && hasSeveralPrimaries(fence)) {
+            // The call may have recorded its token on a primary that does not feed this replica.
+            DataSource lazy = use.routedBy();
+            for (DataSource primary :
+                lazy == null ? primariesOfManagers(fence, use) : List.of(lazy)) {
+              recordTokensOnPrimary(table, fence, primary);
+            }
+          }
+        },
+        "the read replica has not caught up with the primary, so it could return data that is"
+            + " older than the lock");
+  }
+
+  /**
+   * Polls a replica until it has caught up, or rejects the call.
+   *
+   * @param afterPause receives the length of each pause in milliseconds
+   */
+  static void await(
+      Fence fence,
+      Fence.SqlCallable<Boolean> hasCaughtUp,
+      SqlConsumer<Long> afterPause,
+      String timeoutReason)
+      throws SQLException {
     long start = System.nanoTime();
-    for (long pause = 1; !hasCaughtUp(fence, poll(use, readRow)); ) {
+    for (long pause = 1; !hasCaughtUp.run(); ) {
       if (System.nanoTime() - start >= fence.maxWait.toNanos()) {
-        throw fence.rejectAsTimedOut(
-            "the read replica has not caught up with the primary, so it could return data that is"
-                + " older than the lock");
+        throw fence.rejectAsTimedOut(timeoutReason);
       }
       try {
         Thread.sleep(pause);
@@ -103,13 +150,7 @@ final class Replicas {
         Thread.currentThread().interrupt();
         throw fence.rejectAsTimedOut("it was interrupted while it waited for the read replica");
       }
-      if (pause == RECORD_AGAIN_AT_PAUSE_MILLIS && fence.exclusive && hasSeveralPrimaries(fence)) {
-        // The call may have recorded its token on a primary that does not feed this replica.
-        DataSource lazy = use.routedBy();
-        for (DataSource primary : lazy == null ? primariesOfManagers(fence, use) : List.of(lazy)) {
-          recordTokensOnPrimary(table, fence, primary);
-        }
-      }
+      afterPause.accept(pause);
       pause = Math.min(2 * pause, MAX_POLL_MILLIS);
       fence.requireLeases();
     }

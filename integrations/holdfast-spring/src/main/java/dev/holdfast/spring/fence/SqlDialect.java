@@ -7,6 +7,10 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -60,6 +64,12 @@ enum SqlDialect {
     boolean isMissingTable(SQLException error) {
       return "42P01".equals(error.getSQLState());
     }
+
+    @Override
+    String existsExpression(String table, List<String> parameters) {
+      parameters.add(table);
+      return "to_regclass(?) IS NOT NULL";
+    }
   },
 
   /** MariaDB and MySQL, whose settings outlast the transaction. */
@@ -91,6 +101,14 @@ enum SqlDialect {
     @Override
     boolean isMissingTable(SQLException error) {
       return "42S02".equals(error.getSQLState());
+    }
+
+    @Override
+    String existsExpression(String table, List<String> parameters) {
+      parameters.addAll(List.of(table.split("\\.", 2)));
+      return ("EXISTS (SELECT 1 FROM information_schema.tables"
+              + " WHERE table_schema = %s AND table_name = ?)")
+          .formatted(table.contains(".") ? "?" : "DATABASE()");
     }
   },
 
@@ -137,6 +155,13 @@ enum SqlDialect {
   interface Reset extends AutoCloseable {
     @Override
     void close() throws SQLException;
+  }
+
+  /** The result of {@link #findTables}. */
+  record Tables(Set<String> existing, boolean readOnlyServer) {
+    boolean exists(String table) {
+      return existing.contains(table);
+    }
   }
 
   static final Reset NO_RESET = () -> {};
@@ -191,6 +216,40 @@ enum SqlDialect {
   boolean isReadOnlyServer(Connection connection) throws SQLException {
     return query(connection, "SELECT 1 FROM (SELECT 1 AS one) d WHERE " + readOnlyExpression)
         != null;
+  }
+
+  boolean supportsSqlStore() {
+    return this == POSTGRESQL || this == MYSQL;
+  }
+
+  /**
+   * Looks up tables in the catalog, because querying a missing one would log an error and may abort
+   * the transaction. Requires {@link #supportsSqlStore}.
+   */
+  Tables findTables(Connection connection, List<String> tables) throws SQLException {
+    List<String> parameters = new ArrayList<>();
+    StringBuilder sql = new StringBuilder("SELECT ").append(readOnlyExpression);
+    tables.forEach(table -> sql.append(", ").append(existsExpression(table, parameters)));
+    try (PreparedStatement query = connection.prepareStatement(sql.toString())) {
+      for (int i = 0; i < parameters.size(); i++) {
+        query.setString(i + 1, parameters.get(i));
+      }
+      try (ResultSet row = query.executeQuery()) {
+        row.next();
+        Set<String> existing = new HashSet<>();
+        for (int i = 0; i < tables.size(); i++) {
+          if (row.getBoolean(i + 2)) {
+            existing.add(tables.get(i));
+          }
+        }
+        return new Tables(existing, row.getBoolean(1));
+      }
+    }
+  }
+
+  /** Returns a condition that is true if the table exists, and appends its parameters. */
+  String existsExpression(String table, List<String> parameters) {
+    throw new UnsupportedOperationException(name());
   }
 
   abstract boolean isLockTimeout(SQLException error);

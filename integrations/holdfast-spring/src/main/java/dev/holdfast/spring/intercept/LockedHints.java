@@ -23,6 +23,7 @@ final class LockedHints implements RuntimeHintsRegistrar, BeanRegistrationAotPro
   public void registerHints(RuntimeHints hints, @Nullable ClassLoader loader) {
     hints.resources().registerPattern("dev/holdfast/redis/script/*.lua");
     hints.resources().registerPattern("dev/holdfast/guard/jdbc/*.sql");
+    hints.resources().registerPattern("dev/holdfast/jdbc/schema/*.sql");
     // Lock name expressions access it by reflection.
     hints.reflection().registerType(LockName.Root.class, MemberCategory.INVOKE_DECLARED_METHODS);
   }

@@ -11,6 +11,7 @@ import dev.holdfast.guard.jdbc.JdbcGuard;
 import dev.holdfast.spring.Locks;
 import jakarta.persistence.EntityManager;
 import jakarta.persistence.EntityManagerFactory;
+import java.nio.charset.StandardCharsets;
 import java.sql.Connection;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -35,6 +36,7 @@ import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Import;
 import org.springframework.context.support.GenericApplicationContext;
+import org.springframework.jdbc.BadSqlGrammarException;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.support.JdbcTransactionManager;
 import org.springframework.orm.jpa.EntityManagerHolder;
@@ -70,6 +72,7 @@ final class Bank implements AutoCloseable {
     private final List<String> arguments = new ArrayList<>();
     private final List<Object> beans = new ArrayList<>();
     private String store = "memory:";
+    private Store kind = Store.MEMORY;
     private boolean manuallyWired;
     private UnaryOperator<DataSource> wrapper;
 
@@ -81,6 +84,11 @@ final class Bank implements AutoCloseable {
     Setup store(String address) {
       store = address;
       return this;
+    }
+
+    Setup store(Store newKind) {
+      kind = newKind;
+      return kind == Store.MEMORY ? this : store(url);
     }
 
     Setup with(String... properties) {
@@ -141,6 +149,7 @@ final class Bank implements AutoCloseable {
   HikariDataSource pool;
   private final HikariDataSource externalPool = new HikariDataSource();
   private final Access access;
+  private final Store store;
   private final Mapper mapper;
   private EntityManagerFactory factory;
   private EntityManager entities;
@@ -148,11 +157,15 @@ final class Bank implements AutoCloseable {
 
   private Bank(Setup setup) {
     access = setup.access;
+    store = setup.kind;
     spy = new SpyDataSource(setup.url);
     externalPool.setJdbcUrl(setup.url);
     externalPool.setMinimumIdle(0);
     externalJdbc = new JdbcTemplate(externalPool);
     externalJdbc.execute(TABLE);
+    if (store == Store.SQL_WITH_GUARD_TABLE) {
+      createGuardTable();
+    }
     List<String> arguments = new ArrayList<>(setup.arguments);
     if (access == Access.JPA && !setup.manuallyWired) {
       arguments.add("--spring.autoconfigure.exclude=");
@@ -248,6 +261,30 @@ final class Bank implements AutoCloseable {
           beans.getBeanDefinition("transactionManager").setPrimary(true);
           beans.getBeanDefinition("dataSource").setPrimary(true);
         });
+  }
+
+  void createGuardTable() {
+    externalJdbc.execute(
+        (Connection connection) -> {
+          JdbcGuard.create().createTable(connection);
+          return true;
+        });
+  }
+
+  boolean hasGuardTable() {
+    try {
+      externalJdbc.queryForList("SELECT token FROM holdfast_guard");
+      return true;
+    } catch (BadSqlGrammarException missing) {
+      return false;
+    }
+  }
+
+  /** Ends the client's session in the SQL store; the client learns of it at its next renewal. */
+  void endSession() {
+    String id = context.getBean(LockClient.class).status().sessions().get(0).id();
+    externalJdbc.update(
+        "DELETE FROM holdfast_session WHERE id = ?", (Object) id.getBytes(StandardCharsets.UTF_8));
   }
 
   String openAccount() {
@@ -355,13 +392,18 @@ final class Bank implements AutoCloseable {
     return Locks.currentLease().orElseThrow();
   }
 
-  /** Revokes the current lease, and waits until its holder has noticed. */
+  /** Ends the current lease in the store, and waits until its holder has noticed. */
   void loseLock() {
     Lease lease = lease();
+    LockClient client = context.getBean(LockClient.class);
     try {
-      context
-          .getBean(LockClient.class)
-          .revoke(lease.name(), lease.fencingToken(), RevokeMode.FORCE, Duration.ZERO);
+      if (store == Store.MEMORY) {
+        client.revoke(lease.name(), lease.fencingToken(), RevokeMode.FORCE, Duration.ZERO);
+      } else if (lease.isHeld()) {
+        // A revocation would wait for a checked row, and a polling client would notice it late.
+        endSession();
+        client.lock("finds the session ended").run(Duration.ofMinutes(1), unused -> {});
+      }
     } catch (InterruptedException e) {
       throw new AssertionError(e);
     }
@@ -371,9 +413,14 @@ final class Bank implements AutoCloseable {
   /**
    * Stores the highest possible fencing token for the lock {@code id}, which makes the current
    * holder's token stale. Simulates a later holder that the current one is unaware of, as after a
-   * failover.
+   * failover. Without a guard table, the lock must be held.
    */
   void recordHigherToken(String id) {
+    if (!store.hasGuardTable()) {
+      String grant = "UPDATE holdfast_resource SET fence = fence + 1024 WHERE name = ?";
+      assertThat(externalJdbc.update(grant, lockKey(id))).isOne();
+      return;
+    }
     externalJdbc.execute(
         (Connection connection) -> {
           connection.setAutoCommit(false);
@@ -381,6 +428,29 @@ final class Bank implements AutoCloseable {
           connection.commit();
           return true;
         });
+  }
+
+  private static Object lockKey(String id) {
+    return ("L" + id).getBytes(StandardCharsets.UTF_8);
+  }
+
+  /** The token of the last exclusive holder that a commit is checked against. */
+  long currentToken(String id) {
+    return store.hasGuardTable()
+        ? acceptedToken(externalJdbc, id)
+        : externalJdbc.queryForObject(
+            "SELECT fence FROM holdfast_resource WHERE name = ?", Long.class, lockKey(id));
+  }
+
+  /** Locks the rows that a commit under the lock {@code id} checks, using the given clause. */
+  void lockFencingRows(String id, String clause) {
+    if (store.hasGuardTable()) {
+      externalJdbc.queryForList("SELECT token FROM holdfast_guard " + clause);
+    }
+    if (store != Store.MEMORY) {
+      externalJdbc.queryForList(
+          "SELECT fence FROM holdfast_resource WHERE name = ? " + clause, lockKey(id));
+    }
   }
 
   static long acceptedToken(JdbcTemplate database, String id) {

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.holdfast.testing.server.DatabaseProgram;
 import dev.holdfast.testing.server.DatabaseServer;
+import dev.holdfast.testing.server.PgBouncer;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -24,16 +25,25 @@ enum Database {
   H2,
   POSTGRESQL,
   MARIADB,
-  MYSQL;
+  MYSQL,
+  /** PostgreSQL behind PgBouncer in transaction mode. */
+  PGBOUNCER;
 
   // Guarded by the Database class's monitor.
   private static final Map<Database, String> URLS = new EnumMap<>(Database.class);
 
   /** Skips the calling test if this database's server program is not available. */
   Database assumeAvailable() {
-    assumeTrue(
-        this == H2 || DatabaseProgram.valueOf(name()).isAvailable(), "Run by dev/test-servers");
+    assumeTrue(isAvailable(), "Run by dev/test-servers");
     return this;
+  }
+
+  boolean isAvailable() {
+    return this != MYSQL || DatabaseProgram.MYSQL.isAvailable();
+  }
+
+  boolean isPostgresql() {
+    return this == POSTGRESQL || this == PGBOUNCER;
   }
 
   /** Creates an empty database or schema, and returns its JDBC URL. */
@@ -42,6 +52,11 @@ enum Database {
     String server = server(assumeAvailable());
     if (this == H2) {
       return server + name + ";DB_CLOSE_DELAY=-1;LOCK_TIMEOUT=120000";
+    }
+    if (this == PGBOUNCER) {
+      // This version of PgBouncer supports neither a search path nor named statements.
+      jdbc(server).execute("CREATE DATABASE " + name);
+      return server.replace("/postgres?", "/" + name + "?") + "&prepareThreshold=0";
     }
     jdbc(server).execute("CREATE SCHEMA " + name);
     return this == POSTGRESQL
@@ -54,10 +69,15 @@ enum Database {
    * invalid.
    */
   void kill(Connection victim, String url) throws SQLException {
+    if (this == PGBOUNCER) {
+      // The victim has no database session of its own.
+      victim.abort(Runnable::run);
+      return;
+    }
     List<String> sql =
         switch (this) {
           case H2 -> List.of("SELECT SESSION_ID()", "CALL ABORT_SESSION(%d)");
-          case POSTGRESQL -> List.of("", "SELECT pg_terminate_backend(%d, 60000)");
+          case POSTGRESQL, PGBOUNCER -> List.of("", "SELECT pg_terminate_backend(%d, 60000)");
           case MARIADB, MYSQL -> List.of("SELECT CONNECTION_ID()", "KILL %d");
         };
     long id;
@@ -91,6 +111,13 @@ enum Database {
       } catch (SQLException e) {
         throw new IllegalStateException(e);
       }
+    }
+    if (this == PGBOUNCER) {
+      DatabaseServer server = DatabaseServer.start(DatabaseProgram.POSTGRESQL);
+      PgBouncer pooler = PgBouncer.inFrontOf(server);
+      Runtime.getRuntime().addShutdownHook(new Thread(pooler::close));
+      Runtime.getRuntime().addShutdownHook(new Thread(server::close));
+      return pooler.jdbcUrl();
     }
     DatabaseServer server = DatabaseServer.start(DatabaseProgram.valueOf(name()));
     Runtime.getRuntime().addShutdownHook(new Thread(server::close));

@@ -3,6 +3,7 @@ package dev.holdfast.spring.starter.fenced;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import static org.junit.jupiter.api.DynamicTest.dynamicTest;
 
 import dev.holdfast.spring.FencedRollbackException;
@@ -71,10 +72,16 @@ abstract class EquivalenceContract {
   private final Database database;
   private final Access access;
   private final boolean manuallyWired;
+  private final Store store;
   private String url;
   private Bank bank;
 
   EquivalenceContract(Database database, Access access, boolean manuallyWired) {
+    this(database, access, manuallyWired, Store.MEMORY);
+  }
+
+  EquivalenceContract(Database database, Access access, boolean manuallyWired, Store store) {
+    this.store = store;
     this.database = database;
     this.access = access;
     this.manuallyWired = manuallyWired;
@@ -85,6 +92,7 @@ abstract class EquivalenceContract {
     url = database.create();
     bank =
         new Bank.Setup(url, access)
+            .store(store)
             .manuallyWired(manuallyWired)
             .with("spring.datasource.hikari.maximum-pool-size=2", "logging.level.root=off")
             .start();
@@ -160,7 +168,7 @@ abstract class EquivalenceContract {
       String lock = dropsConnection ? " FOR UPDATE" : " FOR UPDATE NOWAIT";
       bank.externalJdbc.queryForList(
           "SELECT balance FROM account WHERE id IN (?, ?)" + lock, id, audit);
-      bank.externalJdbc.queryForList("SELECT token FROM holdfast_guard" + lock);
+      bank.lockFencingRows(id, lock);
       return new Outcome(
           thrown == null ? null : thrown.getClass(),
           reads,
@@ -299,6 +307,7 @@ abstract class EquivalenceContract {
   @TestFactory
   @Tag("slow")
   Stream<DynamicTest> transactionTimeout_hasTheSameOutcome_andALostLockStillRollsBack() {
+    assumeTrue(store == Store.MEMORY, "Transaction timeouts do not depend on the store");
     Consumer<Run> exceedTimeout =
         run -> {
           run.deposit();
@@ -398,12 +407,16 @@ abstract class EquivalenceContract {
     List<DynamicTest> tests = new ArrayList<>();
     for (boolean openInViewEnabled : openInView().toList()) {
       for (Fault fault : Fault.values()) {
-        scenarios.forEach(
-            (scenario, body) ->
-                tests.add(
-                    dynamicTest(
-                        title(openInViewEnabled, fault, scenario),
-                        () -> injectAtEachStep(openInViewEnabled, fault, body))));
+        // Faults that replace a connection are slow, so the SQL store gets only the shortest
+        // scenario.
+        boolean all = store == Store.MEMORY || fault == Fault.LOCK_LOST;
+        (all ? scenarios : Map.of("one transaction", deposit))
+            .forEach(
+                (scenario, body) ->
+                    tests.add(
+                        dynamicTest(
+                            title(openInViewEnabled, fault, scenario),
+                            () -> injectAtEachStep(openInViewEnabled, fault, body))));
       }
     }
     return tests.stream();
@@ -473,7 +486,8 @@ abstract class EquivalenceContract {
           .isIn(null, FencedRollbackException.class, PartialCommitException.class);
       // After the lock is lost, a commit may succeed only if its fencing check had already passed.
       if (!stepsFromFault.get(0).equals("commit") && stepsFromFault.contains("after commit")) {
-        assertThat(stepsFromFault.get(0)).isEqualTo("after commit");
+        // On MariaDB and MySQL, the idle timeout is restored right after the commit.
+        assertThat(stepsFromFault.get(0)).matches("after commit|SET SESSION wait_timeout.*");
       }
     }
   }

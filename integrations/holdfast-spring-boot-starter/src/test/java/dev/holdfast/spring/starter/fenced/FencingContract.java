@@ -4,12 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeFalse;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import static org.springframework.transaction.annotation.Isolation.READ_COMMITTED;
 import static org.springframework.transaction.annotation.Isolation.REPEATABLE_READ;
 import static org.springframework.transaction.annotation.Isolation.SERIALIZABLE;
 
 import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
+import dev.holdfast.LockLostException;
 import dev.holdfast.LockNotAcquiredException;
 import dev.holdfast.guard.StaleTokenException;
 import dev.holdfast.guard.jdbc.JdbcGuard;
@@ -57,7 +59,8 @@ import org.springframework.transaction.support.TransactionTemplate;
  * <p>A fenced method records its lock's fencing token in the lock's <i>guard row</i> of the table
  * {@code holdfast_guard}, and rolls back if a later holder has recorded a higher token. A
  * <i>partial commit</i> is a failure after the method has already committed some work. A
- * <i>listener</i> is a transaction synchronization that runs after a commit.
+ * <i>listener</i> is a transaction synchronization that runs after a commit. With the SQL store,
+ * the lock's own row is checked as well, or instead.
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 abstract class FencingContract {
@@ -67,6 +70,7 @@ abstract class FencingContract {
   private final Database database;
   private final Access access;
   private final boolean manuallyWired;
+  private final Store store;
   private String url;
   private Bank bank;
   private Calls calls;
@@ -77,6 +81,11 @@ abstract class FencingContract {
   private String id;
 
   FencingContract(Database database, Access access, boolean manuallyWired) {
+    this(database, access, manuallyWired, Store.MEMORY);
+  }
+
+  FencingContract(Database database, Access access, boolean manuallyWired, Store store) {
+    this.store = store;
     this.database = database;
     this.access = access;
     this.manuallyWired = manuallyWired;
@@ -93,6 +102,7 @@ abstract class FencingContract {
     sameDatabaseManager = new DataSourceTransactionManager(new DriverManagerDataSource(url));
     bank =
         new Bank.Setup(url, access)
+            .store(store)
             .manuallyWired(manuallyWired)
             .with("holdfast.fencing.max-wait=1s", "logging.level.root=off")
             .beans(secondManager, sameDatabaseManager, unmanaged.getDataSource())
@@ -133,8 +143,17 @@ abstract class FencingContract {
     bank.recordHigherToken(id);
   }
 
+  private void depositWithAStaleToken() {
+    recordHigherToken();
+    deposit();
+  }
+
   private long acceptedToken() {
-    return Bank.acceptedToken(bank.externalJdbc, id);
+    return bank.currentToken(id);
+  }
+
+  private void assumeGuardTable() {
+    assumeTrue(store.hasGuardTable(), "This test is about the guard table");
   }
 
   private void read() {
@@ -170,13 +189,14 @@ abstract class FencingContract {
           deposit();
           bank.flush();
           assertThat(acceptedToken()).isEqualTo(Bank.lease().fencingToken());
-          bank.externalJdbc.queryForList("SELECT token FROM holdfast_guard FOR UPDATE NOWAIT");
+          bank.lockFencingRows(id, "FOR UPDATE NOWAIT");
         });
     assertThat(bank.committedBalance(id)).isOne();
   }
 
   @Test
   void staleToken_isRejectedBeforeTheFirstQuery() {
+    assumeGuardTable();
     recordHigherToken();
     Runnable body = this::readAndFail;
     assertRolledBack(() -> calls.transactional(id, body));
@@ -219,7 +239,8 @@ abstract class FencingContract {
                       commitDeposit();
                     }))
         .isInstanceOf(PartialCommitException.class)
-        .hasCauseInstanceOf(StaleTokenException.class);
+        .hasCauseInstanceOf(
+            store.hasGuardTable() ? StaleTokenException.class : LockLostException.class);
     assertThat(bank.committedBalance(id)).isOne();
   }
 
@@ -245,6 +266,7 @@ abstract class FencingContract {
    */
   @Test
   void guardRowLockedByAnotherTransaction_timesOutWithARetryableException() throws SQLException {
+    assumeGuardTable();
     try (Connection blockingConnection = bank.externalJdbc.getDataSource().getConnection()) {
       blockingConnection.setAutoCommit(false);
       JdbcGuard.create().check(blockingConnection, id, 1);
@@ -264,6 +286,7 @@ abstract class FencingContract {
 
   @Test
   void manualGuardCheckWithLowerToken_isRejectedAfterMethodHasRead() {
+    assumeGuardTable();
     calls.readOnly(
         id,
         () -> {
@@ -283,6 +306,7 @@ abstract class FencingContract {
 
   @Test
   void guardInsideAFencedMethod_stillWorks() {
+    assumeGuardTable();
     calls.transactional(
         id,
         () -> {
@@ -355,6 +379,7 @@ abstract class FencingContract {
 
   @Test
   void readLockHolder_doesNotRecordItsFencingToken() {
+    assumeGuardTable();
     calls.shared(id, this::deposit);
     assertThat(bank.committedBalance(id)).isOne();
     assertThat(acceptedToken()).isZero();
@@ -375,10 +400,9 @@ abstract class FencingContract {
     assertRefused(
         "already open", () -> bank.transaction(() -> calls.transactional(id, this::deposit)));
     bank.transaction(() -> calls.requiresNew(id, this::deposit));
-    recordHigherToken();
     bank.transaction(
         () -> {
-          assertThatThrownBy(() -> calls.requiresNew(id, this::deposit))
+          assertThatThrownBy(() -> calls.requiresNew(id, this::depositWithAStaleToken))
               .isInstanceOf(FencedRollbackException.class);
           bank.deposit(id, 10);
         });
@@ -477,8 +501,7 @@ abstract class FencingContract {
                     "other",
                     () -> {
                       calls.transactional(id, this::deposit);
-                      recordHigherToken();
-                      calls.transactional(id, this::deposit);
+                      calls.transactional(id, this::depositWithAStaleToken);
                     }))
         .isInstanceOf(PartialCommitException.class);
     assertThat(bank.committedBalance(id)).isEqualTo(2);
@@ -538,7 +561,7 @@ abstract class FencingContract {
 
   private List<String> commitsInSql() {
     List<String> all = new ArrayList<>(List.of("COMMIT", "CREATE TABLE never_created (id INT)"));
-    if (database == Database.POSTGRESQL) {
+    if (database.isPostgresql()) {
       all.add("SELECT 1; COMMIT");
     } else if (database != Database.H2) {
       all.addAll(List.of("ANALYZE TABLE account", "SET autocommit = 1", "CALL commits()"));
@@ -606,7 +629,7 @@ abstract class FencingContract {
               other,
               () -> {
                 suspended.queryForList("SELECT id FROM account");
-                assertThat(Bank.acceptedToken(bank.externalJdbc, other)).isPositive();
+                assertThat(bank.currentToken(other)).isPositive();
               });
           assertRefused(
               "began before the lock",
@@ -754,6 +777,7 @@ abstract class FencingContract {
 
   @Test
   void documentedCleanupSql_deletesOnlyUnusedGuardRows() throws IOException {
+    assumeGuardTable();
     List<String> steps =
         Pattern.compile("(?m)^(CREATE|DELETE|DROP) [^;`]*holdfast_guard_old[^;]*")
             .matcher(Files.readString(Path.of("../../docs/guards.md")))

@@ -107,7 +107,7 @@ class HungHolderTest {
   }
 
   @ParameterizedTest
-  @EnumSource
+  @EnumSource(names = "PGBOUNCER", mode = EnumSource.Mode.EXCLUDE)
   void holderHungInCommit_successorTimesOut_andRetrySeesHoldersWrite(Database database) {
     try (Bank bank = new Bank.Setup(database.create(), Access.JDBC).start()) {
       String id = bank.openAccount();

@@ -30,7 +30,7 @@ class MigrationsTest {
   static class Application {}
 
   @ParameterizedTest
-  @EnumSource
+  @EnumSource(names = "PGBOUNCER", mode = EnumSource.Mode.EXCLUDE)
   void flyway_withJdbc(Database database) {
     String url = database.create();
     // Creating the baseline first skips Flyway's search for stored procedures, which needs system
@@ -44,7 +44,7 @@ class MigrationsTest {
   }
 
   @ParameterizedTest
-  @EnumSource
+  @EnumSource(names = "PGBOUNCER", mode = EnumSource.Mode.EXCLUDE)
   void liquibase_withJpa(Database database) {
     assertFenced(
         database.create(),

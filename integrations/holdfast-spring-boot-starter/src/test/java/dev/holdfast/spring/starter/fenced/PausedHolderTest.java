@@ -20,6 +20,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiConsumer;
+import java.util.function.IntFunction;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
@@ -35,6 +36,7 @@ import org.junit.jupiter.api.Test;
 class PausedHolderTest {
 
   private static final Duration TIMEOUT = Duration.ofMinutes(3);
+  private static final Duration TTL = Duration.ofSeconds(6);
 
   private final List<Bank> banks = new ArrayList<>();
 
@@ -61,7 +63,8 @@ class PausedHolderTest {
               a.uri().replace("redis:", "redis-plain:"),
               "redlock://" + nodes + "?longestTtl=0s&nodeTimeout=2s",
               zookeeper.uri());
-      try (LineProcess holder = start(stores)) {
+      try (LineProcess holder =
+          start(stores, i -> List.of(Database.values()).get(i % 3).create())) {
         pauseHolderAndRunSuccessors(holder);
       } finally {
         banks.forEach(Bank::close);
@@ -69,11 +72,51 @@ class PausedHolderTest {
     }
   }
 
-  private LineProcess start(List<String> stores) {
+  /** With default settings, the database ends the transactions, even after their check. */
+  @Test
+  void pausedHolderOfTheSqlStore_blocksNobodyBeyondItsTtl_andLosesNoUpdate() {
+    List<String> urls =
+        Stream.of(Database.PGBOUNCER, Database.POSTGRESQL, Database.MARIADB, Database.MYSQL)
+            .filter(Database::isAvailable)
+            .map(Database::create)
+            .toList();
+    try (LineProcess holder = start(urls, urls::get)) {
+      awaitAll(holder, "reached ");
+      holder.pause();
+      List<CompletableFuture<Void>> successors = new ArrayList<>();
+      forEachCall(
+          (bank, id) ->
+              successors.add(
+                  CompletableFuture.runAsync(
+                      () -> bank.calls.transactional(id, () -> bank.deposit(id, 10)),
+                      task -> new Thread(task).start())));
+      assertThat(CompletableFuture.allOf(successors.toArray(CompletableFuture[]::new)))
+          .succeedsWithin(TTL.multipliedBy(2));
+
+      holder.resume();
+      holder.closeInput();
+      awaitAll(holder, "ended ");
+      forEachCall(
+          (bank, id) -> {
+            // A failed commit is reported with Spring's exception.
+            String outcome =
+                id.endsWith(PausePoint.AFTER_LEASE_CHECK.name())
+                    ? " org.springframework."
+                    : " rolled back";
+            assertThat(holder.lines()).anyMatch(line -> line.startsWith("ended " + id + outcome));
+            assertThat(bank.committedBalance(id)).as(id).isEqualTo(10);
+            assertThat(bank.hasGuardTable()).isFalse();
+          });
+    } finally {
+      banks.forEach(Bank::close);
+    }
+  }
+
+  private LineProcess start(List<String> stores, IntFunction<String> databaseUrls) {
     List<String> arguments = new ArrayList<>();
     for (int i = 0; i < stores.size(); i++) {
       String store = stores.get(i);
-      String url = List.of(Database.values()).get(i % 3).create();
+      String url = databaseUrls.apply(i);
       Bank bank =
           new Bank.Setup(url, Bank.Access.JDBC)
               .store(store)
@@ -85,7 +128,7 @@ class PausedHolderTest {
       }
       arguments.addAll(
           List.of(
-              store + (store.contains("?") ? "&" : "?") + "ttl=6s",
+              store + (store.contains("?") ? "&" : "?") + "ttl=" + TTL.toSeconds() + "s",
               url,
               i % 2 == 1 ? "JPA" : "JDBC"));
     }

@@ -11,6 +11,7 @@ import dev.holdfast.testing.server.DatabaseServer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.UUID;
 import java.util.concurrent.atomic.AtomicInteger;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.AfterAll;
@@ -40,8 +41,6 @@ class ReplicaTest {
 
   private static DatabaseServer primary;
   private static DatabaseServer standby;
-
-  private final SpyDataSource replica = new SpyDataSource(standby.jdbcUrl());
 
   @BeforeAll
   static void start() {
@@ -73,6 +72,20 @@ class ReplicaTest {
     return new LazyConnectionDataSourceProxy(router);
   }
 
+  /** Creates an empty schema, and returns the URL option that selects it. */
+  private static String createSchema() {
+    String name = "t" + UUID.randomUUID().toString().replace("-", "");
+    Database.jdbc(primary.jdbcUrl()).execute("CREATE SCHEMA " + name);
+    return "&currentSchema=" + name;
+  }
+
+  private static void awaitReplay() {
+    String marker = createSchema().replace("&currentSchema=", "");
+    String query = "SELECT to_regnamespace(?) IS NOT NULL";
+    JdbcTemplate server = Database.jdbc(standby.jdbcUrl());
+    await().until(() -> server.queryForObject(query, Boolean.class, marker));
+  }
+
   private static void replay(String action) {
     JdbcTemplate server = Database.jdbc(standby.jdbcUrl());
     server.execute("SELECT pg_wal_replay_" + action + "()");
@@ -84,15 +97,22 @@ class ReplicaTest {
 
   @ParameterizedTest
   @CsvSource({
-    "READ_ONLY_DATA_SOURCE, JDBC",
-    "READ_ONLY_DATA_SOURCE, JPA",
-    "ROUTER_BY_READ_ONLY_FLAG, MYBATIS",
-    "ROUTER_BY_READ_ONLY_FLAG, JPA",
-    "SEPARATE_BEAN, JDBC"
+    "READ_ONLY_DATA_SOURCE, JDBC, MEMORY",
+    "READ_ONLY_DATA_SOURCE, JPA, MEMORY",
+    "ROUTER_BY_READ_ONLY_FLAG, MYBATIS, MEMORY",
+    "ROUTER_BY_READ_ONLY_FLAG, JPA, MEMORY",
+    "SEPARATE_BEAN, JDBC, MEMORY",
+    "READ_ONLY_DATA_SOURCE, JDBC, SQL_WITH_GUARD_TABLE",
+    "ROUTER_BY_READ_ONLY_FLAG, JPA, SQL",
+    "SEPARATE_BEAN, JDBC, SQL"
   })
-  void laggingReplica_callWaitsForIt_orThrowsARetryableException(Routing routing, Access access) {
+  void laggingReplica_callWaitsForIt_orThrowsARetryableException(
+      Routing routing, Access access, Store store) {
+    String schema = createSchema();
+    SpyDataSource replica = new SpyDataSource(standby.jdbcUrl() + schema);
     Bank.Setup setup =
-        new Bank.Setup(primary.jdbcUrl(), access)
+        new Bank.Setup(primary.jdbcUrl() + schema, access)
+            .store(store)
             .with("holdfast.fencing.max-wait=3s", "spring.datasource.hikari.maximum-pool-size=1");
     if (routing == Routing.SEPARATE_BEAN) {
       setup.beans(replica);
@@ -101,6 +121,8 @@ class ReplicaTest {
     }
     try (Bank bank = setup.start()) {
       String id = bank.openAccount();
+      bank.calls.withoutWaiting(id);
+      awaitReplay();
       List<Integer> reads = new ArrayList<>();
       Runnable read =
           routing == Routing.SEPARATE_BEAN
@@ -149,6 +171,29 @@ class ReplicaTest {
       assertThat(reads).containsExactly(0, 0, 5, 10);
       assertThat(bank.committedBalance(id)).isEqualTo(10);
       bank.assertNothingLeaks();
+    }
+  }
+
+  /** The replica then looks like a database that has nothing to do with the lock. */
+  @Test
+  void replicaThatLacksEvenTheLockTables_isNotRead() {
+    String schema = createSchema();
+    Database.jdbc(primary.jdbcUrl() + schema).execute(Bank.TABLE);
+    awaitReplay();
+    replay("pause");
+    DataSource replica = new SpyDataSource(standby.jdbcUrl() + schema);
+    Bank.Setup setup =
+        new Bank.Setup(primary.jdbcUrl() + schema, Access.JDBC)
+            .store(Store.SQL)
+            .with("holdfast.fencing.max-wait=200ms")
+            .wrapped(pool -> route(Routing.READ_ONLY_DATA_SOURCE, pool, replica));
+    try (Bank bank = setup.start()) {
+      String id = bank.openAccount();
+      assertThatThrownBy(() -> bank.calls.readOnly(id, () -> bank.balance(id)))
+          .isInstanceOf(LockNotAcquiredException.class)
+          .hasMessageContaining("replica has not caught up");
+    } finally {
+      replay("resume");
     }
   }
 

@@ -31,7 +31,7 @@ import org.springframework.transaction.annotation.Propagation;
 @Tag("slow")
 class RoutingTest {
 
-  private static final ThreadLocal<String> TENANT = new ThreadLocal<>();
+  static final ThreadLocal<String> TENANT = new ThreadLocal<>();
 
   private static final String GUARD_TABLE =
       "CREATE TABLE holdfast_guard (resource TEXT PRIMARY KEY, token BIGINT, checks BIGINT)";
@@ -224,7 +224,7 @@ class RoutingTest {
   }
 
   @ParameterizedTest
-  @EnumSource
+  @EnumSource(names = "PGBOUNCER", mode = EnumSource.Mode.EXCLUDE)
   void schemaPerTenant_isFencedInTheTenantsSchema(SchemaSwitch when) {
     String schema = secondDatabase.queryForObject("SELECT current_schema()", String.class);
     Bank.Setup setup =

@@ -1,0 +1,104 @@
+package dev.holdfast.spring.fence;
+
+import dev.holdfast.HoldfastException;
+import dev.holdfast.LockLostException;
+import dev.holdfast.jdbc.fence.LeaseFence;
+import dev.holdfast.jdbc.fence.LeaseFence.Grant;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The row in the SQL store of one fenced call's lock. Isolates this package's use of holdfast-jdbc,
+ * which an application with another store may lack. Confined to the call's thread.
+ */
+final class LockRow implements Comparable<LockRow> {
+
+  final Fence call;
+  private final LeaseFence row;
+
+  private LockRow(Fence call, LeaseFence row) {
+    this.call = call;
+    this.row = row;
+  }
+
+  /** Disables the lease's local handoff. Returns null if the lock is in another store. */
+  static @Nullable LockRow of(Fence call) {
+    try {
+      return LeaseFence.of(call.lease, call.exclusive)
+          .map(row -> new LockRow(call, row))
+          .orElse(null);
+    } catch (LockLostException lost) {
+      throw call.reject(lost);
+    }
+  }
+
+  String table() {
+    return row.table();
+  }
+
+  Duration sessionTtl() {
+    return row.sessionTtl();
+  }
+
+  /** Whether the connection leads to the lock's database, or a replica, and shows the grant. */
+  boolean isVisible(Connection connection) throws SQLException {
+    Grant grant = row.read(connection);
+    if (grant == Grant.SUPERSEDED) {
+      throw call.reject(row.lost());
+    }
+    return grant == Grant.VALID;
+  }
+
+  /** Rejects the call unless the store confirms its lease. */
+  void requireHeldInStore() {
+    try {
+      row.requireHeldInStore();
+    } catch (LockLostException | HoldfastException failure) {
+      throw call.reject(failure);
+    }
+  }
+
+  /** Rejects the call, or delays the next conflicting grant until the transaction ends. */
+  void lock(Connection connection, SqlDialect dialect) throws SQLException {
+    try (var unused = dialect.limitLockWait(connection, call.maxWait, false)) {
+      if (row.lock(connection) != Grant.VALID) {
+        throw call.reject(row.lost());
+      }
+    } catch (SQLException error) {
+      if (SqlDialect.isConflict(error)) {
+        // Above READ COMMITTED, a successor's grant surfaces as a serialization failure.
+        connection.rollback();
+        try (SqlDialect.Reset unused = connection::rollback) {
+          if (!isVisible(connection)) {
+            throw call.reject(row.lost());
+          }
+        }
+      } else if (dialect.isLockTimeout(error)) {
+        throw call.rejectAsTimedOut("another transaction has locked its row in " + table());
+      }
+      throw translateSetupError(dialect, error);
+    }
+  }
+
+  SQLException translateSetupError(SqlDialect dialect, SQLException error) {
+    if (dialect.isHiddenByTableLocks(error)) {
+      throw call.rejectAsUnfenceable(
+          "LOCK TABLES hides the lock's table. Lock rows with FOR UPDATE", error);
+    }
+    if (SqlDialect.isAccessError(error)) {
+      throw call.rejectAsUnfenceable(
+          "the lock's table %s is not accessible to its transaction. Grant SELECT and UPDATE on it"
+              .formatted(table()),
+          error);
+    }
+    return error;
+  }
+
+  /** The order in which rows are locked. */
+  @Override
+  public int compareTo(LockRow other) {
+    return LeaseFence.KEY_ORDER.compare(row, other.row);
+  }
+}

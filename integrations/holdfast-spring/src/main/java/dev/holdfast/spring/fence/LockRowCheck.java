@@ -1,0 +1,228 @@
+package dev.holdfast.spring.fence;
+
+import dev.holdfast.guard.StaleTokenException;
+import dev.holdfast.spring.FencedRollbackException;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.Predicate;
+import java.util.regex.Pattern;
+import javax.sql.DataSource;
+
+/**
+ * Checks a lock of the SQL store against its own row, where the connection leads to the lock's
+ * database. Everything else is left to the {@link GuardTable}.
+ *
+ * <p>The lock's row does not stop a writer that checks only the guard table. That table is
+ * therefore used as well wherever it exists. Nothing about a database is cached, because one data
+ * source may lead to several, and the guard table may be created at any time. Immutable.
+ */
+final class LockRowCheck implements CommitCheck {
+
+  private static final Logger LOGGER = System.getLogger(LockRowCheck.class.getName());
+  private static final Pattern SQL_STORE = Pattern.compile("(jdbc|postgres(ql)?|mariadb|mysql):");
+
+  /**
+   * What a connection shows.
+   *
+   * @param visible the rows that show their grants
+   * @param unseen the rows of held locks whose table exists but does not show the grant: it belongs
+   *     to another database, or to a replica that lags
+   */
+  private record Findings(
+      List<LockRow> visible, List<LockRow> unseen, boolean hasGuardTable, boolean readOnlyServer) {}
+
+  private final GuardTable guardTable;
+  private final boolean guardTableRequired;
+
+  /** {@code guardTableRequired} says that the application has declared a guard. */
+  LockRowCheck(GuardTable guardTable, boolean guardTableRequired) {
+    this.guardTable = guardTable;
+    this.guardTableRequired = guardTableRequired;
+  }
+
+  /**
+   * Whether this is the address of a SQL store. Asking the lease instead would disable local
+   * handoff in every store.
+   */
+  static boolean isSqlStore(String address) {
+    return SQL_STORE.matcher(address).lookingAt();
+  }
+
+  @Override
+  public void beforeRouting(Fence fence, DataSource source) throws SQLException {
+    if (fence.lockRows().isEmpty()) {
+      guardTable.beforeRouting(fence, source);
+    } else if (Replicas.needsPrimary(fence, fence.recordedRow != null || fence.lockRowsSuffice)) {
+      Replicas.onPrimary(source, connection -> recordOnPrimary(fence, connection, source));
+    }
+  }
+
+  private void recordOnPrimary(Fence fence, Connection connection, DataSource source)
+      throws SQLException {
+    SqlDialect dialect = SqlDialect.of(connection);
+    if (dialect != null && dialect.supportsSqlStore()) {
+      try (var unused = GuardTable.withAutoCommit(connection, true)) {
+        if (suffice(fence, inspect(fence, dialect, connection))) {
+          fence.lockRowsSuffice = true;
+          return;
+        }
+      }
+    }
+    guardTable.recordIfWritable(fence, connection, source);
+  }
+
+  @Override
+  public Plan recordTokens(Fence fence, FirstUse use) throws SQLException {
+    Connection connection = use.connection();
+    SqlDialect dialect = SqlDialect.of(connection);
+    if (dialect == null || !dialect.supportsSqlStore() || fence.lockRows().isEmpty()) {
+      return guardTable.recordTokens(fence, use);
+    }
+    // With auto-commit, no query takes a lock or reads a snapshot that is older than the grant.
+    try (var unused = GuardTable.withAutoCommit(connection, true)) {
+      Findings found = inspect(fence, dialect, connection);
+      boolean mayBeReplica =
+          found.readOnlyServer() || use.isRouted() || GuardTable.isReadOnlyPool(use);
+      boolean mayLag = !found.unseen().isEmpty() || (use.isRouted() && fence.lockRowsSuffice);
+      if (mayBeReplica && mayLag && !found.hasGuardTable() && fence.recordedRow == null) {
+        found = awaitGrants(fence, dialect, connection);
+      }
+      if (suffice(fence, found)) {
+        fence.lockRowsSuffice |= !mayBeReplica;
+        Access access =
+            found.readOnlyServer()
+                ? Access.REPLICA
+                : mayBeReplica ? Access.READ_ONLY : Access.WRITABLE;
+        return new Plan(access, found.visible(), false);
+      }
+      Access access = recordInGuardTable(fence, use, found);
+      if (access == Access.UNGUARDED && !found.unseen().isEmpty()) {
+        // This may be a replica that accepts writes, as those of MariaDB and MySQL do by default.
+        awaitGrants(fence, dialect, connection);
+      }
+      return new Plan(access, found.visible(), true);
+    }
+  }
+
+  private Access recordInGuardTable(Fence fence, FirstUse use, Findings found) throws SQLException {
+    try {
+      return guardTable.recordTokens(fence, use).access();
+    } catch (FencedRollbackException rejected) {
+      if (rejected.getCause() instanceof StaleTokenException stale) {
+        for (LockRow row : found.visible()) {
+          warnIfTokenIsForeign(row, stale, use.connection());
+        }
+      }
+      throw rejected;
+    }
+  }
+
+  /** A lock that is still granted has no successor in its store, so a retry would fail too. */
+  private void warnIfTokenIsForeign(LockRow row, StaleTokenException stale, Connection connection)
+      throws SQLException {
+    if (row.call.lease.name().equals(stale.lockName()) && row.isVisible(connection)) {
+      LOGGER.log(
+          Level.WARNING,
+          "Lock ''{0}'' is held, but its row in {1} has a higher token, which another lock store has"
+              + " issued. Stop the writers that use that store, then delete the row",
+          stale.lockName(),
+          guardTable.name());
+    }
+  }
+
+  /** A replica that shows a grant has the commits of all earlier holders. */
+  private Findings awaitGrants(Fence fence, SqlDialect dialect, Connection connection)
+      throws SQLException {
+    Replicas.await(
+        fence,
+        () -> showsEveryKnownGrant(fence, dialect, connection),
+        pauseMillis -> {},
+        "the read replica has not caught up with the primary, so it could return data that is older"
+            + " than the lock. If this is not a replica of the lock's database, create the guard"
+            + " table there");
+    return inspect(fence, dialect, connection);
+  }
+
+  private static boolean showsEveryKnownGrant(
+      Fence fence, SqlDialect dialect, Connection connection) throws SQLException {
+    for (LockRow row : fence.lockRows()) {
+      if (!dialect.findTables(connection, List.of(row.table())).exists(row.table())
+          || !row.isVisible(connection)) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  @Override
+  public Plan recordTokensInTransaction(Fence fence, Connection connection) throws SQLException {
+    SqlDialect dialect = SqlDialect.of(connection);
+    if (dialect == null || !dialect.supportsSqlStore() || fence.lockRows().isEmpty()) {
+      return guardTable.recordTokensInTransaction(fence, connection);
+    }
+    // The transaction began in this call, so its snapshot is not older than the grants.
+    Findings found = inspect(fence, dialect, connection);
+    boolean usesGuardTable = !suffice(fence, found);
+    if (usesGuardTable) {
+      guardTable.recordTokensInTransaction(fence, connection);
+    }
+    return new Plan(Access.WRITABLE, found.visible(), usesGuardTable);
+  }
+
+  @Override
+  public void beforeCommit(
+      Fence fence, Connection connection, Plan plan, Predicate<Fence> skipRowUpdate)
+      throws SQLException {
+    // The guard rows come first: waiting for them with a lock's row locked would delay the store.
+    if (plan.usesGuardTable()) {
+      guardTable.beforeCommit(fence, connection, plan, skipRowUpdate);
+    }
+    if (plan.lockRows().isEmpty()) {
+      return;
+    }
+    SqlDialect dialect = Objects.requireNonNull(SqlDialect.of(connection));
+    for (LockRow row : plan.lockRows()) {
+      row.lock(connection, dialect);
+    }
+    String guard = guardTable.name();
+    if (!plan.usesGuardTable() && dialect.findTables(connection, List.of(guard)).exists(guard)) {
+      // Its users may have written since this transaction read, unaware of this call's token.
+      throw fence.rejectAsRetryable(
+          "the guard table " + guard + " was created during its transaction");
+    }
+  }
+
+  /** Whether the locks' own rows are all that has to be checked. */
+  private boolean suffice(Fence fence, Findings found) {
+    return !guardTableRequired
+        && !found.hasGuardTable()
+        && found.visible().size() == fence.callChain.size();
+  }
+
+  private Findings inspect(Fence fence, SqlDialect dialect, Connection connection)
+      throws SQLException {
+    List<LockRow> rows = fence.lockRows();
+    List<String> names = new ArrayList<>(List.of(guardTable.name()));
+    rows.forEach(row -> names.add(row.table()));
+    SqlDialect.Tables tables = dialect.findTables(connection, names);
+    List<LockRow> visible = new ArrayList<>();
+    List<LockRow> unseen = new ArrayList<>();
+    for (LockRow row : rows) {
+      try {
+        if (tables.exists(row.table())) {
+          (row.isVisible(connection) ? visible : unseen).add(row);
+        }
+      } catch (SQLException error) {
+        throw row.translateSetupError(dialect, error);
+      }
+    }
+    // Otherwise the lock's own database could pass for another one after the lease was lost.
+    unseen.forEach(LockRow::requireHeldInStore);
+    return new Findings(visible, unseen, tables.exists(guardTable.name()), tables.readOnlyServer());
+  }
+}
