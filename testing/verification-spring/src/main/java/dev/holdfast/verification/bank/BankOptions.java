@@ -25,6 +25,7 @@ import picocli.CommandLine.Option;
       "Examples:",
       "  dev/chaos spring --duration 10m",
       "  dev/chaos spring --database mariadb --idle-timeout 3s",
+      "  dev/chaos spring --sql-store",
       "  dev/chaos spring --duration 10s --faults pause-before-flush --unfenced    (must fail)",
       "",
       "Exit code: 0 if all checks pass, 1 if not, 64 for wrong arguments. A failed run keeps its logs."
@@ -55,13 +56,20 @@ final class BankOptions {
       description = "One of ${COMPLETION-CANDIDATES}. Default: ${DEFAULT-VALUE}.")
   Dialect database = Dialect.POSTGRESQL;
 
+  @Option(
+      names = "--sql-store",
+      description =
+          "Keeps the locks in the database; redis-cut then cuts the lock client's connections.")
+  boolean sqlStore;
+
   @Option(names = "--ttl", paramLabel = "TIME", description = "Session TTL. Default: 2s.")
   Duration ttl = Duration.ofSeconds(2);
 
   @Option(
       names = "--idle-timeout",
       paramLabel = "TIME",
-      description = "Sets holdfast.fencing.idle-timeout. Default: off.")
+      description =
+          "Sets holdfast.fencing.idle-timeout. Default: off, or the TTL with --sql-store.")
   @Nullable Duration idleTimeout;
 
   @Option(names = "--unfenced", description = "Locks without fencing, which must lose updates.")
@@ -128,6 +136,11 @@ final class BankOptions {
     }
   }
 
+  /** Whether the database ends the transactions of a paused instance. */
+  boolean endsIdleTransactions() {
+    return idleTimeout != null || (sqlStore && !unfenced);
+  }
+
   private static void requireInRange(String option, Duration value, Duration min, Duration max) {
     if (value.compareTo(min) < 0 || value.compareTo(max) > 0) {
       throw new IllegalArgumentException(
@@ -147,10 +160,10 @@ final class BankOptions {
         .formatted(
             seed,
             DurationText.of(duration),
-            database,
+            sqlStore ? database + " with the SQL store" : database,
             DurationText.of(ttl),
             unfenced ? "unfenced" : "fenced",
-            idleTimeout == null ? "off" : DurationText.of(idleTimeout),
+            idleTimeout == null ? "default" : DurationText.of(idleTimeout),
             processes,
             threads);
   }

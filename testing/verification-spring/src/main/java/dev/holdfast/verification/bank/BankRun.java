@@ -39,7 +39,7 @@ final class BankRun {
 
   /** Runs the test, prints its statistics and returns the violations. */
   List<String> run() throws IOException, SQLException {
-    try (RedisServer redis = RedisServer.start();
+    try (RedisServer redis = options.sqlStore ? null : RedisServer.start();
         DatabaseServer server = DatabaseServer.start(options.database.program);
         Database database = new Database(options, server.jdbcUrl())) {
       database.createTables();

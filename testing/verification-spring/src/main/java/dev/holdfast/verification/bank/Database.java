@@ -60,8 +60,8 @@ final class Database implements AutoCloseable {
     if (!Poll.eventually(() -> openTransactions().isEmpty())) {
       violations.add("LEFTOVER: open transactions " + openTransactions());
     }
-    for (String table :
-        options.unfenced ? List.of("account") : List.of("account", "holdfast_guard")) {
+    String fencingTable = options.sqlStore ? "holdfast_resource" : "holdfast_guard";
+    for (String table : options.unfenced ? List.of("account") : List.of("account", fencingTable)) {
       try {
         jdbc.execute("SELECT 1 FROM " + table + " FOR UPDATE NOWAIT");
       } catch (DataAccessException e) {

@@ -150,7 +150,7 @@ final class FaultInjector {
   }
 
   private Expectation expectation(Fault fault) {
-    boolean idleTimeout = options.idleTimeout != null;
+    boolean idleTimeout = options.endsIdleTransactions();
     return switch (fault) {
       case PAUSE_BEFORE_FLUSH, REDIS_CUT, KILL, LOST_COMMIT_REPLY -> Expectation.COMMIT;
       case PAUSE_AFTER_FLUSH -> idleTimeout ? Expectation.COMMIT : Expectation.NONE;
@@ -196,14 +196,14 @@ final class FaultInjector {
     switch (fault) {
       case PAUSE, PAUSE_BEFORE_FLUSH, PAUSE_AFTER_FLUSH, PAUSE_BEFORE_COMMIT -> victim.pause();
       case KILL -> victim.kill();
-      case REDIS_CUT -> victim.redisProxy.blackHole();
+      case REDIS_CUT -> victim.storeProxy.blackHole();
       case DATABASE_CUT -> {
         victim.databaseProxy.blackHole();
         victim.resumeTransfersUpTo(client.lastId());
       }
       case LOST_COMMIT_REPLY -> {
         victim.databaseProxy.blackHole(Direction.TO_CLIENT);
-        victim.redisProxy.blackHole();
+        victim.storeProxy.blackHole();
         victim.resumeTransfersUpTo(client.lastId());
       }
     }
@@ -218,12 +218,12 @@ final class FaultInjector {
       case KILL -> victim.restart();
       case REDIS_CUT -> {
         victim.resumeTransfersUpTo(client.lastId());
-        reconnect(victim.redisProxy, random.nextBoolean());
+        reconnect(victim.storeProxy, random.nextBoolean());
       }
       case DATABASE_CUT -> reconnect(victim.databaseProxy, random.nextBoolean());
       case LOST_COMMIT_REPLY -> {
         reconnect(victim.databaseProxy, true);
-        reconnect(victim.redisProxy, false);
+        reconnect(victim.storeProxy, false);
       }
     }
   }

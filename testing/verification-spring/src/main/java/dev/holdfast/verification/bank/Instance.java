@@ -14,10 +14,11 @@ import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /**
- * One process of the bank service under test, with its own fault-injecting TCP proxies to Redis and
- * to the database.
+ * One process of the bank service under test, with its own fault-injecting TCP proxies to the lock
+ * store and to the database.
  */
 final class Instance implements AutoCloseable {
 
@@ -27,7 +28,7 @@ final class Instance implements AutoCloseable {
   private static final Duration START_TIMEOUT = Duration.ofMinutes(3);
 
   final int index;
-  final TcpProxy redisProxy;
+  final TcpProxy storeProxy;
   final TcpProxy databaseProxy;
 
   private final ChildJvm jvm;
@@ -36,11 +37,14 @@ final class Instance implements AutoCloseable {
   /** Zero while the process is down. Read by the client threads. */
   private volatile int port;
 
-  /** Starts the process; see {@link #awaitReady}. */
-  Instance(int index, BankOptions options, RedisServer store, String jdbcUrl, Path logs) {
+  /** Starts the process; see {@link #awaitReady}. Without Redis, the locks are in the database. */
+  Instance(int index, BankOptions options, @Nullable RedisServer redis, String jdbcUrl, Path logs) {
     this.index = index;
     URI server = URI.create(jdbcUrl.substring("jdbc:".length()));
-    redisProxy = TcpProxy.to(store.host(), store.port());
+    storeProxy =
+        redis == null
+            ? TcpProxy.ofBytes(server.getHost(), server.getPort())
+            : TcpProxy.to(redis.host(), redis.port());
     databaseProxy = TcpProxy.ofBytes(server.getHost(), server.getPort());
 
     Map<String, String> properties = new LinkedHashMap<>();
@@ -52,7 +56,11 @@ final class Instance implements AutoCloseable {
         "spring.datasource.url",
         jdbcUrl.replace(":" + server.getPort(), ":" + databaseProxy.port()));
     properties.put("spring.datasource.driver-class-name", BreakpointDriver.class.getName());
-    properties.put("holdfast.url", "redis://" + redisProxy.host() + ":" + redisProxy.port());
+    properties.put(
+        "holdfast.url",
+        redis == null
+            ? jdbcUrl.replace(":" + server.getPort(), ":" + storeProxy.port())
+            : "redis://" + storeProxy.host() + ":" + storeProxy.port());
     properties.put("holdfast.jdbc.initialize-schema", "always");
     properties.put("holdfast.session.ttl", DurationText.of(options.ttl));
     properties.put("holdfast.default-wait", DurationText.of(LOCK_WAIT));
@@ -119,7 +127,7 @@ final class Instance implements AutoCloseable {
 
   @Override
   public void close() {
-    try (redisProxy;
+    try (storeProxy;
         databaseProxy) {
       kill();
     }
