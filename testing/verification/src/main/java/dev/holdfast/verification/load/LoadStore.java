@@ -22,7 +22,10 @@ public enum LoadStore {
   REDLOCK(
       () -> RedisDeployment.independent("redlock", 3), "longestTtl=0s", Features.LOCKS, 1_200, 40),
   ETCD(EtcdDeployment::new, "", Features.ALL, 2_000, 300),
-  ZOOKEEPER(ZooKeeperDeployment::new, "", Features.ALL, 2_000, 300);
+  ZOOKEEPER(ZooKeeperDeployment::new, "", Features.ALL, 2_000, 300),
+  POSTGRESQL(SqlDeployment::postgres, "", Features.ALL, 2_000, 60),
+  PGBOUNCER(SqlDeployment::postgresBehindPgBouncer, "", Features.ALL, 2_000, 60),
+  MARIADB(SqlDeployment::mariadb, "", Features.ALL, 2_000, 60);
 
   /** The primitives of a store. Each level includes those before it. */
   public enum Features {
