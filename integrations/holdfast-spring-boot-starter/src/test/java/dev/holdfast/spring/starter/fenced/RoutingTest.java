@@ -224,7 +224,7 @@ class RoutingTest {
   }
 
   @ParameterizedTest
-  @EnumSource(names = "PGBOUNCER", mode = EnumSource.Mode.EXCLUDE)
+  @EnumSource
   void schemaPerTenant_isFencedInTheTenantsSchema(SchemaSwitch when) {
     String schema = secondDatabase.queryForObject("SELECT current_schema()", String.class);
     Bank.Setup setup =
