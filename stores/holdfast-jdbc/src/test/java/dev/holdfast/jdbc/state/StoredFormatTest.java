@@ -1,5 +1,6 @@
 package dev.holdfast.jdbc.state;
 
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -99,6 +100,17 @@ class StoredFormatTest {
     send.accept(new LatchRequest.CountDown(new RequestId("d2"), latch, NOW));
     send.accept(new LatchRequest.Delete(new RequestId("x"), latch, NOW));
     assertThat(text(draft)).isEqualTo("v=1\nid=w session=a-1 round=1000000 end=zero\n");
+  }
+
+  @Test
+  void latchRowThatIsFull_refusesACountdown_andKeepsItsCount() {
+    ResourceId latch = new ResourceId(ResourceKind.LATCH, "c");
+    String state = "v=1 round=1 from=1 count=5\n" + "done=0123456789abcdef.1 at=1798346722026780\n".repeat(23_000);
+    Draft draft = draft(Row.parse(RowKey.of(latch), 1, 0, state.getBytes(UTF_8)));
+    LatchRequest countDown = new LatchRequest.CountDown(new RequestId("d"), latch, 1);
+
+    assertThatThrownBy(() -> LatchRules.execute(draft, "a-1", countDown, id -> false)).isInstanceOf(RefusedChangeException.class);
+    assertThat(draft.hasChanged()).isFalse();
   }
 
   @Test
