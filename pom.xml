@@ -42,6 +42,7 @@
     <module>cli/holdfast-demo</module>
     <module>testing/holdfast-testing</module>
     <module>examples/new-spring-project</module>
+    <module>examples/database-only</module>
     <module>examples/shop</module>
     <module>examples/plain-java</module>
     <module>testing/verification</module>

@@ -1,0 +1,4 @@
+CREATE TABLE IF NOT EXISTS booking (
+  wallet TEXT NOT NULL,
+  cents BIGINT NOT NULL
+);
