@@ -90,11 +90,13 @@ final class BothLocks implements SimpleLock {
       return Optional.empty();
     }
     old = old.extend(lockAtMostFor, lockAtLeastFor).orElse(null);
-    if (old == null) {
-      return Optional.empty();
-    }
     holdfast = holdfast.extend(lockAtMostFor, lockAtLeastFor).orElse(null);
-    if (holdfast == null) {
+    if (old == null || holdfast == null) {
+      old = old == null ? null : SurvivingLock.keepAlive(name, old, lockAtMostFor, lockAtLeastFor);
+      holdfast =
+          holdfast == null
+              ? null
+              : SurvivingLock.keepAlive(name, holdfast, lockAtMostFor, lockAtLeastFor);
       return Optional.empty();
     }
     valid = false;

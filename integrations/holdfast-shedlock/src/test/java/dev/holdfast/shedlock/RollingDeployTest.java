@@ -220,6 +220,20 @@ class RollingDeployTest {
     assertThat(DATABASE.oldLockRemaining(name)).isZero();
   }
 
+  /** KeepAliveLockProvider stops at the refusal, and the job keeps running. */
+  @Test
+  void afterARefusedExtension_theOtherLockIsKeptUntilTheJobEnds() {
+    Duration atMost = Duration.ofSeconds(2);
+    SimpleLock lock = both.lock(job(LONG, Duration.ZERO)).orElseThrow();
+    client.close();
+
+    assertThat(lock.extend(atMost, Duration.ZERO)).isEmpty();
+
+    await().during(atMost.plusMillis(500)).until(() -> !DATABASE.oldLockRemaining(name).isZero());
+    lock.unlock();
+    assertThat(DATABASE.oldLockRemaining(name)).isZero();
+  }
+
   @Test
   void oldProviderCannotExtend_changesNothing() {
     LockProvider fixed = configuration -> old.lock(configuration).map(FixedLock::new);
