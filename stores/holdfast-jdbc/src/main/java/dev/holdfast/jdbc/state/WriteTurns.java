@@ -54,12 +54,14 @@ public final class WriteTurns {
 
   /** The turns count from the latest reservation, since each one invalidates earlier reads. */
   private static List<Fields> unexpired(List<Fields> history, long now) {
-    List<Fields> lines = history.stream().filter(line -> line.has(CLIENT)).toList();
-    long elapsed = now - lines.stream().mapToLong(line -> line.number("at")).max().orElse(0);
     // The absolute value also ends the turns after the clock has stepped back.
-    if (Math.abs(elapsed) >= ALL_TURNS_MICROS_MAX) {
-      return List.of();
-    }
+    List<Fields> lines =
+        history.stream()
+            .filter(
+                line ->
+                    line.has(CLIENT) && Math.abs(now - line.number("at")) < ALL_TURNS_MICROS_MAX)
+            .toList();
+    long elapsed = now - lines.stream().mapToLong(line -> line.number("at")).max().orElse(now);
     int first = 0;
     while (first < lines.size() && elapsed >= lines.get(first).number("for")) {
       elapsed -= lines.get(first++).number("for");

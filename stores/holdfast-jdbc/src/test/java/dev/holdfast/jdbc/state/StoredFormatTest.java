@@ -1,8 +1,8 @@
 package dev.holdfast.jdbc.state;
 
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.holdfast.LockView.Party;
 import dev.holdfast.spi.LatchRequest;
@@ -105,12 +105,26 @@ class StoredFormatTest {
   @Test
   void latchRowThatIsFull_refusesACountdown_andKeepsItsCount() {
     ResourceId latch = new ResourceId(ResourceKind.LATCH, "c");
-    String state = "v=1 round=1 from=1 count=5\n" + "done=0123456789abcdef.1 at=1798346722026780\n".repeat(23_000);
+    String state =
+        "v=1 round=1 from=1 count=5\n"
+            + "done=0123456789abcdef.1 at=1798346722026780\n".repeat(23_000);
     Draft draft = draft(Row.parse(RowKey.of(latch), 1, 0, state.getBytes(UTF_8)));
     LatchRequest countDown = new LatchRequest.CountDown(new RequestId("d"), latch, 1);
 
-    assertThatThrownBy(() -> LatchRules.execute(draft, "a-1", countDown, id -> false)).isInstanceOf(RefusedChangeException.class);
+    assertThatThrownBy(() -> LatchRules.execute(draft, "a-1", countDown, id -> false))
+        .isInstanceOf(RefusedChangeException.class);
     assertThat(draft.hasChanged()).isFalse();
+  }
+
+  @Test
+  void turn_expiresWithinASecond_althoughOthersKeepReserving() {
+    String state =
+        "v=1\nturn=a at=0 for=500000\nturn=b at=450000 for=500000\nturn=c at=900000 for=500000\n";
+    Row row = Row.parse(new RowKey('L', "x"), 1, 0, state.getBytes(UTF_8));
+
+    assertThat(WriteTurns.queue(row, 950_000)).containsExactly("a", "b", "c");
+    assertThat(WriteTurns.queue(row, 1_000_000)).containsExactly("b", "c");
+    assertThat(WriteTurns.queue(row, 1_900_000)).isEmpty();
   }
 
   @Test
