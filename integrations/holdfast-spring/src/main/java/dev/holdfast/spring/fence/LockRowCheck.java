@@ -190,7 +190,7 @@ final class LockRowCheck implements CommitCheck {
       row.lock(connection, dialect);
     }
     String guard = guardTable.name();
-    if (!plan.usesGuardTable() && dialect.findTables(connection, List.of(guard)).exists(guard)) {
+    if (!plan.usesGuardTable() && dialect.existsNow(connection, guard)) {
       // Its users may have written since this transaction read, unaware of this call's token.
       throw fence.rejectAsRetryable(
           "the guard table " + guard + " was created during its transaction");

@@ -247,6 +247,23 @@ enum SqlDialect {
     }
   }
 
+  /** Whether a table exists, even if it is newer than the transaction's snapshot. */
+  boolean existsNow(Connection connection, String table) throws SQLException {
+    if (this != MYSQL || connection.getMetaData().getDatabaseProductVersion().contains("MariaDB")) {
+      return findTables(connection, List.of(table)).exists(table);
+    }
+    // MySQL reads its catalog through the snapshot. A failed query leaves the transaction intact.
+    try {
+      execute(connection, "SELECT 1 FROM " + table + " WHERE 1 = 0");
+      return true;
+    } catch (SQLException error) {
+      if (isAccessError(error)) {
+        return false;
+      }
+      throw error;
+    }
+  }
+
   /** Returns a condition that is true if the table exists, and appends its parameters. */
   String existsExpression(String table, List<String> parameters) {
     throw new UnsupportedOperationException(name());
