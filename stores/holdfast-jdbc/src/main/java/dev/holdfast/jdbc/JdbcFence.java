@@ -13,6 +13,7 @@ import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
+import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -47,6 +48,8 @@ public final class JdbcFence implements AutoCloseable {
 
   private final Connection connection;
   private final List<LeaseFence> locks;
+  private final OptionalLong idleTimeoutToRestore;
+  private boolean checked;
   private boolean ended;
   private boolean closed;
 
@@ -71,7 +74,8 @@ public final class JdbcFence implements AutoCloseable {
         idleTimeout == null
             ? Collections.min(locks.stream().map(LeaseFence::sessionTtl).toList())
             : idleTimeout;
-    FenceSettings.limitIdleTime(connection, Collections.min(List.of(idle, IDLE_TIMEOUT_MAX)));
+    this.idleTimeoutToRestore =
+        FenceSettings.limitIdleTime(connection, Collections.min(List.of(idle, IDLE_TIMEOUT_MAX)));
   }
 
   /**
@@ -149,13 +153,19 @@ public final class JdbcFence implements AutoCloseable {
   public void commit() throws SQLException {
     check();
     ended = true;
-    connection.commit();
+    try {
+      connection.commit();
+    } catch (SQLException | RuntimeException failure) {
+      rollBackAfter(failure);
+      throw failure;
+    }
   }
 
   /**
    * Verifies the lease, and delays the next conflicting grant until the transaction ends. Use this
-   * instead of {@link #commit} if a framework commits. Flush its writes first, and let it commit
-   * before this fence is closed. If this method throws, it has rolled the transaction back.
+   * instead of {@link #commit} if a framework commits. Flush its writes first. Once the check has
+   * passed, ending the transaction is up to the caller. If this method throws, it has rolled the
+   * transaction back.
    *
    * @throws LockLostException if the lease has ended
    * @throws IllegalStateException if the connection leads to another database, the transaction's
@@ -175,6 +185,7 @@ public final class JdbcFence implements AutoCloseable {
       }
       // Taking the row locks may have waited.
       requireLeases();
+      checked = true;
     } catch (SQLException | RuntimeException failure) {
       rollBackAfter(failure);
       throw failure;
@@ -231,27 +242,32 @@ public final class JdbcFence implements AutoCloseable {
   }
 
   /**
-   * Rolls back whatever was not committed, and restores the connection's idle timeout. Does not
-   * close the connection or the lease. Later calls do nothing.
+   * Rolls the transaction back unless its check has passed, and restores the connection's idle
+   * timeout. Does not close the connection or the lease. Later calls do nothing.
    *
-   * @throws SQLException if that fails before the transaction has ended
+   * <p>On MariaDB and MySQL, call this after the commit but before the connection returns to its
+   * pool. Any earlier, the commit has no idle timeout; any later, the connection keeps it.
+   *
+   * @throws SQLException if a statement fails, and the transaction was not checked
    */
   @Override
   public void close() throws SQLException {
     if (closed) {
       return;
     }
-    boolean outcomeReported = ended;
+    boolean unchecked = !checked && !ended;
     closed = true;
     ended = true;
     try {
-      if (!connection.getAutoCommit()) {
+      if (unchecked && !connection.getAutoCommit()) {
         connection.rollback();
       }
-      FenceSettings.restoreIdleTime(connection);
+      if (idleTimeoutToRestore.isPresent()) {
+        FenceSettings.restoreIdleTime(connection, idleTimeoutToRestore.getAsLong());
+      }
     } catch (SQLException failure) {
       // An exception after a successful commit would invite a retry that writes twice.
-      if (!outcomeReported) {
+      if (unchecked) {
         throw failure;
       }
     }

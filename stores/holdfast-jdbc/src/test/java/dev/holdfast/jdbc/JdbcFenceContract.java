@@ -432,9 +432,29 @@ abstract class JdbcFenceContract {
       try (JdbcFence unused = JdbcFence.begin(connection, lease, Duration.ofDays(400))) {
         seen.add(new Sql(connection).text(query));
       }
+      JdbcFence outer = JdbcFence.begin(connection, lease);
+      JdbcFence inner = JdbcFence.begin(connection, lease, Duration.ofSeconds(10));
+      outer.close();
+      inner.close();
     }
     seen.add(new Sql(connection).text(query));
     assertThat(seen).containsExactly("30s", "50s", "50s");
+  }
+
+  @Test
+  void frameworkCommitsAfterTheCheck_closeNeitherRollsBackNorThrows() throws Exception {
+    try (Lease lease = first.lock(name).acquire(WAIT)) {
+      try (JdbcFence closedBeforeTheCommit = beginAndIncrement(lease)) {
+        closedBeforeTheCommit.check();
+      }
+      connection.commit();
+      try (JdbcFence closedAfterTheConnection = beginAndIncrement(lease)) {
+        closedAfterTheConnection.check();
+        connection.commit();
+        connection.close();
+      }
+    }
+    assertThat(read(observer)).isEqualTo(2);
   }
 
   @Test

@@ -1,11 +1,13 @@
 package dev.holdfast.jdbc.fence;
 
 import dev.holdfast.jdbc.table.Dialect;
+import dev.holdfast.jdbc.table.Sql;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -24,24 +26,33 @@ public final class FenceSettings {
   /**
    * Makes the server end the session if the open transaction stays idle. A shorter timeout is kept.
    * On PostgreSQL the setting ends with the transaction, so it is safe behind a pooler.
+   *
+   * @return the session's previous timeout in seconds, if it has to be restored
    */
-  public static void limitIdleTime(Connection connection, Duration idle) throws SQLException {
-    execute(
-        connection,
-        Dialect.of(connection) == Dialect.POSTGRESQL
-            ? ("SELECT set_config('%1$s', '%2$s', true)"
-                    + " WHERE current_setting('%1$s')::interval NOT BETWEEN '1ms' AND '%2$sms'")
-                .formatted("idle_in_transaction_session_timeout", Math.max(1, idle.toMillis()))
-            : ("SET @holdfast_fence_timeout = @@wait_timeout,"
-                    + " SESSION wait_timeout = CAST(LEAST(@@wait_timeout, %s) AS UNSIGNED)")
-                .formatted(seconds(idle)));
+  public static OptionalLong limitIdleTime(Connection connection, Duration idle)
+      throws SQLException {
+    if (Dialect.of(connection) == Dialect.POSTGRESQL) {
+      execute(
+          connection,
+          ("SELECT set_config('%1$s', '%2$s', true)"
+                  + " WHERE current_setting('%1$s')::interval NOT BETWEEN '1ms' AND '%2$sms'")
+              .formatted("idle_in_transaction_session_timeout", Math.max(1, idle.toMillis())));
+      return OptionalLong.empty();
+    }
+    long previous = Long.parseLong(new Sql(connection).text("SELECT @@wait_timeout"));
+    if (previous <= seconds(idle)) {
+      return OptionalLong.empty();
+    }
+    execute(connection, "SET SESSION wait_timeout = " + seconds(idle));
+    return OptionalLong.of(previous);
   }
 
-  /** Undoes {@link #limitIdleTime} after the transaction. */
-  public static void restoreIdleTime(Connection connection) throws SQLException {
-    if (Dialect.of(connection) == Dialect.MYSQL) {
-      execute(connection, "SET SESSION wait_timeout = @holdfast_fence_timeout");
-    }
+  /** Undoes {@link #limitIdleTime}. It never lowers the timeout, so fences may end in any order. */
+  public static void restoreIdleTime(Connection connection, long previous) throws SQLException {
+    execute(
+        connection,
+        "SET SESSION wait_timeout = CAST(GREATEST(@@wait_timeout, %s) AS UNSIGNED)"
+            .formatted(previous));
   }
 
   /** Lets a locking read see a row that has changed since the transaction's snapshot. */
