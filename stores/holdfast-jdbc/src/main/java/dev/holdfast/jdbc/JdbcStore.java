@@ -9,7 +9,6 @@ import dev.holdfast.jdbc.admin.Revoker;
 import dev.holdfast.jdbc.commit.Change;
 import dev.holdfast.jdbc.commit.Change.Mode;
 import dev.holdfast.jdbc.connection.Connector;
-import dev.holdfast.jdbc.connection.JdbcOptions;
 import dev.holdfast.jdbc.session.Sessions;
 import dev.holdfast.jdbc.state.Draft;
 import dev.holdfast.jdbc.state.PermitRules;
@@ -34,12 +33,12 @@ import java.util.function.Function;
 /** The SQL store. A resource is one row, which contains its holders and its queue. Thread-safe. */
 final class JdbcStore implements LockStore {
 
-  private final JdbcOptions options;
+  private final Connector connector;
   private final Sessions sessions;
   private final JdbcDoctor doctor;
 
   JdbcStore(Connector connector) {
-    options = connector.options();
+    this.connector = connector;
     sessions = new Sessions(connector);
     doctor = new JdbcDoctor(connector, sessions.changes(), sessions.listener());
   }
@@ -51,17 +50,17 @@ final class JdbcStore implements LockStore {
 
   @Override
   public String address() {
-    return options.address();
+    return connector.displayed().address();
   }
 
   @Override
   public String description() {
-    return options.description();
+    return connector.displayed().description();
   }
 
   @Override
   public Duration commandTimeout() {
-    return options.timeout();
+    return connector.options().timeout();
   }
 
   @Override

@@ -5,6 +5,7 @@ import dev.holdfast.jdbc.table.Dialect;
 import dev.holdfast.jdbc.table.Schema;
 import dev.holdfast.jdbc.table.Sql;
 import dev.holdfast.jdbc.table.Tables;
+import dev.holdfast.spi.StoreAddress;
 import dev.holdfast.spi.StoreContext;
 import dev.holdfast.store.support.Futures;
 import java.lang.System.Logger;
@@ -12,6 +13,9 @@ import java.lang.System.Logger.Level;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -36,14 +40,44 @@ public final class Connector {
   /** Set by the first connecting thread that finds the tables usable. */
   private volatile boolean verified;
 
+  /** Written by connecting threads. */
+  private volatile JdbcOptions displayed;
+
   public Connector(ConnectionSource source, JdbcOptions options, StoreContext context) {
     this.source = source;
     this.options = options;
     this.context = context;
+    displayed = options;
   }
 
   public JdbcOptions options() {
     return options;
+  }
+
+  /** Names the database in messages. A {@code DataSource} is named once it has connected. */
+  public JdbcOptions displayed() {
+    return displayed;
+  }
+
+  /** Keeps only the URL's hosts and database. */
+  private void displayUrlOf(Connection connection) throws SQLException {
+    try {
+      String url = Objects.requireNonNullElse(connection.getMetaData().getURL(), "");
+      StoreAddress address = StoreAddress.parse(url);
+      if (!address.hosts().isEmpty()) {
+        displayed =
+            new JdbcOptions(
+                new StoreAddress(
+                    address.scheme(),
+                    "",
+                    Optional.empty(),
+                    address.hosts(),
+                    address.path(),
+                    Map.of()));
+      }
+    } catch (IllegalArgumentException otherForm) {
+      // The URL of a wrapping driver or a cloud connector: the generic name remains.
+    }
   }
 
   public StoreContext context() {
@@ -79,6 +113,9 @@ public final class Connector {
     boolean usable = false;
     try {
       Tables tables = configure(connection);
+      if (displayed.usesDataSource()) {
+        displayUrlOf(connection);
+      }
       Schema schema = new Schema(tables);
       schema.verifyPrimary();
       if (!verified) {

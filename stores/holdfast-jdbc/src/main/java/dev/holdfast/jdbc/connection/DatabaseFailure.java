@@ -79,6 +79,12 @@ public final class DatabaseFailure extends RuntimeException {
     if (state.equals("53300") || TOO_MANY_CONNECTIONS_CODES.contains(code)) {
       return new DatabaseFailure("has no free connection: " + text, false, cause);
     }
+    if (state.equals("08004") && text.contains("no password was provided")) {
+      return new DatabaseFailure(
+          "needs a login; write USER:PASSWORD@HOST, or add the options user and password: " + text,
+          true,
+          cause);
+    }
     if (state.startsWith("28")) {
       return new DatabaseFailure("refused the login: " + text, true, cause);
     }

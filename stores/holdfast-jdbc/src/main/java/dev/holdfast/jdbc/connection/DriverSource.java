@@ -144,13 +144,17 @@ public final class DriverSource implements ConnectionSource {
       return;
     }
     boolean afterPassword = false;
+    int position = 0;
     for (String name : names) {
+      position++;
       if (!known.contains(name)) {
         LOGGER.log(
             Level.WARNING,
             "Neither Holdfast nor the JDBC driver lists the option {0}",
             afterPassword || !name.matches("[\\w.]+")
-                ? "after the password (in a password write '&' as %26)"
+                ? "at position "
+                    + position
+                    + " among the driver's; check its spelling, and in a password write '&' as %26"
                 : "'" + name + "'");
       }
       afterPassword |= name.toLowerCase(Locale.ROOT).contains("password");

@@ -173,7 +173,7 @@ public final class NotificationListener {
       LOGGER.log(
           Level.WARNING,
           "Waiters poll {0}, because {1}",
-          connector.options().address(),
+          connector.displayed().address(),
           pollingReason);
     }
   }

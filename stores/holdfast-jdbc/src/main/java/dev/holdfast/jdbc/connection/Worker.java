@@ -91,7 +91,7 @@ public final class Worker {
 
   /** Fails a call about the named resource with a public exception. */
   public void fail(CompletableFuture<?> call, Throwable failure, String name) {
-    call.completeExceptionally(DatabaseFailure.toPublic(failure, connector.options(), name));
+    call.completeExceptionally(DatabaseFailure.toPublic(failure, connector.displayed(), name));
   }
 
   public static DatabaseFailure closedFailure() {

@@ -82,7 +82,7 @@ public final class JdbcSession implements StoreSession {
   @Override
   public Optional<HoldfastException> unavailable(String name) {
     return Optional.ofNullable(client.changes().database().outage())
-        .map(failure -> DatabaseFailure.toPublic(failure, client.options(), name));
+        .map(failure -> DatabaseFailure.toPublic(failure, client.displayed(), name));
   }
 
   @Override

@@ -160,6 +160,10 @@ public final class Sessions {
     return connector.options();
   }
 
+  JdbcOptions displayed() {
+    return connector.displayed();
+  }
+
   TimeSource time() {
     return context.time();
   }

@@ -52,7 +52,8 @@ class SqlOperationTest {
                 .run();
         Lease lease = context.getBean(LockClient.class).lock("a").acquire(TIMEOUT)) {
       assertThat(lease.fencingToken()).isEqualTo(database.recordedToken());
-      assertThat(get(context, "health/holdfast")).contains("\"UP\"", "\"VALID\"", "jdbc:");
+      assertThat(get(context, "health/holdfast"))
+          .contains("\"UP\"", "\"VALID\"", "postgresql://127.0.0.1:");
       assertThat(get(context, "metrics/holdfast.lock.acquire")).contains("[\"jdbc\"]");
       assertThat(get(context, "locks")).contains("\"" + lease.fencingToken() + "\"");
       assertThat(get(context, "locks?name=a")).contains("\"" + lease.fencingToken() + "\"");
