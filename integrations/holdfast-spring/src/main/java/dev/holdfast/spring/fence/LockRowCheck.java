@@ -144,7 +144,7 @@ final class LockRowCheck implements CommitCheck {
         pauseMillis -> {},
         "the read replica has not caught up with the primary, so it could return data that is older"
             + " than the lock. If this is not a replica of the lock's database, create the guard"
-            + " table there");
+            + " table there, for example with holdfast.jdbc.initialize-schema=always");
     return inspect(fence, dialect, connection);
   }
 

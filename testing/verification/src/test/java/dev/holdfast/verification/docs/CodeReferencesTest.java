@@ -74,7 +74,7 @@ class CodeReferencesTest {
         Repository.files(
                 name ->
                     name.matches(
-                        "(stores/)?holdfast-(core|redis|etcd|zookeeper|guard)/src/main/.*\\.java"))
+                        "(stores/)?holdfast-(core|redis|jdbc|etcd|zookeeper|guard)/src/main/.*\\.java"))
             .stream()
             .map(Repository::read)
             .map(text -> text.replaceAll("\"\\s*\\+\\s*\"", "").replace("''", "'"))
@@ -101,6 +101,7 @@ class CodeReferencesTest {
       strings = {
         "stores/holdfast-redis/src/main/java/dev/holdfast/redis/options/RedisOptions.java",
         "stores/holdfast-etcd/src/main/java/dev/holdfast/etcd/connection/EtcdOptions.java",
+        "stores/holdfast-jdbc/src/main/java/dev/holdfast/jdbc/connection/JdbcOptions.java",
         "stores/holdfast-zookeeper/src/main/java/dev/holdfast/zookeeper/connection/ZooKeeperOptions.java"
       })
   void everyAddressOption_isInTheReference(String options) {
