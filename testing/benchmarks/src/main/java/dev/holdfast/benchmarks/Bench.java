@@ -28,7 +28,7 @@ import picocli.CommandLine.Option;
     usageHelpWidth = 100,
     description = {
       "Measures locks of several libraries side by side, on servers that it starts.",
-      "Without options: every figure of docs/performance.md, in about 30 minutes."
+      "Without options: every figure of docs/performance.md, in about 20 minutes."
     },
     footer = {
       "",
