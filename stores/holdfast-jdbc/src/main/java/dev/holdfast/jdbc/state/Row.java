@@ -16,6 +16,11 @@ public final class Row {
 
   private static final Fields FORMAT = new Fields("v=1");
 
+  // The numbers that the rules read later.
+  private static final List<String> HEADER_NUMBERS = List.of("round", "from", "count", "expires");
+  private static final List<String> ENTRY_NUMBERS = List.of("since", "pid", "round");
+  private static final List<String> HISTORY_NUMBERS = List.of("at", "for");
+
   private final RowKey key;
   private final long version;
   private final long fence;
@@ -67,23 +72,26 @@ public final class Row {
     }
     List<Entry> entries = new ArrayList<>();
     List<Fields> history = new ArrayList<>();
-    for (Fields line : lines.subList(1, lines.size())) {
-      if (line.has("session")) {
-        entries.add(parseEntry(line));
-      } else {
-        history.add(line);
-      }
-    }
-    return new Row(key, version, fence, state, lines.get(0), entries, history);
-  }
-
-  private static Entry parseEntry(Fields line) {
     try {
-      return Entry.parse(line);
+      // Parsed now, so that a damaged row fails its own calls and not those that share its commit.
+      var unused = Math.toIntExact(lines.get(0).number("permits"));
+      HEADER_NUMBERS.forEach(lines.get(0)::number);
+      for (Fields line : lines.subList(1, lines.size())) {
+        if (line.has("session")) {
+          ENTRY_NUMBERS.forEach(line::number);
+          entries.add(Entry.parse(line));
+        } else {
+          if (line.has("done") || line.has("turn")) {
+            HISTORY_NUMBERS.forEach(line::number);
+          }
+          history.add(line);
+        }
+      }
     } catch (NumberFormatException | ArithmeticException malformed) {
       throw new RefusedChangeException(
-          "its row has a malformed entry; stop its holders, then delete the row");
+          "its row has a malformed number; stop its holders, then delete the row");
     }
+    return new Row(key, version, fence, state, lines.get(0), entries, history);
   }
 
   static Row format(

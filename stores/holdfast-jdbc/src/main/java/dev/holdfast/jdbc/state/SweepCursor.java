@@ -11,7 +11,11 @@ public final class SweepCursor {
 
   /** Returns the last key that was scanned; empty at the start of the table. */
   public static byte[] get(Draft draft) {
-    return HexFormat.of().parseHex(draft.header().get(AFTER));
+    try {
+      return HexFormat.of().parseHex(draft.header().get(AFTER));
+    } catch (IllegalArgumentException damaged) {
+      return new byte[0];
+    }
   }
 
   /** Returns whether the row has changed. */

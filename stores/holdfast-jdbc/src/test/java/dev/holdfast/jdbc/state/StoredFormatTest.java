@@ -17,6 +17,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Pins the stored text, which clients of different releases share. */
 class StoredFormatTest {
@@ -125,6 +127,21 @@ class StoredFormatTest {
     assertThat(WriteTurns.queue(row, 950_000)).containsExactly("a", "b", "c");
     assertThat(WriteTurns.queue(row, 1_000_000)).containsExactly("b", "c");
     assertThat(WriteTurns.queue(row, 1_900_000)).isEmpty();
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "v=1 permits=x",
+        "v=1 count=1.5",
+        "v=1\nid=a session=b seq=",
+        "v=1\nid=a session=b pid=x",
+        "v=1\nturn=a at=x"
+      })
+  void malformedNumber_isRefusedWhenTheRowIsRead(String state) {
+    assertThatThrownBy(() -> Row.parse(new RowKey('S', "x"), 1, 0, state.getBytes(UTF_8)))
+        .isInstanceOf(RefusedChangeException.class)
+        .hasMessageContaining("malformed");
   }
 
   @Test
