@@ -37,7 +37,9 @@ class PermitsReductionTest {
   private final EtcdServer server = EtcdServer.start();
   private final TcpProxy network = TcpProxy.ofBytes("127.0.0.1", server.port());
   private final LockClient holderClient = LockClient.connect(server.uri() + "?ttl=60s");
-  private final LockClient waiterClient = LockClient.connect(server.uri() + "?ttl=60s");
+  private final TcpProxy waiterNetwork = TcpProxy.ofBytes("127.0.0.1", server.port());
+  private final LockClient waiterClient =
+      LockClient.connect("etcd://127.0.0.1:" + waiterNetwork.port() + "?ttl=60s");
   private final LockClient adminClient =
       LockClient.connect("etcd://127.0.0.1:" + network.port() + "?ttl=60s&timeout=20s");
 
@@ -52,6 +54,7 @@ class PermitsReductionTest {
     waiterClient.close();
     holderClient.close();
     network.close();
+    waiterNetwork.close();
     server.close();
   }
 
@@ -75,6 +78,8 @@ class PermitsReductionTest {
       waiters.add(waiterClient.semaphore("p").acquireAsync(2, WAIT).toCompletableFuture());
     }
     awaitKeys(105);
+    // Waiters that learn of the reduction remove themselves, and none would be left to promote.
+    waiterNetwork.blackHole(Direction.TO_CLIENT);
     network.delay(Direction.TO_CLIENT, Duration.ofSeconds(3));
     CompletableFuture<Integer> reduction =
         CompletableFuture.supplyAsync(() -> adminClient.semaphore("p").addPermits(-1));
@@ -85,6 +90,7 @@ class PermitsReductionTest {
     // remaining waiters that need more permits than are left.
     assertThat(holderClient.semaphore("p").addPermits(1)).isEqualTo(2);
     first.close();
+    waiterNetwork.heal();
     await().atMost(WAIT).until(() -> countHeld(waiters) == 1);
     network.delay(Direction.TO_CLIENT, Duration.ZERO);
 
