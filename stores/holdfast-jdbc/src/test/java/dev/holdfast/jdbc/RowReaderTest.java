@@ -5,13 +5,30 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.jdbc.state.RowKey;
 import dev.holdfast.jdbc.table.Snapshot;
+import dev.holdfast.jdbc.table.Sql;
 import dev.holdfast.testing.server.DatabaseProgram;
+import java.sql.SQLException;
 import java.util.List;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 class RowReaderTest {
+
+  @Test
+  void queryThatFailsToSerialize_isRepeated() throws SQLException {
+    try (StoreFixture database = new StoreFixture(DatabaseProgram.POSTGRESQL)) {
+      Sql sql = database.direct().sql();
+      sql.update("CREATE TEMPORARY SEQUENCE attempts");
+      sql.update(
+          "CREATE FUNCTION pg_temp.third() RETURNS int8 LANGUAGE plpgsql AS 'BEGIN"
+              + " IF nextval(''attempts'') < 3 THEN RAISE serialization_failure; END IF;"
+              + " RETURN currval(''attempts''); END'");
+
+      assertThat(sql.text("SELECT pg_temp.third()")).isEqualTo("3");
+    }
+  }
 
   /** The rows of one group commit have the same version. */
   @ParameterizedTest

@@ -23,6 +23,9 @@ public final class Sql {
   /** The parameter size above which a statement may not fit into the socket's send buffer. */
   private static final int LARGE_STATEMENT_BYTES = 4096;
 
+  private static final String SERIALIZATION_FAILURE = "40001";
+  private static final int ATTEMPTS_MAX = 10;
+
   private final Connection connection;
   private final Supplier<Scheduler.Timer> abortTimer;
 
@@ -73,7 +76,24 @@ public final class Sql {
     return execute(text, parameters, PreparedStatement::executeUpdate);
   }
 
+  /** If the database defaults to SERIALIZABLE, even a read can be rolled back; it is repeated. */
   private <T> T execute(
+      String text, Object[] parameters, SqlFunction<PreparedStatement, T> execution)
+      throws SQLException {
+    for (int attempt = 1; ; attempt++) {
+      try {
+        return executeOnce(text, parameters, execution);
+      } catch (SQLException error) {
+        if (!SERIALIZATION_FAILURE.equals(error.getSQLState())
+            || attempt == ATTEMPTS_MAX
+            || !connection.getAutoCommit()) {
+          throw error;
+        }
+      }
+    }
+  }
+
+  private <T> T executeOnce(
       String text, Object[] parameters, SqlFunction<PreparedStatement, T> execution)
       throws SQLException {
     try (PreparedStatement statement = connection.prepareStatement(text)) {
