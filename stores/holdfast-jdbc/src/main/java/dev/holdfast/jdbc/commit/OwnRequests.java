@@ -21,7 +21,7 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * This client's requests in one row, and what the engine was told about each. Events are the
+ * This client's requests in one row, and their state as the engine knows it. Events are the
  * differences between that and a committed row. Confined to the committer.
  *
  * <p>A request is recorded before the write that creates it is sent. An entry of a local session
