@@ -23,6 +23,7 @@ class EtcdClusterTest {
 
   private static final Duration TTL = Duration.ofSeconds(5);
   private static final Duration WAIT = Duration.ofSeconds(30);
+  private static final String REVOKED_AS_EXPIRED = "etcd_debugging_server_lease_expired_total";
 
   private static EtcdCluster cluster;
 
@@ -50,8 +51,9 @@ class EtcdClusterTest {
     awaitLeader();
     EtcdServer frozen = cluster.members().get(index);
     try (LockClient a = client();
-        LockClient b = client();
-        Lease held = a.lock("held").acquire(WAIT)) {
+        LockClient b = client()) {
+      Lease held = a.lock("held").acquire(WAIT);
+      long revokedBefore = frozen.raw().metric(REVOKED_AS_EXPIRED);
       frozen.pause();
       try {
         long start = System.nanoTime();
@@ -67,7 +69,11 @@ class EtcdClusterTest {
         frozen.resume();
       }
       // A former leader may wrongly report leases as expired, since it missed their renewals.
-      await().during(TTL).atMost(TTL.multipliedBy(2)).until(held::isHeld);
+      // Before 3.4.31 and 3.5.13, it can also revoke them, which no client can prevent.
+      await()
+          .during(TTL)
+          .atMost(TTL.multipliedBy(2))
+          .until(() -> held.isHeld() || frozen.raw().metric(REVOKED_AS_EXPIRED) > revokedBefore);
     }
   }
 
