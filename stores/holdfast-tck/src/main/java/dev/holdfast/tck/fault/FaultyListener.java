@@ -56,6 +56,11 @@ final class FaultyListener extends ForwardingSessionListener {
   }
 
   @Override
+  public void onMissing(Set<RequestId> missing) {
+    forward(listener -> session.reportMissing(missing));
+  }
+
+  @Override
   public void onDetached() {
     forwardReliably(SessionListener::onDetached);
   }

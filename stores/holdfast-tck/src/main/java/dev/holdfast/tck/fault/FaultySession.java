@@ -21,10 +21,12 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -69,6 +71,9 @@ final class FaultySession implements StoreSession {
   private volatile @Nullable StoreSession delegate;
 
   private volatile boolean attached;
+
+  /** Loss reports that arrived during a reattachment. Thread-safe. */
+  private final Queue<Set<RequestId>> deferredMissing = new ConcurrentLinkedQueue<>();
 
   /** Set when the session is closed or its end is reported. The listener gets no further events. */
   private volatile boolean ended;
@@ -393,6 +398,26 @@ final class FaultySession implements StoreSession {
       lostFraction = -1;
       attached = true;
       listener.onAttached(sentNanos, processChanged, missing);
+      deliverDeferredMissing();
+    }
+  }
+
+  /**
+   * Reports missing requests once the session is attached. The disconnect may have dropped the
+   * revocation that explains them, which only the reattachment repeats.
+   */
+  void reportMissing(Set<RequestId> missing) {
+    deferredMissing.add(missing);
+    deliverDeferredMissing();
+  }
+
+  private void deliverDeferredMissing() {
+    while (attached) {
+      Set<RequestId> missing = deferredMissing.poll();
+      if (missing == null) {
+        return;
+      }
+      listener.onMissing(missing);
     }
   }
 
