@@ -1,5 +1,6 @@
 package dev.holdfast.tck.latch;
 
+import static dev.holdfast.tck.fixture.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -62,7 +63,7 @@ final class LatchLossContract {
     assertThat(latch.getCount()).isZero();
     assertThat(otherClientLatch.delete()).isFalse();
     assertThat(otherClientLatch.await(Duration.ZERO)).isTrue();
-    assertThat(fixture.store().leftovers()).isEmpty();
+    await("an empty store").untilAsserted(() -> assertThat(fixture.store().leftovers()).isEmpty());
   }
 
   @Test

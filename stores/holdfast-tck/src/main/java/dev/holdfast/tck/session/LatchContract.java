@@ -60,7 +60,7 @@ final class LatchContract {
     assertThat(assertRejected(latch.countDown(latch.newId(), 7))).isEqualTo(LatchState.NONE);
     assertThat(assertRejected(latch.delete(7))).isEqualTo(LatchState.NONE);
     assertThat(fixture.store().awaiting(fixture.latch())).isZero();
-    assertThat(fixture.store().leftovers()).isEmpty();
+    awaitEmptyStore();
   }
 
   @Test
@@ -222,7 +222,7 @@ final class LatchContract {
     latch.startAwait(id);
     countDownToZero(round);
     await("the latch notification").until(() -> session.log().latchEnds().size() == 1);
-    assertThat(fixture.store().leftovers()).isEmpty();
+    awaitEmptyStore();
   }
 
   @Test
@@ -247,7 +247,7 @@ final class LatchContract {
                 assertThat(session.log().latchEnds())
                     .containsExactly(new LatchEnded(id, first, LatchEnd.DELETED)));
     assertThat(fixture.store().awaiting(fixture.latch())).isZero();
-    assertThat(fixture.store().leftovers()).isEmpty();
+    awaitEmptyStore();
     long second = latch.startRound(1);
     assertThat(second).isGreaterThan(first);
     assertThat(latch.inspect()).isEqualTo(new LatchState(second, second, 1));
@@ -314,6 +314,11 @@ final class LatchContract {
     permit.release();
     semaphoreSession.changePermits(Action.DELETE, 0);
     assertThat(latch.inspect()).isEqualTo(LatchState.NONE);
-    assertThat(fixture.store().leftovers()).isEmpty();
+    awaitEmptyStore();
+  }
+
+  /** A store may remove a subscription only after it has delivered the notification. */
+  private void awaitEmptyStore() {
+    await("an empty store").untilAsserted(() -> assertThat(fixture.store().leftovers()).isEmpty());
   }
 }
