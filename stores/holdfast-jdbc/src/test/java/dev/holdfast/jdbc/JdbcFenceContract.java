@@ -14,6 +14,7 @@ import dev.holdfast.LockClient;
 import dev.holdfast.LockLostException;
 import dev.holdfast.jdbc.state.RowKey;
 import dev.holdfast.jdbc.table.Sql;
+import dev.holdfast.testing.proxy.TcpProxy;
 import dev.holdfast.testing.server.DatabaseProgram;
 import dev.holdfast.testing.server.DatabaseServer;
 import java.sql.Connection;
@@ -153,16 +154,53 @@ abstract class JdbcFenceContract {
     }
   }
 
-  /** Ends a client's session in the database; the client learns of it at its next renewal. */
+  /** Ends a client's session in the database; the client learns of it at its next read. */
   private void endSession(LockClient client) {
     tables.run(t -> t.sessions().delete(client.status().sessions().get(0).id()));
   }
 
-  private void assertRejected(JdbcFence fence) throws SQLException {
-    assertThatThrownBy(fence::commit).isInstanceOf(LockLostException.class);
-    // A caller that ignores the exception must not be able to commit the write.
-    connection.commit();
-    assertThat(read(observer)).isZero();
+  /**
+   * A client that cannot learn of its loss before the database has rejected its commit. Any read
+   * would tell it: a renewal, a sweep, or the one that follows a notification.
+   */
+  private final class UnawareHolder implements AutoCloseable {
+    private final TcpProxy network = TcpProxy.ofBytes("127.0.0.1", server.port());
+    final LockClient client =
+        LockClient.connect(
+            tables.uriThrough(network.port()) + driverOptions + "&ttl=5m&timeout=30s");
+    private Runnable beforeNextRollback = () -> {};
+
+    /** The application's connection, for the fence. */
+    final Connection fenced =
+        StatementInterceptor.beforeRollback(connection, () -> beforeNextRollback.run());
+
+    /** Holds back all of the client's traffic until its commit has been rejected. */
+    void cutOff() {
+      network.blackHole();
+    }
+
+    void assertRejected(JdbcFence fence, Lease lease) throws SQLException {
+      List<Boolean> heldAtRollback = new ArrayList<>();
+      beforeNextRollback =
+          () -> {
+            heldAtRollback.add(lease.isHeld());
+            // After the rollback, the fence asks the store for the reason.
+            network.heal();
+          };
+      assertThatThrownBy(fence::commit).isInstanceOf(LockLostException.class);
+      assertThat(heldAtRollback).startsWith(true);
+      // A caller that ignores the exception must not be able to commit the write.
+      connection.commit();
+      assertThat(read(observer)).isZero();
+    }
+
+    @Override
+    public void close() {
+      try (network) {
+        network.heal();
+        client.close();
+      }
+    }
   }
 
   private static void assertBlocked(CompletableFuture<?> future) {
@@ -196,16 +234,17 @@ abstract class JdbcFenceContract {
   @EnumSource
   void grantBeforeTheCheck_rejectsAHolderThatIsUnaware(Isolation isolation) throws Exception {
     connection.setTransactionIsolation(isolation.level);
-    LockClient holder = client("");
-    Lease lease = holder.lock(name).acquire(WAIT);
-    try (holder;
-        JdbcFence fence = beginAndIncrement(lease)) {
-      // On PostgreSQL, the check must follow this change of the row to the grant after it.
-      enqueue(first.lock(name)).cancel(false);
-      endSession(holder);
-      second.readWriteLock(name).readLock().acquire(WAIT).close();
-      assertThat(lease.isHeld()).isTrue();
-      assertRejected(fence);
+    try (UnawareHolder holder = new UnawareHolder()) {
+      Lease lease = holder.client.lock(name).acquire(WAIT);
+      try (JdbcFence fence = JdbcFence.begin(holder.fenced, lease)) {
+        increment(connection);
+        holder.cutOff();
+        // On PostgreSQL, the check must follow this change of the row to the grant after it.
+        enqueue(first.lock(name)).cancel(false);
+        endSession(holder.client);
+        second.readWriteLock(name).readLock().acquire(WAIT).close();
+        holder.assertRejected(fence, lease);
+      }
     }
   }
 
@@ -275,7 +314,7 @@ abstract class JdbcFenceContract {
   @Tag("slow")
   void writeWaitsForACheckedRow_renewalsAndOtherNamesProceed(Isolation isolation) throws Exception {
     connection.setTransactionIsolation(isolation.level);
-    try (LockClient holder = client("&ttl=3s");
+    try (LockClient holder = client("&ttl=6s");
         Lease other = holder.lock(name + "'").acquire(WAIT)) {
       Lease lease = holder.lock(name).acquire(WAIT);
       CompletableFuture<Lease> nextThread = holder.lock(name).acquireAsync(WAIT);
@@ -307,20 +346,21 @@ abstract class JdbcFenceContract {
   void readLease_passesBesideOtherReaders_andFailsAfterAWriter(Isolation isolation)
       throws Exception {
     connection.setTransactionIsolation(isolation.level);
-    LockClient holder = client("");
-    Lease lease = holder.readWriteLock(name).readLock().acquire(WAIT);
-    try (JdbcFence fence = JdbcFence.beginReader(connection, lease)) {
-      read(connection);
-      second.readWriteLock(name).readLock().acquire(WAIT).close();
-      fence.commit();
-    }
-    try (holder;
-        JdbcFence fence = JdbcFence.beginReader(connection, lease, WAIT)) {
-      increment(connection);
-      endSession(holder);
-      second.lock(name).acquire(WAIT).close();
-      second.readWriteLock(name).readLock().acquire(WAIT).close();
-      assertRejected(fence);
+    try (UnawareHolder holder = new UnawareHolder()) {
+      Lease lease = holder.client.readWriteLock(name).readLock().acquire(WAIT);
+      try (JdbcFence fence = JdbcFence.beginReader(connection, lease)) {
+        read(connection);
+        second.readWriteLock(name).readLock().acquire(WAIT).close();
+        fence.commit();
+      }
+      try (JdbcFence fence = JdbcFence.beginReader(holder.fenced, lease, WAIT)) {
+        increment(connection);
+        holder.cutOff();
+        endSession(holder.client);
+        second.lock(name).acquire(WAIT).close();
+        second.readWriteLock(name).readLock().acquire(WAIT).close();
+        holder.assertRejected(fence, lease);
+      }
     }
   }
 
@@ -365,28 +405,32 @@ abstract class JdbcFenceContract {
 
   @Test
   void multiLock_isRejectedIfOneMemberIsLost() throws Exception {
-    LockClient holder = client("");
-    DistributedLock both = first.multiLock(holder.lock(name + "'"), first.lock(name));
-    Lease lease = both.acquire(WAIT);
-    try (JdbcFence fence = JdbcFence.begin(connection, lease)) {
-      fence.commit();
-    }
-    try (holder;
-        JdbcFence fence = beginAndIncrement(lease)) {
-      endSession(holder);
-      second.lock(name + "'").acquire(WAIT).close();
-      assertRejected(fence);
+    try (UnawareHolder holder = new UnawareHolder()) {
+      Lease lease = first.multiLock(holder.client.lock(name + "'"), first.lock(name)).acquire(WAIT);
+      try (JdbcFence fence = JdbcFence.begin(connection, lease)) {
+        fence.commit();
+      }
+      try (JdbcFence fence = JdbcFence.begin(holder.fenced, lease)) {
+        increment(connection);
+        holder.cutOff();
+        endSession(holder.client);
+        second.lock(name + "'").acquire(WAIT).close();
+        holder.assertRejected(fence, lease);
+      }
       assertThatThrownBy(lease::close).isInstanceOf(LockLostException.class);
     }
   }
 
   @Test
   void grantThatARestoreHasLost_isRejected() throws Exception {
-    LockClient holder = client("");
-    try (holder;
-        JdbcFence fence = beginAndIncrement(holder.lock(name).acquire(WAIT))) {
-      tables.deleteRow(new RowKey('L', name));
-      assertRejected(fence);
+    try (UnawareHolder holder = new UnawareHolder()) {
+      Lease lease = holder.client.lock(name).acquire(WAIT);
+      try (JdbcFence fence = JdbcFence.begin(holder.fenced, lease)) {
+        increment(connection);
+        holder.cutOff();
+        tables.deleteRow(new RowKey('L', name));
+        holder.assertRejected(fence, lease);
+      }
     }
   }
 
@@ -394,7 +438,7 @@ abstract class JdbcFenceContract {
   @ValueSource(booleans = {false, true})
   @Tag("slow")
   void idleTransaction_isEndedAfterTheTtl_whichFreesItsRows(boolean checked) throws Exception {
-    LockClient holder = client("&ttl=1s");
+    LockClient holder = client("&ttl=3s");
     try (holder) {
       JdbcFence fence = beginAndIncrement(holder.lock(name).acquire(WAIT));
       if (checked) {

@@ -95,6 +95,18 @@ final class StatementInterceptor {
         });
   }
 
+  /** Wraps a connection, so that an action runs before each of its rollbacks. */
+  static Connection beforeRollback(Connection connection, Runnable action) {
+    return proxy(
+        Connection.class,
+        (self, method, arguments) -> {
+          if (method.getName().equals("rollback")) {
+            action.run();
+          }
+          return invoke(connection, method, arguments);
+        });
+  }
+
   private Connection intercept(Connection connection) {
     // The server's end of a connection stays open while a statement is on its way.
     AtomicBoolean inFlight = new AtomicBoolean();
