@@ -18,6 +18,8 @@
 
   <properties>
     <automatic.module.name>dev.holdfast.spring.boot3</automatic.module.name>
+    <!-- The other starter is tested with Redisson 4. -->
+    <redisson.version>3.27.2</redisson.version>
   </properties>
 
   <dependencyManagement>
@@ -178,6 +180,22 @@
     <dependency>
       <groupId>org.hibernate.orm</groupId>
       <artifactId>hibernate-core</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.springframework.retry</groupId>
+      <artifactId>spring-retry</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <!-- @EnableRetry needs it. -->
+      <groupId>org.aspectj</groupId>
+      <artifactId>aspectjweaver</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.redisson</groupId>
+      <artifactId>redisson</artifactId>
       <scope>test</scope>
     </dependency>
     <dependency>
