@@ -57,14 +57,14 @@
 
     <!-- Libraries. -->
     <jspecify.version>1.0.1</jspecify.version>
-    <!-- The lowest Lettuce we support, so that no newer API slips in; see docs/decisions. -->
+    <!-- That of Spring Boot 3.5; LinkageTest checks our code against older ones. -->
     <lettuce.version>6.6.0.RELEASE</lettuce.version>
     <grpc.version>1.82.0</grpc.version>
     <zookeeper.version>3.9.6</zookeeper.version>
     <picocli.version>4.7.7</picocli.version>
     <embedded-redis.version>1.4.4</embedded-redis.version>
     <redisson.version>4.7.0</redisson.version>
-    <!-- The lowest Spring we support: it is optional for the guards. -->
+    <!-- That of Spring Boot 3.5: it is optional for the guards. -->
     <spring.version>6.2.19</spring.version>
     <!-- The two lines of Spring Boot that we support, each in its own starter. -->
     <spring-boot3.version>3.5.16</spring-boot3.version>
@@ -749,6 +749,13 @@
           </plugin>
         </plugins>
       </build>
+    </profile>
+    <profile>
+      <!-- The full run of dev/test: the Boot 3 starter with each line's own library versions. -->
+      <id>boot-lines</id>
+      <modules>
+        <module>integrations/holdfast-spring-boot3-tests</module>
+      </modules>
     </profile>
     <profile>
       <!-- A newer compiler knows more warnings: what JDK 17 says decides. -->
