@@ -93,6 +93,29 @@ public @interface Locked {
   String name() default "";
 
   /**
+   * Several names, instead of {@link #name}, which are acquired as one {@linkplain
+   * dev.holdfast.LockClient#multiLock(java.util.Collection) multi-lock}: all or none, and without
+   * deadlock in any argument order. Each is a template as for {@link #name}. An expression whose
+   * value is a collection or an array yields one name per element, as in <code>
+   * product:#{#ids}</code>. A call needs 1 to 128 different names. Read their tokens with {@link
+   * Lease#fencingToken(String)}.
+   *
+   * @return the templates
+   */
+  String[] names() default {};
+
+  /**
+   * Allows this many concurrent calls across all instances, instead of one. Each call holds a
+   * permit of the {@linkplain dev.holdfast.DistributedSemaphore semaphore} with the method's {@link
+   * #name}, which is independent of the lock with that name. An instance sets the semaphore's total
+   * when it first uses the name. Permits have no fencing token, so {@link #fenced}, {@link #names},
+   * {@link #mode}, {@link #atLeast} and a {@link Lease} parameter are rejected at startup.
+   *
+   * @return a positive number or a property placeholder; empty for a lock
+   */
+  String permits() default "";
+
+  /**
    * How long a call waits for the lock: a duration such as {@code 500ms}, {@code 5s} or {@code
    * PT5S}, or a property placeholder. With {@code 0}, the call does not wait.
    *

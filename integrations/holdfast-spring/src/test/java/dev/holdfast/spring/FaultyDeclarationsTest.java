@@ -93,6 +93,31 @@ class FaultyDeclarationsTest {
     }
   }
 
+  static class NameAndNames {
+    @Locked(name = "x", names = "y")
+    public void pay() {}
+  }
+
+  static class TypoInNames {
+    @Locked(names = {"x", "y:#{#di}"})
+    public void pay(String id) {}
+  }
+
+  static class NoPermits {
+    @Locked(name = "x", permits = "0")
+    public void pay() {}
+  }
+
+  static class FencedPermits {
+    @Locked(name = "x", permits = "2", fenced = true)
+    public void pay() {}
+  }
+
+  static class PermitWithLease {
+    @Locked(name = "x", permits = "2")
+    public void pay(Lease lease) {}
+  }
+
   @ParameterizedTest
   @CsvSource(
       delimiter = '|',
@@ -112,6 +137,11 @@ class FaultyDeclarationsTest {
         "TooShort | is shorter than atLeast 5s",
         "TwoLeases | only one Lease parameter",
         "Uninterruptible | no thread to interrupt",
+        "NameAndNames | has both name and names",
+        "TypoInNames | uses #di",
+        "NoPermits | permits is '0'",
+        "FencedPermits | cannot be combined with fenced",
+        "PermitWithLease | cannot be combined with a Lease parameter",
       })
   void invalidDeclaration_failsStartup(String bean, String message) throws Exception {
     Class<?> type = Class.forName(FaultyDeclarationsTest.class.getName() + "$" + bean);

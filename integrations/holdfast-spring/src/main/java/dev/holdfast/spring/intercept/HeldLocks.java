@@ -1,83 +1,105 @@
 package dev.holdfast.spring.intercept;
 
 import dev.holdfast.Lease;
-import dev.holdfast.LockClient;
+import dev.holdfast.ReentrantWaitException;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The locks that the calling thread holds through {@code @Locked} methods, innermost first. */
 public final class HeldLocks {
 
-  private static final ThreadLocal<@Nullable Deque<HeldLock>> HELD_LOCKS = new ThreadLocal<>();
+  private static final ThreadLocal<@Nullable Deque<Hold>> HOLDS = new ThreadLocal<>();
 
-  private record HeldLock(LockClient client, String name, boolean exclusive, Lease lease) {}
+  /** A running call, its lease, and the lease of each of its names. */
+  private record Hold(LockedCall call, Lease lease, Map<String, Lease> members) {}
 
   private HeldLocks() {}
 
   /**
-   * The innermost lease.
+   * The innermost lease of a lock.
    *
    * @return the lease; empty if the thread holds none
    */
   public static Optional<Lease> current() {
-    Deque<HeldLock> heldLocks = HELD_LOCKS.get();
-    return heldLocks == null ? Optional.empty() : Optional.of(heldLocks.getFirst().lease());
+    return Stream.ofNullable(HOLDS.get())
+        .flatMap(Deque::stream)
+        .filter(hold -> !hold.call().method().usesPermits())
+        .map(Hold::lease)
+        .findFirst();
   }
 
   static boolean isAnyHeld() {
-    return HELD_LOCKS.get() != null;
+    return HOLDS.get() != null;
   }
 
   /**
-   * Returns the lease if the thread already holds the lock, or else null.
+   * Returns the leases of those of the call's names that the thread already holds.
    *
-   * @throws dev.holdfast.ReentrantWaitException if it holds only the read lock and requests
+   * @throws ReentrantWaitException if it holds only the read lock of a name, and the call requests
    *     exclusive access
    */
-  static @Nullable Lease find(LockClient client, String name, boolean exclusive) {
-    Deque<HeldLock> heldLocks = HELD_LOCKS.get();
-    if (heldLocks == null) {
-      return null;
+  static Map<String, Lease> find(LockedCall call) {
+    Deque<Hold> holds = HOLDS.get();
+    if (holds == null) {
+      return Map.of();
     }
-    Lease readLease = null;
-    for (HeldLock heldLock : heldLocks) {
-      if (heldLock.client() == client && heldLock.name().equals(name)) {
-        if (heldLock.exclusive() || !exclusive) {
-          return heldLock.lease();
-        }
-        readLease = heldLock.lease();
+    Map<String, Lease> found = new HashMap<>();
+    for (String name : call.names()) {
+      Lease lease = find(holds, call, name);
+      if (lease != null) {
+        found.put(name, lease);
       }
     }
-    if (readLease != null) {
-      throw new dev.holdfast.ReentrantWaitException(
+    return found;
+  }
+
+  private static @Nullable Lease find(Deque<Hold> holds, LockedCall call, String name) {
+    boolean holdsReadLock = false;
+    for (Hold hold : holds) {
+      LockedMethod outer = hold.call().method();
+      Lease lease = hold.members().get(name);
+      if (lease != null
+          && hold.call().client() == call.client()
+          && outer.usesPermits() == call.method().usesPermits()) {
+        if (outer.exclusive() || !call.method().exclusive()) {
+          return lease;
+        }
+        holdsReadLock = true;
+      }
+    }
+    if (holdsReadLock) {
+      throw new ReentrantWaitException(
           "Lock '"
               + name
               + "': this thread holds the read lock and would wait for itself to acquire the"
               + " write lock; use mode WRITE in the outer method",
           name,
-          client.store(),
+          call.client().store(),
           null);
     }
     return null;
   }
 
-  static void push(LockClient client, String name, boolean exclusive, Lease lease) {
-    Deque<HeldLock> heldLocks = HELD_LOCKS.get();
-    if (heldLocks == null) {
-      heldLocks = new ArrayDeque<>(2);
-      HELD_LOCKS.set(heldLocks);
+  static void push(LockedCall call, Lease lease, Map<String, Lease> members) {
+    Deque<Hold> holds = HOLDS.get();
+    if (holds == null) {
+      holds = new ArrayDeque<>(2);
+      HOLDS.set(holds);
     }
-    heldLocks.addFirst(new HeldLock(client, name, exclusive, lease));
+    holds.addFirst(new Hold(call, lease, members));
   }
 
   static void pop() {
-    Deque<HeldLock> heldLocks = HELD_LOCKS.get();
-    if (heldLocks != null) {
-      heldLocks.removeFirst();
-      if (heldLocks.isEmpty()) {
-        HELD_LOCKS.remove();
+    Deque<Hold> holds = HOLDS.get();
+    if (holds != null) {
+      holds.removeFirst();
+      if (holds.isEmpty()) {
+        HOLDS.remove();
       }
     }
   }

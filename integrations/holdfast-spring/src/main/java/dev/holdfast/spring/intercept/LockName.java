@@ -4,8 +4,8 @@ import dev.holdfast.spring.LockedDeclarationException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.lang.reflect.Method;
-import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -30,6 +30,7 @@ import org.springframework.expression.spel.SpelNode;
 import org.springframework.expression.spel.ast.VariableReference;
 import org.springframework.expression.spel.standard.SpelExpression;
 import org.springframework.expression.spel.standard.SpelExpressionParser;
+import org.springframework.util.ObjectUtils;
 
 /** A lock name template of literal text and SpEL expressions, validated when it is parsed. */
 final class LockName {
@@ -40,14 +41,29 @@ final class LockName {
   private static final SpelExpressionParser PARSER = new SpelExpressionParser();
   private static final Pattern VARIABLE = Pattern.compile("#([A-Za-z_][A-Za-z0-9_]*)");
   private static final Pattern POSITIONAL_VARIABLE = Pattern.compile("[pa](\\d+)");
+  private static final String ELEMENT = "has an element that ";
 
   private final String template;
   private final String methodName;
   private final Method method;
   private final BeanFactory beans;
   private final List<Expression> parts;
-  private final boolean rejectAmbiguous;
+  private final Use use;
   private final AtomicBoolean warned = new AtomicBoolean();
+  private final AtomicBoolean warnedOfCollection = new AtomicBoolean();
+
+  /**
+   * Where the template is declared. This determines the treatment of collections, and of ambiguous
+   * values, which name the same lock only if all callers pass them in the same form.
+   */
+  enum Use {
+    /** In {@code name}: both are logged. */
+    SINGLE,
+    /** In the {@code name} of a fenced method: ambiguous values are rejected. */
+    SINGLE_FENCED,
+    /** In {@code names}: ambiguous values are rejected, and a collection yields several names. */
+    ONE_OF_SEVERAL
+  }
 
   /** The SpEL root object. */
   record Root(Object target, Method method, List<@Nullable Object> args, Class<?> targetClass) {}
@@ -56,17 +72,10 @@ final class LockName {
    * Parses a template.
    *
    * @param methodName the method, for messages
-   * @param rejectAmbiguous whether to reject, instead of log, values that name the same lock only
-   *     if all callers pass them in the same form, such as an unsorted set
    * @throws LockedDeclarationException if it is malformed, or refers to an unknown parameter
    */
-  LockName(
-      String template,
-      String methodName,
-      Method method,
-      BeanFactory beans,
-      boolean rejectAmbiguous) {
-    this.rejectAmbiguous = rejectAmbiguous;
+  LockName(String template, String methodName, Method method, BeanFactory beans, Use use) {
+    this.use = use;
     this.template = template;
     this.methodName = methodName;
     this.method = method;
@@ -185,9 +194,10 @@ final class LockName {
   /**
    * Evaluates the template for one call.
    *
+   * @return one name, unless the template is one of several and contains a collection
    * @throws IllegalArgumentException if a part is null or empty, or its evaluation fails
    */
-  String evaluate(Object target, @Nullable Object[] args, Class<?> targetClass) {
+  List<String> evaluate(Object target, @Nullable Object[] args, Class<?> targetClass) {
     MethodBasedEvaluationContext context =
         new MethodBasedEvaluationContext(
             new Root(target, method, Arrays.asList(args), targetClass),
@@ -195,36 +205,85 @@ final class LockName {
             args,
             PARAMETER_NAMES);
     context.setBeanResolver(new BeanFactoryResolver(beans));
-    List<String> texts = new ArrayList<>(parts.size());
+    List<String> names = List.of("");
+    boolean expanded = false;
     for (Expression part : parts) {
-      texts.add(evaluatePart(part, context));
+      Object value = valueOf(part, context);
+      Collection<?> elements = use == Use.ONE_OF_SEVERAL ? elementsOf(value) : null;
+      if (elements == null) {
+        String text = toText(part, value, context);
+        names = names.stream().map(name -> name + text).toList();
+      } else if (expanded) {
+        throw new IllegalArgumentException(
+            messagePrefix(part) + "is its second collection; use one template for each");
+      } else {
+        expanded = true;
+        String prefix = names.get(0);
+        names = elements.stream().map(it -> prefix + validate(part, ELEMENT, it)).toList();
+      }
     }
-    return String.join("", texts);
+    return names;
   }
 
-  private String evaluatePart(Expression part, MethodBasedEvaluationContext context) {
-    if (part instanceof LiteralExpression) {
-      return part.getExpressionString();
-    }
-    Object value;
+  private @Nullable Object valueOf(Expression part, MethodBasedEvaluationContext context) {
     try {
-      value = part.getValue(context);
+      return part.getValue(context);
     } catch (EvaluationException failure) {
       throw new IllegalArgumentException(
           messagePrefix(part) + "failed: " + failure.getMessage(), failure);
     }
-    NameValueValidator validator = validator(part, "");
+  }
+
+  /** Null unless the value is a collection or an array. Bytes and characters form one value. */
+  private static @Nullable Collection<?> elementsOf(@Nullable Object value) {
+    if (ObjectUtils.isArray(value) && !(value instanceof byte[] || value instanceof char[])) {
+      return Arrays.asList(ObjectUtils.toObjectArray(value));
+    }
+    return value instanceof Collection<?> elements ? elements : null;
+  }
+
+  private String toText(
+      Expression part, @Nullable Object value, MethodBasedEvaluationContext context) {
+    if (!(part instanceof SpelExpression spel)) {
+      return part.getExpressionString();
+    }
+    String text = validate(part, "", value);
+    Map<String, @Nullable Object> operands = new LinkedHashMap<>();
+    new NameOperands(new ExpressionState(context), text.contains("null"), operands::put)
+        .visit(spel.getAST(), false);
+    operands.forEach(
+        (source, operand) -> {
+          String subject = "uses " + source + ", which ";
+          validator(part, subject).checkOperand(operand, operands.values());
+          checkNoCollection(part, subject, operand);
+        });
+    return text;
+  }
+
+  private String validate(Expression part, String subject, @Nullable Object value) {
+    NameValueValidator validator = validator(part, subject);
     validator.check(value);
     String text = String.valueOf(value);
     validator.checkText(text, method.getDeclaringClass().getClassLoader());
-    Map<String, @Nullable Object> operands = new LinkedHashMap<>();
-    new NameOperands(new ExpressionState(context), text.contains("null"), operands::put)
-        .visit(((SpelExpression) part).getAST(), false);
-    operands.forEach(
-        (source, operand) ->
-            validator(part, "uses " + source + ", which ")
-                .checkOperand(operand, operands.values()));
+    checkNoCollection(part, subject, value);
     return text;
+  }
+
+  private void checkNoCollection(Expression part, String subject, @Nullable Object value) {
+    if (elementsOf(value) == null && !(value instanceof Map)) {
+      return;
+    }
+    String problem =
+        messagePrefix(part)
+            + subject
+            + "is a collection, which forms one name, so calls with overlapping collections do not"
+            + " exclude each other. To lock each element, write names = \"product:#{#ids}\"";
+    if (use == Use.ONE_OF_SEVERAL) {
+      throw new IllegalArgumentException(problem);
+    }
+    if (!warnedOfCollection.getAndSet(true)) {
+      LOGGER.log(Level.WARNING, problem);
+    }
   }
 
   private NameValueValidator validator(Expression part, String subject) {
@@ -240,7 +299,7 @@ final class LockName {
             LOGGER.log(Level.WARNING, messagePrefix(part) + subject + problem);
           }
         };
-    return new NameValueValidator(reject, rejectAmbiguous ? reject : warn);
+    return new NameValueValidator(reject, use == Use.SINGLE ? warn : reject);
   }
 
   private String messagePrefix(Expression part) {

@@ -5,12 +5,15 @@ import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
 import dev.holdfast.LockNotAcquiredException;
 import dev.holdfast.spring.fence.FencedMethod;
-import dev.holdfast.spring.intercept.LockedMethod.ResultKind;
 import dev.holdfast.spring.jpa.PersistenceContexts;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.HashMap;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
@@ -23,7 +26,8 @@ import org.springframework.aop.ProxyMethodInvocation;
  * @param target the object behind the proxy
  * @param method the parsed annotation
  * @param client the client that provides the lock
- * @param name the lock's name
+ * @param names the lock names, sorted and distinct; not empty
+ * @param reentered the leases that enclosing calls hold of these names, by name
  * @param waitFor the longest wait for the lock
  * @param nested whether this call's publisher was subscribed to from within the publisher of
  *     another {@code @Locked} method
@@ -33,16 +37,37 @@ record LockedCall(
     Object target,
     LockedMethod method,
     LockClient client,
-    String name,
+    List<String> names,
+    Map<String, Lease> reentered,
     Duration waitFor,
     boolean nested) {
 
   LockedCall asNested() {
-    return new LockedCall(invocation, target, method, client, name, waitFor, true);
+    return new LockedCall(invocation, target, method, client, names, reentered, waitFor, true);
   }
 
+  LockedCall reentering(Map<String, Lease> held) {
+    return new LockedCall(invocation, target, method, client, names, held, waitFor, nested);
+  }
+
+  LockedCall withInvocation(MethodInvocation copy) {
+    return new LockedCall(copy, target, method, client, names, reentered, waitFor, nested);
+  }
+
+  /** The lock's name, or all names of a multi-lock; for messages. */
+  String name() {
+    return String.join(", ", names);
+  }
+
+  List<String> namesToAcquire() {
+    return reentered.isEmpty()
+        ? names
+        : names.stream().filter(name -> !reentered.containsKey(name)).toList();
+  }
+
+  /** The lock of {@link #namesToAcquire}. Not for a method that uses permits. */
   DistributedLock lock() {
-    return lockWithMinimumHold().orElseGet(() -> method.lock(client, name));
+    return lockWithMinimumHold().orElseGet(() -> method.lock(client, namesToAcquire()));
   }
 
   /**
@@ -54,29 +79,68 @@ record LockedCall(
       return method
           .atLeast()
           .filter(it -> !it.isZero())
-          .map(it -> method.lock(client, name).atLeast(it));
+          .map(it -> method.lock(client, namesToAcquire()).atLeast(it));
     } catch (UnsupportedOperationException atLeastUnsupported) {
       return Optional.empty();
     }
   }
 
-  /** Invokes the method under a lease that an outer call has acquired. */
-  @Nullable Object proceedReentrant(Lease lease) throws Throwable {
+  /** Invokes the method when enclosing calls hold all of its names. */
+  @Nullable Object proceedReentrant() throws Throwable {
     // If this method is fenced (its commits check the fencing token) and the outer call is not,
     // reload the cached JPA entities: an earlier holder can still commit until the token is
     // recorded in the database.
-    return run(lease, method.fenced() != null && !FencedMethod.isFenced(lease, method.exclusive()));
+    boolean refresh =
+        method.fenced() != null
+            && !reentered.values().stream()
+                .allMatch(lease -> FencedMethod.isFenced(lease, method.exclusive()));
+    return run(CombinedLease.of(name(), reentered), reentered, refresh);
   }
 
-  private @Nullable Object run(Lease lease, boolean refresh) throws Throwable {
+  /** Invokes the method under a newly acquired lease of {@link #namesToAcquire}. */
+  @Nullable Object proceedWithNewLease(Lease lease) throws Throwable {
+    Map<String, Lease> members = membersWith(lease);
+    // Do not refresh for publishers: the method may run on any thread, whose persistence context
+    // is not the caller's.
+    boolean refresh = method.result() == ResultKind.VALUE || method.result() == ResultKind.STAGE;
+    return run(reentered.isEmpty() ? lease : CombinedLease.of(name(), members), members, refresh);
+  }
+
+  /** The lease of each of the call's names, given the lease of {@link #namesToAcquire}. */
+  Map<String, Lease> membersWith(Lease acquired) {
+    if (names.size() == 1) {
+      return Map.of(name(), acquired);
+    }
+    Map<String, Lease> members = new HashMap<>(reentered);
+    acquired.members().forEach(member -> members.put(member.name(), member));
+    return members;
+  }
+
+  /** Invokes the method with the lease as the thread's current one. */
+  private @Nullable Object run(Lease lease, Map<String, Lease> members, boolean refresh)
+      throws Throwable {
     if (invocation instanceof ProxyMethodInvocation proxied) {
       proxied.setArguments(method.withLease(invocation.getArguments(), lease));
     }
+    HeldLocks.push(this, lease, members);
+    try {
+      return runFenced(names.stream().map(members::get).iterator(), refresh);
+    } finally {
+      HeldLocks.pop();
+    }
+  }
+
+  /** Fences each lease like a nested call. The order of names prevents deadlocks on guard rows. */
+  private @Nullable Object runFenced(Iterator<Lease> leases, boolean refresh) throws Throwable {
     FencedMethod fenced = method.fenced();
-    return fenced == null
+    return fenced == null || !leases.hasNext()
         ? invokeMethod(refresh)
         : fenced.run(
-            lease, client.store(), method.exclusive(), waitFor, () -> invokeMethod(refresh));
+            leases.next(),
+            client.store(),
+            method.exclusive(),
+            waitFor,
+            () -> runFenced(leases, refresh));
   }
 
   /**
@@ -94,21 +158,6 @@ record LockedCall(
       return invocation.proceed();
     } finally {
       afterCall.run();
-    }
-  }
-
-  /**
-   * Invokes the method under a newly acquired lease, which is the thread's current one until the
-   * method returns.
-   */
-  @Nullable Object proceedWithNewLease(Lease lease) throws Throwable {
-    HeldLocks.push(client, name, method.exclusive(), lease);
-    try {
-      // Do not refresh for publishers: the method may run on any thread, whose persistence context
-      // is not the caller's.
-      return run(lease, method.result() == ResultKind.VALUE || method.result() == ResultKind.STAGE);
-    } finally {
-      HeldLocks.pop();
     }
   }
 

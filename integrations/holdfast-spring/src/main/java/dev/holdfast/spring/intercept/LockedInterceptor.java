@@ -9,6 +9,8 @@ import dev.holdfast.spring.fence.FencedMethod;
 import java.lang.reflect.Method;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
@@ -28,6 +30,7 @@ public final class LockedInterceptor implements MethodInterceptor {
   private final Supplier<LockedSettings> settings;
   private final Supplier<LockAcquirer> acquirer;
   private final OpenTransactions transactions = new OpenTransactions();
+  private final Semaphores semaphores = new Semaphores();
 
   /**
    * Creates the interceptor. Clients and settings are looked up lazily.
@@ -67,23 +70,37 @@ public final class LockedInterceptor implements MethodInterceptor {
         method.client().isEmpty()
             ? beans.getBean(LockClient.class)
             : beans.getBean(method.client(), LockClient.class);
-    String name =
-        settings.get().keyPrefix()
-            + method.name().evaluate(target, invocation.getArguments(), targetClass);
+    List<String> names = evaluateNames(method, target, invocation.getArguments(), targetClass);
     Duration wait = method.waitFor().orElseGet(() -> settings.get().defaultWait());
-    LockedCall call = new LockedCall(invocation, target, method, client, name, wait, false);
-    return switch (method.result()) {
-      case VALUE -> invokeSync(call);
-      case STAGE -> StageCalls.invoke(this, call);
-      case MONO -> ReactiveCalls.mono(this, call);
-      case FLUX -> ReactiveCalls.flux(this, call);
-    };
+    return method
+        .result()
+        .invoke(
+            this, new LockedCall(invocation, target, method, client, names, Map.of(), wait, false));
   }
 
-  private @Nullable Object invokeSync(LockedCall call) throws Throwable {
-    Lease outerLease = HeldLocks.find(call.client(), call.name(), call.method().exclusive());
-    if (outerLease != null) {
-      return call.proceedReentrant(outerLease);
+  private List<String> evaluateNames(
+      LockedMethod method, Object target, @Nullable Object[] args, Class<?> targetClass) {
+    String prefix = settings.get().keyPrefix();
+    List<String> names =
+        method.names().stream()
+            .flatMap(template -> template.evaluate(target, args, targetClass).stream())
+            .map(name -> prefix + name)
+            .distinct()
+            .sorted()
+            .toList();
+    if (names.isEmpty()) {
+      throw new IllegalArgumentException(
+          "%s: the collections in the names %s are empty, so there is nothing to lock"
+              .formatted(method.methodName(), method.names()));
+    }
+    return names;
+  }
+
+  /** Runs a method whose work ends when it returns. */
+  @Nullable Object invokeSync(LockedCall requested) throws Throwable {
+    LockedCall call = requested.reentering(HeldLocks.find(requested));
+    if (call.namesToAcquire().isEmpty()) {
+      return call.proceedReentrant();
     }
     Optional<Lease> acquired = acquire(call);
     if (acquired.isEmpty()) {
@@ -120,7 +137,9 @@ public final class LockedInterceptor implements MethodInterceptor {
       transactions.check(call);
     }
     try {
-      return acquirer.get().tryAcquire(call.client(), call.lock(), call.waitFor());
+      return call.method().usesPermits()
+          ? semaphores.tryAcquire(call, acquirer.get())
+          : acquirer.get().tryAcquire(call.client(), call.lock(), call.waitFor());
     } catch (InterruptedException interrupted) {
       if (Arrays.asList(call.invocation().getMethod().getExceptionTypes())
           .contains(InterruptedException.class)) {
@@ -133,6 +152,13 @@ public final class LockedInterceptor implements MethodInterceptor {
       cancelled.initCause(interrupted);
       throw cancelled;
     }
+  }
+
+  /** Requests the call's lock or permit without blocking, as {@code acquireAsync} does. */
+  CompletableFuture<Lease> acquireAsync(LockedCall call) {
+    return call.method().usesPermits()
+        ? semaphores.acquireAsync(call)
+        : call.lock().acquireAsync(call.waitFor());
   }
 
   LockAcquirer acquirer() {
@@ -152,7 +178,7 @@ public final class LockedInterceptor implements MethodInterceptor {
         lease,
         call.client().store(),
         call.nested() || HeldLocks.isAnyHeld(),
-        call.method().result() == LockedMethod.ResultKind.VALUE);
+        call.method().result() == ResultKind.VALUE);
   }
 
   static @Nullable Object handleBusy(LockedCall call) throws Throwable {
@@ -162,8 +188,7 @@ public final class LockedInterceptor implements MethodInterceptor {
           ? Optional.empty()
           : null;
     }
-    LockNotAcquiredException failure =
-        Releases.notAcquired(call.client(), call.name(), call.waitFor());
+    LockNotAcquiredException failure = BusyLocks.notAcquired(call);
     if (fallback == null) {
       throw failure;
     }

@@ -7,6 +7,7 @@ import dev.holdfast.spring.Locked.OnLost;
 import dev.holdfast.spring.fence.FencedMethod;
 import java.lang.reflect.Method;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -14,7 +15,8 @@ import org.jspecify.annotations.Nullable;
  * The parsed and validated {@code @Locked} annotation of one method.
  *
  * @param methodName the method, for messages
- * @param name the lock name template
+ * @param names the lock name templates
+ * @param permits the total of the semaphore that the method uses instead of a lock; 0 for a lock
  * @param waitFor how long to wait; empty for the default
  * @param lease the fixed lease time; empty for a lease that is renewed
  * @param atLeast the minimum hold time; empty if none is declared
@@ -33,7 +35,8 @@ import org.jspecify.annotations.Nullable;
  */
 record LockedMethod(
     String methodName,
-    LockName name,
+    List<LockName> names,
+    int permits,
     Optional<Duration> waitFor,
     Optional<Duration> lease,
     Optional<Duration> atLeast,
@@ -49,26 +52,21 @@ record LockedMethod(
     String client,
     @Nullable FencedMethod fenced) {
 
-  /** The kind of return type, which determines when the lock is released. */
-  enum ResultKind {
-    /** Released when the method returns. */
-    VALUE,
-    /** Released when the returned stage completes. */
-    STAGE,
-    /** Acquired for each subscription, and released when it ends. */
-    MONO,
-    /** Like {@link #MONO}. */
-    FLUX
+  boolean usesPermits() {
+    return permits > 0;
   }
 
   boolean exclusive() {
     return mode != Mode.READ;
   }
 
-  /** Returns the lock, configured with this method's options. */
-  DistributedLock lock(LockClient locks, String lockName) {
-    DistributedLock lock =
-        exclusive() ? locks.lock(lockName) : locks.readWriteLock(lockName).readLock();
+  /** Returns the lock, or the multi-lock of several names, with this method's options. */
+  DistributedLock lock(LockClient locks, List<String> lockNames) {
+    List<DistributedLock> members =
+        lockNames.stream()
+            .map(name -> exclusive() ? locks.lock(name) : locks.readWriteLock(name).readLock())
+            .toList();
+    DistributedLock lock = members.size() == 1 ? members.get(0) : locks.multiLock(members);
     if (fair) {
       lock = lock.fair();
     }

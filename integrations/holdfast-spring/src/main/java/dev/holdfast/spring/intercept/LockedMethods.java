@@ -9,27 +9,24 @@ import dev.holdfast.spring.Locked.OnLost;
 import dev.holdfast.spring.LockedDeclarationException;
 import dev.holdfast.spring.fence.FencedMethod;
 import dev.holdfast.spring.fence.Fencing;
-import dev.holdfast.spring.intercept.LockedMethod.ResultKind;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Future;
 import java.util.function.Supplier;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.aop.support.AopUtils;
 import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.config.ConfigurableBeanFactory;
 import org.springframework.core.MethodClassKey;
-import org.springframework.core.ReactiveAdapterRegistry;
 import org.springframework.core.annotation.AnnotatedElementUtils;
-import org.springframework.scheduling.annotation.Async;
 import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
@@ -37,6 +34,8 @@ import org.springframework.util.function.SingletonSupplier;
 
 /** Finds, parses and validates the annotations of methods, and caches the results. */
 public final class LockedMethods {
+
+  private static final Pattern POSITIVE_NUMBER = Pattern.compile("0*[1-9][0-9]{0,8}");
 
   private final ConfigurableBeanFactory beans;
   private final Supplier<Fencing> fencing;
@@ -94,7 +93,7 @@ public final class LockedMethods {
         AnnotatedElementUtils.hasAnnotation(method, Scheduled.class)
             || AnnotatedElementUtils.hasAnnotation(
                 method, org.springframework.scheduling.annotation.Schedules.class);
-    ResultKind result = resultKind(method, methodName);
+    ResultKind result = ResultKind.of(method, methodName);
     boolean skip = locked.ifBusy() == IfBusy.SKIP || (locked.ifBusy() == IfBusy.AUTO && scheduled);
     Class<?> type = method.getReturnType();
     if (skip && type.isPrimitive() && type != void.class) {
@@ -129,12 +128,8 @@ public final class LockedMethods {
     }
     return new LockedMethod(
         methodName,
-        new LockName(
-            resolvePlaceholders(locked.name(), methodName),
-            methodName,
-            method,
-            beans,
-            locked.fenced()),
+        parseNames(locked, method, methodName),
+        parsePermits(locked, method, methodName),
         wait.isEmpty() && scheduled ? Optional.of(Duration.ZERO) : wait,
         lease,
         atLeast,
@@ -149,6 +144,48 @@ public final class LockedMethods {
         result,
         locked.client(),
         locked.fenced() ? createFencedMethod(method, targetClass, result) : null);
+  }
+
+  private List<LockName> parseNames(Locked locked, Method method, String methodName) {
+    boolean several = locked.names().length > 0;
+    if (several && !locked.name().isEmpty()) {
+      throw new LockedDeclarationException(
+          methodName + ": @Locked has both name and names; list all of them in names");
+    }
+    LockName.Use use =
+        several
+            ? LockName.Use.ONE_OF_SEVERAL
+            : locked.fenced() ? LockName.Use.SINGLE_FENCED : LockName.Use.SINGLE;
+    return (several ? Arrays.stream(locked.names()) : Stream.of(locked.name()))
+        .map(
+            it -> new LockName(resolvePlaceholders(it, methodName), methodName, method, beans, use))
+        .toList();
+  }
+
+  private int parsePermits(Locked locked, Method method, String methodName) {
+    if (locked.permits().isEmpty()) {
+      return 0;
+    }
+    String text = resolvePlaceholders(locked.permits(), methodName).strip();
+    if (!POSITIVE_NUMBER.matcher(text).matches()) {
+      throw new LockedDeclarationException(
+          methodName + ": permits is '" + text + "'; use a number from 1 to 999999999");
+    }
+    Stream.of(
+            Map.entry("fenced", locked.fenced()),
+            Map.entry("names", locked.names().length > 0),
+            Map.entry("mode", locked.mode() != Locked.Mode.EXCLUSIVE),
+            Map.entry("atLeast", !locked.atLeast().isEmpty()),
+            Map.entry("a Lease parameter", leaseParameter(method, methodName) >= 0))
+        .filter(Map.Entry::getValue)
+        .findFirst()
+        .ifPresent(
+            option -> {
+              throw new LockedDeclarationException(
+                  "%s: permits cannot be combined with %s, which needs a lock"
+                      .formatted(methodName, option.getKey()));
+            });
+    return Integer.parseInt(text);
   }
 
   private FencedMethod createFencedMethod(Method method, Class<?> targetClass, ResultKind result) {
@@ -174,48 +211,6 @@ public final class LockedMethods {
         + Arrays.stream(method.getParameterTypes())
             .map(Class::getSimpleName)
             .collect(Collectors.joining(", ", "(", ")"));
-  }
-
-  private static ResultKind resultKind(Method method, String methodName) {
-    Class<?> type = method.getReturnType();
-    if (Arrays.stream(method.getParameterTypes())
-        .anyMatch(it -> it.getName().equals("kotlin.coroutines.Continuation"))) {
-      throw new LockedDeclarationException(
-          methodName
-              + ": @Locked does not support a suspend function, whose work continues after"
-              + " it returns; call the lock's acquireAsync inside it");
-    }
-    if (CompletionStage.class.isAssignableFrom(type)) {
-      if (!type.isAssignableFrom(CompletableFuture.class)) {
-        throw new LockedDeclarationException(
-            methodName
-                + ": return a CompletionStage or a CompletableFuture, not a "
-                + type.getName());
-      }
-      return ResultKind.STAGE;
-    }
-    if (Future.class.isAssignableFrom(type)) {
-      if (AnnotatedElementUtils.hasAnnotation(method, Async.class)) {
-        return ResultKind.STAGE;
-      }
-      throw new LockedDeclarationException(
-          methodName
-              + ": a "
-              + type.getSimpleName()
-              + " has no completion callback; return a CompletableFuture");
-    }
-    if (type.getName().equals("reactor.core.publisher.Mono")) {
-      return ResultKind.MONO;
-    }
-    if (type.getName().equals("reactor.core.publisher.Flux")) {
-      return ResultKind.FLUX;
-    }
-    if (type != Object.class
-        && ReactiveAdapterRegistry.getSharedInstance().getAdapter(type) != null) {
-      throw new LockedDeclarationException(
-          methodName + ": return a Mono or a Flux; " + type.getName() + " is not supported");
-    }
-    return ResultKind.VALUE;
   }
 
   private static int leaseParameter(Method method, String methodName) {

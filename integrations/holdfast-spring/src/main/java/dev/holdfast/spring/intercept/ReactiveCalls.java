@@ -146,7 +146,7 @@ final class ReactiveCalls {
     return Mono.fromCallable(
         () -> {
           interceptor.refuseIfStopping(call);
-          return new LeaseRequest(call.lock().acquireAsync(call.waitFor()));
+          return new LeaseRequest(interceptor.acquireAsync(call));
         });
   }
 
@@ -158,15 +158,7 @@ final class ReactiveCalls {
         call.invocation() instanceof ProxyMethodInvocation proxied
             ? proxied.invocableClone(call.invocation().getArguments().clone())
             : call.invocation();
-    LockedCall subscriptionCall =
-        new LockedCall(
-            invocation,
-            call.target(),
-            call.method(),
-            call.client(),
-            call.name(),
-            call.waitFor(),
-            call.nested());
+    LockedCall subscriptionCall = call.withInvocation(invocation);
     try {
       interceptor.begin(call, lease);
       Object publisher = subscriptionCall.proceedWithNewLease(lease);

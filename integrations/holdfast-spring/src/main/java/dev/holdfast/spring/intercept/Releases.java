@@ -1,28 +1,18 @@
 package dev.holdfast.spring.intercept;
 
 import dev.holdfast.Lease;
-import dev.holdfast.LockClient;
 import dev.holdfast.LockLostException;
-import dev.holdfast.LockNotAcquiredException;
-import dev.holdfast.LockView;
-import dev.holdfast.QueueHead;
 import dev.holdfast.ReleaseUnknownException;
 import dev.holdfast.RevokeMode;
-import dev.holdfast.spi.DurationText;
 import dev.holdfast.spring.Locked.OnLost;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Releases the lease at the end of a {@code @Locked} call, and builds the exception for a busy
- * lock.
- */
+/** Releases the lease at the end of a {@code @Locked} call. */
 final class Releases {
 
   private static final Logger LOGGER = System.getLogger(Releases.class.getName());
@@ -118,7 +108,9 @@ final class Releases {
   private static void cancelMinimumHold(LockedCall call, Lease lease) {
     closeQuietly(lease);
     try {
-      call.client().revoke(lease.name(), lease.fencingToken(), RevokeMode.FORCE, Duration.ZERO);
+      for (String name : call.namesToAcquire()) {
+        call.client().revoke(name, lease.fencingToken(name), RevokeMode.FORCE, Duration.ZERO);
+      }
     } catch (InterruptedException interrupted) {
       Thread.currentThread().interrupt();
     } catch (RuntimeException failure) {
@@ -132,55 +124,5 @@ final class Releases {
     } catch (LockLostException | ReleaseUnknownException failure) {
       LOGGER.log(Level.WARNING, failure.getMessage());
     }
-  }
-
-  static LockNotAcquiredException notAcquired(LockClient client, String name, Duration wait) {
-    Optional<QueueHead> head = queryQuietly(() -> client.lock(name).tryInspectHead());
-    String message = busyMessage(name, wait, head);
-    LockView view = head.map(QueueHead::view).orElse(null);
-    if (view == null || head.orElseThrow().isComplete()) {
-      return new LockNotAcquiredException(message, name, client.store(), view);
-    }
-    return new LockNotAcquiredException(
-        message,
-        name,
-        client.store(),
-        view,
-        () -> queryQuietly(() -> Optional.of(client.lock(name).inspect())));
-  }
-
-  private static <T> Optional<T> queryQuietly(Supplier<Optional<T>> query) {
-    try {
-      return query.get();
-    } catch (RuntimeException failure) {
-      LOGGER.log(Level.DEBUG, "Cannot determine the lock's holder", failure);
-      return Optional.empty();
-    }
-  }
-
-  private static String busyMessage(String name, Duration wait, Optional<QueueHead> head) {
-    return "Lock '"
-        + name
-        + "' was not acquired within "
-        + DurationText.of(wait)
-        + ": "
-        + head.map(queueHead -> describeHolders(queueHead) + describeWaiters(queueHead))
-            .orElse("its holder is unknown")
-        + ". Wait longer, skip the call, or inspect the holder";
-  }
-
-  private static String describeHolders(QueueHead head) {
-    if (head.view().holders().isEmpty()) {
-      return "its holder is unknown";
-    }
-    return head.holders() == 1
-        ? "it is held by " + head.view().holders().get(0).party()
-        : "it has " + (head.holdersCounted() ? "" : "at least ") + head.holders() + " holders";
-  }
-
-  private static String describeWaiters(QueueHead head) {
-    return head.waiters() == 0
-        ? ""
-        : (head.holdersCounted() ? ", " : ", at most ") + head.waiters() + " waiting";
   }
 }

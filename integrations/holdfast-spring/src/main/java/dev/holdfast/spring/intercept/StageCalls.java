@@ -18,7 +18,7 @@ final class StageCalls {
   // The future is returned to the method's caller.
   @SuppressWarnings("FutureReturnValueIgnored")
   static @Nullable Object invoke(LockedInterceptor interceptor, LockedCall call) throws Throwable {
-    if (HeldLocks.find(call.client(), call.name(), call.method().exclusive()) != null) {
+    if (!HeldLocks.find(call).isEmpty()) {
       throw new ReentrantWaitException(
           call.method().methodName()
               + ": this thread holds '"

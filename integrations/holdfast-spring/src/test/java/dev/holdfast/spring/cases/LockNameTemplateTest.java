@@ -194,8 +194,26 @@ class LockNameTemplateTest {
           Warnings warnings = new Warnings("intercept.LockName")) {
         Named named = context.getBean(Named.class);
         assertThat(List.of(named.object(part), named.object(part))).containsOnly("order:" + part);
-        assertThat(warnings.texts()).singleElement().asString().contains("#{#id}");
+        assertThat(warnings.texts())
+            .filteredOn(text -> !text.contains("is a collection"))
+            .singleElement()
+            .asString()
+            .contains("#{#id}");
       }
+    }
+  }
+
+  @Test
+  void collectionInASingleName_isUsedUnchanged_andLoggedOnce() {
+    try (var context = TestApplication.start(STORE, Named.class);
+        Warnings warnings = new Warnings("intercept.LockName")) {
+      Named named = context.getBean(Named.class);
+      assertThat(named.object(List.of(1))).isEqualTo("order:[1]");
+      assertThat(named.object(List.of(1, 2))).isEqualTo("order:[1, 2]");
+      assertThat(named.concatenated(new int[] {7, 8})).isEqualTo("order:7,8");
+      assertThat(warnings.texts())
+          .hasSize(2)
+          .allSatisfy(text -> assertThat(text).contains("is a collection", "write names ="));
     }
   }
 

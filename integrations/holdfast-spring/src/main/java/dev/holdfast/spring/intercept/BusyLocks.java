@@ -1,0 +1,92 @@
+package dev.holdfast.spring.intercept;
+
+import dev.holdfast.LockClient;
+import dev.holdfast.LockNotAcquiredException;
+import dev.holdfast.LockView;
+import dev.holdfast.QueueHead;
+import dev.holdfast.spi.DurationText;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Supplier;
+
+/** Builds the exception for a call whose lock stayed busy. Queries the store for the holder. */
+final class BusyLocks {
+
+  private static final Logger LOGGER = System.getLogger(BusyLocks.class.getName());
+
+  /** Limits the queries that search a multi-lock for its busy member. */
+  private static final int MAX_INSPECTED = 4;
+
+  private BusyLocks() {}
+
+  static LockNotAcquiredException notAcquired(LockedCall call) {
+    LockClient client = call.client();
+    List<String> names = call.namesToAcquire();
+    if (call.method().usesPermits()) {
+      String message =
+          "No permit of semaphore '%s' became free within %s: at most %d calls run at once"
+              .formatted(call.name(), DurationText.of(call.waitFor()), call.method().permits());
+      return new LockNotAcquiredException(message, call.name(), client.store(), null);
+    }
+    for (String name : names.subList(0, Math.min(names.size(), MAX_INSPECTED))) {
+      Optional<QueueHead> head = queryQuietly(() -> client.lock(name).tryInspectHead());
+      if (names.size() == 1 || head.filter(it -> it.holders() > 0).isPresent()) {
+        return notAcquired(client, name, call.waitFor(), head);
+      }
+    }
+    return notAcquired(client, call.name(), call.waitFor(), Optional.empty());
+  }
+
+  private static LockNotAcquiredException notAcquired(
+      LockClient client, String name, Duration wait, Optional<QueueHead> head) {
+    String message = busyMessage(name, wait, head);
+    LockView view = head.map(QueueHead::view).orElse(null);
+    if (view == null || head.orElseThrow().isComplete()) {
+      return new LockNotAcquiredException(message, name, client.store(), view);
+    }
+    return new LockNotAcquiredException(
+        message,
+        name,
+        client.store(),
+        view,
+        () -> queryQuietly(() -> Optional.of(client.lock(name).inspect())));
+  }
+
+  private static <T> Optional<T> queryQuietly(Supplier<Optional<T>> query) {
+    try {
+      return query.get();
+    } catch (RuntimeException failure) {
+      LOGGER.log(Level.DEBUG, "Cannot determine the lock's holder", failure);
+      return Optional.empty();
+    }
+  }
+
+  private static String busyMessage(String name, Duration wait, Optional<QueueHead> head) {
+    return "Lock '"
+        + name
+        + "' was not acquired within "
+        + DurationText.of(wait)
+        + ": "
+        + head.map(queueHead -> describeHolders(queueHead) + describeWaiters(queueHead))
+            .orElse("its holder is unknown")
+        + ". Wait longer, skip the call, or inspect the holder";
+  }
+
+  private static String describeHolders(QueueHead head) {
+    if (head.view().holders().isEmpty()) {
+      return "its holder is unknown";
+    }
+    return head.holders() == 1
+        ? "it is held by " + head.view().holders().get(0).party()
+        : "it has " + (head.holdersCounted() ? "" : "at least ") + head.holders() + " holders";
+  }
+
+  private static String describeWaiters(QueueHead head) {
+    return head.waiters() == 0
+        ? ""
+        : (head.holdersCounted() ? ", " : ", at most ") + head.waiters() + " waiting";
+  }
+}

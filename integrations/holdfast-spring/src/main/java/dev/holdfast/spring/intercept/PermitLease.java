@@ -1,0 +1,77 @@
+package dev.holdfast.spring.intercept;
+
+import dev.holdfast.Lease;
+import dev.holdfast.LossReason;
+import dev.holdfast.Permits;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * Presents a permit as a lease without locks or tokens, so that all kinds of {@code @Locked} calls
+ * track and release it as they do a lock. The annotated method never sees it.
+ */
+final class PermitLease implements Lease {
+
+  private final Permits permit;
+
+  PermitLease(Permits permit) {
+    this.permit = permit;
+  }
+
+  @Override
+  public String name() {
+    return permit.name();
+  }
+
+  @Override
+  public long fencingToken() {
+    throw new UnsupportedOperationException("A permit has no fencing token");
+  }
+
+  @Override
+  public List<Lease> members() {
+    return List.of();
+  }
+
+  @Override
+  public boolean isHeld() {
+    return permit.isHeld();
+  }
+
+  @Override
+  public Duration remaining() {
+    return permit.remaining();
+  }
+
+  @Override
+  public void requireRemaining(Duration atLeast) {
+    permit.requireRemaining(atLeast);
+  }
+
+  @Override
+  public void onLost(Runnable listener) {
+    permit.onLost(listener);
+  }
+
+  @Override
+  public Optional<LossReason> lossReason() {
+    return permit.lossReason();
+  }
+
+  @Override
+  public boolean closeAfter(Duration time) {
+    throw new UnsupportedOperationException("The release of a permit cannot be delayed");
+  }
+
+  @Override
+  public void close() {
+    permit.close();
+  }
+
+  @Override
+  public CompletableFuture<Void> closeAsync() {
+    return permit.closeAsync();
+  }
+}

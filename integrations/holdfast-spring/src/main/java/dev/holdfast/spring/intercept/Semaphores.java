@@ -1,0 +1,176 @@
+package dev.holdfast.spring.intercept;
+
+import dev.holdfast.ClientOverloadedException;
+import dev.holdfast.DistributedSemaphore;
+import dev.holdfast.Lease;
+import dev.holdfast.LockClient;
+import dev.holdfast.Permits;
+import dev.holdfast.PermitsNotSetException;
+import dev.holdfast.spring.LockedDeclarationException;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import org.springframework.scheduling.concurrent.CustomizableThreadFactory;
+
+/**
+ * Acquires the permits of {@code @Locked(permits = ...)} calls. The total is kept in the store, and
+ * is set to the declared number at this process's first use of a name, or if it has disappeared.
+ * Thread-safe.
+ */
+final class Semaphores {
+
+  private static final Logger LOGGER = System.getLogger(Semaphores.class.getName());
+  private static final int MAX_REMEMBERED = 10_000;
+  private static final int MAX_QUEUED = 10_000;
+  private static final Duration RESIZE_WAIT = Duration.ofSeconds(10);
+
+  private record Key(LockClient client, String name) {}
+
+  /** The totals that this process has set or verified. Emptied when it is full. */
+  private final Map<Key, Integer> totals = new ConcurrentHashMap<>();
+
+  /** Sets totals for callers that must not block. Its threads end when they are idle. */
+  private final ThreadPoolExecutor initializer;
+
+  Semaphores() {
+    var threads = new CustomizableThreadFactory("holdfast-permits-");
+    threads.setDaemon(true);
+    initializer =
+        new ThreadPoolExecutor(
+            4, 4, 1, TimeUnit.SECONDS, new LinkedBlockingQueue<>(MAX_QUEUED), threads);
+    initializer.allowCoreThreadTimeOut(true);
+  }
+
+  /** Waits for a permit; returns empty if none became free. */
+  Optional<Lease> tryAcquire(LockedCall call, LockAcquirer observer) throws InterruptedException {
+    CompletableFuture<Lease> outcome = new CompletableFuture<>();
+    var unused = observer.observe(call.client(), call.name(), outcome, null);
+    try {
+      Optional<Lease> lease = tryAcquire(call).map(PermitLease::new);
+      lease.ifPresentOrElse(
+          outcome::complete, () -> outcome.completeExceptionally(BusyLocks.notAcquired(call)));
+      return lease;
+    } catch (InterruptedException | RuntimeException failure) {
+      outcome.completeExceptionally(failure);
+      throw failure;
+    }
+  }
+
+  private Optional<Permits> tryAcquire(LockedCall call) throws InterruptedException {
+    if (isInitialized(call)) {
+      try {
+        return semaphore(call).tryAcquire(1, call.waitFor());
+      } catch (PermitsNotSetException deleted) {
+        LOGGER.log(Level.DEBUG, "The total has disappeared from the store", deleted);
+      }
+    }
+    initialize(call);
+    return semaphore(call).tryAcquire(1, call.waitFor());
+  }
+
+  /** Requests a permit without blocking. Cancelling the future withdraws the request. */
+  CompletableFuture<Lease> acquireAsync(LockedCall call) {
+    CompletableFuture<Lease> result = new CompletableFuture<>();
+    if (isInitialized(call)) {
+      request(call, result, true);
+    } else {
+      initializeAndRequest(call, result);
+    }
+    return result;
+  }
+
+  private void request(LockedCall call, CompletableFuture<Lease> result, boolean mayInitialize) {
+    CompletableFuture<Permits> request = semaphore(call).acquireAsync(1, call.waitFor());
+    var unusedWithdrawal = result.whenComplete((lease, failure) -> request.cancel(true));
+    var unused =
+        request.whenComplete(
+            (permit, failure) -> {
+              if (failure == null) {
+                if (!result.complete(new PermitLease(permit))) {
+                  var unusedRelease = permit.closeAsync();
+                }
+              } else if (mayInitialize && failure instanceof PermitsNotSetException) {
+                initializeAndRequest(call, result);
+              } else {
+                result.completeExceptionally(failure);
+              }
+            });
+  }
+
+  private void initializeAndRequest(LockedCall call, CompletableFuture<Lease> result) {
+    try {
+      initializer.execute(
+          () -> {
+            try {
+              if (!result.isDone()) {
+                initialize(call);
+                request(call, result, false);
+              }
+            } catch (InterruptedException | RuntimeException failure) {
+              result.completeExceptionally(failure);
+            }
+          });
+    } catch (RejectedExecutionException full) {
+      result.completeExceptionally(
+          new ClientOverloadedException(
+              "Cannot use semaphore '%s': %d calls wait for their totals to be set"
+                  .formatted(call.name(), MAX_QUEUED),
+              call.name(),
+              call.client().store(),
+              full));
+    }
+  }
+
+  private boolean isInitialized(LockedCall call) {
+    Integer total = totals.get(new Key(call.client(), call.name()));
+    if (total != null && total != call.method().permits()) {
+      throw new LockedDeclarationException(
+          "%s declares %d permits for '%s', and another method declares %d; use one number"
+              .formatted(call.method().methodName(), call.method().permits(), call.name(), total));
+    }
+    return total != null;
+  }
+
+  private void initialize(LockedCall call) throws InterruptedException {
+    DistributedSemaphore semaphore = semaphore(call);
+    int declared = call.method().permits();
+    if (!semaphore.trySetPermits(declared) && total(semaphore) != declared) {
+      // The store can only add to a total, so two instances must not both add the difference.
+      try (Lease resizing = call.client().lock(call.name() + ":permits").acquire(RESIZE_WAIT)) {
+        int stored = total(semaphore);
+        if (stored != declared) {
+          resizing.requireRemaining(Duration.ZERO);
+          semaphore.addPermits(declared - stored);
+          LOGGER.log(
+              Level.INFO,
+              "{0} has changed the total of semaphore ''{1}'' from {2} to {3}",
+              call.method().methodName(),
+              call.name(),
+              stored,
+              declared);
+        }
+      }
+    }
+    if (totals.size() >= MAX_REMEMBERED) {
+      totals.clear();
+    }
+    totals.put(new Key(call.client(), call.name()), declared);
+  }
+
+  private static int total(DistributedSemaphore semaphore) {
+    return Math.toIntExact(semaphore.inspect().capacity());
+  }
+
+  private static DistributedSemaphore semaphore(LockedCall call) {
+    DistributedSemaphore semaphore = call.client().semaphore(call.name());
+    return call.method().lease().map(semaphore::leaseTime).orElse(semaphore);
+  }
+}
