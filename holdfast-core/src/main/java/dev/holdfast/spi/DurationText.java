@@ -17,35 +17,42 @@ import java.util.stream.Collectors;
  *
  * <p>A duration is one or more numbers with units, largest unit first ({@code 500ms}, {@code 1.5s},
  * {@code 1m30s}), or ISO 8601 ({@code PT30S}). The units are {@code d}, {@code h}, {@code m},
- * {@code s}, {@code ms}, {@code us} and {@code ns}, in either case. Only zero needs no unit: any
- * other bare number could mean seconds or milliseconds.
+ * {@code s}, {@code ms}, {@code us} and {@code ns}, or their names ({@code 5min}, {@code 2 hours}),
+ * in either case. Only zero needs no unit: any other bare number could mean seconds or
+ * milliseconds.
  */
 public final class DurationText {
 
-  private record Unit(String suffix, BigInteger nanos) {
-    Unit(String suffix, TimeUnit unit) {
-      this(suffix, BigInteger.valueOf(unit.toNanos(1)));
+  /** The suffix is used for formatting. Parsing also accepts the names, which may be plural. */
+  private record Unit(String suffix, String names, BigInteger nanos) {
+    Unit(String suffix, String names, TimeUnit unit) {
+      this(suffix, names, BigInteger.valueOf(unit.toNanos(1)));
+    }
+
+    String pattern() {
+      return "(?:" + suffix + "|(?:" + names + ")s?)";
     }
   }
 
-  private static final Unit SECOND = new Unit("s", TimeUnit.SECONDS);
-  private static final Unit MILLISECOND = new Unit("ms", TimeUnit.MILLISECONDS);
+  private static final Unit SECOND = new Unit("s", "sec|second", TimeUnit.SECONDS);
+  private static final Unit MILLISECOND =
+      new Unit("ms", "msec|milli|millisecond", TimeUnit.MILLISECONDS);
   private static final List<Unit> UNITS =
       List.of(
-          new Unit("d", TimeUnit.DAYS),
-          new Unit("h", TimeUnit.HOURS),
-          new Unit("m", TimeUnit.MINUTES),
+          new Unit("d", "day", TimeUnit.DAYS),
+          new Unit("h", "hr|hour", TimeUnit.HOURS),
+          new Unit("m", "min|minute", TimeUnit.MINUTES),
           SECOND,
           MILLISECOND,
-          new Unit("us", TimeUnit.MICROSECONDS),
-          new Unit("ns", TimeUnit.NANOSECONDS));
+          new Unit("us", "usec|micro|microsecond", TimeUnit.MICROSECONDS),
+          new Unit("ns", "nsec|nano|nanosecond", TimeUnit.NANOSECONDS));
   private static final String NUMBER = "([0-9]++(?:\\.[0-9]++)?|\\.[0-9]++)";
 
   /** One optional group for each of {@link #UNITS}. */
   private static final Pattern TERMS =
       Pattern.compile(
           UNITS.stream()
-              .map(unit -> "(?:\\s*+" + NUMBER + "\\s*+" + unit.suffix() + ")?")
+              .map(unit -> "(?:\\s*+" + NUMBER + "\\s*+" + unit.pattern() + ")?")
               .collect(Collectors.joining("", "[+-]?+(?=.)", "")),
           Pattern.CASE_INSENSITIVE);
 

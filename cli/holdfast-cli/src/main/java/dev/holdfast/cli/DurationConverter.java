@@ -16,4 +16,12 @@ final class DurationConverter implements ITypeConverter<Duration> {
         DurationText.parse(text, cause -> new TypeConversionException("'" + text + "' " + cause));
     return duration.compareTo(MAX) > 0 ? MAX : duration;
   }
+
+  /** For {@code --wait}, where a bare number means seconds, as in {@code flock(1)}. */
+  static final class Seconds implements ITypeConverter<Duration> {
+    @Override
+    public Duration convert(String text) {
+      return new DurationConverter().convert(text.matches("[0-9]*\\.?[0-9]+") ? text + "s" : text);
+    }
+  }
 }

@@ -10,6 +10,7 @@ import java.util.Map;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.IVersionProvider;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
@@ -33,13 +34,17 @@ public final class Holdfast implements Runnable {
   @SuppressWarnings("NullAway.Init") // Set by picocli.
   private CommandSpec spec;
 
+  @Mixin
+  @SuppressWarnings("UnusedVariable") // Only for help and completion.
+  private final LeadingOptions leadingOptions = new LeadingOptions();
+
   /**
    * Runs the CLI. The command of {@code holdfast run} is started by this thread, because Linux
    * sends the parent-death signal when the starting thread ends.
    */
   public static void main(String[] arguments) {
     NetworkProperties.apply(System.getenv(), System.getProperties());
-    System.exit(execute(List.of(arguments), System.getenv()));
+    System.exit(execute(LeadingOptions.moveAfterSubcommand(List.of(arguments)), System.getenv()));
   }
 
   private static int execute(List<String> arguments, Map<String, String> environment) {

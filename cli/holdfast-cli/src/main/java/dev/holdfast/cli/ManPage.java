@@ -23,7 +23,7 @@ final class ManPage {
     ManPage page = new ManPage();
     page.add(".TH HOLDFAST 1 \"\" \"Holdfast " + version + "\"\n.nh\n.ad l", "");
     page.add(".SH NAME", "holdfast - " + description(root.getCommandSpec()));
-    page.add(".SH SYNOPSIS", "holdfast COMMAND [OPTION...]");
+    page.add(".SH SYNOPSIS", "holdfast [OPTION...] COMMAND [OPTION...]");
     page.add(".SH OPTIONS", "");
     root.getCommandSpec().options().forEach(page::addArgument);
     root.getSubcommands().values().stream()

@@ -78,7 +78,10 @@ final class ReleaseCommand implements Callable<Integer> {
   @Option(
       names = {"-w", "--wait"},
       paramLabel = "D",
-      description = "How long to wait for the holder to release; 0 only notifies it. Default: 10s.")
+      converter = DurationConverter.Seconds.class,
+      description =
+          "How long to wait for the holder to release, in seconds if D has no unit; 0 only notifies"
+              + " it. Default: 10s.")
   private @Nullable Duration wait;
 
   @Mixin

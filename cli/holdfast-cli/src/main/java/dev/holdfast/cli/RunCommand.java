@@ -40,7 +40,7 @@ import picocli.CommandLine.Spec;
     },
     footer = {
       "",
-      "Durations: 500ms, 1.5s, 1m30s, 1h, or ISO 8601 such as PT1M30S.",
+      "Durations: 500ms, 1.5s, 1m30s, 5min, 2h, or ISO 8601 such as PT1M30S.",
       "",
       "COMMAND runs without a shell and inherits all file descriptors and the",
       "environment, plus HOLDFAST_LOCK, HOLDFAST_TOKEN (the fencing token),",
@@ -89,9 +89,10 @@ final class RunCommand implements Callable<Integer> {
   @Option(
       names = {"-w", "--wait"},
       paramLabel = "D",
+      converter = DurationConverter.Seconds.class,
       description =
-          "The longest wait for the lock; 0 = don't wait. Also limits connecting,"
-              + " but to no less than 15s. Default: unlimited.")
+          "The longest wait for the lock, in seconds if D has no unit; 0 = don't wait. Also limits"
+              + " connecting, but to no less than 15s. Default: unlimited.")
   private @Nullable Duration wait;
 
   @Option(

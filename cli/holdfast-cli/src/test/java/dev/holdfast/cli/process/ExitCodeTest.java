@@ -37,7 +37,7 @@ class ExitCodeTest {
   @Test
   void invalidCommandLine_exits64() throws IOException {
     assertThat(run("run", "x", "ls", "-l").expect(64).err()).contains("holdfast run x -- ls -l");
-    assertThat(run("run", "x", "--wait", "10", "--", "true").expect(64).err())
+    assertThat(run("run", "x", "--ttl", "10", "--", "true").expect(64).err())
         .contains("'10' is not a duration: it has no unit");
     assertThat(run("run", "x", "--bogus", "--", "true").expect(64).err())
         .isEqualTo("holdfast: there is no option --bogus\nSee 'holdfast run --help'.\n");

@@ -83,6 +83,16 @@ class InheritanceTest {
   }
 
   @Test
+  void urlBeforeTheSubcommand_selectsTheStore_andDescriptorsAreInherited() throws IOException {
+    CliProcess.Result result =
+        CliProcess.command(folder, "--url", "memory://a", "run", "x", "-w", "30", "--")
+            .installed()
+            .inScript("\"$@\" sh -c 'echo $HOLDFAST_STORE; cat <&7' 7<<<inherited")
+            .run();
+    assertThat(result.expect(0).out()).isEqualTo("memory://a\ninherited\n");
+  }
+
+  @Test
   void withoutNativeCalls_theCommandStillRuns() throws IOException {
     CliProcess.Result result =
         CliProcess.command(folder, "run", "x", "--url", "memory:", "--", "env")
