@@ -64,7 +64,7 @@ final class ListCommand implements Callable<Integer> {
 
   @Option(
       names = "--watch",
-      description = "Refresh until Ctrl-C, with the most contended locks first.")
+      description = "Refresh until q or Ctrl-C, with the most contended locks first.")
   private boolean watch;
 
   @Option(

@@ -11,8 +11,7 @@ import java.util.regex.Pattern;
 
 /**
  * The terminal's alternate screen. A daemon thread redraws it after a resize, even while the store
- * is slow, and a shutdown hook restores the normal screen. No terminal mode is changed, so Ctrl-Z
- * and KILL leave a usable shell.
+ * is slow, and a shutdown hook restores the normal screen.
  */
 final class Screen implements AutoCloseable {
 

@@ -4,6 +4,7 @@ import dev.holdfast.LockClient;
 import dev.holdfast.LockClientBuilder;
 import dev.holdfast.StoreRefusedException;
 import dev.holdfast.StoreUnavailableException;
+import dev.holdfast.cli.posix.QuitKey;
 import dev.holdfast.cli.report.ExitCode;
 import java.time.Duration;
 import java.util.Collections;
@@ -11,7 +12,10 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 
-/** {@code ls --watch}: lists the locks repeatedly, until a signal arrives or the reader exits. */
+/**
+ * {@code ls --watch}: lists the locks repeatedly, until {@code q} is pressed, a signal arrives or
+ * the reader exits.
+ */
 public final class WatchTask implements AdminCommand.Task {
 
   /**
@@ -40,6 +44,7 @@ public final class WatchTask implements AdminCommand.Task {
 
   @Override
   public ExitCode run(LockClient client, AdminCommand command) throws InterruptedException {
+    QuitKey.install();
     Optional<Screen> screen = command.isJson() ? Optional.empty() : Screen.open(command);
     try {
       Duration previous = Duration.ZERO;
