@@ -177,6 +177,11 @@ public final class LeaseHandle implements Lease, StoreLease {
   }
 
   @Override
+  public Optional<String> storeKind() {
+    return Optional.of(client.context().store().kind());
+  }
+
+  @Override
   public boolean holdAtLeast(Duration minimum) {
     return client.minimumHolds().replace(lease, minimum);
   }

@@ -82,6 +82,11 @@ public record LeaseView(Lease lease, String howToRelease) implements Lease, Stor
   }
 
   @Override
+  public Optional<String> storeKind() {
+    return lease instanceof StoreLease storeLease ? storeLease.storeKind() : Optional.empty();
+  }
+
+  @Override
   public void close() {
     throw notCloseable();
   }

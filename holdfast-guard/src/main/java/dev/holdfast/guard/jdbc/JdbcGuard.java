@@ -3,9 +3,12 @@ package dev.holdfast.guard.jdbc;
 import dev.holdfast.Lease;
 import dev.holdfast.guard.FencingTokens;
 import dev.holdfast.guard.StaleTokenException;
+import dev.holdfast.spi.StoreLease;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.time.Duration;
+import java.util.Optional;
 import java.util.OptionalLong;
 
 /**
@@ -196,6 +199,7 @@ public final class JdbcGuard {
    *
    * @param connection a connection with auto-commit off
    * @param lease a lease of the lock that protects the data
+   * @throws dev.holdfast.LockLostException if a lease of the SQL store has ended
    * @throws StaleTokenException if a higher token was accepted before
    * @throws SQLException if a database error occurs
    * @throws IllegalStateException if auto-commit is on
@@ -203,6 +207,12 @@ public final class JdbcGuard {
   public void check(Connection connection, Lease lease) throws SQLException {
     for (Lease singleLockLease : lease.members()) {
       check(connection, singleLockLease.name(), singleLockLease.fencingToken());
+      if (singleLockLease instanceof StoreLease granted
+          && granted.storeKind().equals(Optional.of("jdbc"))) {
+        // Until this table existed, a successor's fenced commits checked only the lock's own row
+        // and left no token here. If the lease is still held, every successor will find the table.
+        singleLockLease.requireRemaining(Duration.ZERO);
+      }
     }
   }
 

@@ -189,11 +189,30 @@ final class LockRowCheck implements CommitCheck {
     for (LockRow row : plan.lockRows()) {
       row.lock(connection, dialect);
     }
+    if (!plan.usesGuardTable()) {
+      requireNoGuardTable(fence, dialect, connection);
+    }
+  }
+
+  /** Its users could write while this transaction is open, unaware of this call's token. */
+  private void requireNoGuardTable(Fence fence, SqlDialect dialect, Connection connection)
+      throws SQLException {
     String guard = guardTable.name();
-    if (!plan.usesGuardTable() && dialect.existsNow(connection, guard)) {
-      // Its users may have written since this transaction read, unaware of this call's token.
-      throw fence.rejectAsRetryable(
-          "the guard table " + guard + " was created during its transaction");
+    try {
+      if (dialect.existsNow(connection, guard)) {
+        throw fence.rejectAsRetryable(
+            "the guard table " + guard + " was created during its transaction");
+      }
+    } catch (SQLException error) {
+      if (!SqlDialect.isAccessError(error)) {
+        throw error;
+      }
+      throw fence.rejectAsUnfenceable(
+          ("the database does not show this user whether the guard table %s exists, so its writers"
+                  + " could be bypassed. Grant SELECT on the whole database, or create the table and"
+                  + " grant SELECT, INSERT and UPDATE on it")
+              .formatted(guard),
+          error);
     }
   }
 

@@ -247,17 +247,30 @@ enum SqlDialect {
     }
   }
 
-  /** Whether a table exists, even if it is newer than the transaction's snapshot. */
+  /**
+   * Whether a table exists, even if it is newer than the transaction's snapshot.
+   *
+   * @throws SQLException an {@linkplain #isAccessError access error} if the server does not tell:
+   *     MariaDB and MySQL hide tables for which the user has no privilege
+   */
   boolean existsNow(Connection connection, String table) throws SQLException {
-    if (this != MYSQL || connection.getMetaData().getDatabaseProductVersion().contains("MariaDB")) {
+    if (this != MYSQL) {
       return findTables(connection, List.of(table)).exists(table);
+    }
+    if (connection.getMetaData().getDatabaseProductVersion().contains("MariaDB")) {
+      if (findTables(connection, List.of(table)).exists(table)) {
+        return true;
+      }
+      // Checks the privilege. A SELECT would fail for a missing table too, which the driver logs.
+      execute(connection, "CHECKSUM TABLE " + table + " QUICK");
+      return false;
     }
     // MySQL reads its catalog through the snapshot. A failed query leaves the transaction intact.
     try {
       execute(connection, "SELECT 1 FROM " + table + " WHERE 1 = 0");
       return true;
     } catch (SQLException error) {
-      if (isAccessError(error)) {
+      if (isMissingTable(error)) {
         return false;
       }
       throw error;

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
+import dev.holdfast.LockLostException;
 import dev.holdfast.LockNotAcquiredException;
 import dev.holdfast.guard.StaleTokenException;
 import dev.holdfast.guard.jdbc.JdbcGuard;
@@ -13,7 +14,10 @@ import dev.holdfast.jdbc.JdbcLocks;
 import dev.holdfast.spring.FencedRollbackException;
 import dev.holdfast.spring.LockedDeclarationException;
 import dev.holdfast.spring.starter.fenced.Bank.Access;
+import dev.holdfast.testing.server.DatabaseProgram;
+import dev.holdfast.testing.server.DatabaseServer;
 import java.sql.Connection;
+import java.sql.DriverManager;
 import java.sql.ResultSet;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -160,6 +164,74 @@ class LockRowTest {
                 .isInstanceOf(StaleTokenException.class);
           });
       assertThat(bank.committedBalance(id)).isEqualTo(10);
+    }
+  }
+
+  @Test
+  void guardTableCreatedAfterACommit_rejectsAnEarlierHolder() throws Exception {
+    String url = Database.POSTGRESQL.create();
+    try (Bank bank = setup(url, Access.JDBC).start();
+        LockClient writer = LockClient.connect(url);
+        Connection connection = DriverManager.getConnection(url)) {
+      String id = bank.openAccount();
+      Lease expired = writer.lock(id).leaseTime(Duration.ofSeconds(1)).acquire(WAIT);
+      bank.calls.transactional(id, () -> bank.deposit(id, 1));
+      bank.createGuardTable();
+
+      connection.setAutoCommit(false);
+      assertThatThrownBy(() -> JdbcGuard.create().check(connection, expired))
+          .isInstanceOf(LockLostException.class);
+      connection.rollback();
+      writer.lock(id).run(WAIT, lease -> JdbcGuard.create().check(connection, lease));
+    }
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"MARIADB", "MYSQL"})
+  void guardTableThatTheUserMayNotSee_isNeverBypassed(Database database) {
+    DatabaseProgram program = DatabaseProgram.valueOf(database.assumeAvailable().name());
+    try (DatabaseServer server = DatabaseServer.startWithLogins(program)) {
+      JdbcTemplate admin = Database.jdbc(server.jdbcUrl());
+      LockClient.connect(server.jdbcUrl() + "&createTables=true").close();
+      admin.execute(Bank.TABLE);
+      admin.execute("CREATE USER app");
+      for (String table : List.of("account", "holdfast_resource", "holdfast_session")) {
+        admin.execute("GRANT CREATE, SELECT, INSERT, UPDATE, DELETE ON " + table + " TO app");
+      }
+      String url =
+          server
+              .jdbcUrl()
+              .replaceFirst("user=\\w+", "user=app")
+              .replace("IfNotExist=true", "IfNotExist=false");
+      Bank.Setup setup = setup(url, Access.JDBC).with("holdfast.jdbc.initialize-schema=never");
+      Consumer<Bank> deposit = bank -> bank.calls.transactional("a", () -> bank.deposit("a", 1));
+      Consumer<Bank> refused =
+          bank ->
+              assertThatThrownBy(() -> deposit.accept(bank))
+                  .isInstanceOf(LockedDeclarationException.class)
+                  .hasMessageContaining("whether the guard table holdfast_guard exists");
+      try (Bank bank = setup.start()) {
+        bank.openAccount("a");
+        refused.accept(bank);
+        admin.execute(
+            (Connection connection) -> {
+              JdbcGuard.create().createTable(connection);
+              return true;
+            });
+        refused.accept(bank);
+        assertThat(bank.committedBalance("a")).isZero();
+
+        admin.execute("GRANT SELECT, INSERT, UPDATE ON holdfast_guard TO app");
+        deposit.accept(bank);
+        assertThat(Bank.acceptedToken(admin, "a")).isPositive();
+      }
+      admin.execute("REVOKE ALL ON holdfast_guard FROM app");
+      admin.execute("DROP TABLE holdfast_guard");
+      admin.execute("GRANT SELECT ON holdfast.* TO app");
+      try (Bank bank = setup.start()) {
+        deposit.accept(bank);
+        assertThat(bank.committedBalance("a")).isEqualTo(2);
+      }
     }
   }
 
