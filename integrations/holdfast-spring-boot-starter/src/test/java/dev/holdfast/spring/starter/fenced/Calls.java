@@ -17,6 +17,12 @@ class Calls {
     work.run();
   }
 
+  @Locked(names = "#{#ids}", fenced = true, waitFor = "2m")
+  @Transactional
+  public void several(Object ids, Runnable work) {
+    work.run();
+  }
+
   @Locked(name = "#{#id}", fenced = true, waitFor = "2m")
   public void programmatic(String id, Runnable work) {
     work.run();
