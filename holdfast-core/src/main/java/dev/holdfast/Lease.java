@@ -81,6 +81,15 @@ public interface Lease extends AutoCloseable {
   }
 
   /**
+   * The kind of store that granted this lease, such as {@code redis} or {@code jdbc}.
+   *
+   * @return the kind; empty for a multi-lock's lease, whose {@link #members} each have one
+   */
+  default Optional<String> storeKind() {
+    return Optional.empty();
+  }
+
+  /**
    * Whether the lease is known to be valid at this moment. Never blocks or contacts the store.
    *
    * @return true while it is held; false once it was closed or lost, and after a detected system

@@ -18,15 +18,6 @@ public interface StoreLease {
   Optional<OwnRequest> ownRequest();
 
   /**
-   * The kind of store that granted this lease.
-   *
-   * @return as for {@link LockStore#kind}; empty if unknown
-   */
-  default Optional<String> storeKind() {
-    return Optional.empty();
-  }
-
-  /**
    * The granted request behind a lease.
    *
    * @param session the session that owns it

@@ -83,7 +83,7 @@ public record LeaseView(Lease lease, String howToRelease) implements Lease, Stor
 
   @Override
   public Optional<String> storeKind() {
-    return lease instanceof StoreLease storeLease ? storeLease.storeKind() : Optional.empty();
+    return lease.storeKind();
   }
 
   @Override

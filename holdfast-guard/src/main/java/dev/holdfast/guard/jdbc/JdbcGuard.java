@@ -3,7 +3,6 @@ package dev.holdfast.guard.jdbc;
 import dev.holdfast.Lease;
 import dev.holdfast.guard.FencingTokens;
 import dev.holdfast.guard.StaleTokenException;
-import dev.holdfast.spi.StoreLease;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
@@ -207,8 +206,7 @@ public final class JdbcGuard {
   public void check(Connection connection, Lease lease) throws SQLException {
     for (Lease singleLockLease : lease.members()) {
       check(connection, singleLockLease.name(), singleLockLease.fencingToken());
-      if (singleLockLease instanceof StoreLease granted
-          && granted.storeKind().equals(Optional.of("jdbc"))) {
+      if (singleLockLease.storeKind().equals(Optional.of("jdbc"))) {
         // Until this table existed, a successor's fenced commits checked only the lock's own row
         // and left no token here. If the lease is still held, every successor will find the table.
         singleLockLease.requireRemaining(Duration.ZERO);
