@@ -1,9 +1,10 @@
 package dev.holdfast.spring.test.app;
 
 import dev.holdfast.spring.Locked;
+import dev.holdfast.spring.Locked.OnLost;
 import org.springframework.transaction.annotation.Transactional;
 
-/** Each method adds a note and then runs the test's check, still under its lock. */
+/** Each method runs the test's check under its lock, after adding any note. */
 public class NoteService {
 
   static final String LOCK = "notes";
@@ -18,6 +19,11 @@ public class NoteService {
   @Transactional
   public void addLocked(Runnable check) {
     notes.add();
+    check.run();
+  }
+
+  @Locked(name = LOCK, onLost = OnLost.INTERRUPT)
+  public void runInterruptibly(Runnable check) {
     check.run();
   }
 

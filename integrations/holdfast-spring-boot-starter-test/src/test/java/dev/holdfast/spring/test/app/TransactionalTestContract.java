@@ -5,7 +5,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
+import dev.holdfast.spring.FencedRollbackException;
 import dev.holdfast.spring.fence.TestTransactions;
+import dev.holdfast.spring.test.TestLocks;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.Callable;
@@ -76,6 +78,14 @@ public abstract class TransactionalTestContract {
   @Transactional(propagation = Propagation.NOT_SUPPORTED)
   void fencedMethod_insideAnApplicationTransaction_isRefused() {
     assertRefusedInACallersTransaction();
+  }
+
+  @Test
+  @Transactional(propagation = Propagation.NOT_SUPPORTED)
+  void fencedMethod_withoutTheTestsTransaction_rollsBackAfterALoss() {
+    assertThatThrownBy(() -> service.addFenced(() -> TestLocks.revoke(locks, NoteService.LOCK)))
+        .isInstanceOf(FencedRollbackException.class);
+    assertThat(notes.count()).isZero();
   }
 
   @Test

@@ -1,0 +1,71 @@
+package dev.holdfast.spring.test;
+
+import dev.holdfast.LockClient;
+import dev.holdfast.LockSummary;
+import dev.holdfast.LockView;
+import dev.holdfast.LossReason;
+import dev.holdfast.RevokeMode;
+import dev.holdfast.RevokeOutcome;
+import java.time.Duration;
+import java.util.List;
+import java.util.stream.Stream;
+
+/** Makes the code under test lose its lock. */
+public final class TestLocks {
+
+  private static final Duration RELEASE_WAIT = Duration.ofSeconds(30);
+  private static final int LISTED_NAMES_MAX = 20;
+
+  private TestLocks() {}
+
+  /**
+   * Revokes every lease of a lock or semaphore. When this method returns, the leases are lost with
+   * the reason {@link LossReason#REVOKED}, their loss callbacks have run, and they are released.
+   *
+   * <p>Call it from any thread, including the holder's own: typically from a stub that the locked
+   * method calls. If the loss interrupts the calling thread, its interrupt status stays set.
+   *
+   * @param client the holder's client, or another client of the same store
+   * @param name the full name, including any {@code holdfast.key-prefix}
+   * @throws AssertionError if nobody holds the lock, or a holder does not release it within 30
+   *     seconds. It is an error so that the code under test is unlikely to catch it
+   */
+  public static void revoke(LockClient client, String name) {
+    List<LockView.Holder> holders =
+        client.inspect(name).stream().flatMap(view -> view.holders().stream()).toList();
+    if (holders.isEmpty()) {
+      throw new AssertionError(
+          "Cannot revoke '%s': nobody holds it. In use: %s".formatted(name, namesInUse(client)));
+    }
+    for (LockView.Holder holder : holders) {
+      RevokeOutcome outcome = revokeUninterruptibly(client, name, holder.fencingToken());
+      // NOT_HELD follows an interrupt, or the revocation of a reader that shared the grant.
+      if (outcome != RevokeOutcome.RELEASED && outcome != RevokeOutcome.NOT_HELD) {
+        throw new AssertionError("'%s' was not released: %s".formatted(name, outcome));
+      }
+    }
+  }
+
+  private static RevokeOutcome revokeUninterruptibly(LockClient client, String name, long token) {
+    boolean interrupted = false;
+    try {
+      while (true) {
+        try {
+          return client.revoke(name, token, RevokeMode.HOLDER, RELEASE_WAIT);
+        } catch (InterruptedException e) {
+          interrupted = true;
+        }
+      }
+    } finally {
+      if (interrupted) {
+        Thread.currentThread().interrupt();
+      }
+    }
+  }
+
+  private static List<String> namesInUse(LockClient client) {
+    try (Stream<LockSummary> locks = client.list("*")) {
+      return locks.limit(LISTED_NAMES_MAX).map(LockSummary::name).sorted().toList();
+    }
+  }
+}
