@@ -25,6 +25,7 @@ final class InstanceMain {
 
   private Object client;
   private Object sharding;
+  private String lockGetter = "getLock";
 
   public static void main(String[] args) throws Exception {
     // Redisson's threads would keep a failed instance alive.
@@ -52,6 +53,7 @@ final class InstanceMain {
               Class.forName("org.redisson.config.ShardedSubscriptionMode")
                   .getField(argument)
                   .get(null);
+      case "getter" -> lockGetter = argument;
       case "shutdown" -> call(client, "shutdown");
       case "count" -> count(argument);
       default -> {
@@ -64,7 +66,7 @@ final class InstanceMain {
   private Lock lock(String name) throws Exception {
     return client instanceof LockClient holdfast
         ? holdfast.lock(name)
-        : (Lock) call(client, "getLock", name);
+        : (Lock) call(client, lockGetter, name);
   }
 
   /**

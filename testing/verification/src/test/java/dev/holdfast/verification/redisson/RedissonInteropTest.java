@@ -93,6 +93,7 @@ class RedissonInteropTest {
       assertLibrariesExcludeEachOther(redisson, SINGLE.uri(), name -> SINGLE);
       assertCliShowsRedissonHolder(redisson);
       assertForceUnlockLosesLease(redisson);
+      assertSpinLockIsShared(redisson);
       assertCrashedHolderExpires(redisson);
     }
   }
@@ -212,6 +213,27 @@ class RedissonInteropTest {
       until(() -> !lease.isHeld());
       assertThat(lease.lossReason()).contains(LossReason.STORE_SAID);
     }
+  }
+
+  /** A spin lock uses no messages, so this client keeps its polling. */
+  private static void assertSpinLockIsShared(InstanceProcess redisson) throws Exception {
+    redisson.call("getter getSpinLock");
+    try (LockClient client = connect(SINGLE.uri() + InstanceProcess.REDISSON_LAYOUT)) {
+      redisson.call("lock spin");
+      assertThat(client.lock("spin").tryLock()).isFalse();
+      CompletableFuture<Lease> waiting = client.lock("spin").acquireAsync(WAIT);
+      until(() -> client.lock("spin").inspect().queue().size() == 1);
+      assertThat(waiting).isNotDone();
+      redisson.call("unlock spin");
+      Lease lease = get(waiting);
+
+      assertThat(redisson.call("tryLock spin")).isEqualTo("false");
+      redisson.process().send("lock spin");
+      lease.close();
+      redisson.awaitReply();
+      redisson.call("unlock spin");
+    }
+    redisson.call("getter getLock");
   }
 
   private static void assertCrashedHolderExpires(InstanceProcess redisson) throws Exception {
