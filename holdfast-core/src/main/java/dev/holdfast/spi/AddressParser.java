@@ -34,8 +34,8 @@ final class AddressParser {
   private final boolean jdbc;
 
   /**
-   * Whether to validate hosts, paths and options. False for schemes other than those of the network
-   * stores of this project, whose stores define their own syntax.
+   * Whether to validate hosts, paths and options, as for the built-in network stores. Any other
+   * store defines its own syntax.
    */
   private final boolean strict;
 
