@@ -186,10 +186,38 @@ public final class JdbcFence implements AutoCloseable {
       // Taking the row locks may have waited.
       requireLeases();
       checked = true;
+    } catch (LockLostException lost) {
+      LockLostException rejection = rejection(lost);
+      rollBackAfter(rejection);
+      throw rejection;
     } catch (SQLException | RuntimeException failure) {
       rollBackAfter(failure);
       throw failure;
     }
+  }
+
+  /** A lease's own exception advises not to start the work, which here has been done. */
+  private LockLostException rejection(LockLostException lost) {
+    String name = lost.lockName();
+    return locks.stream()
+        .map(LeaseFence::lease)
+        .filter(lease -> lease.name().equals(name) && !lease.isHeld())
+        .findFirst()
+        .map(
+            lease ->
+                lease
+                    .lossReason()
+                    .map(reason -> "was lost (" + reason + ")")
+                    .orElse("was released or has expired"))
+        .map(
+            end ->
+                new LockLostException(
+                    "Lease of '%s' %s, so the transaction was rolled back. To repeat it, acquire a new lease."
+                        .formatted(name, end),
+                    name,
+                    lost.store(),
+                    lost.reason()))
+        .orElse(lost);
   }
 
   private void requireLeases() {

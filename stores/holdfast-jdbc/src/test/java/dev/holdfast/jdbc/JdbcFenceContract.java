@@ -12,8 +12,10 @@ import dev.holdfast.DistributedReadWriteLock;
 import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
 import dev.holdfast.LockLostException;
+import dev.holdfast.LossReason;
 import dev.holdfast.jdbc.state.RowKey;
 import dev.holdfast.jdbc.table.Sql;
+import dev.holdfast.tck.fixture.Waits;
 import dev.holdfast.testing.proxy.TcpProxy;
 import dev.holdfast.testing.server.DatabaseProgram;
 import dev.holdfast.testing.server.DatabaseServer;
@@ -499,6 +501,27 @@ abstract class JdbcFenceContract {
       }
     }
     assertThat(read(observer)).isEqualTo(2);
+  }
+
+  @Test
+  void commitAfterAKnownLoss_saysThatTheTransactionWasRolledBack() throws Exception {
+    try (LockClient holder = client("")) {
+      Lease lease = holder.lock(name).acquire(WAIT);
+      try (JdbcFence fence = beginAndIncrement(lease)) {
+        endSession(holder);
+        // Any read tells the client that its session has ended.
+        var unused = holder.lock(name + "'").isLocked();
+        Waits.await("the loss").until(() -> !lease.isHeld());
+
+        assertThatThrownBy(fence::commit)
+            .isInstanceOf(LockLostException.class)
+            .hasFieldOrPropertyWithValue("reason", LossReason.STORE_SAID)
+            .hasMessageContaining("was lost (STORE_SAID), so the transaction was rolled back")
+            .hasMessageNotContaining("start the work");
+      }
+    }
+    connection.commit();
+    assertThat(read(observer)).isZero();
   }
 
   @Test

@@ -12,6 +12,7 @@ import dev.holdfast.LossReason;
 import dev.holdfast.StoreUnavailableException;
 import dev.holdfast.jdbc.state.Entry;
 import dev.holdfast.jdbc.table.Sql;
+import dev.holdfast.spi.RenewAnswer;
 import dev.holdfast.tck.fixture.TestSession;
 import dev.holdfast.tck.fixture.Waits;
 import dev.holdfast.testing.server.DatabaseProgram;
@@ -23,6 +24,7 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.postgresql.ds.PGSimpleDataSource;
 
 /** A PostgreSQL primary crashes and its standby is promoted. Clients have both in their address. */
 @Tag("slow")
@@ -124,6 +126,29 @@ class PromotionTest {
     assertThat(database.row("job").exists()).isFalse();
     promote();
     database.sessionAt(tables.uriThrough(standby.port())).acquire("job");
+  }
+
+  @Test
+  void renewalThatReachesTheNewPrimary_movesChangesThere_althoughTheOldOneResponds()
+      throws Exception {
+    PGSimpleDataSource address = (PGSimpleDataSource) database.dataSource();
+    StatementInterceptor network = new StatementInterceptor(address);
+    RawSession session = database.session(network.dataSource());
+    stopReplication();
+    assertThat(database.connectTo(standby).sql().text("SELECT pg_promote()")).isEqualTo("t");
+    address.setUrl(standby.jdbcUrl());
+    database.terminate(network.connectionIds().get(1));
+
+    assertThat(session.renew()).isEqualTo(RenewAnswer.RENEWED);
+    session.acquire("job");
+
+    assertThat(database.row("job").exists()).isFalse();
+    assertThat(
+            database
+                .connectTo(standby)
+                .sql()
+                .text("SELECT count(*) FROM " + database.resourceTable() + " WHERE name = 'Ljob'"))
+        .isEqualTo("1");
   }
 
   private LockClient client() {

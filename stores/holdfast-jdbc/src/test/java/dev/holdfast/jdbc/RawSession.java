@@ -14,11 +14,13 @@ import dev.holdfast.spi.RequestAnswer;
 import dev.holdfast.spi.RequestId;
 import dev.holdfast.spi.ResourceId;
 import dev.holdfast.spi.ResourceKind;
+import dev.holdfast.spi.SessionListener.Known;
 import dev.holdfast.spi.StoreAddress;
 import dev.holdfast.spi.StoreContext;
 import dev.holdfast.spi.StoreSession;
 import dev.holdfast.tck.fixture.SessionLog;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 
@@ -91,6 +93,11 @@ final class RawSession implements AutoCloseable {
 
   RenewAnswer renew() {
     return await(session.renew());
+  }
+
+  /** Renews the session, and checks that it holds a lock. */
+  RenewAnswer renewHolding(Request held) {
+    return await(session.renew(List.of(new Known(held.id(), held.resource(), true))));
   }
 
   /** Disconnects and leaves the session's row, as a killed process does. */

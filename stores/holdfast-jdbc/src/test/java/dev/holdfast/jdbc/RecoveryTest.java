@@ -11,7 +11,6 @@ import dev.holdfast.spi.RenewAnswer;
 import dev.holdfast.spi.Request;
 import dev.holdfast.spi.ResourceId;
 import dev.holdfast.spi.ResourceKind;
-import dev.holdfast.spi.SessionListener.Known;
 import dev.holdfast.tck.fixture.SessionLog.Event;
 import dev.holdfast.tck.fixture.TestSession;
 import dev.holdfast.tck.fixture.Waits;
@@ -77,7 +76,7 @@ class RecoveryTest {
 
     assertThat(database.row("job").entries().get(0).sequence()).isGreaterThan(lostSequence);
     assertThat(loser.log().count(Event.Missing.class)).isZero();
-    TestSession.await(loser.spi().renew(List.of(new Known(lost.id(), lost.resource(), true))));
+    loser.renewHolding(lost);
     assertThat(loser.log().events()).contains(new Event.Missing(Set.of(lost.id())));
   }
 

@@ -11,13 +11,10 @@ import dev.holdfast.jdbc.table.Schema;
 import dev.holdfast.jdbc.table.Tables;
 import dev.holdfast.spi.RenewAnswer;
 import dev.holdfast.spi.Request;
-import dev.holdfast.spi.SessionListener.Known;
-import dev.holdfast.tck.fixture.TestSession;
 import dev.holdfast.tck.fixture.Waits;
 import dev.holdfast.testing.server.DatabaseProgram;
 import dev.holdfast.testing.server.DatabaseServer;
 import java.sql.SQLException;
-import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -43,8 +40,7 @@ class ReplicaTest {
         .isInstanceOf(StoreUnavailableException.class)
         .hasMessageContaining("replica");
     // The renewal has reached the primary. Its check must not report what the replica lacks.
-    List<Known> checked = List.of(new Known(held.id(), held.resource(), true));
-    assertThat(TestSession.await(holder.spi().renew(checked))).isEqualTo(RenewAnswer.RENEWED);
+    assertThat(holder.renewHolding(held)).isEqualTo(RenewAnswer.RENEWED);
 
     proxy.sendReadsTo(null);
     Waits.await("a renewal").ignoreExceptions().until(holder::renew, RenewAnswer.RENEWED::equals);

@@ -2,17 +2,23 @@ package dev.holdfast.jdbc;
 
 import static java.util.concurrent.TimeUnit.SECONDS;
 
+import dev.holdfast.jdbc.table.Dialect;
+import dev.holdfast.jdbc.table.Sql;
 import dev.holdfast.tck.fixture.Waits;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
+import java.net.SocketTimeoutException;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.SQLException;
+import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import javax.sql.DataSource;
@@ -54,12 +60,21 @@ final class StatementInterceptor {
       delivered.complete(count);
       return count;
     }
+
+    /** Runs the statement, and reports a closed connection instead of its response. */
+    int deliverAndDisconnect() throws Exception {
+      int count = awaitArrival().executeUpdate();
+      delivered.completeExceptionally(new SQLException("Connection reset", "08006"));
+      return count;
+    }
   }
 
   private static final Set<String> CLOSING = Set.of("close", "abort");
 
   private final DataSource target;
   private final AtomicReference<@Nullable HeldWrite> armed = new AtomicReference<>();
+  private final List<Long> connectionIds = new CopyOnWriteArrayList<>();
+  private final List<String> statements = new CopyOnWriteArrayList<>();
   private volatile @Nullable Connection replica;
 
   StatementInterceptor(DataSource target) {
@@ -86,6 +101,16 @@ final class StatementInterceptor {
     replica = other;
   }
 
+  /** The server's ids of the connections so far. A client opens the one for changes first. */
+  List<Long> connectionIds() {
+    return List.copyOf(connectionIds);
+  }
+
+  /** The statements so far. */
+  List<String> statements() {
+    return List.copyOf(statements);
+  }
+
   DataSource dataSource() {
     return proxy(
         DataSource.class,
@@ -107,7 +132,10 @@ final class StatementInterceptor {
         });
   }
 
-  private Connection intercept(Connection connection) {
+  private Connection intercept(Connection connection) throws SQLException {
+    String id =
+        Dialect.of(connection) == Dialect.POSTGRESQL ? "pg_backend_pid()" : "CONNECTION_ID()";
+    connectionIds.add(Long.parseLong(new Sql(connection).text("SELECT " + id)));
     // The server's end of a connection stays open while a statement is on its way.
     AtomicBoolean inFlight = new AtomicBoolean();
     return proxy(
@@ -123,6 +151,7 @@ final class StatementInterceptor {
 
   private PreparedStatement prepare(Connection connection, String text, AtomicBoolean inFlight)
       throws SQLException {
+    statements.add(text);
     Connection reads = replica;
     if (reads != null && text.startsWith("SELECT")) {
       return reads.prepareStatement(text);
@@ -143,9 +172,14 @@ final class StatementInterceptor {
           inFlight.set(held.timesOut);
           held.arrived.complete(statement);
           if (held.timesOut) {
-            throw new SQLException("Read timed out", "08006");
+            throw new SQLException(
+                "I/O error", "08006", new SocketTimeoutException("Read timed out"));
           }
-          return held.delivered.get(Waits.TIMEOUT.toSeconds(), SECONDS);
+          try {
+            return held.delivered.get(Waits.TIMEOUT.toSeconds(), SECONDS);
+          } catch (ExecutionException failed) {
+            throw Objects.requireNonNull(failed.getCause());
+          }
         });
   }
 

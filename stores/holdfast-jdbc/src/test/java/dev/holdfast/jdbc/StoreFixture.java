@@ -24,7 +24,6 @@ import java.sql.SQLException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -132,6 +131,20 @@ final class StoreFixture implements AutoCloseable {
     return Long.parseLong(direct().sql().text("SELECT count(*) FROM " + table));
   }
 
+  /** Has the server close a connection, and waits until it has. */
+  void terminate(long connectionId) throws SQLException {
+    if (isPostgres()) {
+      direct().sql().text("SELECT pg_terminate_backend(" + connectionId + ")");
+    } else {
+      update("KILL " + connectionId);
+    }
+    String process =
+        isPostgres()
+            ? "pg_stat_activity WHERE pid = "
+            : "information_schema.processlist WHERE id = ";
+    Waits.await("the end of the connection").until(() -> count(process + connectionId) == 0);
+  }
+
   /** The server's time in microseconds. */
   long clock() throws SQLException {
     return direct().reader().read(List.of(), List.of(), List.of()).clock();
@@ -191,11 +204,15 @@ final class StoreFixture implements AutoCloseable {
 
   /** Opens a session that polls, so that it sends no statement of its own while it is idle. */
   RawSession session(DataSource dataSource) {
-    Map<String, String> options = new HashMap<>(prefixOption());
-    options.put("listen", "false");
     StoreAddress address =
-        new StoreAddress(JdbcOptions.DATA_SOURCE_SCHEME, "", Optional.empty(), "", "", options);
+        new StoreAddress(
+            JdbcOptions.DATA_SOURCE_SCHEME, "", Optional.empty(), "", "", pollingOptions());
     return closeLater(new RawSession(new JdbcStoreProvider(dataSource), address));
+  }
+
+  /** Options for a client with two connections: first for changes, then for renewals. */
+  Map<String, String> pollingOptions() {
+    return Map.of("prefix", tables().names().prefix(), "listen", "false", "timeout", "30s");
   }
 
   Map<String, String> prefixOption() {

@@ -98,11 +98,11 @@ public final class Committer {
     }
   }
 
-  /** Reads every row in which this client has requests, through a new connection. */
-  public void refreshAll() {
+  /** Distrusts all cached rows, and reads those with own requests from the given server. */
+  public void refreshAll(String serverIdentity) {
     worker.execute(
         () -> {
-          database.disconnect();
+          database.revalidate(serverIdentity, timeout);
           schedule.activeRows().forEach(this::markOutdated);
         });
   }

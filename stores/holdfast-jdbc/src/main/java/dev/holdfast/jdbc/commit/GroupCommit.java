@@ -300,9 +300,18 @@ final class GroupCommit {
     try {
       outcomes = tables.writer().write(statement.stream().map(Attempt::write).toList(), condition);
     } catch (SQLException | RuntimeException | Error unknown) {
+      boolean closed =
+          unknown instanceof SQLException error && DatabaseFailure.isClosedConnection(error);
       for (Attempt attempt : statement) {
         attempt.tracked.inDoubt = true;
         attempt.tracked.blocked = true;
+        // The other calls are repeated on a new connection. The engine repeats a release itself,
+        // because it must know that the request may be absent for that reason.
+        if (closed
+            && !(attempt.draft.isRepeatable() && attempt.draft.releasedRequests().isEmpty())) {
+          attempt.tracked.failCalls(
+              DatabaseFailure.unavailable("the connection was closed during a write"));
+        }
       }
       throw unknown;
     }

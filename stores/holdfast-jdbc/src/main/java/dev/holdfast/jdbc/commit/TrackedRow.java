@@ -30,7 +30,7 @@ final class TrackedRow {
   /** The last committed version that was seen. A row is assumed to be absent until it is read. */
   Row row;
 
-  /** The {@linkplain Database#generation connection} through which the row was seen. */
+  /** The connection's {@linkplain Database#generation generation} in which the row was seen. */
   int generation;
 
   /** Whether another client is known to have changed the row since. */

@@ -46,19 +46,18 @@ public final class Database {
   }
 
   /**
-   * Runs statements.
+   * Runs statements. If they find that the server has closed the connection since the last call,
+   * they run once more on a new one, so they must be safe to repeat.
    *
    * @param timeout bounds the wait for a connection, and for each response
    * @throws DatabaseFailure if they fail
    */
   public <T> T call(Duration timeout, SqlFunction<Tables, T> statements) {
+    boolean reused = tables != null;
     Tables connected = tables == null ? connect(timeout) : tables;
+    long startNanos = time.nanos();
     try {
-      if (!timeout.equals(networkTimeout)) {
-        Connector.setTimeout(connected.sql().connection(), timeout);
-        networkTimeout = timeout;
-      }
-      T result = statements.apply(connected);
+      T result = run(connected, timeout, statements);
       backoffNanos = 0;
       return result;
     } catch (SQLException error) {
@@ -66,7 +65,35 @@ public final class Database {
         throw connector.failure(error);
       }
       disconnect();
+      boolean inTime = time.nanos() - startNanos < timeout.toNanos() / 2;
+      if (reused && inTime && DatabaseFailure.isClosedConnection(error)) {
+        return call(timeout, statements);
+      }
       throw recordFailure(connector.failure(error));
+    }
+  }
+
+  private <T> T run(Tables connected, Duration timeout, SqlFunction<Tables, T> statements)
+      throws SQLException {
+    if (!timeout.equals(networkTimeout)) {
+      Connector.setTimeout(connected.sql().connection(), timeout);
+      networkTimeout = timeout;
+    }
+    return statements.apply(connected);
+  }
+
+  /**
+   * Starts a new {@linkplain #generation generation}, and drops the connection unless it leads to
+   * the given server. A healthy connection is kept, because a full server would not grant another.
+   */
+  public void revalidate(String serverIdentity, Duration timeout) {
+    generation++;
+    try {
+      if (tables != null && !run(tables, timeout, Tables::serverIdentity).equals(serverIdentity)) {
+        disconnect();
+      }
+    } catch (SQLException broken) {
+      disconnect();
     }
   }
 
@@ -159,13 +186,13 @@ public final class Database {
     return lastFailure == earlier ? null : lastFailure;
   }
 
-  /** Counts the connections. What was read through an earlier one may have been lost since. */
+  /** Increases with each connection. What was read in an earlier generation may have been lost. */
   public int generation() {
     return generation;
   }
 
   /** Drops the connection; the next call opens another. */
-  public void disconnect() {
+  private void disconnect() {
     if (tables != null) {
       connector.abort(tables.sql().connection());
       tables = null;

@@ -6,6 +6,7 @@ import dev.holdfast.StoreUnavailableException;
 import dev.holdfast.jdbc.state.RefusedChangeException;
 import dev.holdfast.jdbc.table.UnusableDatabaseException;
 import dev.holdfast.spi.DurationText;
+import java.net.SocketTimeoutException;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
@@ -30,6 +31,8 @@ public final class DatabaseFailure extends RuntimeException {
   private static final Set<Integer> REFUSAL_CODES = Set.of(1021, 1114, 1130, 1665);
   // MariaDB and MySQL report the first two connection limits in the class of syntax errors.
   private static final Set<Integer> TOO_MANY_CONNECTIONS_CODES = Set.of(1203, 1226, 1040);
+  // MariaDB: killed connection. MySQL: idle timeout.
+  private static final Set<Integer> CLOSED_CODES = Set.of(1927, 4031);
   private static final Set<Integer> READ_ONLY_CODES = Set.of(1290, 1836);
   private static final Pattern JDBC_URL = Pattern.compile("jdbc:\\S+");
   private static final int CAUSES_MAX = 8;
@@ -95,6 +98,16 @@ public final class DatabaseFailure extends RuntimeException {
     }
     return new DatabaseFailure(
         (state.startsWith("08") ? "can't be reached: " : "is unavailable: ") + text, false, cause);
+  }
+
+  /** Whether the other side has closed the connection, as opposed to not responding. */
+  public static boolean isClosedConnection(SQLException error) {
+    String state = String.valueOf(error.getSQLState());
+    // 57P0x: PostgreSQL has terminated the session.
+    return (state.startsWith("08")
+            || state.startsWith("57P0")
+            || CLOSED_CODES.contains(error.getErrorCode()))
+        && causes(error).noneMatch(SocketTimeoutException.class::isInstance);
   }
 
   /** The first line of the message, and of the root cause's. */

@@ -66,7 +66,10 @@ public final class Worker {
     return submit(connector.options().timeout(), statements);
   }
 
-  /** Queues statements. The future completes on the worker's thread, or at once if it is closed. */
+  /**
+   * Queues statements, which must be {@linkplain Database#call safe to repeat}. The future
+   * completes on the worker's thread, or at once if it is closed.
+   */
   public <T> CompletableFuture<T> submit(Duration timeout, SqlFunction<Tables, T> statements) {
     CompletableFuture<T> result = new CompletableFuture<>();
     DatabaseFailure earlierFailure = database.lastFailure();

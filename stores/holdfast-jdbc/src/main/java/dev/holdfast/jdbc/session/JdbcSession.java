@@ -105,11 +105,7 @@ public final class JdbcSession implements StoreSession {
                 resource.kind() == ResourceKind.LATCH
                     ? LatchRules.unsubscribe(draft, id(), id)
                     : LockRules.release(draft, id(), id))
-        .thenApply(
-            answer -> {
-              renewer.onReleaseConfirmed(id);
-              return answer;
-            });
+        .whenComplete((answer, failure) -> renewer.onReleaseEnded(id, failure == null));
   }
 
   @Override

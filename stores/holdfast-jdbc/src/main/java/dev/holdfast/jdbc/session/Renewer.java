@@ -10,15 +10,21 @@ import dev.holdfast.jdbc.table.Tables;
 import dev.holdfast.spi.RenewAnswer;
 import dev.holdfast.spi.RequestId;
 import dev.holdfast.spi.SessionListener.Known;
+import dev.holdfast.store.support.Futures;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Collectors;
 
 /**
  * Renews one session, on a connection that no lock traffic can delay. Each renewal also verifies
@@ -26,36 +32,63 @@ import java.util.concurrent.atomic.AtomicInteger;
  */
 final class Renewer {
 
+  private static final Logger LOGGER = System.getLogger(Renewer.class.getName());
+
+  private enum Release {
+    IN_PROGRESS,
+    FAILED
+  }
+
   private final Sessions client;
   private final LocalSession session;
   private final Duration timeout;
   private final AtomicInteger attemptsInProgress = new AtomicInteger();
 
   /** The requests whose release is unconfirmed, and which may therefore be absent. */
-  private final Set<RequestId> releasing = ConcurrentHashMap.newKeySet();
+  private final Map<RequestId, Release> releasing = new ConcurrentHashMap<>();
 
-  /** The server and connection of the last renewal. Confined to the renewal thread. */
+  private final AtomicBoolean checksAreFailing = new AtomicBoolean();
+
+  // The server process and the connection of the last check. Confined to the renewal thread.
   private String server;
+  private int generation;
 
+  /** Called on the renewal thread. */
   Renewer(Sessions client, LocalSession session, String server) {
     this.client = client;
     this.session = session;
     this.server = server;
+    generation = client.renewals().database().generation();
     Duration sixth = session.ttl().dividedBy(6);
     timeout = sixth.compareTo(client.options().timeout()) < 0 ? sixth : client.options().timeout();
   }
 
   void onReleaseStarted(RequestId id) {
-    releasing.add(id);
+    releasing.put(id, Release.IN_PROGRESS);
   }
 
-  void onReleaseConfirmed(RequestId id) {
-    releasing.remove(id);
+  void onReleaseEnded(RequestId id, boolean confirmed) {
+    releasing.computeIfPresent(id, (same, release) -> confirmed ? null : Release.FAILED);
+  }
+
+  /**
+   * The engine may never repeat a failed release. It matters only to a check that was asked for its
+   * request, and the engine does not ask again once it has begun to release.
+   */
+  private void forgetFailedReleases(List<Known> held) {
+    for (RequestId id : List.copyOf(releasing.keySet())) {
+      if (held.stream().noneMatch(request -> request.id().equals(id))) {
+        releasing.remove(id, Release.FAILED);
+      }
+    }
   }
 
   /** An attempt that overlaps another skips the checks, so that slow checks do not add up. */
   CompletionStage<RenewAnswer> renew(List<Known> held) {
     boolean alone = attemptsInProgress.getAndIncrement() == 0;
+    if (alone) {
+      forgetFailedReleases(held);
+    }
     return client
         .renewals()
         .submit(timeout, this::extend)
@@ -87,27 +120,50 @@ final class Renewer {
               detectServerChange(tables);
               verify(tables, held);
               client.onRenewed();
+              checksAreFailing.set(false);
               return RenewAnswer.RENEWED;
             })
-        .exceptionally(failure -> RenewAnswer.RENEWED);
+        .exceptionally(this::onChecksFailed);
   }
 
+  /** Warns once until the checks succeed again. */
+  private RenewAnswer onChecksFailed(Throwable failure) {
+    boolean warn = !session.events().hasEnded() && !checksAreFailing.getAndSet(true);
+    LOGGER.log(
+        warn ? Level.WARNING : Level.DEBUG,
+        "Session {0} was renewed, but its locks and revocations could not be read: {1}",
+        session.id(),
+        Futures.cause(failure).getMessage());
+    return RenewAnswer.RENEWED;
+  }
+
+  /** A row can have a megabyte of waiters, so it is read whole only if its head does not decide. */
   private void verify(Tables tables, List<Known> held) throws SQLException {
     RowKey revocations = RowKey.revocationsOf(session.id());
-    Set<RowKey> keys = new HashSet<>(Set.of(revocations));
-    held.forEach(request -> keys.add(RowKey.of(request.resource())));
-    Snapshot snapshot = tables.reader().read(keys, List.of(), List.of());
-    Set<RequestId> missing = new HashSet<>();
-    for (Known request : held) {
-      if (!isHeld(snapshot, request) && !releasing.contains(request.id())) {
-        missing.add(request.id());
-      }
+    Snapshot heads = tables.reader().readHeads(keysOf(held, revocations));
+    List<Known> unseen = missingFrom(heads, held);
+    if (unseen.isEmpty() && rowOrAbsent(heads, revocations).state().length == 0) {
+      return;
     }
+    Snapshot whole = tables.reader().read(keysOf(unseen, revocations), List.of(), List.of());
+    Set<RequestId> missing =
+        missingFrom(whole, unseen).stream().map(Known::id).collect(Collectors.toSet());
     if (!missing.isEmpty()) {
       session.events().onMissing(missing);
     }
-    RevocationRules.pending(rowOrAbsent(snapshot, revocations))
-        .forEach(session.events()::onRevoked);
+    RevocationRules.pending(rowOrAbsent(whole, revocations)).forEach(session.events()::onRevoked);
+  }
+
+  private static Set<RowKey> keysOf(List<Known> requests, RowKey other) {
+    Set<RowKey> keys = new HashSet<>(Set.of(other));
+    requests.forEach(request -> keys.add(RowKey.of(request.resource())));
+    return keys;
+  }
+
+  private List<Known> missingFrom(Snapshot snapshot, List<Known> held) {
+    return held.stream()
+        .filter(request -> !isHeld(snapshot, request) && !releasing.containsKey(request.id()))
+        .toList();
   }
 
   private static boolean isHeld(Snapshot snapshot, Known request) {
@@ -124,12 +180,21 @@ final class Renewer {
     }
   }
 
-  /** A new connection counts as a change, since PostgreSQL keeps its identity in crash recovery. */
+  /**
+   * A new connection suggests that the one for changes is broken too, and that notifications were
+   * missed. Only another server process can have lost committed writes, which takes a scan to find.
+   */
   private void detectServerChange(Tables tables) throws SQLException {
-    String current = client.serverOf(tables);
-    if (!current.equals(server)) {
-      server = current;
+    String current = tables.serverIdentity();
+    int currentGeneration = client.renewals().database().generation();
+    boolean otherServer = !current.equals(server);
+    if (otherServer || currentGeneration != generation) {
+      client.committer().refreshAll(current);
+    }
+    if (otherServer) {
       client.reconcile(session);
     }
+    server = current;
+    generation = currentGeneration;
   }
 }

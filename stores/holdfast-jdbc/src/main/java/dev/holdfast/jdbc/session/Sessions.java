@@ -18,7 +18,6 @@ import dev.holdfast.spi.StoreSession;
 import dev.holdfast.spi.TimeSource;
 import dev.holdfast.store.support.Futures;
 import dev.holdfast.store.support.SessionEventDispatcher;
-import java.sql.SQLException;
 import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -87,13 +86,14 @@ public final class Sessions {
   }
 
   public CompletableFuture<StoreSession> open(Duration ttl, SessionListener events) {
-    String id = Channels.sessionId(clientId, sessionsOpened.incrementAndGet());
-    LocalSession local = new LocalSession(id, ttl, new SessionEventDispatcher(events));
     return renewals.submit(
         tables -> {
+          // A repetition takes a new id, because the first insert may have been applied.
+          String id = Channels.sessionId(clientId, sessionsOpened.incrementAndGet());
+          LocalSession local = new LocalSession(id, ttl, new SessionEventDispatcher(events));
           // The first connection attempt of a lazy client may have failed.
           var unused = listener.start(tables.dialect(), this::onNotification);
-          Renewer renewer = new Renewer(this, local, serverOf(tables));
+          Renewer renewer = new Renewer(this, local, tables.serverIdentity());
           tables.sessions().insert(id, ttl);
           committer.addSession(local);
           RevocationPoller poller = new RevocationPoller(this, context.scheduler(), local);
@@ -121,15 +121,9 @@ public final class Sessions {
     sweeper.runIfDue();
   }
 
-  /** Identifies the server process and the renewal connection. Renewal thread only. */
-  String serverOf(Tables tables) throws SQLException {
-    return renewals.database().generation() + " " + tables.serverIdentity();
-  }
-
-  /** Detects lost grants and removes the entries of lost releases. */
+  /** Scans the table for the entries of lost releases, and removes them. */
   void reconcile(LocalSession session) {
     long number = reconciliations.incrementAndGet();
-    committer.refreshAll();
     new Reconciler(this, context.scheduler(), session, () -> reconciliations.get() != number)
         .scanFrom(new byte[0]);
   }

@@ -34,6 +34,7 @@ public final class RowReader {
   /** The maximum number of rows in a page of a scan. */
   public static final int PAGE_SIZE = 500;
 
+  private static final int HEAD_BYTES = 4096;
   private static final int SESSIONS_PER_STATEMENT_MAX = 1024;
   private static final byte[] NO_KEY = {};
 
@@ -62,7 +63,7 @@ public final class RowReader {
   public Snapshot read(
       Collection<RowKey> keys, List<Long> cachedVersions, Collection<String> sessions)
       throws SQLException {
-    List<byte[]> rowKeys = Sql.padded(keys.stream().map(RowKey::bytes).toList(), NO_KEY);
+    List<byte[]> rowKeys = padded(keys);
     List<Object> versionByKey = new ArrayList<>();
     for (int i = 0; i < rowKeys.size() && !cachedVersions.isEmpty(); i++) {
       versionByKey.add(rowKeys.get(i));
@@ -74,6 +75,24 @@ public final class RowReader {
             : "CASE WHEN version = CASE name"
                 + " WHEN ? THEN ?".repeat(rowKeys.size())
                 + " END THEN NULL ELSE state END";
+    return select(state, versionByKey, rowKeys, sessions);
+  }
+
+  /** Reads only the first lines of each row's state. A lock's holders precede its waiters. */
+  public Snapshot readHeads(Collection<RowKey> keys) throws SQLException {
+    Snapshot heads =
+        select("substr(state, 1, " + HEAD_BYTES + ")", List.of(), padded(keys), List.of());
+    heads.rows().replaceAll((key, row) -> row.withoutPartialLine());
+    return heads;
+  }
+
+  private static List<byte[]> padded(Collection<RowKey> keys) {
+    return Sql.padded(keys.stream().map(RowKey::bytes).toList(), NO_KEY);
+  }
+
+  private Snapshot select(
+      String state, List<Object> stateParameters, List<byte[]> rowKeys, Collection<String> sessions)
+      throws SQLException {
     List<byte[]> ids = Sql.padded(sessions.stream().map(SessionTable::bytes).toList(), NO_KEY);
     String text =
         ("SELECT " + RESOURCE + ", name, version, fence, " + state)
@@ -86,7 +105,7 @@ public final class RowReader {
     Map<String, Long> expiries = new HashMap<>();
     sessions.forEach(session -> expiries.put(session, 0L));
     List<Long> clocks =
-        sql.query(text, result -> collect(result, rows, expiries), versionByKey, rowKeys, ids);
+        sql.query(text, result -> collect(result, rows, expiries), stateParameters, rowKeys, ids);
     return new Snapshot(rows, expiries, Collections.max(clocks));
   }
 

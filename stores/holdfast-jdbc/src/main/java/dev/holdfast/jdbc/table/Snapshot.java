@@ -2,7 +2,9 @@ package dev.holdfast.jdbc.table;
 
 import dev.holdfast.jdbc.state.Row;
 import dev.holdfast.jdbc.state.RowKey;
+import java.util.Arrays;
 import java.util.Map;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -16,7 +18,17 @@ public record Snapshot(Map<RowKey, StoredRow> rows, Map<String, Long> sessionExp
 
   /** An unparsed row. Its state is null if the reader claimed to have this version. */
   @SuppressWarnings("ArrayRecordComponent") // Never compared or modified.
-  public record StoredRow(long version, long fence, byte @Nullable [] state) {}
+  public record StoredRow(long version, long fence, byte @Nullable [] state) {
+
+    StoredRow withoutPartialLine() {
+      byte[] bytes = Objects.requireNonNull(state);
+      int end = bytes.length;
+      while (end > 0 && bytes[end - 1] != '\n') {
+        end--;
+      }
+      return new StoredRow(version, fence, Arrays.copyOf(bytes, end));
+    }
+  }
 
   /**
    * Parses a row that was read without cached versions.
