@@ -2,6 +2,7 @@ package dev.holdfast.redis.connection;
 
 import dev.holdfast.redis.driver.DriverChannel;
 import dev.holdfast.redis.driver.LettuceDriver;
+import dev.holdfast.redis.driver.LettucePubSub;
 import dev.holdfast.redis.driver.ScriptCall;
 import dev.holdfast.redis.driver.TextCodec;
 import dev.holdfast.redis.error.ConnectionDownException;
@@ -118,25 +119,13 @@ public final class NodeConnection {
         new RedisPubSubAdapter<>() {
           @Override
           public void message(String channel, String message) {
-            shardConnections()
-                .forEach(
-                    shardConnection -> shardConnection.subscriptions().onMessage(channel, message));
-          }
-
-          @Override
-          public void smessage(String channel, String message) {
-            shardConnections()
-                .forEach(
-                    shardConnection -> shardConnection.subscriptions().onMessage(channel, message));
-          }
-
-          @Override
-          public void sunsubscribed(String channel, long count) {
-            shardConnections()
-                .forEach(
-                    shardConnection -> shardConnection.subscriptions().onUnsubscribed(channel));
+            onMessage(channel, message);
           }
         });
+    LettucePubSub.listenSharded(
+        pubSubConnection,
+        this::onMessage,
+        channel -> shardConnections().forEach(it -> it.subscriptions().onUnsubscribed(channel)));
     RedisConnectionStateListener disconnectListener =
         new RedisConnectionStateListener() {
           @Override
@@ -151,6 +140,10 @@ public final class NodeConnection {
     if (!pubSubConnection.isOpen() || !commandConnection.isOpen()) {
       fail(new ConnectionDownException("the connection was closed"));
     }
+  }
+
+  private void onMessage(String channel, String message) {
+    shardConnections().forEach(it -> it.subscriptions().onMessage(channel, message));
   }
 
   public Endpoint server() {
@@ -376,7 +369,15 @@ public final class NodeConnection {
     }
     return messageChannel.send(
         () ->
-            shardedPubSub ? pubSubCommands.ssubscribe(channel) : pubSubCommands.subscribe(channel));
+            shardedPubSub
+                ? LettucePubSub.subscribeSharded(pubSubCommands, channel)
+                : subscribeUnsharded(channel));
+  }
+
+  private RedisFuture<Void> subscribeUnsharded(String channel) {
+    return isSingleChannel()
+        ? LettucePubSub.subscribe(pubSubCommands, channel)
+        : pubSubCommands.subscribe(channel);
   }
 
   /**
@@ -386,10 +387,7 @@ public final class NodeConnection {
   CompletableFuture<Void> setUnshardedSubscription(String channel, boolean subscribed) {
     return shardedPubSub
         ? messageChannel.send(
-            () ->
-                subscribed
-                    ? pubSubCommands.subscribe(channel)
-                    : pubSubCommands.unsubscribe(channel))
+            () -> subscribed ? subscribeUnsharded(channel) : pubSubCommands.unsubscribe(channel))
         : CompletableFuture.completedFuture(null);
   }
 
@@ -399,7 +397,7 @@ public final class NodeConnection {
         messageChannel.send(
             () ->
                 shardedPubSub
-                    ? pubSubCommands.sunsubscribe(channel)
+                    ? LettucePubSub.unsubscribeSharded(pubSubCommands, channel)
                     : pubSubCommands.unsubscribe(channel));
   }
 

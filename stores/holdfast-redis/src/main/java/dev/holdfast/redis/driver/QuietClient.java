@@ -1,5 +1,7 @@
 package dev.holdfast.redis.driver;
 
+import io.lettuce.core.ConnectionBuilder;
+import io.lettuce.core.ConnectionFuture;
 import io.lettuce.core.RedisChannelHandler;
 import io.lettuce.core.RedisChannelWriter;
 import io.lettuce.core.RedisClient;
@@ -38,6 +40,13 @@ public final class QuietClient extends RedisClient {
       RedisCodec<K, V> codec,
       Duration timeout) {
     return new AsyncConnections.PubSub<>(endpoint, writer, codec, timeout);
+  }
+
+  @Override
+  protected <K, V, T extends RedisChannelHandler<K, V>> ConnectionFuture<T> initializeChannelAsync(
+      ConnectionBuilder builder) {
+    LettucePubSub.prepare(builder);
+    return super.initializeChannelAsync(builder);
   }
 
   @Override
