@@ -209,7 +209,7 @@ final class CollectionMerge {
           index,
           values.toCallerValue(collection.elementType(), element.value(), null, owner));
     }
-    collection.entry().postInitialize(instance, collection.owner().session);
+    HibernateVersions.postInitialize(collection.entry(), instance, collection.owner().session);
     instance.clearDirty();
     collection.evictFromSecondLevelCache();
     return instance;

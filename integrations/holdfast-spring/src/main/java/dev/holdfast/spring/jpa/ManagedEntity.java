@@ -122,7 +122,7 @@ final class ManagedEntity {
   void detach() {
     collections.forEach(ManagedCollection::detach);
     PersistenceContext context = session.getPersistenceContextInternal();
-    context.removeEntityHolder(entry.getEntityKey());
+    HibernateVersions.removeEntity(context, entry.getEntityKey());
     context.removeEntry(instance);
     evictFromSecondLevelCache();
   }

@@ -208,7 +208,28 @@ final class Model {
     int sold;
   }
 
-  record SlotId(int room, int period) implements Serializable {}
+  /** Not a record, which the Hibernate of Spring Boot 3.2 rejects as an id class. */
+  static class SlotId implements Serializable {
+    int room;
+    int period;
+
+    SlotId() {}
+
+    SlotId(int room, int period) {
+      this.room = room;
+      this.period = period;
+    }
+
+    @Override
+    public boolean equals(Object other) {
+      return other instanceof SlotId id && id.room == room && id.period == period;
+    }
+
+    @Override
+    public int hashCode() {
+      return 31 * room + period;
+    }
+  }
 
   @Entity(name = "slot")
   @IdClass(SlotId.class)
