@@ -14,10 +14,12 @@
   <artifactId>holdfast-spring-boot-starter-test</artifactId>
 
   <name>Holdfast test starter for Spring Boot</name>
-  <description>In-memory locks for Spring Boot 3.5 and 4 tests</description>
+  <description>In-memory locks for Spring Boot 3 and 4 tests</description>
 
   <properties>
     <automatic.module.name>dev.holdfast.spring.test</automatic.module.name>
+    <!-- That of this Boot version: the parent's would win over the imported one. -->
+    <hikari.version>6.3.3</hikari.version>
   </properties>
 
   <dependencyManagement>

@@ -18,6 +18,8 @@
 
   <properties>
     <automatic.module.name>dev.holdfast.spring.boot4</automatic.module.name>
+    <!-- That of this Boot version: the parent's would win over the imported one. -->
+    <hikari.version>7.0.2</hikari.version>
   </properties>
 
   <dependencyManagement>
@@ -211,6 +213,11 @@
       <!-- @EnableRetry needs it. -->
       <groupId>org.aspectj</groupId>
       <artifactId>aspectjweaver</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>redis.clients</groupId>
+      <artifactId>jedis</artifactId>
       <scope>test</scope>
     </dependency>
     <dependency>

@@ -13,11 +13,13 @@
 
   <artifactId>holdfast-spring-boot3-starter</artifactId>
 
-  <name>Holdfast starter for Spring Boot 3.5</name>
-  <description>Starter for Spring Boot 3.5</description>
+  <name>Holdfast starter for Spring Boot 3</name>
+  <description>Starter for Spring Boot 3.2 to 3.5</description>
 
   <properties>
     <automatic.module.name>dev.holdfast.spring.boot3</automatic.module.name>
+    <!-- That of this Boot version: the parent's would win over the imported one. -->
+    <hikari.version>6.3.3</hikari.version>
     <!-- The other starter is tested with Redisson 4. -->
     <redisson.version>3.27.2</redisson.version>
   </properties>
@@ -191,6 +193,11 @@
       <!-- @EnableRetry needs it. -->
       <groupId>org.aspectj</groupId>
       <artifactId>aspectjweaver</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>redis.clients</groupId>
+      <artifactId>jedis</artifactId>
       <scope>test</scope>
     </dependency>
     <dependency>

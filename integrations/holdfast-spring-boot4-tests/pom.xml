@@ -18,6 +18,8 @@
 
   <properties>
     <automatic.module.name>dev.holdfast.spring.test.boot4</automatic.module.name>
+    <!-- That of this Boot version: the parent's would win over the imported one. -->
+    <hikari.version>7.0.2</hikari.version>
     <maven.deploy.skip>true</maven.deploy.skip>
     <maven.install.skip>true</maven.install.skip>
     <test.forks>1</test.forks>

@@ -25,7 +25,7 @@
   <dependencyManagement>
     <dependencies>
       <dependency>
-        <!-- The lowest Boot we support, so that no newer API slips in. -->
+        <!-- LinkageTest checks the classes against the older lines of Boot 3. -->
         <groupId>org.springframework.boot</groupId>
         <artifactId>spring-boot-dependencies</artifactId>
         <version>${spring-boot3.version}</version>

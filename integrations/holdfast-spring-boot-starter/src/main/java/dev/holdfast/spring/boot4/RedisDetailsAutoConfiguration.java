@@ -6,11 +6,15 @@ import dev.holdfast.spring.boot.RedisAddress;
 import dev.holdfast.spring.boot.RedisAddress.Kind;
 import dev.holdfast.spring.boot.RedisDetails;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.data.redis.autoconfigure.DataRedisConnectionDetails;
+import org.springframework.boot.data.redis.autoconfigure.DataRedisProperties;
+import org.springframework.boot.ssl.SslBundle;
 import org.springframework.context.annotation.Bean;
 
 /** Derives the lock store from the application's Spring Data Redis connection. */
@@ -26,11 +30,23 @@ public class RedisDetailsAutoConfiguration {
   @Bean
   @ConditionalOnBean(DataRedisConnectionDetails.class)
   @ConditionalOnMissingBean
-  RedisDetails holdfastRedisDetails(DataRedisConnectionDetails details) {
-    return () -> address(details);
+  RedisDetails holdfastRedisDetails(
+      DataRedisConnectionDetails details, ObjectProvider<DataRedisProperties> properties) {
+    return () ->
+        address(details, ssl(details, properties.getIfAvailable(DataRedisProperties::new)));
   }
 
-  static RedisAddress address(DataRedisConnectionDetails details) {
+  /** Returns what Spring Boot uses for its own connections; null for plaintext. */
+  private static @Nullable SslBundle ssl(
+      DataRedisConnectionDetails details, DataRedisProperties properties) {
+    SslBundle bundle = details.getSslBundle();
+    // The details ignore the URL's scheme.
+    return bundle == null && String.valueOf(properties.getUrl()).startsWith("rediss:")
+        ? SslBundle.systemDefault()
+        : bundle;
+  }
+
+  private static RedisAddress address(DataRedisConnectionDetails details, @Nullable SslBundle ssl) {
     DataRedisConnectionDetails.Sentinel sentinel = details.getSentinel();
     if (sentinel != null) {
       return new RedisAddress(
@@ -42,7 +58,7 @@ public class RedisDetailsAutoConfiguration {
           details.getPassword(),
           sentinel.getUsername(),
           sentinel.getPassword(),
-          details.getSslBundle());
+          ssl);
     }
     DataRedisConnectionDetails.Cluster cluster = details.getCluster();
     if (cluster != null) {
@@ -50,7 +66,8 @@ public class RedisDetailsAutoConfiguration {
           Kind.CLUSTER,
           cluster.getNodes().stream().map(it -> RedisAddress.node(it.host(), it.port())).toList(),
           0,
-          details);
+          details,
+          ssl);
     }
     if (details.getMasterReplica() != null) {
       throw new HoldfastConfigurationException(
@@ -68,20 +85,17 @@ public class RedisDetailsAutoConfiguration {
         Kind.STANDALONE,
         List.of(RedisAddress.node(standalone.getHost(), standalone.getPort())),
         standalone.getDatabase(),
-        details);
+        details,
+        ssl);
   }
 
   private static RedisAddress withoutSentinel(
-      Kind kind, List<String> nodes, int database, DataRedisConnectionDetails details) {
+      Kind kind,
+      List<String> nodes,
+      int database,
+      DataRedisConnectionDetails details,
+      @Nullable SslBundle ssl) {
     return new RedisAddress(
-        kind,
-        nodes,
-        "",
-        database,
-        details.getUsername(),
-        details.getPassword(),
-        null,
-        null,
-        details.getSslBundle());
+        kind, nodes, "", database, details.getUsername(), details.getPassword(), null, null, ssl);
   }
 }

@@ -7,13 +7,18 @@ import dev.holdfast.spring.boot.RedisAddress.Kind;
 import dev.holdfast.spring.boot.RedisDetails;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.autoconfigure.data.redis.RedisConnectionDetails;
+import org.springframework.boot.autoconfigure.data.redis.RedisProperties;
 import org.springframework.boot.ssl.SslBundle;
+import org.springframework.boot.ssl.SslBundles;
+import org.springframework.boot.ssl.SslStoreBundle;
 import org.springframework.context.annotation.Bean;
+import org.springframework.util.ClassUtils;
 
 /** Derives the lock store from the application's Spring Data Redis connection. */
 @AutoConfiguration(
@@ -22,17 +27,55 @@ import org.springframework.context.annotation.Bean;
 @ConditionalOnClass(RedisConnectionDetails.class)
 public class RedisDetailsAutoConfiguration {
 
+  /** True from Spring Boot 3.5. */
+  private static final boolean DETAILS_HAVE_SSL =
+      ClassUtils.hasMethod(RedisConnectionDetails.Standalone.class, "getSslBundle");
+
+  private static final SslBundle JVM_DEFAULTS = SslBundle.of(SslStoreBundle.NONE);
+
   /** Called by Spring. */
   public RedisDetailsAutoConfiguration() {}
 
   @Bean
   @ConditionalOnBean(RedisConnectionDetails.class)
   @ConditionalOnMissingBean
-  RedisDetails holdfastRedisDetails(RedisConnectionDetails details) {
-    return () -> address(details);
+  RedisDetails holdfastRedisDetails(
+      RedisConnectionDetails details,
+      ObjectProvider<RedisProperties> properties,
+      ObjectProvider<SslBundles> bundles) {
+    return () ->
+        address(details, ssl(details, properties.getIfAvailable(RedisProperties::new), bundles));
   }
 
-  static RedisAddress address(RedisConnectionDetails details) {
+  /** Returns what Spring Boot uses for its own connections; null for plaintext. */
+  private static @Nullable SslBundle ssl(
+      RedisConnectionDetails details,
+      RedisProperties properties,
+      ObjectProvider<SslBundles> bundles) {
+    SslBundle bundle = null;
+    if (DETAILS_HAVE_SSL) {
+      bundle = bundleOf(details);
+    } else if (properties.getSsl().isEnabled()) {
+      String name = properties.getSsl().getBundle();
+      bundle = name == null ? JVM_DEFAULTS : bundles.getObject().getBundle(name);
+    }
+    // The details ignore the URL's scheme.
+    return bundle == null && String.valueOf(properties.getUrl()).startsWith("rediss:")
+        ? JVM_DEFAULTS
+        : bundle;
+  }
+
+  private static @Nullable SslBundle bundleOf(RedisConnectionDetails details) {
+    if (details.getSentinel() != null) {
+      return details.getSentinel().getSslBundle();
+    }
+    if (details.getCluster() != null) {
+      return details.getCluster().getSslBundle();
+    }
+    return details.getStandalone() == null ? null : details.getStandalone().getSslBundle();
+  }
+
+  private static RedisAddress address(RedisConnectionDetails details, @Nullable SslBundle ssl) {
     RedisConnectionDetails.Sentinel sentinel = details.getSentinel();
     if (sentinel != null) {
       return new RedisAddress(
@@ -44,7 +87,7 @@ public class RedisDetailsAutoConfiguration {
           details.getPassword(),
           sentinel.getUsername(),
           sentinel.getPassword(),
-          sentinel.getSslBundle());
+          ssl);
     }
     RedisConnectionDetails.Cluster cluster = details.getCluster();
     if (cluster != null) {
@@ -53,7 +96,7 @@ public class RedisDetailsAutoConfiguration {
           cluster.getNodes().stream().map(it -> RedisAddress.node(it.host(), it.port())).toList(),
           0,
           details,
-          cluster.getSslBundle());
+          ssl);
     }
     RedisConnectionDetails.Standalone standalone = details.getStandalone();
     if (standalone == null) {
@@ -66,7 +109,7 @@ public class RedisDetailsAutoConfiguration {
         List.of(RedisAddress.node(standalone.getHost(), standalone.getPort())),
         standalone.getDatabase(),
         details,
-        standalone.getSslBundle());
+        ssl);
   }
 
   private static RedisAddress withoutSentinel(

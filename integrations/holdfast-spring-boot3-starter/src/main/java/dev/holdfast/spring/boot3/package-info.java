@@ -1,4 +1,4 @@
-/** Auto-configuration specific to Spring Boot 3.5. */
+/** Auto-configuration specific to Spring Boot 3. */
 @NullMarked
 package dev.holdfast.spring.boot3;
 

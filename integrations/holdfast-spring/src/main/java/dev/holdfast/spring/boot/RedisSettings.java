@@ -12,6 +12,7 @@ import org.springframework.boot.context.properties.bind.Bindable;
 import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.boot.ssl.SslBundle;
 import org.springframework.boot.ssl.SslBundles;
+import org.springframework.boot.ssl.SslStoreBundle;
 import org.springframework.core.env.Environment;
 
 /**
@@ -79,7 +80,9 @@ final class RedisSettings {
     if (bundle != null) {
       return bundles.getObject().getBundle(bundle);
     }
-    return bind("ssl.enabled", Boolean.class).orElse(false) ? SslBundle.systemDefault() : null;
+    return bind("ssl.enabled", Boolean.class).orElse(false)
+        ? SslBundle.of(SslStoreBundle.NONE)
+        : null;
   }
 
   private @Nullable String stringProperty(String name) {

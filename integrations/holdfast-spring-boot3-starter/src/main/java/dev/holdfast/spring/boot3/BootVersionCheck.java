@@ -1,0 +1,35 @@
+package dev.holdfast.spring.boot3;
+
+import dev.holdfast.spring.boot.HoldfastConfigurationException;
+import org.springframework.boot.SpringBootVersion;
+import org.springframework.context.ApplicationContextInitializer;
+import org.springframework.context.ConfigurableApplicationContext;
+
+/**
+ * Fails startup on a version of Spring Boot that this starter does not support. It is an
+ * initializer because any bean could already fail to link.
+ */
+public final class BootVersionCheck
+    implements ApplicationContextInitializer<ConfigurableApplicationContext> {
+
+  /** Called by Spring Boot. */
+  public BootVersionCheck() {}
+
+  @Override
+  public void initialize(ConfigurableApplicationContext context) {
+    check(String.valueOf(SpringBootVersion.getVersion()));
+  }
+
+  static void check(String version) {
+    boolean tooOld = version.matches("(2|3\\.[01])\\..*");
+    if (tooOld || !version.startsWith("3.")) {
+      throw new HoldfastConfigurationException(
+          "holdfast-spring-boot3-starter needs Spring Boot 3.2 to 3.5, and this is Spring Boot "
+              + version
+              + ".",
+          tooOld
+              ? "Upgrade to Spring Boot 3.2 or newer."
+              : "Replace the dependency with dev.holdfast:holdfast-spring-boot-starter.");
+    }
+  }
+}
