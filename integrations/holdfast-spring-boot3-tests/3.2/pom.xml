@@ -1,0 +1,25 @@
+<?xml version="1.0" encoding="UTF-8"?>
+<project xmlns="http://maven.apache.org/POM/4.0.0"
+         xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
+         xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 https://maven.apache.org/xsd/maven-4.0.0.xsd">
+  <modelVersion>4.0.0</modelVersion>
+
+  <parent>
+    <groupId>dev.holdfast</groupId>
+    <artifactId>holdfast-spring-boot3-tests</artifactId>
+    <version>0.3.0-SNAPSHOT</version>
+  </parent>
+
+  <artifactId>holdfast-spring-boot3.2-tests</artifactId>
+  <packaging>pom</packaging>
+
+  <name>Holdfast on Spring Boot 3.2</name>
+
+  <properties>
+    <!-- The first release: later ones need fewer of our fallbacks for Lettuce and Hibernate. -->
+    <spring-boot.version>3.2.0</spring-boot.version>
+    <line.phase>test</line.phase>
+    <!-- Only this line has Hibernate before 6.6. -->
+    <line.tests>CollectionRefreshTest, EntityRefreshTest, FencingTest$PostgresqlJpa</line.tests>
+  </properties>
+</project>
