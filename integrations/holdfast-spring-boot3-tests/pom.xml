@@ -25,10 +25,12 @@
   <properties>
     <maven.deploy.skip>true</maven.deploy.skip>
     <maven.install.skip>true</maven.install.skip>
-    <!-- Each line sets these two, and may add tests. -->
+    <!-- Each line sets its version and the phase, and may add tests. -->
     <spring-boot.version>3.5.16</spring-boot.version>
     <line.phase>none</line.phase>
     <line.tests>LinkageTest</line.tests>
+    <starter>${project.basedir}/../../holdfast-spring-boot3-starter</starter>
+    <test.starter>${project.basedir}/../../holdfast-spring-boot-starter-test</test.starter>
     <test.jdk>${java.home}</test.jdk>
     <test.pages/>
   </properties>
@@ -172,7 +174,8 @@
               <goal>test</goal>
             </goals>
             <configuration>
-              <testClassesDirectory>${project.basedir}/../../holdfast-spring-boot3-starter/target/test-classes</testClassesDirectory>
+              <workingDirectory>${starter}</workingDirectory>
+              <testClassesDirectory>${starter}/target/test-classes</testClassesDirectory>
               <classpathDependencyExcludes>
                 <exclude>dev.holdfast:holdfast-spring-boot-starter-test</exclude>
                 <exclude>org.springframework.data:spring-data-jdbc</exclude>
@@ -192,7 +195,8 @@
               <goal>test</goal>
             </goals>
             <configuration>
-              <testClassesDirectory>${project.basedir}/../../holdfast-spring-boot-starter-test/target/test-classes</testClassesDirectory>
+              <workingDirectory>${test.starter}</workingDirectory>
+              <testClassesDirectory>${test.starter}/target/test-classes</testClassesDirectory>
               <classpathDependencyExcludes>
                 <exclude>org.springframework.data:spring-data-redis</exclude>
                 <exclude>org.springframework.boot:spring-boot-actuator*</exclude>
