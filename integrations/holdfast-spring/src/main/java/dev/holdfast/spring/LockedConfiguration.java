@@ -8,6 +8,7 @@ import dev.holdfast.spring.intercept.LockedAdvisor;
 import dev.holdfast.spring.intercept.LockedChecks;
 import dev.holdfast.spring.intercept.LockedInterceptor;
 import dev.holdfast.spring.intercept.LockedMethods;
+import dev.holdfast.spring.intercept.RetryOrder;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.config.BeanDefinition;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
@@ -72,6 +73,12 @@ public class LockedConfiguration {
       ObjectProvider<LockedSettings> settings) {
     return new LockedChecks(
         factory, methods, () -> settings.getIfAvailable(LockedSettings::defaults).warn());
+  }
+
+  @Bean
+  @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+  static RetryOrder holdfastRetryOrder() {
+    return new RetryOrder();
   }
 
   @Bean
