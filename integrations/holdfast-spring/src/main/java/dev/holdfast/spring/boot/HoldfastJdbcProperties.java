@@ -1,15 +1,26 @@
 package dev.holdfast.spring.boot;
 
 import dev.holdfast.spring.FencingSettings.InitializeSchema;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.ConfigurationProperties;
-import org.springframework.boot.context.properties.bind.DefaultValue;
 
 /**
  * The properties {@code holdfast.jdbc.*}.
  *
  * @param initializeSchema When to create the guard table, in which fenced methods store their
  *     locks' fencing tokens, and the tables of the SQL store. If unset, the tables of the SQL store
- *     are created in any database.
+ *     are created in any database, and the guard table only in an embedded one.
  */
 @ConfigurationProperties("holdfast.jdbc")
-public record HoldfastJdbcProperties(@DefaultValue("embedded") InitializeSchema initializeSchema) {}
+public record HoldfastJdbcProperties(InitializeSchema initializeSchema) {
+
+  /**
+   * Binds the properties. No value equals the unset property, so the metadata shows no default.
+   *
+   * @param initializeSchema null for the guard table's default
+   */
+  public HoldfastJdbcProperties(@Nullable InitializeSchema initializeSchema) {
+    this.initializeSchema = Objects.requireNonNullElse(initializeSchema, InitializeSchema.EMBEDDED);
+  }
+}
