@@ -15,6 +15,7 @@ import java.util.function.UnaryOperator;
 import javax.sql.DataSource;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.config.BeanDefinition;
+import org.springframework.beans.factory.config.BeanFactoryPostProcessor;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
@@ -85,9 +86,19 @@ public class HoldfastAutoConfiguration {
     return parent -> new PropertyBinding("holdfast", parent);
   }
 
+  /** Runs before any bean is created, since a mistake found here may be why one of them fails. */
   @Bean
-  DurationUnits holdfastDurationUnits(Environment environment) {
-    return new DurationUnits(environment);
+  static BeanFactoryPostProcessor holdfastPropertyChecks(Environment environment) {
+    return beans -> {
+      UnknownProperties.report(environment);
+      SuspectValues.report(environment);
+    };
+  }
+
+  @Bean
+  RedissonCheck holdfastRedissonCheck(
+      ConfigurableListableBeanFactory beans, HoldfastProperties properties) {
+    return new RedissonCheck(beans, properties);
   }
 
   private static Duration requireNonNegative(String name, Duration value) {
@@ -143,6 +154,9 @@ public class HoldfastAutoConfiguration {
         ObjectProvider<LockClientCustomizer> customizers,
         Environment environment) {
       Store store = choice.get();
+      if (choice.defaultsToLocalhost(store)) {
+        StoreReport.defaultedToLocalhost(store);
+      }
       String name = name(properties, environment);
       UnaryOperator<LockClientBuilder> settings =
           builder -> {
@@ -156,16 +170,17 @@ public class HoldfastAutoConfiguration {
             return builder;
           };
       try {
+        Store withLayout = store.withLayout(properties.redis().layout());
+        LockClient client;
         if (store.isSql()) {
-          return sql.getObject().connect(store, name, properties.failFast(), settings);
+          client = sql.getObject().connect(store, name, properties.failFast(), settings);
+        } else {
+          String url = withLayout.urlWithEviction(properties.redis().eviction());
+          client =
+              settings.apply(LockClient.builder(url).lazyConnect(!properties.failFast())).connect();
         }
-        String url =
-            store
-                .withLayout(properties.redis().layout())
-                .urlWithEviction(properties.redis().eviction());
-        return settings
-            .apply(LockClient.builder(url).lazyConnect(!properties.failFast()))
-            .connect();
+        StoreReport.connected(client, withLayout);
+        return client;
       } catch (IllegalArgumentException invalid) {
         throw new HoldfastConfigurationException(
             "Invalid lock client configuration: " + invalid.getMessage(),

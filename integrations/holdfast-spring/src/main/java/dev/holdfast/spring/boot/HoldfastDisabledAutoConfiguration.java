@@ -20,13 +20,15 @@ public class HoldfastDisabledAutoConfiguration {
 
   @Bean
   SmartInitializingSingleton holdfastDisabledCheck(ConfigurableListableBeanFactory beans) {
-    return () ->
-        LockedChecks.findFenced(beans)
-            .ifPresent(
-                method -> {
-                  throw new HoldfastConfigurationException(
-                      method + " cannot be fenced: Holdfast is disabled",
-                      "Remove holdfast.enabled=false. To run without a store, set holdfast.url=memory:");
-                });
+    return () -> {
+      LockedChecks.findFenced(beans)
+          .ifPresent(
+              method -> {
+                throw new HoldfastConfigurationException(
+                    method + " cannot be fenced: Holdfast is disabled",
+                    "Remove holdfast.enabled=false. To run without a store, set holdfast.url=memory:");
+              });
+      StoreReport.disabled();
+    };
   }
 }

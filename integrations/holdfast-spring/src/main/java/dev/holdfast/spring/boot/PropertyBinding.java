@@ -10,6 +10,7 @@ import org.springframework.boot.context.properties.bind.BindException;
 import org.springframework.boot.context.properties.bind.BindHandler;
 import org.springframework.boot.context.properties.bind.Bindable;
 import org.springframework.boot.context.properties.source.ConfigurationPropertyName;
+import org.springframework.core.convert.ConverterNotFoundException;
 
 /**
  * Handles the property values under one prefix that Spring Boot fails to convert. It parses
@@ -34,6 +35,12 @@ final class PropertyBinding extends AbstractBindHandler {
     if (prefix.isAncestorOf(name) && !(error instanceof BindException)) {
       String value =
           String.valueOf(context.getBinder().bind(name, Bindable.of(String.class)).orElse(""));
+      // A YAML block whose last entry was removed is an empty string.
+      if (value.isEmpty()
+          && target.getType().toClass().isRecord()
+          && error instanceof ConverterNotFoundException) {
+        return null;
+      }
       String redacted = StoreAddress.redact(value);
       if (!redacted.equals(value)) {
         throw new HoldfastConfigurationException(

@@ -10,6 +10,7 @@ import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.boot.ssl.SslBundle;
 import org.springframework.boot.ssl.SslBundles;
 import org.springframework.core.env.Environment;
@@ -54,14 +55,27 @@ final class StoreChoice {
       return parse(url).scheme().matches(SQL_SCHEMES);
     }
 
+    /** Whether this is a Redis, Sentinel or Cluster store, which can use Redisson's layout. */
+    boolean hasRedisLayouts() {
+      return parse(url).scheme().matches("rediss?(-sentinel|-cluster)?");
+    }
+
+    /** Returns the name of the layout. A SQL address passes such an option to its driver. */
+    String layout() {
+      String layout = isSql() ? null : parse(url).options().get("layout");
+      return layout == null ? "native" : layout.toLowerCase(Locale.ROOT);
+    }
+
     /**
      * Sets the address's {@code layout} option, which selects Holdfast's own or Redisson-compatible
-     * Redis keys. Stores without this option reject such an address. An in-memory address is left
-     * unchanged, because tests substitute it for Redis.
+     * Redis keys. Other stores reject Redisson's layout, except the in-memory store, which tests
+     * substitute for Redis.
      */
     Store withLayout(HoldfastProperties.@Nullable Layout layout) {
       StoreAddress address = parse(url);
-      if (layout == null || address.scheme().equals("memory")) {
+      if (layout == null
+          || address.scheme().equals("memory")
+          || (layout == Layout.NATIVE && !hasRedisLayouts())) {
         return this;
       }
       String name = layout.name().toLowerCase(Locale.ROOT);
@@ -115,6 +129,31 @@ final class StoreChoice {
     return store;
   }
 
+  /** Whether the selected store is on localhost only because no setting names a host. */
+  boolean defaultsToLocalhost(Store store) {
+    StoreAddress address = parse(store.url());
+    if (store.isSql() || address.scheme().equals("memory")) {
+      return false;
+    }
+    if (address.hosts().matches("(:\\d+)?")) {
+      return true;
+    }
+    // Spring Data Redis has connection details even if nothing is configured. Those from Docker
+    // Compose or Testcontainers have another host or port.
+    return details.getIfAvailable() == null
+        && !hasText(properties.url())
+        && redisProperty("url", "").isEmpty()
+        && redisProperty("host", "").isEmpty()
+        && address.scheme().matches("rediss?")
+        && address.hosts().equals("localhost:" + redisProperty("port", "6379"));
+  }
+
+  private String redisProperty(String name, String fallback) {
+    String property = "spring.data.redis." + name;
+    return String.valueOf(Binder.get(environment).bind(property, String.class).orElse(fallback))
+        .strip();
+  }
+
   private Store select() {
     HoldfastConnectionDetails connectionDetails = details.getIfAvailable();
     if (connectionDetails != null) {
@@ -128,7 +167,9 @@ final class StoreChoice {
       String bundle = properties.ssl().bundle();
       return new Store(
           withCredentials(url.strip()),
-          bundle == null ? null : bundles.getObject().getBundle(bundle));
+          bundle == null || bundle.isBlank()
+              ? null
+              : bundles.getObject().getBundle(bundle.strip()));
     }
     RedisDetails applicationRedis = redis.getIfAvailable();
     if (applicationRedis != null) {

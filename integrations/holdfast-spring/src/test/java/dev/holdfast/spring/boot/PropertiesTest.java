@@ -190,7 +190,7 @@ class PropertiesTest {
 
   @Test
   void durationWithoutAUnit_meansMilliseconds_withAWarning() {
-    try (Warnings warnings = new Warnings("boot.DurationUnits")) {
+    try (Warnings warnings = new Warnings("boot.SuspectValues")) {
       RUNNER
           .withPropertyValues(
               "holdfast.shutdownTimeout=20", "holdfast.default-wait=0", "holdfast.session.ttl=5s")

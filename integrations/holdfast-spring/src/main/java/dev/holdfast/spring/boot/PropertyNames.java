@@ -1,0 +1,117 @@
+package dev.holdfast.spring.boot;
+
+import java.util.Comparator;
+import java.util.List;
+import java.util.Locale;
+
+/** The names of all {@code holdfast.*} properties, and the search for the one that a user meant. */
+final class PropertyNames {
+
+  static final String PREFIX = "holdfast.";
+
+  /** Without the prefix. Of two equally near names, the first is suggested. */
+  static final List<String> ALL =
+      List.of(
+          "enabled",
+          "store",
+          "url",
+          "username",
+          "password",
+          "ssl.bundle",
+          "client-name",
+          "key-prefix",
+          "fail-fast",
+          "default-wait",
+          "max-backlog",
+          "shutdown-timeout",
+          "session.ttl",
+          "redis.layout",
+          "redis.eviction",
+          "redis.min-replicas",
+          "redis.min-replicas-timeout",
+          "jdbc.initialize-schema",
+          "jdbc.table-prefix",
+          "jdbc.timeout",
+          "jdbc.connect-timeout",
+          "jdbc.listen",
+          "jdbc.listen-url",
+          "fencing.max-wait",
+          "fencing.idle-timeout",
+          "spring.order",
+          "spring.warn-on-unproxied",
+          "metrics.lock-names",
+          "metrics.groups",
+          "observations.enabled",
+          "test.memory");
+
+  private static final String PARTS_OF_AN_ADDRESS =
+      "(redis\\.)?(uri|address(es)?|hosts?|port|nodes|endpoints?|database)";
+
+  /**
+   * A valid name that resembles an invalid one.
+   *
+   * @param name without the prefix
+   * @param distance 0 if only the separators differ, and about 1 if nothing is alike
+   */
+  record Match(String name, double distance) {
+
+    boolean isClose() {
+      return distance <= 0.3;
+    }
+  }
+
+  private PropertyNames() {}
+
+  /** Returns the valid name nearest to this one, which is in lower case and has no prefix. */
+  static Match nearest(String name) {
+    if (name.matches(PARTS_OF_AN_ADDRESS)) {
+      // Not close: Kubernetes sets HOLDFAST_PORT if there is a service of that name.
+      return new Match("url", 0.5);
+    }
+    return ALL.stream()
+        .map(valid -> new Match(valid, distance(name, valid)))
+        .min(Comparator.comparingDouble(Match::distance))
+        .orElseThrow();
+  }
+
+  /** Returns the name in lower case and without separators. */
+  static String letters(String name) {
+    return name.toLowerCase(Locale.ROOT).replaceAll("[^a-z0-9]", "");
+  }
+
+  /** Leading words may be missing or surplus, at a small cost, as in a misplaced property. */
+  private static double distance(String actual, String valid) {
+    double best = Double.MAX_VALUE;
+    String[] actualParts = actual.split("\\.", -1);
+    String[] validWords = valid.split("[.-]", -1);
+    for (int surplus = 0; surplus < actualParts.length; surplus++) {
+      String a = join(actualParts, surplus);
+      for (int missing = 0; missing < validWords.length; missing++) {
+        String b = join(validWords, missing);
+        double typos = (double) editDistance(a, b) / Math.max(a.length(), b.length());
+        best = Math.min(best, typos + 0.15 * surplus + (missing == 0 ? 0 : 0.1));
+      }
+    }
+    return best;
+  }
+
+  private static String join(String[] words, int from) {
+    return letters(String.join("", List.of(words).subList(from, words.length)));
+  }
+
+  /** The Levenshtein distance. */
+  private static int editDistance(String a, String b) {
+    int[][] edits = new int[a.length() + 1][b.length() + 1];
+    for (int i = 0; i <= a.length(); i++) {
+      for (int j = 0; j <= b.length(); j++) {
+        edits[i][j] =
+            i == 0 || j == 0
+                ? i + j
+                : Math.min(
+                    edits[i - 1][j - 1] + (a.charAt(i - 1) == b.charAt(j - 1) ? 0 : 1),
+                    Math.min(edits[i - 1][j], edits[i][j - 1]) + 1);
+      }
+    }
+    return edits[a.length()][b.length()];
+  }
+}

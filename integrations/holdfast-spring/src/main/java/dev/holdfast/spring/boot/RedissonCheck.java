@@ -1,0 +1,125 @@
+package dev.holdfast.spring.boot;
+
+import dev.holdfast.LockClient;
+import dev.holdfast.spi.StoreAddress;
+import dev.holdfast.spring.boot.HoldfastProperties.Layout;
+import dev.holdfast.spring.boot.StoreChoice.Store;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import org.springframework.beans.factory.SmartInitializingSingleton;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.util.ClassUtils;
+
+/**
+ * Warns if the application has a {@code RedissonClient} whose locks no lock client shares. It
+ * creates no lazy client of either library, because that would connect.
+ */
+final class RedissonCheck implements SmartInitializingSingleton {
+
+  private static final Logger LOGGER = System.getLogger(RedissonCheck.class.getName());
+  private static final String REDISSON_CLIENT = "org.redisson.api.RedissonClient";
+
+  /**
+   * Where a lock client keeps its locks.
+   *
+   * @param store its store
+   * @param hasOptions false if the address may have options that are not known here
+   * @param redissonLayout whether it shares locks with Redisson on that store
+   */
+  private record Target(Store store, boolean hasOptions, boolean redissonLayout) {
+
+    boolean isAt(Optional<RedissonServer> server) {
+      return store.hasRedisLayouts()
+          && server.map(it -> it.isAt(StoreChoice.parse(store.url()), hasOptions)).orElse(true);
+    }
+
+    String describe() {
+      StoreAddress address = StoreChoice.parse(store.url());
+      String index = store.hasRedisLayouts() ? address.options().get("db") : null;
+      return store.isApplicationDatabase()
+          ? "the application's database"
+          : address + (index == null ? "" : ", database " + index);
+    }
+  }
+
+  private final ConfigurableListableBeanFactory beans;
+  private final HoldfastProperties properties;
+
+  RedissonCheck(ConfigurableListableBeanFactory beans, HoldfastProperties properties) {
+    this.beans = beans;
+    this.properties = properties;
+  }
+
+  @Override
+  public void afterSingletonsInstantiated() {
+    ClassLoader loader = beans.getBeanClassLoader();
+    // An explicit "native" says that the migration is over.
+    if (properties.redis().layout() == Layout.NATIVE
+        || !ClassUtils.isPresent(REDISSON_CLIENT, loader)) {
+      return;
+    }
+    Class<?> type = ClassUtils.resolveClassName(REDISSON_CLIENT, loader);
+    for (String name : beans.getBeanNamesForType(type, false, false)) {
+      check(name, RedissonServer.of(beans.getSingleton(name)));
+    }
+  }
+
+  private void check(String bean, Optional<RedissonServer> server) {
+    List<Target> targets = targets();
+    if (targets.isEmpty()
+        || targets.stream().anyMatch(it -> it.redissonLayout() && it.isAt(server))) {
+      return;
+    }
+    Target target = targets.stream().filter(it -> it.isAt(server)).findAny().orElse(targets.get(0));
+    String layout =
+        target.hasOptions()
+            ? "set holdfast.redis.layout=redisson"
+            : "add layout=redisson to the address of your LockClient";
+    LOGGER.log(
+        Level.WARNING,
+        "Holdfast and the RedissonClient ''{0}'' can hold the same lock at once: {1}. If no process"
+            + " locks through Redisson, set holdfast.redis.layout=native to end this warning.",
+        bean,
+        target.isAt(server)
+            ? "Holdfast uses its native layout. To share locks, " + layout
+            : "Holdfast uses %s, and Redisson %s. To share locks, use the same address%s"
+                .formatted(
+                    target.describe(),
+                    server.map(RedissonServer::toString).orElse("Redis"),
+                    target.redissonLayout() ? "" : " and " + layout));
+  }
+
+  /** Omits in-memory stores, which tests substitute for Redis, and mocks. */
+  private List<Target> targets() {
+    List<Target> targets = new ArrayList<>();
+    for (String name : beans.getBeanNamesForType(LockClient.class, false, false)) {
+      try {
+        StoreChoice choice = beans.getBeanProvider(StoreChoice.class).getIfAvailable();
+        if (choice != null && name.equals(HoldfastAutoConfiguration.CLIENT_BEAN)) {
+          Store store = choice.get().withLayout(properties.redis().layout());
+          targets.add(new Target(store, true, store.layout().equals("redisson")));
+        } else if (beans.getSingleton(name) instanceof LockClient client) {
+          Store store = new Store(String.valueOf(client.store()), null);
+          targets.add(new Target(store, false, store.hasRedisLayouts() && isExclusiveOnly(client)));
+        }
+      } catch (HoldfastConfigurationException invalid) {
+        LOGGER.log(Level.DEBUG, "Cannot compare the bean " + name + " with Redisson", invalid);
+      }
+    }
+    targets.removeIf(it -> StoreChoice.parse(it.store().url()).scheme().equals("memory"));
+    return targets;
+  }
+
+  /** A client does not show its options, but Redisson's layout has no read-write locks. */
+  private static boolean isExclusiveOnly(LockClient client) {
+    try {
+      var unused = client.readWriteLock("probe");
+      return false;
+    } catch (UnsupportedOperationException exclusiveOnly) {
+      return true;
+    }
+  }
+}

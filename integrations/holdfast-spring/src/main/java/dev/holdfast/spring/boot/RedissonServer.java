@@ -1,0 +1,101 @@
+package dev.holdfast.spring.boot;
+
+import dev.holdfast.spi.Endpoint;
+import dev.holdfast.spi.StoreAddress;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.lang.reflect.Method;
+import java.util.Collection;
+import java.util.List;
+import java.util.Locale;
+import java.util.Objects;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import org.springframework.util.ReflectionUtils;
+
+/**
+ * The Redis of a {@code RedissonClient}, read by reflection so that Redisson is no dependency.
+ *
+ * @param nodes the servers, Cluster seed nodes or sentinels
+ * @param master the Sentinel master name; empty for other topologies
+ * @param database the database index
+ */
+record RedissonServer(List<Endpoint> nodes, String master, int database) {
+
+  private static final Logger LOGGER = System.getLogger(RedissonServer.class.getName());
+
+  /** For each topology, the getters of its settings in Redisson's Config and of its addresses. */
+  private static final List<List<String>> TOPOLOGIES =
+      List.of(
+          List.of("getSingleServerConfig", "getAddress"),
+          List.of("getSentinelServersConfig", "getSentinelAddresses"),
+          List.of("getClusterServersConfig", "getNodeAddresses"),
+          List.of("getReplicatedServersConfig", "getNodeAddresses"),
+          List.of("getMasterSlaveServersConfig", "getMasterAddress"));
+
+  /** Returns the client's Redis; empty for a mock or an unknown kind of configuration. */
+  static Optional<RedissonServer> of(@Nullable Object client) {
+    try {
+      Object config = get(client, "getConfig");
+      for (List<String> getters : TOPOLOGIES) {
+        Object settings = get(config, getters.get(0));
+        Object addresses = get(settings, getters.get(1));
+        if (addresses != null) {
+          Collection<?> all = addresses instanceof Collection<?> many ? many : List.of(addresses);
+          return Optional.of(
+              new RedissonServer(
+                  all.stream().map(it -> endpoint(it.toString())).toList(),
+                  Objects.toString(get(settings, "getMasterName"), ""),
+                  get(settings, "getDatabase") instanceof Integer index ? index : 0));
+        }
+      }
+    } catch (RuntimeException unreadable) {
+      // Only the class: the message may quote an address with its password.
+      LOGGER.log(Level.DEBUG, "Cannot read Redisson''s address: {0}", unreadable.getClass());
+    }
+    return Optional.empty();
+  }
+
+  /** Whether the Redis address has one of these nodes, and the same master name and database. */
+  boolean isAt(StoreAddress address, boolean hasOptions) {
+    boolean sentinel = address.scheme().endsWith("-sentinel");
+    List<String> others =
+        address.endpoints(sentinel ? 26379 : 6379).stream().map(RedissonServer::key).toList();
+    String inPath = sentinel || address.path().isEmpty() ? "0" : address.path();
+    String index =
+        address.options().getOrDefault("db", address.options().getOrDefault("database", inPath));
+    return nodes.stream().map(RedissonServer::key).anyMatch(others::contains)
+        && master.equals(sentinel ? address.path() : "")
+        && (index.matches("0*" + database) || (sentinel && !hasOptions));
+  }
+
+  private static Endpoint endpoint(String url) {
+    // Redisson allows a login whose reserved characters are not encoded.
+    String hostAndPort = url.replaceFirst("(?s)^.*(://|@)", "").replaceFirst("(?s)[/?].*", "");
+    return StoreAddress.parse("redis://" + hostAndPort).endpoints(6379).get(0);
+  }
+
+  /** Host names are not resolved, because a lookup has no timeout. */
+  private static String key(Endpoint node) {
+    String host = node.host().toLowerCase(Locale.ROOT);
+    return (host.matches("127\\.0\\.0\\.1|::1") ? "localhost" : host) + ":" + node.port();
+  }
+
+  private static @Nullable Object get(@Nullable Object target, String getter) {
+    Method method = target == null ? null : ReflectionUtils.findMethod(target.getClass(), getter);
+    if (method == null) {
+      return null;
+    }
+    // The public alternatives, such as useSingleServer(), change the configuration.
+    ReflectionUtils.makeAccessible(method);
+    return ReflectionUtils.invokeMethod(method, target);
+  }
+
+  @Override
+  public String toString() {
+    return String.join(",", nodes.stream().map(Endpoint::toString).toList())
+        + (master.isEmpty() ? "" : ", master " + master)
+        + ", database "
+        + database;
+  }
+}

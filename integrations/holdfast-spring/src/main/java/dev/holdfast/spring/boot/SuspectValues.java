@@ -1,0 +1,83 @@
+package dev.holdfast.spring.boot;
+
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.util.List;
+import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.core.env.Environment;
+
+/**
+ * Warns about property values that are valid, but probably do not mean what their author intended.
+ * They are not corrected, because instances of an older release would read them differently.
+ */
+final class SuspectValues {
+
+  private static final Logger LOGGER = System.getLogger(SuspectValues.class.getName());
+  private static final List<String> DURATIONS =
+      List.of(
+          "holdfast.default-wait",
+          "holdfast.shutdown-timeout",
+          "holdfast.session.ttl",
+          "holdfast.fencing.max-wait",
+          "holdfast.fencing.idle-timeout",
+          "holdfast.jdbc.timeout",
+          "holdfast.jdbc.connect-timeout",
+          "holdfast.redis.min-replicas-timeout");
+
+  /** Read by {@code @ConditionalOnProperty}, for which everything but "false" is true. */
+  private static final List<String> SWITCHES =
+      List.of("holdfast.enabled", "holdfast.observations.enabled", "holdfast.test.memory");
+
+  private static final String INVISIBLE = "[\\p{Z}\\p{Cc}\\p{Cf}]";
+
+  private SuspectValues() {}
+
+  static void report(Environment environment) {
+    Binder binder = Binder.get(environment);
+    DURATIONS.forEach(name -> checkUnit(name, valueOf(binder, name).strip()));
+    SWITCHES.forEach(name -> checkSwitch(name, valueOf(binder, name)));
+    checkKeyPrefix(valueOf(binder, "holdfast.key-prefix"));
+  }
+
+  private static String valueOf(Binder binder, String name) {
+    return String.valueOf(binder.bind(name, String.class).orElse(""));
+  }
+
+  private static void checkUnit(String name, String value) {
+    if (value.matches("\\+?0*[1-9]\\d*")) {
+      LOGGER.log(
+          Level.WARNING,
+          "{0}={1} has no unit and means {1} milliseconds. Write {1}s for seconds, or {1}ms.",
+          name,
+          value);
+    }
+  }
+
+  private static void checkSwitch(String name, String value) {
+    if (!value.equalsIgnoreCase("false") && value.strip().matches("(?i)false|no|off|0")) {
+      LOGGER.log(
+          Level.WARNING,
+          "{0} is ''{1}'', which counts as true. To turn it off, write false without spaces.",
+          name,
+          value);
+    }
+  }
+
+  private static void checkKeyPrefix(String value) {
+    String stray;
+    if (value.matches("(?s)" + INVISIBLE + ".*|.*" + INVISIBLE)) {
+      stray = "begins or ends with a space or an invisible character";
+    } else if (value.matches("(?s)[\"'‘“„].*")) {
+      stray = "begins with a quotation mark";
+    } else if (value.matches("(?s).*\\s#.*")) {
+      stray = "contains a comment";
+    } else {
+      return;
+    }
+    LOGGER.log(
+        Level.WARNING,
+        "holdfast.key-prefix {0}, which is part of every lock name. Instances with different"
+            + " prefixes do not exclude each other, so stop all of them before you change it.",
+        stray);
+  }
+}

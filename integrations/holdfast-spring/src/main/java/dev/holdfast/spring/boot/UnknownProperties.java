@@ -1,0 +1,149 @@
+package dev.holdfast.spring.boot;
+
+import static dev.holdfast.spring.boot.PropertyNames.PREFIX;
+import static dev.holdfast.spring.boot.PropertyNames.letters;
+
+import dev.holdfast.spring.boot.PropertyNames.Match;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import org.springframework.boot.context.properties.bind.Bindable;
+import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.boot.context.properties.source.ConfigurationProperty;
+import org.springframework.boot.context.properties.source.ConfigurationPropertyName;
+import org.springframework.boot.context.properties.source.ConfigurationPropertySource;
+import org.springframework.boot.context.properties.source.ConfigurationPropertySources;
+import org.springframework.boot.context.properties.source.IterableConfigurationPropertySource;
+import org.springframework.core.env.Environment;
+import org.springframework.core.env.SystemEnvironmentPropertySource;
+
+/**
+ * Reports {@code holdfast.*} properties that nothing binds. It prints no value, because that of a
+ * misspelled property may be a password.
+ */
+final class UnknownProperties {
+
+  private static final Logger LOGGER = System.getLogger(UnknownProperties.class.getName());
+  private static final String LAYOUT = "redis.layout";
+  private static final ConfigurationPropertyName GROUPS = nameOf("metrics.groups");
+  private static final List<String> SECRETS = List.of("password", "url", "jdbc.listen-url");
+
+  /** Variables of the command-line tool and of test runs that may resemble a property. */
+  private static final String OTHER_VARIABLES =
+      "password\\.file|sessions|(test|run|caller|demo)\\..*";
+
+  private final Environment environment;
+  private final Set<ConfigurationPropertyName> seen = new HashSet<>();
+
+  private UnknownProperties(Environment environment) {
+    this.environment = environment;
+  }
+
+  /**
+   * Logs a warning for each unknown property.
+   *
+   * @throws HoldfastConfigurationException if one of them asks for Redisson's layout in vain
+   */
+  static void report(Environment environment) {
+    UnknownProperties check = new UnknownProperties(environment);
+    for (ConfigurationPropertySource source : ConfigurationPropertySources.get(environment)) {
+      if (source instanceof IterableConfigurationPropertySource names) {
+        names.forEach(name -> check.check(source, name));
+      }
+    }
+  }
+
+  private void check(ConfigurationPropertySource source, ConfigurationPropertyName name) {
+    // In YAML, the whole block is easily indented under "spring".
+    String text = name.toString().replaceFirst("^spring\\.", "");
+    ConfigurationProperty property =
+        text.startsWith(PREFIX) ? source.getConfigurationProperty(name) : null;
+    if (property == null || isValid(source, property) || !seen.add(name)) {
+      return;
+    }
+    String actual = text.substring(PREFIX.length());
+    Match match = PropertyNames.nearest(actual);
+    // Other programs share the environment, so only a near miss is a mistake there.
+    if (isEnvironment(source) && (!match.isClose() || actual.matches(OTHER_VARIABLES))) {
+      return;
+    }
+    Optional<String> secret = secretWithoutSeparator(actual, property);
+    if (secret.isPresent()) {
+      LOGGER.log(
+          Level.WARNING,
+          "The property {0}*** is unknown and ignored. If you meant {0}, put ''='' after the name.",
+          PREFIX + secret.get());
+      return;
+    }
+    String unknown =
+        "The property "
+            + name
+            + (property.getOrigin() == null ? "" : " (" + property.getOrigin() + ")")
+            + " is unknown";
+    if (match.name().equals(LAYOUT) && match.isClose() && asksForRedissonInVain(name)) {
+      throw new HoldfastConfigurationException(
+          unknown + ", so Holdfast and Redisson could hold the same lock at once.",
+          "Replace it with\n\n    holdfast.redis.layout=redisson");
+    }
+    LOGGER.log(
+        Level.WARNING,
+        "{0} and ignored. The nearest valid name is {1}.{2}",
+        unknown,
+        PREFIX + match.name(),
+        match.name().matches(".*prefix")
+            ? " Instances with different prefixes do not exclude each other, so stop all of them"
+                + " before you change it."
+            : "");
+  }
+
+  private static boolean isValid(
+      ConfigurationPropertySource source, ConfigurationProperty property) {
+    ConfigurationPropertyName name = property.getName();
+    for (String each : PropertyNames.ALL) {
+      ConfigurationPropertyName valid = nameOf(each);
+      boolean isEmptyBlock = name.isAncestorOf(valid) && isEmpty(property);
+      // HOLDFAST_KEY_PREFIX is listed as holdfast.key.prefix, but binds to holdfast.key-prefix.
+      boolean isVariable =
+          isEnvironment(source)
+              && letters(name.toString()).equals(letters(valid.toString()))
+              && source.getConfigurationProperty(valid) != null;
+      if (name.equals(valid) || isEmptyBlock || isVariable) {
+        return true;
+      }
+    }
+    return GROUPS.isAncestorOf(name);
+  }
+
+  /** If the separator is missing, the value has become part of the name. */
+  private static Optional<String> secretWithoutSeparator(
+      String actual, ConfigurationProperty property) {
+    return SECRETS.stream()
+        .filter(it -> isEmpty(property) && letters(actual).matches(letters(it) + ".+"))
+        .findFirst();
+  }
+
+  private boolean asksForRedissonInVain(ConfigurationPropertyName name) {
+    return valueOf(name).strip().equalsIgnoreCase("redisson")
+        && valueOf(nameOf(LAYOUT)).isBlank()
+        && !valueOf(nameOf("url")).matches("(?is).*[?&]layout=.*");
+  }
+
+  private String valueOf(ConfigurationPropertyName name) {
+    return String.valueOf(Binder.get(environment).bind(name, Bindable.of(String.class)).orElse(""));
+  }
+
+  private static boolean isEmpty(ConfigurationProperty property) {
+    return property.getValue().toString().isEmpty();
+  }
+
+  private static boolean isEnvironment(ConfigurationPropertySource source) {
+    return source.getUnderlyingSource() instanceof SystemEnvironmentPropertySource;
+  }
+
+  private static ConfigurationPropertyName nameOf(String withoutPrefix) {
+    return ConfigurationPropertyName.of(PREFIX + withoutPrefix);
+  }
+}
