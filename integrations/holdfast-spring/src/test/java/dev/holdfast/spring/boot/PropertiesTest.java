@@ -12,6 +12,9 @@ import dev.holdfast.spring.Warnings;
 import dev.holdfast.spring.intercept.LockedAdvisor;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.Socket;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
@@ -63,10 +66,18 @@ class PropertiesTest {
   }
 
   @Test
-  void unreachableStore_failsStartupOnlyWithFailFast() {
+  void unreachableStore_failsStartupOnlyWithFailFast() throws IOException {
+    // A port that is bound without listening refuses connections, and nobody else can take it.
+    try (Socket reserved = new Socket()) {
+      reserved.bind(new InetSocketAddress("127.0.0.1", 0));
+      assertFailsOnlyWithFailFast("127.0.0.1:" + reserved.getLocalPort());
+    }
+  }
+
+  private static void assertFailsOnlyWithFailFast(String server) {
     ApplicationContextRunner unreachable =
         RUNNER.withPropertyValues(
-            "holdfast.url=redis://localhost:1?connectTimeout=500ms&timeout=500ms");
+            "holdfast.url=redis://" + server + "?connectTimeout=500ms&timeout=500ms");
     unreachable
         .withPropertyValues("holdfast.fail-fast=true")
         .run(
@@ -74,7 +85,7 @@ class PropertiesTest {
               assertThat(context).hasFailed();
               assertThat(TestContexts.analysis(context).getAction())
                   .contains("holdfast.fail-fast=false");
-              assertThat(TestContexts.analysis(context).getDescription()).contains("localhost:1");
+              assertThat(TestContexts.analysis(context).getDescription()).contains(server);
             });
     unreachable.run(
         context -> {

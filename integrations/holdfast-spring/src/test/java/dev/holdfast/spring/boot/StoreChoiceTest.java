@@ -11,11 +11,22 @@ import org.springframework.boot.ssl.SslBundle;
 import org.springframework.boot.ssl.SslBundles;
 import org.springframework.boot.test.context.assertj.AssertableApplicationContext;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
+import org.springframework.context.ConfigurableApplicationContext;
 
 /** Tests the precedence of the sources that configure the lock store. */
 class StoreChoiceTest {
 
   private static final ApplicationContextRunner RUNNER = TestContexts.runner();
+
+  /** Creates no client, so that nothing connects to the made-up addresses. */
+  private static final ApplicationContextRunner OFFLINE =
+      RUNNER.withInitializer(
+          context ->
+              context.addBeanFactoryPostProcessor(
+                  beans ->
+                      beans
+                          .getBeanDefinition(HoldfastAutoConfiguration.CLIENT_BEAN)
+                          .setLazyInit(true)));
 
   @Test
   void url_selectsTheStore() {
@@ -53,18 +64,18 @@ class StoreChoiceTest {
         () ->
             new RedisAddress(
                 RedisAddress.Kind.STANDALONE, List.of("r:1"), "", 0, null, null, null, null, null);
-    RUNNER
+    OFFLINE
         .withBean(RedisDetails.class, () -> redis)
-        .run(context -> assertThat(TestContexts.client(context).store()).startsWith("memory:"));
-    RUNNER
+        .run(context -> assertThat(store(context).url()).startsWith("memory:"));
+    OFFLINE
         .withPropertyValues("holdfast.url=")
         .withBean(RedisDetails.class, () -> redis)
-        .run(context -> assertThat(TestContexts.client(context).store()).isEqualTo("redis://r:1"));
+        .run(context -> assertThat(store(context).url()).isEqualTo("redis://r:1"));
   }
 
   @Test
   void redisSettings_areReadWithoutSpringData() {
-    RUNNER
+    OFFLINE
         .withPropertyValues(
             "holdfast.url=",
             "spring.data.redis.host=redis.internal",
@@ -76,29 +87,25 @@ class StoreChoiceTest {
             context -> {
               assertThat(context.getBean(StoreChoice.class).get().url())
                   .isEqualTo("rediss://:p%40ss%2Fword@redis.internal:6380/3");
-              assertThat(TestContexts.client(context).store())
-                  .isEqualTo("rediss://redis.internal:6380/3");
             });
-    RUNNER
+    OFFLINE
         .withPropertyValues("holdfast.url=", "spring.data.redis.port=6380")
         .run(
             context ->
                 assertThat(context.getBean(StoreChoice.class).get().url())
                     .isEqualTo("redis://localhost:6380"));
     for (String host : List.of("::1", "[::1]")) {
-      RUNNER
+      OFFLINE
           .withPropertyValues("holdfast.url=", "spring.data.redis.host=" + host)
-          .run(
-              context ->
-                  assertThat(TestContexts.client(context).store()).isEqualTo("redis://[::1]:6379"));
+          .run(context -> assertThat(store(context).url()).isEqualTo("redis://[::1]:6379"));
     }
-    RUNNER
+    OFFLINE
         .withPropertyValues("holdfast.url=", "spring.data.redis.cluster.nodes=a:1,b:2")
         .run(
             context ->
                 assertThat(context.getBean(StoreChoice.class).get().url())
                     .isEqualTo("redis-cluster://a:1,b:2"));
-    RUNNER
+    OFFLINE
         .withPropertyValues(
             "holdfast.url=",
             "spring.data.redis.sentinel.master=main",
@@ -110,7 +117,7 @@ class StoreChoiceTest {
             context ->
                 assertThat(context.getBean(StoreChoice.class).get().url())
                     .isEqualTo("redis-sentinel://u:@a:1,b:2/main?db=2&sentinelPassword=s"));
-    RUNNER
+    OFFLINE
         .withPropertyValues("holdfast.url=", "spring.data.redis.url=redis://h:7")
         .run(
             context ->
@@ -133,7 +140,7 @@ class StoreChoiceTest {
   void sslBundles_areFoundByTheirNames() {
     SslBundle bundle = SslBundle.systemDefault();
     ApplicationContextRunner withBundle =
-        RUNNER.withBean(SslBundles.class, () -> new DefaultSslBundleRegistry("mine", bundle));
+        OFFLINE.withBean(SslBundles.class, () -> new DefaultSslBundleRegistry("mine", bundle));
     withBundle
         .withPropertyValues("holdfast.url=rediss://h:7", "holdfast.ssl.bundle=mine")
         .run(context -> assertThat(store(context)).isEqualTo(new Store("rediss://h:7", bundle)));
@@ -147,14 +154,13 @@ class StoreChoiceTest {
 
   @Test
   void passwordProperty_isUrlEncoded_andConflictsWithAPasswordInTheUrl() {
-    ApplicationContextRunner withCredentials =
-        RUNNER.withPropertyValues("holdfast.username=u", "holdfast.password=p@ss/word");
-    withCredentials
+    OFFLINE
+        .withPropertyValues("holdfast.username=u", "holdfast.password=p@ss/word")
         .withPropertyValues("holdfast.url=redis://h:7/1")
         .run(
             context -> assertThat(store(context).url()).isEqualTo("redis://u:p%40ss%2Fword@h:7/1"));
-    withCredentials
-        .withPropertyValues("holdfast.url=redis://:other@h:7")
+    RUNNER
+        .withPropertyValues("holdfast.password=p", "holdfast.url=redis://:other@h:7")
         .run(
             context ->
                 assertThat(TestContexts.analysis(context).getDescription())
@@ -163,6 +169,12 @@ class StoreChoiceTest {
   }
 
   private static Store store(AssertableApplicationContext context) {
+    assertThat(
+            context
+                .getSourceApplicationContext(ConfigurableApplicationContext.class)
+                .getBeanFactory()
+                .containsSingleton(HoldfastAutoConfiguration.CLIENT_BEAN))
+        .isFalse();
     return context.getBean(StoreChoice.class).get();
   }
 }
