@@ -20,11 +20,12 @@ import org.springframework.core.annotation.AliasFor;
  * public void pay(String orderId, Lease lease) { ... lease.fencingToken() ... }
  * }</pre>
  *
- * <p>The lock is acquired before the method's transaction begins, and released after it ends.
- * Nested annotated calls on one thread are reentrant. A {@link Lease} parameter receives the lease
- * if the caller passes null; {@link Locks#currentLease()} also returns it. By default, if the lock
- * is lost before the method ends, the call throws {@link LockLostException}, even if its
- * transaction has committed: use {@link #fenced} to protect database writes.
+ * <p>The lock is acquired before the method's transaction begins, and released after it ends. If
+ * the caller begins the transaction, see {@link #release}. Nested annotated calls on one thread are
+ * reentrant. A {@link Lease} parameter receives the lease if the caller passes null; {@link
+ * Locks#currentLease()} also returns it. By default, if the lock is lost before the method ends,
+ * the call throws {@link LockLostException}, even if its transaction has committed: use {@link
+ * #fenced} to protect database writes.
  *
  * <p>On a class, it applies to all public methods without their own annotation. A method that
  * returns a {@link java.util.concurrent.CompletionStage}, {@code Mono} or {@code Flux} holds the
@@ -70,6 +71,19 @@ public @interface Locked {
      * The loss is only logged. For methods whose writes are all protected by a fencing-token check.
      */
     LOG
+  }
+
+  /** When to release a lock that was acquired inside the caller's transaction. */
+  enum Release {
+    /** As in {@link ReleaseSettings}; {@link #AFTER_METHOD} unless configured. */
+    DEFAULT,
+    /** When the method ends, so the next holder may not see its uncommitted writes. */
+    AFTER_METHOD,
+    /**
+     * When the caller's transaction has committed or rolled back. If the caller has none, when the
+     * method ends.
+     */
+    AFTER_TRANSACTION
   }
 
   /**
@@ -185,6 +199,20 @@ public @interface Locked {
    * @return the policy
    */
   OnLost onLost() default OnLost.REPORT;
+
+  /**
+   * When to release the lock if the caller has an open transaction. With {@link
+   * Release#AFTER_TRANSACTION}, later calls in that transaction reenter the lock, and a lost lease
+   * prevents its commit unless {@link #onLost} is {@link OnLost#LOG}. It is rejected at startup for
+   * asynchronous and reactive methods.
+   *
+   * <p>At REPEATABLE READ or SERIALIZABLE, a transaction that has read before the call keeps its
+   * older snapshot. This causes a warning, and a {@linkplain #fenced fenced} method is refused.
+   * Otherwise a fenced method also fences its caller's commit.
+   *
+   * @return the policy
+   */
+  Release release() default Release.DEFAULT;
 
   /**
    * Whether the database rejects this method's writes once the lock is lost. Before the first JDBC

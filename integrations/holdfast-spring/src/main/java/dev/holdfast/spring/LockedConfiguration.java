@@ -15,6 +15,7 @@ import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Role;
+import org.springframework.util.function.SingletonSupplier;
 
 /**
  * The infrastructure beans for {@link Locked}. Application beans are resolved lazily, because the
@@ -54,6 +55,7 @@ public class LockedConfiguration {
       LockedMethods methods,
       GuardedCalls calls,
       ObjectProvider<LockedSettings> settings,
+      ObjectProvider<ReleaseSettings> releaseSettings,
       ObjectProvider<LockAcquirer> acquirer) {
     return new LockedAdvisor(
         new LockedInterceptor(
@@ -61,6 +63,7 @@ public class LockedConfiguration {
             methods,
             calls,
             () -> settings.getIfAvailable(LockedSettings::defaults),
+            SingletonSupplier.of(() -> releaseSettings.getIfAvailable(ReleaseSettings::defaults)),
             () -> acquirer.getIfAvailable(() -> LockAcquirer.UNDECORATED)),
         () -> settings.getIfAvailable(LockedSettings::defaults).order());
   }

@@ -1,10 +1,17 @@
 package dev.holdfast.spring;
 
+import dev.holdfast.DistributedLock;
 import dev.holdfast.Lease;
+import dev.holdfast.LockClient;
 import dev.holdfast.spring.intercept.HeldLocks;
+import dev.holdfast.spring.intercept.TransactionLocks;
+import java.time.Duration;
 import java.util.Optional;
 
-/** Access to the lease that the calling thread holds through {@link Locked}. */
+/**
+ * Access to the lease that the calling thread holds through {@link Locked}, and locks that last as
+ * long as its Spring transaction.
+ */
 public final class Locks {
 
   private Locks() {}
@@ -18,5 +25,49 @@ public final class Locks {
    */
   public static Optional<Lease> currentLease() {
     return HeldLocks.current();
+  }
+
+  /**
+   * Acquires a lock until the calling thread's transaction has committed or rolled back, like a
+   * method with {@link Locked.Release#AFTER_TRANSACTION}. It is reentrant, also for such methods.
+   * Entities that the transaction has loaded are reread. If the lease is lost before the commit,
+   * the transaction is rolled back with a {@link dev.holdfast.LockLostException}.
+   *
+   * @param client the client that provides the lock
+   * @param name the lock's full name; {@link LockedSettings#keyPrefix} is not added
+   * @param wait the longest wait, not negative
+   * @return the lease, which must not be closed
+   * @throws IllegalStateException if the thread has no open transaction
+   * @throws dev.holdfast.LockNotAcquiredException if the lock stayed busy
+   * @throws InterruptedException if the thread was interrupted while it waited
+   */
+  public static Lease acquireForTransaction(LockClient client, String name, Duration wait)
+      throws InterruptedException {
+    return TransactionLocks.acquire(client, name, wait);
+  }
+
+  /**
+   * Closes a lease when the calling thread's transaction has committed or rolled back. If the lease
+   * is lost before the commit, the transaction is rolled back with a {@link
+   * dev.holdfast.LockLostException}. A lease is not reentrant: if the transaction may need the lock
+   * again, use {@link #acquireForTransaction} or {@link #unlockAfterTransaction}.
+   *
+   * @param lease a lease from an {@code acquire} method of any kind of lock
+   * @throws IllegalStateException if the thread has no open transaction; the lease is closed
+   */
+  public static void releaseAfterTransaction(Lease lease) {
+    TransactionLocks.release(lease);
+  }
+
+  /**
+   * Like {@link #releaseAfterTransaction}, in place of one {@link DistributedLock#unlock}. Until
+   * the transaction ends, the thread can lock again without waiting.
+   *
+   * @param lock a lock that the calling thread owns
+   * @throws IllegalStateException if the thread has no open transaction; the lock is unlocked
+   * @throws IllegalMonitorStateException if the thread does not own the lock
+   */
+  public static void unlockAfterTransaction(DistributedLock lock) {
+    TransactionLocks.unlock(lock);
   }
 }

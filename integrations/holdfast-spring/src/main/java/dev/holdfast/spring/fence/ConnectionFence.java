@@ -1,13 +1,9 @@
 package dev.holdfast.spring.fence;
 
-import dev.holdfast.spring.fence.CommitCheck.Access;
-import dev.holdfast.spring.fence.CommitCheck.FirstUse;
-import dev.holdfast.spring.fence.CommitCheck.Plan;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.util.List;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 
@@ -23,27 +19,7 @@ final class ConnectionFence {
   private static final Logger LOGGER = System.getLogger(ConnectionFence.class.getName());
 
   final Connection connection;
-  private final DataSource source;
-
-  /** Whether the application, rather than the pool, has set the read-only flag. */
-  boolean readOnly;
-
-  /**
-   * The lazy data source (one that picks its database at the first statement) that has chosen this
-   * connection for a read-only transaction.
-   */
-  @Nullable DataSource routedBy;
-
-  /**
-   * The call whose tokens are recorded in this database. {@code plan} says what that call may do on
-   * this connection, and what its commits must check.
-   */
-  private @Nullable Fence callWithRecordedTokens;
-
-  private Plan plan = Plan.guardTableOnly(Access.UNGUARDED);
-
-  /** Whether another schema has been selected since {@code plan} was made. */
-  private boolean schemaSwitched;
+  final ConnectionChecks checks;
 
   /** The most conservative {@link SqlKind} among the open transaction's statements. */
   private SqlKind transactionKind = SqlKind.NONE;
@@ -57,29 +33,36 @@ final class ConnectionFence {
   /** The call whose {@link Fence#connections} set contains this object. */
   private @Nullable Fence trackingCall;
 
-  private SqlDialect.@Nullable Reset idleTimeoutReset;
+  /**
+   * The last call that has joined the open transaction, which is its caller's. It fences that
+   * transaction to its end, even after it has returned.
+   */
+  private @Nullable Fence joinedCall;
 
   ConnectionFence(Connection connection, DataSource source) {
     this.connection = connection;
-    this.source = source;
+    this.checks = new ConnectionChecks(connection, source);
   }
 
-  /** Must be called before the underlying connection's read-only flag changes. */
-  void setReadOnly(boolean flag) throws SQLException {
-    // Query the flag only in a fenced call, because some drivers need a round trip for it.
-    readOnly = flag && (readOnly || Fence.current() == null || !connection.isReadOnly());
-    if (!flag && routedBy != null) {
-      routedBy = null;
-      callWithRecordedTokens = null;
+  /** The call that fences this connection's next statement, if any. */
+  @Nullable Fence call() {
+    Fence current = Fence.current();
+    return joinedCall != null && (current == null || joinedCall.callChain.contains(current))
+        ? joinedCall
+        : current;
+  }
+
+  /** Whether the open transaction may have read or written. */
+  boolean hasRunStatements() {
+    return transactionKind != SqlKind.NONE && transactionKind != SqlKind.SCHEMA_SWITCH;
+  }
+
+  /** Hands the open transaction to a call, once {@link JoinedTransaction} has found that safe. */
+  void join(Fence fence) {
+    joinedCall = fence;
+    if (transactionKind != SqlKind.NONE) {
+      owningCall = fence;
     }
-  }
-
-  boolean isWritable() {
-    return callWithRecordedTokens != null && plan.access() == Access.WRITABLE;
-  }
-
-  boolean isReplica() {
-    return plan.access() == Access.REPLICA;
   }
 
   /**
@@ -88,7 +71,7 @@ final class ConnectionFence {
    */
   SqlKind kindOf(String sql) throws SQLException {
     boolean kindIsIrrelevant =
-        Fence.current() == null && (FencedMethod.isTransactionOpen() || connection.getAutoCommit());
+        call() == null && (FencedMethod.isTransactionOpen() || connection.getAutoCommit());
     return kindIsIrrelevant ? SqlKind.WRITE : SqlKind.of(sql);
   }
 
@@ -98,7 +81,7 @@ final class ConnectionFence {
     if (connection.getAutoCommit()) {
       return;
     }
-    Fence fence = Fence.current();
+    Fence fence = call();
     if (transactionKind == SqlKind.NONE) {
       springManaged = FencedMethod.isTransactionOpen();
     }
@@ -106,19 +89,11 @@ final class ConnectionFence {
       owningCall = fence;
       // Do not set the idle timeout before a SET statement: it locks no rows, and SET TRANSACTION
       // must be the transaction's first statement.
-      if (!kind.isSetting() && plan.access() != Access.UNGUARDED) {
-        limitIdleTime(fence);
+      if (!kind.isSetting() && !checks.isUnguarded()) {
+        checks.limitIdleTime(fence);
       }
     }
     transactionKind = transactionKind.combine(kind);
-  }
-
-  private void limitIdleTime(Fence fence) throws SQLException {
-    if (idleTimeoutReset == null) {
-      // A transaction on a replica blocks no other holder.
-      List<LockRow> rows = isReplica() ? List.of() : plan.lockRows();
-      idleTimeoutReset = Fence.callUnfenced(() -> fence.setup.limitIdleTime(connection, rows));
-    }
   }
 
   /**
@@ -126,7 +101,8 @@ final class ConnectionFence {
    * transaction, but can still use it by lazily loading an entity.
    */
   private boolean isCallersTransaction(Fence fence) {
-    return springManaged && transactionKind != SqlKind.NONE && owningCall != fence;
+    return (joinedCall != null && joinedCall != fence)
+        || (springManaged && transactionKind != SqlKind.NONE && owningCall != fence);
   }
 
   /**
@@ -134,7 +110,7 @@ final class ConnectionFence {
    * this connection.
    */
   void ensureFenced(SqlKind kind) throws SQLException {
-    Fence fence = Fence.current();
+    Fence fence = call();
     if (fence != null) {
       fence.requireLeases();
       fence.connections.add(this);
@@ -146,11 +122,8 @@ final class ConnectionFence {
         // commit time.
         verifyOrRejectCall(owningCall, false);
       }
-      callWithRecordedTokens = null;
-      schemaSwitched = true;
-    } else if (fence != null
-        && (callWithRecordedTokens != fence
-            || (plan.access() == Access.UNGUARDED && kind.writes()))) {
+      checks.schemaSwitched();
+    } else if (fence != null && checks.needsTokens(fence, kind.writes())) {
       recordTokens(fence, kind.writes());
       // A lease may have expired while waiting for the guard row or a replica.
       fence.requireLeases();
@@ -158,7 +131,6 @@ final class ConnectionFence {
   }
 
   private void recordTokens(Fence fence, boolean isWrite) throws SQLException {
-    CommitCheck check = fence.setup.check();
     if (connection.getAutoCommit()) {
       // An unproxied JPA provider ends its transactions without notifying this class.
       transactionEnded();
@@ -175,21 +147,13 @@ final class ConnectionFence {
               + " transaction before the call",
           null);
     }
-    if (owningCall != fence
-        || transactionKind == SqlKind.NONE
-        || transactionKind == SqlKind.SCHEMA_SWITCH) {
+    if (owningCall == fence && hasRunStatements()) {
+      checks.recordTokensInTransaction(fence, isWrite);
+    } else {
       // Ends a transaction that has only read, and with it any snapshot from before the lock.
       transactionEnded();
-      FirstUse use = new FirstUse(connection, source, readOnly, routedBy, isWrite);
-      plan = Fence.callUnfenced(() -> check.recordTokens(fence, use));
-      schemaSwitched = false;
-    } else if ((readOnly || routedBy != null) && !isWrite) {
-      plan = Plan.guardTableOnly(Access.READ_ONLY);
-    } else {
-      plan = Fence.callUnfenced(() -> check.recordTokensInTransaction(fence, connection));
-      schemaSwitched = false;
+      checks.recordTokens(fence, isWrite);
     }
-    callWithRecordedTokens = fence;
   }
 
   void commit() throws SQLException {
@@ -197,7 +161,7 @@ final class ConnectionFence {
     try {
       connection.commit();
     } finally {
-      transactionEnded();
+      transactionCompleted();
     }
   }
 
@@ -225,11 +189,7 @@ final class ConnectionFence {
    */
   void afterCommitInSql() {
     transactionKind = SqlKind.FUNCTION_CALL;
-    // PostgreSQL's timeout ended with the commit. Elsewhere it stays, because the transaction may
-    // still be open and hold the rows that the check has locked.
-    if (idleTimeoutReset == SqlDialect.NO_RESET) {
-      idleTimeoutReset = null;
-    }
+    checks.afterCommitInSql();
   }
 
   /**
@@ -248,7 +208,15 @@ final class ConnectionFence {
   private void verify(Fence fence, boolean committing) throws SQLException {
     try {
       fence.requireLeases();
-      boolean wrote = Fence.callUnfenced(() -> checkTokensIfWritten(fence));
+      if (fence == joinedCall && hasRunStatements()) {
+        // No statement may have followed the join.
+        ensureFenced(SqlKind.NONE);
+      }
+      boolean wrote =
+          Fence.callUnfenced(
+              () ->
+                  checks.checkTokensIfWritten(
+                      fence, transactionKind, this::anotherConnectionHasSnapshot));
       // Check the leases again while the rows are locked. This rejects a stale holder whose
       // successor has not yet recorded its token.
       fence.requireLeasesAtCommit();
@@ -261,59 +229,14 @@ final class ConnectionFence {
     }
   }
 
-  /**
-   * Checks the tokens if the transaction may have written. Returns whether a commit could change
-   * data.
-   */
-  private boolean checkTokensIfWritten(Fence fence) throws SQLException {
-    SqlDialect dialect =
-        transactionKind.mayWrite() && !isReplica() ? SqlDialect.of(connection) : null;
-    if (dialect == null) {
-      return false;
-    }
-    boolean writeIntended = plan.access() == Access.WRITABLE && !readOnly;
-    if (!(transactionKind.writes() && writeIntended) && !dialect.mayHaveWritten(connection)) {
-      return false;
-    }
-    // Only PostgreSQL can confirm a write. Elsewhere, a function in a query is most likely a
-    // built-in one.
-    boolean wrote = transactionKind.writes() || dialect == SqlDialect.POSTGRESQL;
-    if (!wrote && plan.access() == Access.UNGUARDED) {
-      return !readOnly;
-    }
-    CommitCheck check = fence.setup.check();
-    try {
-      if (schemaSwitched && !fence.lockRows().isEmpty()) {
-        // The schema determines which of the tables are visible.
-        plan = check.recordTokensInTransaction(fence, connection);
-        schemaSwitched = false;
-      }
-      limitIdleTime(fence);
-      check.beforeCommit(
-          fence, connection, plan, it -> !writeIntended || anotherConnectionHasSnapshot(it));
-    } catch (SQLException error) {
-      if (dialect.provesThatNothingWasWritten(error)) {
-        return false;
-      }
-      throw error;
-    }
-    return wrote || writeIntended;
-  }
-
   private boolean anotherConnectionHasSnapshot(Fence fence) {
     return fence.connections.stream().anyMatch(other -> other != this && other.hasSnapshot(fence));
   }
 
   private boolean hasSnapshot(Fence fence) {
-    try {
-      return owningCall != null
-          && owningCall.callChain.contains(fence)
-          && connection.getTransactionIsolation() > Connection.TRANSACTION_READ_COMMITTED;
-    } catch (SQLException failure) {
-      // The other connection is broken, so its transaction can no longer commit and its snapshot
-      // does not matter.
-      return false;
-    }
+    return owningCall != null
+        && owningCall.covers(fence.lease)
+        && Snapshots.isolationKeepsSnapshot(connection);
   }
 
   void rollBackQuietly() {
@@ -328,7 +251,7 @@ final class ConnectionFence {
     try {
       connection.rollback();
     } finally {
-      transactionEnded();
+      transactionCompleted();
     }
   }
 
@@ -343,7 +266,7 @@ final class ConnectionFence {
         commitOrRejectCall(fence);
       }
     } finally {
-      transactionEnded();
+      transactionCompleted();
       connection.setAutoCommit(true);
     }
   }
@@ -372,18 +295,15 @@ final class ConnectionFence {
   private void transactionEnded() {
     transactionKind = SqlKind.NONE;
     owningCall = null;
-    resetIdleTimeout();
+    checks.transactionEnded();
   }
 
-  private void resetIdleTimeout() {
-    SqlDialect.Reset reset = idleTimeoutReset;
-    idleTimeoutReset = null;
-    if (reset != null) {
-      try {
-        Fence.runUnfenced(reset::close);
-      } catch (SQLException failure) {
-        LOGGER.log(Level.DEBUG, "Cannot restore the connection's idle timeout", failure);
-      }
+  /** Unlike a transaction that is only restarted to record tokens, this one is over for Spring. */
+  private void transactionCompleted() {
+    transactionEnded();
+    if (joinedCall != null) {
+      checks.callEnded(joinedCall);
+      joinedCall = null;
     }
   }
 
@@ -394,9 +314,11 @@ final class ConnectionFence {
    *     commit
    */
   void callEnded(Fence fence, boolean inCallback, boolean returnedNormally) {
-    if (callWithRecordedTokens == fence) {
-      callWithRecordedTokens = null;
+    if (joinedCall != null) {
+      // The lock outlasts the call.
+      return;
     }
+    checks.callEnded(fence);
     if (trackingCall == fence) {
       trackingCall = null;
     }
@@ -431,9 +353,8 @@ final class ConnectionFence {
       // Some pools would leave the transaction to the connection's next user.
       rollBackQuietly();
     }
-    transactionEnded();
-    callWithRecordedTokens = null;
-    routedBy = null;
+    transactionCompleted();
+    checks.connectionClosed();
     if (trackingCall != null) {
       trackingCall.connections.remove(this);
       trackingCall = null;

@@ -51,8 +51,8 @@ final class Fence {
   final Duration maxWait;
 
   /**
-   * This call and the fenced calls that enclose it, outermost first. Guard rows are locked in this
-   * order.
+   * This call and the fenced calls that enclose it or have joined the same transaction, oldest
+   * first. Guard rows are locked in this order.
    */
   final List<Fence> callChain;
 
@@ -84,8 +84,8 @@ final class Fence {
       String store,
       boolean exclusive,
       Duration maxWait,
-      Fencing.Setup setup) {
-    Fence outer = current();
+      Fencing.Setup setup,
+      @Nullable Fence outer) {
     this.methodName = methodName;
     this.lease = lease;
     this.store = store;
@@ -93,7 +93,9 @@ final class Fence {
     this.exclusive = exclusive;
     this.maxWait = maxWait;
     this.setup = setup;
-    this.connections = outer == null ? ConcurrentHashMap.newKeySet() : outer.connections;
+    // A joined transaction that this call suspends may be under the same lock.
+    Fence related = outer == null ? JoinedTransaction.lastCall() : outer;
+    this.connections = related == null ? ConcurrentHashMap.newKeySet() : related.connections;
     this.openTransactions = outer == null ? new ArrayDeque<>() : outer.openTransactions;
     this.callChain = new ArrayList<>(outer == null ? List.of() : outer.callChain);
     callChain.add(this);
@@ -125,6 +127,16 @@ final class Fence {
           work.run();
           return true;
         });
+  }
+
+  /** Whether a call in {@link #callChain} holds this lease. */
+  boolean covers(Lease held) {
+    return callChain.stream().anyMatch(it -> it.lease == held);
+  }
+
+  /** Whether a call in {@link #callChain} fences this lease, in a mode that is strong enough. */
+  boolean covers(Lease held, boolean exclusively) {
+    return callChain.stream().anyMatch(it -> it.lease == held && (it.exclusive || !exclusively));
   }
 
   /** The rows of those locks in {@link #callChain} that are in a SQL store, in locking order. */

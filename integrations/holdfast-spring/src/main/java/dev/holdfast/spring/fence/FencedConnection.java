@@ -74,7 +74,7 @@ final class FencedConnection implements InvocationHandler {
 
   /** Records a read-only flag that was set before this proxy was created. */
   void markReadOnly() {
-    fence.readOnly = true;
+    fence.checks.readOnly = true;
   }
 
   boolean isTransactionCompleted() {
@@ -115,7 +115,7 @@ final class FencedConnection implements InvocationHandler {
       boolean routed =
           call != null
               && DataSourceProxy.isLazy(source)
-              && (fence.readOnly
+              && (fence.checks.readOnly
                   || TransactionSynchronizationManager.isCurrentTransactionReadOnly());
       if (call != null && routed) {
         // The lazy data source may choose a read replica, where tokens cannot be written. Record
@@ -128,7 +128,7 @@ final class FencedConnection implements InvocationHandler {
         delegateOnly = true;
       }
       if (routed) {
-        fence.routedBy = source;
+        fence.checks.routedBy = source;
       }
       fenceResolved = true;
     }
@@ -183,6 +183,7 @@ final class FencedConnection implements InvocationHandler {
           fence.rollback();
           return null;
         }
+        fence.checks.rolledBackToSavepoint();
       }
       case "setAutoCommit" -> {
         if (Boolean.TRUE.equals(firstArgument)) {
@@ -190,7 +191,7 @@ final class FencedConnection implements InvocationHandler {
           return null;
         }
       }
-      case "setReadOnly" -> fence.setReadOnly(Boolean.TRUE.equals(firstArgument));
+      case "setReadOnly" -> fence.checks.setReadOnly(Boolean.TRUE.equals(firstArgument));
       case "setSavepoint" -> fence.registerStatement(SqlKind.READ);
       case "unwrap" -> {
         // The driver's own interfaces, such as PostgreSQL's COPY, can write without being

@@ -2,13 +2,18 @@ package dev.holdfast.spring.fence;
 
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import org.springframework.jdbc.datasource.ConnectionHolder;
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;
+import org.springframework.transaction.IllegalTransactionStateException;
 import org.springframework.transaction.PlatformTransactionManager;
+import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.TransactionExecution;
 import org.springframework.transaction.TransactionExecutionListener;
+import org.springframework.transaction.support.DefaultTransactionDefinition;
 import org.springframework.transaction.support.DefaultTransactionStatus;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
@@ -17,7 +22,7 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  * Listens to one JDBC or JPA transaction manager, and tracks the open transactions of a
  * {@code @Locked(fenced = true)} call. Connection proxies normally do the fencing, that is, they
  * check the lock's fencing token before each commit. If the data source is not a proxied bean, this
- * class does that for the work that bypasses the proxies. Immutable; runs on the transaction's
+ * class does that for the work that bypasses the proxies. Thread-safe; runs on the transaction's
  * thread.
  */
 final class FencedManager implements TransactionExecutionListener {
@@ -34,6 +39,9 @@ final class FencedManager implements TransactionExecutionListener {
 
   /** Whether the JPA provider bypasses the proxy with its statements and commits. */
   private final boolean providerBypassesProxy;
+
+  /** The calls of the joined transactions that are being committed or rolled back. */
+  private final Map<TransactionExecution, Fence> completing = new ConcurrentHashMap<>();
 
   FencedManager(PlatformTransactionManager manager, DataSource original) {
     this.manager = manager;
@@ -91,6 +99,32 @@ final class FencedManager implements TransactionExecutionListener {
     if (connection != null && connection.resolveFence() != other) {
       connection.resolveFence().ensureFenced(SqlKind.READ);
     }
+  }
+
+  /** Whether the thread is in a transaction of this manager. */
+  boolean isInTransaction() {
+    var mandatory = new DefaultTransactionDefinition(TransactionDefinition.PROPAGATION_MANDATORY);
+    // A read-only definition passes the manager's validation of any transaction.
+    mandatory.setReadOnly(true);
+    try {
+      // A status that only participates needs no commit.
+      return manager.getTransaction(mandatory).hasTransaction();
+    } catch (IllegalTransactionStateException none) {
+      return false;
+    }
+  }
+
+  /** The proxy that has seen all statements of the open transaction; null if there is none. */
+  @Nullable FencedConnection observedConnection() throws SQLException {
+    if (providerBypassesProxy
+        || !(TransactionSynchronizationManager.getResource(source)
+            instanceof ConnectionHolder holder)) {
+      return null;
+    }
+    Connection connection = holder.getConnection();
+    return connection.isWrapperFor(FencedConnection.Fenced.class)
+        ? FencedConnection.of(connection.unwrap(FencedConnection.Fenced.class))
+        : null;
   }
 
   /** The connection of a finished JDBC transaction, which stays bound during its callbacks. */
@@ -210,6 +244,15 @@ final class FencedManager implements TransactionExecutionListener {
   /** Must not throw {@code TransactionException}, because Spring would then skip the rollback. */
   @Override
   public void beforeCommit(TransactionExecution transaction) {
+    JoinedTransaction joined = startCompleting(transaction);
+    if (transaction.isNewTransaction()) {
+      JoinedTransaction.markCommitting();
+    }
+    if (joined != null && !transaction.isRollbackOnly()) {
+      // The connection would check too, but JPA wraps what is thrown inside its commit.
+      joined.fence().requireLeases();
+      flushAndCheck((DefaultTransactionStatus) transaction, joined::checkTokens);
+    }
     OpenTransaction openTransaction = find(transaction);
     if (openTransaction == null || openTransaction.status.isRollbackOnly()) {
       return;
@@ -217,22 +260,56 @@ final class FencedManager implements TransactionExecutionListener {
     openTransaction.fence.requireLeasesAtCommit();
     FencedConnection connection = providerBypassesProxy ? connection(openTransaction.fence) : null;
     if (connection != null) {
-      if (!openTransaction.status.isReadOnly() && Jpa.flushesAutomatically(manager)) {
-        // JPA would flush inside the commit, after the check, and a flush can block for a long
-        // time.
-        openTransaction.status.flush();
-      }
+      flushAndCheck(openTransaction.status, () -> connection.resolveFence().beforeCommit());
+    }
+  }
+
+  private void flushAndCheck(DefaultTransactionStatus status, Fence.SqlAction check) {
+    if (jpa && !status.isReadOnly() && Jpa.flushesAutomatically(manager)) {
+      // JPA would flush inside the commit, after the check, and a flush can block for a long time.
+      status.flush();
+    }
+    try {
+      check.run();
+    } catch (SQLException error) {
+      throw Fencing.translate("Check the fencing token", error);
+    }
+  }
+
+  @Override
+  public void beforeRollback(TransactionExecution transaction) {
+    JoinedTransaction joined = startCompleting(transaction);
+    if (joined != null) {
       try {
-        connection.resolveFence().beforeCommit();
-      } catch (SQLException error) {
-        throw Fencing.translate("Check the fencing token", error);
+        joined.fence().requireLeases();
+      } catch (RuntimeException ignored) {
+        // The call has recorded its rejection, which is thrown only if the rollback fails.
       }
+    }
+  }
+
+  /** Returns the transaction if a call has joined it, and keeps that call for the last callback. */
+  private @Nullable JoinedTransaction startCompleting(TransactionExecution transaction) {
+    JoinedTransaction joined = transaction.isNewTransaction() ? JoinedTransaction.current() : null;
+    if (joined == null || joined.manager.source != source) {
+      return null;
+    }
+    completing.put(transaction, joined.fence());
+    return joined;
+  }
+
+  /** The database may have ended a paused holder's session. Its caller should learn of the loss. */
+  private void finishCompleting(TransactionExecution transaction, @Nullable Throwable failure) {
+    Fence joinedCall = completing.remove(transaction);
+    if (joinedCall != null && failure != null) {
+      joinedCall.throwIfCallChainRejected();
     }
   }
 
   @Override
   public void afterCommit(TransactionExecution transaction, @Nullable Throwable failure) {
     OpenTransaction openTransaction = untrack(transaction);
+    finishCompleting(transaction, failure);
     if (openTransaction != null && failure != null) {
       // JPA has wrapped the rejection. Throw it unwrapped, so that the method can catch it.
       openTransaction.fence.throwIfCallChainRejected();
@@ -242,6 +319,7 @@ final class FencedManager implements TransactionExecutionListener {
   @Override
   public void afterRollback(TransactionExecution transaction, @Nullable Throwable failure) {
     untrack(transaction);
+    finishCompleting(transaction, failure);
   }
 
   private static @Nullable OpenTransaction untrack(TransactionExecution transaction) {

@@ -28,6 +28,11 @@ public final class FencedMethod {
   static final String OPEN_TRANSACTION_MESSAGE =
       "it returned with a transaction still open, which was rolled back";
 
+  static final String AFTER_COMMIT_MESSAGE =
+      "it is called after its caller's transaction has completed, and would join it. A method that"
+          + " is called from a commit callback needs @Transactional(propagation = REQUIRES_NEW),"
+          + " which takes a second connection from the pool";
+
   private static final Duration MIN_WAIT = Duration.ofSeconds(1);
 
   private final Fencing fencing;
@@ -66,17 +71,24 @@ public final class FencedMethod {
   }
 
   /**
-   * Throws if the method would join its caller's transaction, unless a test framework manages that
-   * transaction.
+   * Throws if the method would join its caller's transaction and that cannot be fenced, unless a
+   * test framework manages that transaction.
+   *
+   * @param keepsLock whether the lock is held until that transaction ends
    */
-  public void checkCallersTransaction() {
-    if (joinsCallersTransaction() && !fencing.setup(methodName).testTransactions().isActive()) {
-      throw unfenceableError(
-          methodName,
-          "its caller's transaction is already open, so it may have read stale data and would"
-              + " commit after the lock's release. Acquire the lock around that transaction. In a"
-              + " commit callback, declare the method @Transactional(propagation = REQUIRES_NEW); in a"
-              + " @Transactional test, add holdfast-spring-boot-starter-test");
+  public void checkCallersTransaction(boolean keepsLock) {
+    if (joinsApplicationsTransaction()) {
+      if (JoinedTransaction.isCommitting()) {
+        throw unfenceableError(methodName, AFTER_COMMIT_MESSAGE);
+      }
+      if (!keepsLock) {
+        throw unfenceableError(
+            methodName,
+            "its caller's transaction is already open, and would commit after the lock's release."
+                + " Declare release = AFTER_TRANSACTION, or acquire the lock around that"
+                + " transaction. In a @Transactional test, add holdfast-spring-boot-starter-test");
+      }
+      JoinedTransaction.requireJoinable(fencing.setup(methodName), methodName);
     }
     // JPA would join the finished transaction, and never write the method's changes.
     if (!TransactionSynchronizationManager.isSynchronizationActive()
@@ -84,11 +96,12 @@ public final class FencedMethod {
             || propagation == TransactionDefinition.PROPAGATION_MANDATORY)
         && fencing.setup(methodName).managers().stream()
             .anyMatch(it -> it.jpa && Jpa.isInTransaction(it.manager))) {
-      throw unfenceableError(
-          methodName,
-          "it is called after its caller's JPA transaction has completed, and would join it."
-              + " Declare it @Transactional(propagation = REQUIRES_NEW)");
+      throw unfenceableError(methodName, AFTER_COMMIT_MESSAGE);
     }
+  }
+
+  private boolean joinsApplicationsTransaction() {
+    return joinsCallersTransaction() && !fencing.setup(methodName).testTransactions().isActive();
   }
 
   private boolean joinsCallersTransaction() {
@@ -100,30 +113,70 @@ public final class FencedMethod {
   /** Whether an enclosing call on this thread already fences that lease. */
   public static boolean isFenced(Lease lease, boolean exclusive) {
     Fence outer = Fence.current();
-    return outer != null
-        && outer.callChain.stream()
-            .anyMatch(it -> it.lease == lease && (it.exclusive || !exclusive));
+    return outer != null && outer.covers(lease, exclusive);
   }
 
-  /** Runs the body under a lease that the calling thread holds. */
+  /**
+   * Runs the body under a lease that the calling thread holds.
+   *
+   * @param keepsLock whether the lease is held until the caller's transaction ends
+   */
   public @Nullable Object run(
-      Lease lease, String store, boolean exclusive, Duration waitFor, Body body) throws Throwable {
+      Lease lease, String store, boolean exclusive, Duration waitFor, boolean keepsLock, Body body)
+      throws Throwable {
     if (isFenced(lease, exclusive)) {
       return body.run();
     }
-    checkCallersTransaction();
+    if (keepsLock && joinsApplicationsTransaction() && !JoinedTransaction.isCommitting()) {
+      return runJoined(lease, store, exclusive, waitFor, body);
+    }
+    checkCallersTransaction(false);
     if (joinsCallersTransaction()) {
-      // Only a test-managed transaction can be joined here. The test commits or rolls it back after
-      // the lock's release, so there is no commit to check.
+      // Only a test-managed transaction can be joined here. The test commits or rolls it back, so
+      // there is no commit to check.
       return body.run();
     }
+    return run(newFence(lease, store, exclusive, waitFor, Fence.current()), body);
+  }
+
+  private @Nullable Object runJoined(
+      Lease lease, String store, boolean exclusive, Duration waitFor, Body body) throws Throwable {
+    JoinedTransaction joined = JoinedTransaction.current();
+    Fence outer = joined == null ? Fence.current() : joined.fence();
+    if (outer != null && outer.covers(lease, exclusive)) {
+      return run(outer, () -> runWhileHeld(outer, body));
+    }
+    JoinedTransaction transaction =
+        JoinedTransaction.requireJoinable(fencing.setup(methodName), methodName);
+    Fence fence = newFence(lease, store, exclusive, waitFor, outer);
+    return run(
+        fence,
+        () -> {
+          transaction.join(fence);
+          return runWhileHeld(fence, body);
+        });
+  }
+
+  /** Reports a loss as early as possible, because the caller's commit would fail anyway. */
+  private static @Nullable Object runWhileHeld(Fence fence, Body body) throws Throwable {
+    fence.requireLeases();
+    Object result = body.run();
+    fence.requireLeases();
+    return result;
+  }
+
+  private Fence newFence(
+      Lease lease, String store, boolean exclusive, Duration waitFor, @Nullable Fence outer) {
     Fencing.Setup setup = fencing.setup(methodName);
     // Wait at least briefly for a commit in progress, even if the method does not wait for the
     // lock.
     Duration wait =
         Collections.min(
             List.of(setup.timeouts().maxWait(), Collections.max(List.of(waitFor, MIN_WAIT))));
-    Fence fence = new Fence(methodName, lease, store, exclusive, wait, setup);
+    return new Fence(methodName, lease, store, exclusive, wait, setup, outer);
+  }
+
+  private @Nullable Object run(Fence fence, Body body) throws Throwable {
     try (CallScope scope = new CallScope(fence)) {
       scope.open(propagation);
       Object result = body.run();

@@ -134,7 +134,7 @@ final class FencedStatement implements InvocationHandler {
   private @Nullable Object executeInTransaction(SqlKind kind, Execution execution)
       throws SQLException {
     fence.registerStatement(kind);
-    if (Fence.current() == null || !mayCommit(kind)) {
+    if (fence.call() == null || !mayCommit(kind)) {
       return execution.run();
     }
     fence.beforeCommitInSql();
@@ -166,7 +166,7 @@ final class FencedStatement implements InvocationHandler {
           null);
     }
     fence.ensureFenced(kind);
-    if (!kind.mayWrite() || fence.isReplica()) {
+    if (!kind.mayWrite() || fence.checks.isReplica()) {
       return execution.run();
     }
     SqlDialect dialect = SqlDialect.of(connection);

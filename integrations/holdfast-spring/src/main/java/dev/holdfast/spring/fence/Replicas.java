@@ -49,7 +49,7 @@ final class Replicas {
     // primaries, the token may have gone to the wrong one. An exclusive holder notices that when
     // its token does not reach the replica; a read-lock holder cannot, so it always records again.
     boolean connectedToPrimary =
-        fencedOnPrimary && fence.connections.stream().anyMatch(ConnectionFence::isWritable);
+        fencedOnPrimary && fence.connections.stream().anyMatch(it -> it.checks.isWritable());
     return !connectedToPrimary || (!fence.exclusive && hasSeveralPrimaries(fence));
   }
 

@@ -1,22 +1,33 @@
 package dev.holdfast.spring.intercept;
 
 import dev.holdfast.Lease;
+import dev.holdfast.LockClient;
 import dev.holdfast.ReentrantWaitException;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** The locks that the calling thread holds through {@code @Locked} methods, innermost first. */
+/**
+ * The locks that the calling thread holds through running {@code @Locked} methods, innermost first.
+ * Lookups also find those that its transactions {@linkplain KeptLocks keep}.
+ */
 public final class HeldLocks {
 
-  private static final ThreadLocal<@Nullable Deque<Hold>> HOLDS = new ThreadLocal<>();
+  /** Identifies a lock, or the semaphore of the same name. */
+  record LockId(LockClient client, String name, boolean permit) {}
 
-  /** A running call, its lease, and the lease of each of its names. */
-  private record Hold(LockedCall call, Lease lease, Map<String, Lease> members) {}
+  /** The lease of a single lock, and the mode in which it was acquired. */
+  record Grant(Lease lease, boolean exclusive) {}
+
+  /** A running call, its lease, and the grant of each of its names. */
+  private record Hold(LockedMethod method, Lease lease, Map<LockId, Grant> grants) {}
+
+  private static final ThreadLocal<@Nullable Deque<Hold>> HOLDS = new ThreadLocal<>();
 
   private HeldLocks() {}
 
@@ -26,15 +37,24 @@ public final class HeldLocks {
    * @return the lease; empty if the thread holds none
    */
   public static Optional<Lease> current() {
-    return Stream.ofNullable(HOLDS.get())
-        .flatMap(Deque::stream)
-        .filter(hold -> !hold.call().method().usesPermits())
-        .map(Hold::lease)
-        .findFirst();
+    return holds().filter(hold -> !hold.method().usesPermits()).map(Hold::lease).findFirst();
+  }
+
+  private static Stream<Hold> holds() {
+    return Stream.ofNullable(HOLDS.get()).flatMap(Deque::stream);
   }
 
   static boolean isAnyHeld() {
-    return HOLDS.get() != null;
+    return HOLDS.get() != null || KeptLocks.isAnyKept();
+  }
+
+  static boolean isHeldByRunningCall(LockId key) {
+    return holds().anyMatch(hold -> hold.grants().containsKey(key));
+  }
+
+  /** Whether a running fenced method holds the lock. */
+  static boolean isFenced(LockId key) {
+    return holds().anyMatch(it -> it.method().fenced() != null && it.grants().containsKey(key));
   }
 
   /**
@@ -44,54 +64,59 @@ public final class HeldLocks {
    *     exclusive access
    */
   static Map<String, Lease> find(LockedCall call) {
-    Deque<Hold> holds = HOLDS.get();
-    if (holds == null) {
+    if (!isAnyHeld()) {
       return Map.of();
     }
     Map<String, Lease> found = new HashMap<>();
     for (String name : call.names()) {
-      Lease lease = find(holds, call, name);
-      if (lease != null) {
-        found.put(name, lease);
+      Grant grant = find(call.key(name), call.method().exclusive());
+      if (grant != null) {
+        found.put(name, grant.lease());
       }
     }
     return found;
   }
 
-  private static @Nullable Lease find(Deque<Hold> holds, LockedCall call, String name) {
-    boolean holdsReadLock = false;
-    for (Hold hold : holds) {
-      LockedMethod outer = hold.call().method();
-      Lease lease = hold.members().get(name);
-      if (lease != null
-          && hold.call().client() == call.client()
-          && outer.usesPermits() == call.method().usesPermits()) {
-        if (outer.exclusive() || !call.method().exclusive()) {
-          return lease;
-        }
-        holdsReadLock = true;
-      }
-    }
-    if (holdsReadLock) {
+  /** Like {@link #find(LockedCall)}, for one lock. */
+  static @Nullable Grant find(LockId key, boolean exclusive) {
+    Grant grant =
+        holds()
+            .map(hold -> hold.grants().get(key))
+            .filter(Objects::nonNull)
+            .findFirst()
+            .orElseGet(() -> KeptLocks.find(key));
+    if (grant != null && exclusive && !grant.exclusive()) {
       throw new ReentrantWaitException(
           "Lock '"
-              + name
+              + key.name()
               + "': this thread holds the read lock and would wait for itself to acquire the"
-              + " write lock; use mode WRITE in the outer method",
-          name,
-          call.client().store(),
+              + " write lock; use mode WRITE in the "
+              + (KeptLocks.find(key) == null ? "outer method" : "transaction's first call"),
+          key.name(),
+          key.client().store(),
           null);
     }
-    return null;
+    return grant;
   }
 
-  static void push(LockedCall call, Lease lease, Map<String, Lease> members) {
+  /** Makes a call the innermost one, and returns the grant of each of its names. */
+  static Map<LockId, Grant> push(LockedCall call, Lease lease, Map<String, Lease> members) {
+    Map<LockId, Grant> grants = new HashMap<>();
+    members.forEach(
+        (name, member) -> {
+          // A reader may be using the write lock that its thread holds.
+          Grant reentered = call.reentered().containsKey(name) ? find(call.key(name), false) : null;
+          grants.put(
+              call.key(name),
+              reentered == null ? new Grant(member, call.method().exclusive()) : reentered);
+        });
     Deque<Hold> holds = HOLDS.get();
     if (holds == null) {
       holds = new ArrayDeque<>(2);
       HOLDS.set(holds);
     }
-    holds.addFirst(new Hold(call, lease, members));
+    holds.addFirst(new Hold(call.method(), lease, grants));
+    return grants;
   }
 
   static void pop() {

@@ -4,12 +4,17 @@ import dev.holdfast.DistributedLock;
 import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
 import dev.holdfast.LockNotAcquiredException;
+import dev.holdfast.spring.Locked.OnLost;
 import dev.holdfast.spring.fence.FencedMethod;
+import dev.holdfast.spring.intercept.HeldLocks.Grant;
+import dev.holdfast.spring.intercept.HeldLocks.LockId;
 import dev.holdfast.spring.jpa.PersistenceContexts;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.Iterator;
 import java.util.List;
@@ -31,6 +36,7 @@ import org.springframework.aop.ProxyMethodInvocation;
  * @param waitFor the longest wait for the lock
  * @param nested whether this call's publisher was subscribed to from within the publisher of
  *     another {@code @Locked} method
+ * @param keepsLocks whether the locks are held until the caller's transaction ends
  */
 record LockedCall(
     MethodInvocation invocation,
@@ -40,18 +46,38 @@ record LockedCall(
     List<String> names,
     Map<String, Lease> reentered,
     Duration waitFor,
-    boolean nested) {
+    boolean nested,
+    boolean keepsLocks) {
 
   LockedCall asNested() {
-    return new LockedCall(invocation, target, method, client, names, reentered, waitFor, true);
+    return new LockedCall(
+        invocation, target, method, client, names, reentered, waitFor, true, keepsLocks);
   }
 
   LockedCall reentering(Map<String, Lease> held) {
-    return new LockedCall(invocation, target, method, client, names, held, waitFor, nested);
+    return new LockedCall(
+        invocation, target, method, client, names, held, waitFor, nested, keepsLocks);
   }
 
   LockedCall withInvocation(MethodInvocation copy) {
-    return new LockedCall(copy, target, method, client, names, reentered, waitFor, nested);
+    return new LockedCall(
+        copy, target, method, client, names, reentered, waitFor, nested, keepsLocks);
+  }
+
+  LockedCall keepingLocks() {
+    return new LockedCall(
+        invocation, target, method, client, names, reentered, waitFor, nested, true);
+  }
+
+  LockId key(String lockName) {
+    return new LockId(client, lockName, method.usesPermits());
+  }
+
+  /** The outermost transaction that keeps one of these locks. */
+  @Nullable KeptLocks keeperOf(Collection<String> lockNames) {
+    return KeptLocks.isAnyKept()
+        ? KeptLocks.keeperOf(lockNames.stream().map(this::key).toList())
+        : null;
   }
 
   /** The lock's name, or all names of a multi-lock; for messages. */
@@ -85,15 +111,16 @@ record LockedCall(
     }
   }
 
-  /** Invokes the method when enclosing calls hold all of its names. */
+  /** Invokes the method when enclosing calls or transactions hold all of its names. */
   @Nullable Object proceedReentrant() throws Throwable {
     // If this method is fenced (its commits check the fencing token) and the outer call is not,
     // reload the cached JPA entities: an earlier holder can still commit until the token is
-    // recorded in the database.
+    // recorded in the database. A transaction's earlier call may not have reloaded them either.
     boolean refresh =
-        method.fenced() != null
-            && !reentered.values().stream()
-                .allMatch(lease -> FencedMethod.isFenced(lease, method.exclusive()));
+        !names.stream().map(this::key).allMatch(HeldLocks::isHeldByRunningCall)
+            || (method.fenced() != null
+                && !reentered.values().stream()
+                    .allMatch(lease -> FencedMethod.isFenced(lease, method.exclusive())));
     return run(CombinedLease.of(name(), reentered), reentered, refresh);
   }
 
@@ -122,12 +149,40 @@ record LockedCall(
     if (invocation instanceof ProxyMethodInvocation proxied) {
       proxied.setArguments(method.withLease(invocation.getArguments(), lease));
     }
-    HeldLocks.push(this, lease, members);
+    Map<LockId, Grant> grants = HeldLocks.push(this, lease, members);
     try {
-      return runFenced(names.stream().map(members::get).iterator(), refresh);
+      List<Lease> required = handToTransaction(grants);
+      required.forEach(it -> it.requireRemaining(Duration.ZERO));
+      Object result = runFenced(names.stream().map(members::get).iterator(), refresh);
+      required.forEach(it -> it.requireRemaining(Duration.ZERO));
+      return result;
     } finally {
       HeldLocks.pop();
     }
+  }
+
+  /**
+   * Lets the caller's transaction keep the locks, if it should. Returns the leases whose loss this
+   * call must report itself, because they outlast it. A fenced method has its own checks.
+   */
+  private List<Lease> handToTransaction(Map<LockId, Grant> grants) {
+    KeptLocks kept = keepsLocks ? KeptLocks.ofCurrentTransaction() : null;
+    List<Lease> required = new ArrayList<>();
+    grants.forEach(
+        (key, grant) -> {
+          if (kept != null) {
+            kept.keep(key, grant);
+          }
+          if (method.onLost() != OnLost.LOG
+              && KeptLocks.find(key) != null
+              && !HeldLocks.isFenced(key)) {
+            required.add(grant.lease());
+          }
+        });
+    if (kept != null) {
+      required.forEach(kept::requireAtCommit);
+    }
+    return required;
   }
 
   /** Fences each lease like a nested call. The order of names prevents deadlocks on guard rows. */
@@ -140,6 +195,7 @@ record LockedCall(
             client.store(),
             method.exclusive(),
             waitFor,
+            keepsLocks,
             () -> runFenced(leases, refresh));
   }
 

@@ -5,16 +5,20 @@ import dev.holdfast.LockClient;
 import dev.holdfast.LockNotAcquiredException;
 import dev.holdfast.spring.Locked.OnLost;
 import dev.holdfast.spring.LockedSettings;
+import dev.holdfast.spring.ReleaseSettings;
 import dev.holdfast.spring.fence.FencedMethod;
+import dev.holdfast.spring.intercept.HeldLocks.Grant;
 import java.lang.reflect.Method;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
@@ -28,6 +32,7 @@ public final class LockedInterceptor implements MethodInterceptor {
   private final LockedMethods methods;
   private final GuardedCalls calls;
   private final Supplier<LockedSettings> settings;
+  private final Supplier<ReleaseSettings> releaseSettings;
   private final Supplier<LockAcquirer> acquirer;
   private final OpenTransactions transactions = new OpenTransactions();
   private final Semaphores semaphores = new Semaphores();
@@ -39,6 +44,7 @@ public final class LockedInterceptor implements MethodInterceptor {
    * @param methods parses annotations
    * @param calls tracks the calls in flight
    * @param settings the settings for all methods
+   * @param releaseSettings the default time of release
    * @param acquirer waits for locks
    */
   public LockedInterceptor(
@@ -46,11 +52,13 @@ public final class LockedInterceptor implements MethodInterceptor {
       LockedMethods methods,
       GuardedCalls calls,
       Supplier<LockedSettings> settings,
+      Supplier<ReleaseSettings> releaseSettings,
       Supplier<LockAcquirer> acquirer) {
     this.beans = beans;
     this.methods = methods;
     this.calls = calls;
     this.settings = settings;
+    this.releaseSettings = releaseSettings;
     this.acquirer = acquirer;
   }
 
@@ -72,10 +80,15 @@ public final class LockedInterceptor implements MethodInterceptor {
             : beans.getBean(method.client(), LockClient.class);
     List<String> names = evaluateNames(method, target, invocation.getArguments(), targetClass);
     Duration wait = method.waitFor().orElseGet(() -> settings.get().defaultWait());
+    if (method.result() != ResultKind.VALUE) {
+      transactions.checkAsynchronous(method, releaseSettings.get().defaultRelease());
+    }
     return method
         .result()
         .invoke(
-            this, new LockedCall(invocation, target, method, client, names, Map.of(), wait, false));
+            this,
+            new LockedCall(
+                invocation, target, method, client, names, Map.of(), wait, false, false));
   }
 
   private List<String> evaluateNames(
@@ -99,32 +112,73 @@ public final class LockedInterceptor implements MethodInterceptor {
   /** Runs a method whose work ends when it returns. */
   @Nullable Object invokeSync(LockedCall requested) throws Throwable {
     LockedCall call = requested.reentering(HeldLocks.find(requested));
+    return invokeUnderLocks(
+        OpenTransactions.keepsLocks(call, releaseSettings.get().defaultRelease())
+            ? call.keepingLocks()
+            : call);
+  }
+
+  private @Nullable Object invokeUnderLocks(LockedCall call) throws Throwable {
     if (call.namesToAcquire().isEmpty()) {
-      return call.proceedReentrant();
+      return proceedInterruptibly(call, null);
     }
     Optional<Lease> acquired = acquire(call);
     if (acquired.isEmpty()) {
       return handleBusy(call);
     }
     Lease lease = acquired.get();
-    InterruptOnLoss interruptOnLoss =
-        call.method().onLost() == OnLost.INTERRUPT ? new InterruptOnLoss(lease) : null;
     Object result;
     try {
       begin(call, lease);
-      result = call.proceedWithNewLease(lease);
+      result = proceedInterruptibly(call, lease);
     } catch (Throwable failure) {
-      if (interruptOnLoss != null) {
-        interruptOnLoss.end();
-      }
-      release(call, lease, failure);
+      releaseUnlessKept(call, lease, failure);
       throw failure;
     }
-    if (interruptOnLoss != null) {
-      interruptOnLoss.end();
-    }
-    release(call, lease, null);
+    releaseUnlessKept(call, lease, null);
     return result;
+  }
+
+  /** Applies onLost = INTERRUPT to the leases that no enclosing call is responsible for. */
+  private static @Nullable Object proceedInterruptibly(LockedCall call, @Nullable Lease acquired)
+      throws Throwable {
+    List<InterruptOnLoss> interrupts =
+        call.method().onLost() != OnLost.INTERRUPT
+            ? List.of()
+            : Stream.concat(
+                    Stream.ofNullable(acquired),
+                    call.reentered().entrySet().stream()
+                        .filter(held -> !HeldLocks.isHeldByRunningCall(call.key(held.getKey())))
+                        .map(Map.Entry::getValue))
+                .map(InterruptOnLoss::new)
+                .toList();
+    try {
+      return acquired == null ? call.proceedReentrant() : call.proceedWithNewLease(acquired);
+    } finally {
+      interrupts.forEach(InterruptOnLoss::end);
+    }
+  }
+
+  /** A transaction keeps the lease if this call, or one that it has made, asked for that. */
+  private void releaseUnlessKept(LockedCall call, Lease lease, @Nullable Throwable failure) {
+    KeptLocks keeper = call.keeperOf(call.namesToAcquire());
+    if (keeper == null) {
+      release(call, lease, failure);
+      return;
+    }
+    keeper.releaseAtEnd(() -> release(call, lease, null));
+    if (!call.keepsLocks()) {
+      // A nested call may have asked for only one of a multi-lock's members, and with onLost = LOG.
+      Map<String, Lease> members = call.membersWith(lease);
+      for (String name : call.namesToAcquire()) {
+        keeper.keep(
+            call.key(name),
+            new Grant(Objects.requireNonNull(members.get(name)), call.method().exclusive()));
+      }
+      if (call.method().onLost() != OnLost.LOG && call.method().fenced() == null) {
+        keeper.requireAtCommit(lease);
+      }
+    }
   }
 
   /** Waits for the lock; returns empty if it stayed busy. */
@@ -132,7 +186,7 @@ public final class LockedInterceptor implements MethodInterceptor {
     refuseIfStopping(call);
     FencedMethod fenced = call.method().fenced();
     if (fenced != null) {
-      fenced.checkCallersTransaction();
+      fenced.checkCallersTransaction(call.keepsLocks());
     } else if (settings.get().warn()) {
       transactions.check(call);
     }

@@ -4,6 +4,7 @@ import dev.holdfast.DistributedLock;
 import dev.holdfast.LockClient;
 import dev.holdfast.spring.Locked.Mode;
 import dev.holdfast.spring.Locked.OnLost;
+import dev.holdfast.spring.Locked.Release;
 import dev.holdfast.spring.fence.FencedMethod;
 import java.lang.reflect.Method;
 import java.time.Duration;
@@ -24,6 +25,7 @@ import org.jspecify.annotations.Nullable;
  * @param fair whether requests are served in strict FIFO order
  * @param skipIfBusy whether to skip the call if the lock is busy
  * @param suspendsTransaction whether the method suspends its caller's transaction
+ * @param release the declared time of release
  * @param refreshEntities whether an open persistence context is refreshed first
  * @param onLost the policy for a lost lock
  * @param fallback the method to call if the lock is busy; null for none
@@ -44,6 +46,7 @@ record LockedMethod(
     boolean fair,
     boolean skipIfBusy,
     boolean suspendsTransaction,
+    Release release,
     boolean refreshEntities,
     OnLost onLost,
     @Nullable Method fallback,

@@ -6,6 +6,7 @@ import dev.holdfast.spi.DurationText;
 import dev.holdfast.spring.Locked;
 import dev.holdfast.spring.Locked.IfBusy;
 import dev.holdfast.spring.Locked.OnLost;
+import dev.holdfast.spring.Locked.Release;
 import dev.holdfast.spring.LockedDeclarationException;
 import dev.holdfast.spring.fence.FencedMethod;
 import dev.holdfast.spring.fence.Fencing;
@@ -27,6 +28,7 @@ import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.config.ConfigurableBeanFactory;
 import org.springframework.core.MethodClassKey;
 import org.springframework.core.annotation.AnnotatedElementUtils;
+import org.springframework.scheduling.annotation.Async;
 import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
@@ -137,6 +139,7 @@ public final class LockedMethods {
         locked.fair(),
         skip,
         OpenTransactions.suspendedBy(method, targetClass),
+        parseRelease(locked, method, targetClass, result),
         locked.refreshEntities(),
         locked.onLost(),
         fallback(locked, method, targetClass),
@@ -186,6 +189,28 @@ public final class LockedMethods {
                       .formatted(methodName, option.getKey()));
             });
     return Integer.parseInt(text);
+  }
+
+  private Release parseRelease(
+      Locked locked, Method method, Class<?> targetClass, ResultKind result) {
+    if (locked.release() != Release.AFTER_TRANSACTION) {
+      return locked.release();
+    }
+    String obstacle;
+    if (result != ResultKind.VALUE
+        || AnnotatedElementUtils.hasAnnotation(method, Async.class)
+        || AnnotatedElementUtils.hasAnnotation(targetClass, Async.class)) {
+      obstacle = "the method is asynchronous, and can outlast its caller's transaction";
+    } else if (OpenTransactions.areAllReactive((ListableBeanFactory) beans)) {
+      obstacle = "the application has only reactive transactions";
+    } else if (locked.fenced() && OpenTransactions.suspendedBy(method, targetClass)) {
+      obstacle = "the method suspends its caller's transaction, which it therefore cannot fence";
+    } else {
+      return Release.AFTER_TRANSACTION;
+    }
+    throw new LockedDeclarationException(
+        "%s: release = AFTER_TRANSACTION is not supported, because %s. Put @Locked on the method that begins the transaction"
+            .formatted(describe(method, targetClass), obstacle));
   }
 
   private FencedMethod createFencedMethod(Method method, Class<?> targetClass, ResultKind result) {

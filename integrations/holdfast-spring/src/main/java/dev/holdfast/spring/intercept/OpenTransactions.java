@@ -1,45 +1,159 @@
 package dev.holdfast.spring.intercept;
 
+import dev.holdfast.spring.Locked.Release;
+import dev.holdfast.spring.fence.Snapshots;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.lang.reflect.AnnotatedElement;
 import java.lang.reflect.Method;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
+import org.springframework.beans.factory.BeanFactoryUtils;
+import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.core.annotation.MergedAnnotations;
 import org.springframework.core.annotation.MergedAnnotations.SearchStrategy;
+import org.springframework.transaction.PlatformTransactionManager;
+import org.springframework.transaction.ReactiveTransactionManager;
+import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.util.ClassUtils;
 
 /**
- * Warns, once per method, about a lock that is acquired inside the caller's transaction. Such a
- * lock is released before the commit, so the next holder may not see the writes.
+ * Decides whether a lock that is acquired inside the caller's transaction is kept until that ends,
+ * and warns, once per method, where the lock does not protect the transaction. Thread-safe. This
+ * class loads without spring-tx.
  */
 final class OpenTransactions {
 
   private static final Logger LOGGER = System.getLogger(OpenTransactions.class.getName());
   private static final boolean SPRING_TX_PRESENT =
-      ClassUtils.isPresent(
-          "org.springframework.transaction.support.TransactionSynchronizationManager",
-          OpenTransactions.class.getClassLoader());
+      isPresent("org.springframework.transaction.support.TransactionSynchronizationManager");
+  private static final boolean SPRING_JDBC_PRESENT =
+      isPresent("org.springframework.jdbc.datasource.ConnectionHolder");
 
-  private final Set<String> warned = ConcurrentHashMap.newKeySet();
+  /** A bound, because an application can give each of its transactions another name. */
+  private static final int MAX_REMEMBERED = 10_000;
 
-  /** Checks the calling thread's transaction, if spring-tx is present. */
+  private enum Topic {
+    EARLY_RELEASE,
+    DEFAULT_IGNORED,
+    DEFAULT_ISOLATION,
+    SNAPSHOT
+  }
+
+  private final Set<Map.Entry<Topic, String>> seen = ConcurrentHashMap.newKeySet();
+
+  private static boolean isPresent(String className) {
+    return ClassUtils.isPresent(className, OpenTransactions.class.getClassLoader());
+  }
+
+  /** Whether the thread is in a transaction that still accepts synchronizations. */
+  static boolean isOpen() {
+    return SPRING_TX_PRESENT
+        && TransactionSynchronizationManager.isActualTransactionActive()
+        && TransactionSynchronizationManager.isSynchronizationActive();
+  }
+
+  /** The open transaction's name, for messages; usually the method that began it. */
+  static String currentName() {
+    return Objects.requireNonNullElse(
+        TransactionSynchronizationManager.getCurrentTransactionName(), "A transaction");
+  }
+
+  /** Whether the application has transaction managers, but none that binds to a thread. */
+  static boolean areAllReactive(ListableBeanFactory beans) {
+    return SPRING_TX_PRESENT
+        && hasBean(beans, ReactiveTransactionManager.class)
+        && !hasBean(beans, PlatformTransactionManager.class);
+  }
+
+  private static boolean hasBean(ListableBeanFactory beans, Class<?> type) {
+    return BeanFactoryUtils.beanNamesForTypeIncludingAncestors(beans, type, true, false).length > 0;
+  }
+
+  /** Whether a synchronous call's locks are to be held until the thread's transaction ends. */
+  static boolean keepsLocks(LockedCall call, Release defaultRelease) {
+    LockedMethod method = call.method();
+    if (!isOpen()) {
+      return false;
+    }
+    return method.release() == Release.AFTER_TRANSACTION
+        || (!method.suspendsTransaction()
+            && ((method.release() == Release.DEFAULT && defaultRelease == Release.AFTER_TRANSACTION)
+                || call.names().stream().allMatch(name -> KeptLocks.find(call.key(name)) != null)));
+  }
+
+  /** Checks the thread's transaction before an unfenced call acquires its lock. */
   void check(LockedCall call) {
-    if (SPRING_TX_PRESENT
+    LockedMethod method = call.method();
+    if (!SPRING_TX_PRESENT || method.suspendsTransaction()) {
+      return;
+    }
+    if (call.keepsLocks()) {
+      // Permits do not order their holders' writes anyway.
+      if (!method.usesPermits()) {
+        checkSnapshot(method.methodName());
+      }
+    } else if (method.release() == Release.DEFAULT
         && TransactionSynchronizationManager.isActualTransactionActive()
         && !TransactionSynchronizationManager.isCurrentTransactionReadOnly()
-        && !call.method().suspendsTransaction()
-        && warned.add(call.method().methodName())) {
+        && isFirst(Topic.EARLY_RELEASE, method.methodName())) {
       LOGGER.log(
           Level.WARNING,
-          "{0} is called within a transaction, and its lock is released before that is"
-              + " committed: the next holder may not see what was written. Acquire the lock"
-              + " outside the transaction. REQUIRES_NEW also works, but needs a second connection",
-          call.method().methodName());
+          "{0} is called within a transaction, and its lock is released before that is committed:"
+              + " the next holder may not see what was written. {1}",
+          method.methodName(),
+          method.result() == ResultKind.VALUE
+              ? "Declare release = AFTER_TRANSACTION, or acquire the lock outside the transaction."
+                  + " Avoid REQUIRES_NEW: waiters can leave the holder no second connection"
+              : "Acquire the lock outside the transaction");
     }
+  }
+
+  /** Checks a method whose work continues after it has returned. */
+  void checkAsynchronous(LockedMethod method, Release defaultRelease) {
+    if (defaultRelease == Release.AFTER_TRANSACTION
+        && method.release() == Release.DEFAULT
+        && isFirst(Topic.DEFAULT_IGNORED, method.methodName())) {
+      LOGGER.log(
+          Level.WARNING,
+          "{0} is asynchronous, so its lock is released when its work ends, and not after its"
+              + " caller''s transaction as holdfast.default-release says. Acquire the lock outside"
+              + " any such transaction, and declare release = AFTER_METHOD to confirm",
+          method.methodName());
+    }
+  }
+
+  /** Warns if the open transaction may not see what the lock's previous holder has written. */
+  void checkSnapshot(String caller) {
+    Integer declared = TransactionSynchronizationManager.getCurrentTransactionIsolationLevel();
+    // Asking the connection for its isolation level can take a round trip, so it is asked once.
+    boolean mayKeepSnapshot =
+        declared == null
+            ? SPRING_JDBC_PRESENT && !seen.contains(Map.entry(Topic.DEFAULT_ISOLATION, caller))
+            : declared > TransactionDefinition.ISOLATION_READ_COMMITTED;
+    if (!mayKeepSnapshot || (SPRING_JDBC_PRESENT && Snapshots.isTransactionUnused())) {
+      return;
+    }
+    boolean keepsSnapshot =
+        declared != null
+            || (isFirst(Topic.DEFAULT_ISOLATION, caller) && Snapshots.isolationKeepsSnapshot());
+    if (keepsSnapshot && isFirst(Topic.SNAPSHOT, caller)) {
+      LOGGER.log(
+          Level.WARNING,
+          "{0} acquires a lock inside a transaction at REPEATABLE READ or SERIALIZABLE. If that"
+              + " has read before, it keeps its older snapshot, and can overwrite what the previous"
+              + " holder wrote. {1}",
+          caller,
+          Snapshots.ADVICE);
+    }
+  }
+
+  private boolean isFirst(Topic topic, String caller) {
+    return seen.size() < MAX_REMEMBERED && seen.add(Map.entry(topic, caller));
   }
 
   /** Whether the method suspends its caller's transaction. */

@@ -87,12 +87,19 @@ final class Releases {
   private static void reportReleaseFailure(
       LockedCall call, RuntimeException releaseFailure, @Nullable Throwable failure) {
     boolean lost = releaseFailure instanceof LockLostException;
-    // A fenced method's commits were each checked against the fencing token, so they are valid. An
-    // exception could make the caller repeat them.
-    boolean logsLoss = call.method().onLost() == OnLost.LOG || call.method().fenced() != null;
-    // If the release's outcome is unknown, the lock was still held until the work ended, so the
-    // call has not failed.
-    if (releaseFailure instanceof ReleaseUnknownException || (lost && logsLoss)) {
+    if (releaseFailure instanceof LockLostException loss && call.method().fenced() != null) {
+      // A fenced method's commits were each checked against the fencing token, so they are valid.
+      // An exception could make the caller repeat them.
+      LOGGER.log(
+          Level.WARNING,
+          "{0} lost lock ''{1}'' ({2}). Its database commits were fenced; other effects were not",
+          call.method().methodName(),
+          loss.lockName(),
+          loss.reason());
+    } else if (releaseFailure instanceof ReleaseUnknownException
+        || (lost && call.method().onLost() == OnLost.LOG)) {
+      // If the release's outcome is unknown, the lock was still held until the work ended, so the
+      // call has not failed.
       LOGGER.log(Level.WARNING, releaseFailure.getMessage());
     } else if (lost && failure != null) {
       failure.addSuppressed(releaseFailure);

@@ -131,7 +131,7 @@ final class Bank implements AutoCloseable {
 
   @EnableAutoConfiguration
   @EnableAsync
-  @Import({Calls.class, Service.Plain.class, Service.Fenced.class})
+  @Import({Calls.class, JoiningCalls.class, Service.Plain.class, Service.Fenced.class})
   static class Application {}
 
   static final String TABLE =

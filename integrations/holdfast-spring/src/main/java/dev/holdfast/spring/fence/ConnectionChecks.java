@@ -1,0 +1,226 @@
+package dev.holdfast.spring.fence;
+
+import dev.holdfast.spring.fence.CommitCheck.Access;
+import dev.holdfast.spring.fence.CommitCheck.FirstUse;
+import dev.holdfast.spring.fence.CommitCheck.Plan;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.List;
+import java.util.function.Predicate;
+import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Records and checks fencing tokens on one connection, and remembers whose tokens its database has.
+ * {@link ConnectionFence} decides when. Like the connection, it is used by one thread at a time.
+ */
+final class ConnectionChecks {
+
+  private static final Logger LOGGER = System.getLogger(ConnectionChecks.class.getName());
+
+  private final Connection connection;
+  private final DataSource source;
+
+  /** Whether the application, rather than the pool, has set the read-only flag. */
+  boolean readOnly;
+
+  /**
+   * The lazy data source (one that picks its database at the first statement) that has chosen this
+   * connection for a read-only transaction.
+   */
+  @Nullable DataSource routedBy;
+
+  /**
+   * The call whose tokens are recorded in this database. {@code plan} says what that call may do on
+   * this connection, and what its commits must check.
+   */
+  private @Nullable Fence recordedCall;
+
+  private Plan plan = Plan.guardTableOnly(Access.UNGUARDED);
+
+  /** Whether another schema has been selected since {@code plan} was made. */
+  private boolean schemaSwitched;
+
+  /** The call whose tokens the open transaction has recorded, thereby locking their guard rows. */
+  private @Nullable Fence uncommittedCall;
+
+  private SqlDialect.@Nullable Reset idleTimeoutReset;
+
+  ConnectionChecks(Connection connection, DataSource source) {
+    this.connection = connection;
+    this.source = source;
+  }
+
+  /** Must be called before the underlying connection's read-only flag changes. */
+  void setReadOnly(boolean flag) throws SQLException {
+    // Query the flag only in a fenced call, because some drivers need a round trip for it.
+    readOnly = flag && (readOnly || Fence.current() == null || !connection.isReadOnly());
+    if (!flag && routedBy != null) {
+      routedBy = null;
+      recordedCall = null;
+    }
+  }
+
+  boolean isWritable() {
+    return recordedCall != null && plan.access() == Access.WRITABLE;
+  }
+
+  boolean isReplica() {
+    return plan.access() == Access.REPLICA;
+  }
+
+  boolean isUnguarded() {
+    return plan.access() == Access.UNGUARDED;
+  }
+
+  /** Whether the call's tokens must be recorded before a statement. */
+  boolean needsTokens(Fence fence, boolean isWrite) {
+    return recordedCall != fence || (isUnguarded() && isWrite);
+  }
+
+  /** Commits the tokens. The connection must have no open transaction. */
+  void recordTokens(Fence fence, boolean isWrite) throws SQLException {
+    if (!defersToLockedGuardRow(fence, isWrite)) {
+      FirstUse use = new FirstUse(connection, source, readOnly, routedBy, isWrite);
+      plan = Fence.callUnfenced(() -> fence.setup.check().recordTokens(fence, use));
+      schemaSwitched = false;
+    }
+    recordedCall = fence;
+  }
+
+  /** Records the tokens as part of the open transaction. */
+  void recordTokensInTransaction(Fence fence, boolean isWrite) throws SQLException {
+    if ((readOnly || routedBy != null) && !isWrite) {
+      plan = Plan.guardTableOnly(Access.READ_ONLY);
+    } else if (!defersToLockedGuardRow(fence, isWrite)) {
+      CommitCheck check = fence.setup.check();
+      plan = Fence.callUnfenced(() -> check.recordTokensInTransaction(fence, connection));
+      schemaSwitched = false;
+      uncommittedCall = plan.usesGuardTable() ? fence : null;
+    }
+    recordedCall = fence;
+  }
+
+  /**
+   * Whether a suspended transaction of this thread has locked one of the call's guard rows, so that
+   * recording the tokens would wait for it. Its lock already keeps earlier holders from committing,
+   * which suffices for reading. A write is refused: the database can end that transaction alone.
+   */
+  private boolean defersToLockedGuardRow(Fence fence, boolean isWrite) {
+    boolean locked =
+        !DataSourceProxy.isRoutingDataSource(source)
+            && fence.connections.stream()
+                .map(other -> other.checks)
+                .anyMatch(it -> it != this && it.source == source && it.locksGuardRowOf(fence));
+    if (locked && isWrite) {
+      throw fence.rejectAsUnfenceable(
+          "it writes in a second transaction, which would wait for the guard row that the first has"
+              + " locked. Acquire the lock before the first transaction's first statement",
+          null);
+    }
+    if (locked) {
+      plan = Plan.guardTableOnly(Access.UNGUARDED);
+    }
+    return locked;
+  }
+
+  private boolean locksGuardRowOf(Fence fence) {
+    Fence holder = uncommittedCall;
+    return holder != null && fence.callChain.stream().anyMatch(it -> holder.covers(it.lease));
+  }
+
+  /**
+   * Checks the tokens if the transaction may have written. Returns whether a commit could change
+   * data.
+   *
+   * @param hasOtherSnapshot whether another transaction under a call's lock has a snapshot
+   */
+  boolean checkTokensIfWritten(Fence fence, SqlKind kind, Predicate<Fence> hasOtherSnapshot)
+      throws SQLException {
+    SqlDialect dialect = kind.mayWrite() && !isReplica() ? SqlDialect.of(connection) : null;
+    if (dialect == null) {
+      return false;
+    }
+    boolean writeIntended = plan.access() == Access.WRITABLE && !readOnly;
+    if (!(kind.writes() && writeIntended) && !dialect.mayHaveWritten(connection)) {
+      return false;
+    }
+    // Only PostgreSQL can confirm a write. Elsewhere, a function in a query is most likely a
+    // built-in one.
+    boolean wrote = kind.writes() || dialect == SqlDialect.POSTGRESQL;
+    if (!wrote && isUnguarded()) {
+      return !readOnly;
+    }
+    CommitCheck check = fence.setup.check();
+    try {
+      if (schemaSwitched && !fence.lockRows().isEmpty()) {
+        // The schema determines which of the tables are visible.
+        plan = check.recordTokensInTransaction(fence, connection);
+        schemaSwitched = false;
+      }
+      limitIdleTime(fence);
+      check.beforeCommit(
+          fence, connection, plan, it -> !writeIntended || hasOtherSnapshot.test(it));
+    } catch (SQLException error) {
+      if (dialect.provesThatNothingWasWritten(error)) {
+        return false;
+      }
+      throw error;
+    }
+    return wrote || writeIntended;
+  }
+
+  void limitIdleTime(Fence fence) throws SQLException {
+    if (idleTimeoutReset == null) {
+      // A transaction on a replica blocks no other holder.
+      List<LockRow> rows = isReplica() ? List.of() : plan.lockRows();
+      idleTimeoutReset = Fence.callUnfenced(() -> fence.setup.limitIdleTime(connection, rows));
+    }
+  }
+
+  void afterCommitInSql() {
+    // PostgreSQL's timeout ended with the commit. Elsewhere it stays, because the transaction may
+    // still be open and hold the rows that the check has locked.
+    if (idleTimeoutReset == SqlDialect.NO_RESET) {
+      idleTimeoutReset = null;
+    }
+  }
+
+  void schemaSwitched() {
+    recordedCall = null;
+    schemaSwitched = true;
+  }
+
+  /** The rollback may have undone uncommitted tokens, and released their rows. */
+  void rolledBackToSavepoint() {
+    if (uncommittedCall != null) {
+      recordedCall = null;
+    }
+  }
+
+  void transactionEnded() {
+    uncommittedCall = null;
+    SqlDialect.Reset reset = idleTimeoutReset;
+    idleTimeoutReset = null;
+    if (reset != null) {
+      try {
+        Fence.runUnfenced(reset::close);
+      } catch (SQLException failure) {
+        LOGGER.log(Level.DEBUG, "Cannot restore the connection's idle timeout", failure);
+      }
+    }
+  }
+
+  void callEnded(Fence fence) {
+    if (recordedCall == fence) {
+      recordedCall = null;
+    }
+  }
+
+  void connectionClosed() {
+    recordedCall = null;
+    routedBy = null;
+  }
+}

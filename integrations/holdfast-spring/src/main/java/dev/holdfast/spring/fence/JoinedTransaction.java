@@ -1,0 +1,148 @@
+package dev.holdfast.spring.fence;
+
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+import org.springframework.transaction.support.TransactionSynchronization;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+
+/**
+ * A caller's transaction that fenced calls have joined, and that keeps their locks until it ends.
+ * Its remaining statements and its commit are fenced after those calls have returned. Confined to
+ * the transaction's thread.
+ */
+final class JoinedTransaction implements TransactionSynchronization {
+
+  private static final ThreadLocal<@Nullable JoinedTransaction> INNERMOST = new ThreadLocal<>();
+
+  /** Marks a transaction whose commit has begun, which Spring does not tell its callbacks. */
+  private static final TransactionSynchronization COMMITTING = new TransactionSynchronization() {};
+
+  final FencedManager manager;
+  private final FencedConnection connection;
+
+  /** The joined transaction that this one has suspended. */
+  private final @Nullable JoinedTransaction enclosing = INNERMOST.get();
+
+  /** The last call that has joined. Its call chain includes the earlier ones. */
+  private @Nullable Fence fence;
+
+  private JoinedTransaction(FencedManager manager, FencedConnection connection) {
+    this.manager = manager;
+    this.connection = connection;
+  }
+
+  /** The thread's current transaction, if a call has joined it. */
+  static @Nullable JoinedTransaction current() {
+    JoinedTransaction joined = INNERMOST.get();
+    return joined != null
+            && TransactionSynchronizationManager.isSynchronizationActive()
+            && TransactionSynchronizationManager.getSynchronizations().contains(joined)
+        ? joined
+        : null;
+  }
+
+  static void markCommitting() {
+    if (TransactionSynchronizationManager.isSynchronizationActive()) {
+      TransactionSynchronizationManager.registerSynchronization(COMMITTING);
+    }
+  }
+
+  /** Whether it is too late to join the thread's current transaction, which must be open. */
+  static boolean isCommitting() {
+    return TransactionSynchronizationManager.getSynchronizations().contains(COMMITTING);
+  }
+
+  /** The last call that has joined a transaction which is still open, though perhaps suspended. */
+  static @Nullable Fence lastCall() {
+    JoinedTransaction joined = INNERMOST.get();
+    return joined == null ? null : joined.fence;
+  }
+
+  /**
+   * Returns the thread's current transaction, for a call with a new lock to {@link #join}.
+   *
+   * @throws dev.holdfast.spring.LockedDeclarationException if that would not be safe
+   */
+  static JoinedTransaction requireJoinable(Fencing.Setup setup, String methodName) {
+    try {
+      JoinedTransaction joined = current();
+      JoinedTransaction transaction = joined == null ? find(setup, methodName) : joined;
+      String obstacle = transaction.findObstacle();
+      if (obstacle != null) {
+        throw FencedMethod.unfenceableError(methodName, obstacle);
+      }
+      return transaction;
+    } catch (SQLException error) {
+      throw Fencing.translate("Inspect the caller's transaction", error);
+    }
+  }
+
+  private static JoinedTransaction find(Fencing.Setup setup, String methodName)
+      throws SQLException {
+    List<FencedManager> active = new ArrayList<>(setup.managers());
+    active.removeIf(manager -> !manager.isInTransaction());
+    if (active.stream().map(manager -> manager.source).distinct().count() != 1) {
+      throw FencedMethod.unfenceableError(
+          methodName,
+          "its caller must be in the transaction of exactly one JDBC or JPA transaction manager."
+              + " Acquire the lock around the caller's transactions");
+    }
+    FencedManager manager = active.get(0);
+    FencedConnection connection = manager.observedConnection();
+    if (connection == null) {
+      throw FencedMethod.unfenceableError(
+          methodName,
+          "its caller's transaction uses a data source that has no proxy, so it may have read stale"
+              + " data unnoticed. "
+              + Fencing.PROXY_HINT);
+    }
+    return new JoinedTransaction(manager, connection);
+  }
+
+  private @Nullable String findObstacle() throws SQLException {
+    if (!connection.fence().hasRunStatements()) {
+      return null;
+    }
+    if (TransactionSynchronizationManager.isCurrentTransactionReadOnly()) {
+      return "its caller's read-only transaction has already run a statement, and cannot record a"
+          + " fencing token. Acquire the lock before that statement";
+    }
+    return connection.target.getTransactionIsolation() > Connection.TRANSACTION_READ_COMMITTED
+        ? "its caller's transaction has already run a statement at REPEATABLE READ or SERIALIZABLE,"
+            + " so its snapshot may be older than the lock. "
+            + Snapshots.ADVICE
+        : null;
+  }
+
+  /** Adds the thread's current call to those that the transaction's commit is checked against. */
+  void join(Fence call) {
+    try {
+      connection.resolveFence().join(call);
+    } catch (SQLException error) {
+      throw Fencing.translate("Join the caller's transaction", error);
+    }
+    if (fence == null) {
+      TransactionSynchronizationManager.registerSynchronization(this);
+      INNERMOST.set(this);
+    }
+    fence = call;
+  }
+
+  /** The last call that has joined; there must be one. */
+  Fence fence() {
+    return Objects.requireNonNull(fence);
+  }
+
+  void checkTokens() throws SQLException {
+    connection.resolveFence().beforeCommit();
+  }
+
+  @Override
+  public void afterCompletion(int status) {
+    INNERMOST.set(enclosing);
+  }
+}

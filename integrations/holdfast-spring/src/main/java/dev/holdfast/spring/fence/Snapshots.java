@@ -1,0 +1,53 @@
+package dev.holdfast.spring.fence;
+
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.List;
+import org.springframework.jdbc.datasource.ConnectionHolder;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+
+/**
+ * Finds out whether the calling thread's transaction may read from a snapshot that it has already
+ * taken. Acquiring a lock does not refresh a snapshot. Needs spring-jdbc.
+ */
+public final class Snapshots {
+
+  /** How to avoid a snapshot that is older than the lock. */
+  public static final String ADVICE =
+      "Acquire the lock before the transaction's first statement, or give the caller"
+          + " @Transactional(isolation = READ_COMMITTED)";
+
+  private Snapshots() {}
+
+  /** Whether the transaction is known to have run no statement. Only a fencing proxy can tell. */
+  public static boolean isTransactionUnused() {
+    List<Connection> connections = boundConnections();
+    return !connections.isEmpty()
+        && connections.stream()
+            .map(FencedConnection::of)
+            .allMatch(it -> it != null && !it.fence().hasRunStatements());
+  }
+
+  /** Whether the isolation level is above READ COMMITTED. May cost a round trip. */
+  public static boolean isolationKeepsSnapshot() {
+    return boundConnections().stream().anyMatch(Snapshots::isolationKeepsSnapshot);
+  }
+
+  static boolean isolationKeepsSnapshot(Connection connection) {
+    try {
+      return connection.getTransactionIsolation() > Connection.TRANSACTION_READ_COMMITTED;
+    } catch (SQLException broken) {
+      // The transaction can no longer commit, so its snapshot does not matter.
+      return false;
+    }
+  }
+
+  private static List<Connection> boundConnections() {
+    return List.copyOf(TransactionSynchronizationManager.getResourceMap().values()).stream()
+        .filter(it -> it instanceof ConnectionHolder && !(it instanceof BoundConnection))
+        .map(ConnectionHolder.class::cast)
+        .filter(holder -> holder.getConnectionHandle() != null)
+        .map(ConnectionHolder::getConnection)
+        .toList();
+  }
+}

@@ -1,0 +1,145 @@
+package dev.holdfast.spring.intercept;
+
+import dev.holdfast.Lease;
+import dev.holdfast.LockLostException;
+import dev.holdfast.spring.intercept.HeldLocks.Grant;
+import dev.holdfast.spring.intercept.HeldLocks.LockId;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.IdentityHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+import org.springframework.core.Ordered;
+import org.springframework.transaction.support.TransactionSynchronization;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+
+/**
+ * The locks that one Spring transaction keeps until it ends. Confined to its thread, except that a
+ * JTA server may end the transaction on another. This class loads without spring-tx.
+ */
+final class KeptLocks {
+
+  private static final Logger LOGGER = System.getLogger(KeptLocks.class.getName());
+
+  /** Those of the thread's current and suspended transactions, outermost first. */
+  private static final ThreadLocal<@Nullable List<KeptLocks>> OPEN = new ThreadLocal<>();
+
+  private final Map<LockId, Grant> grants = new HashMap<>();
+  private final Set<Lease> requiredAtCommit = Collections.newSetFromMap(new IdentityHashMap<>());
+  private final Deque<Runnable> releases = new ArrayDeque<>();
+  private volatile boolean ended;
+
+  private KeptLocks() {}
+
+  /** Those of the thread's current transaction, which must be open. */
+  static KeptLocks ofCurrentTransaction() {
+    return Completion.findOrRegister();
+  }
+
+  /** The outermost of the thread's transactions that keeps one of these locks. */
+  static @Nullable KeptLocks keeperOf(List<LockId> keys) {
+    for (KeptLocks transaction : open()) {
+      if (keys.stream().anyMatch(transaction.grants::containsKey)) {
+        return transaction;
+      }
+    }
+    return null;
+  }
+
+  static @Nullable Grant find(LockId key) {
+    KeptLocks keeper = keeperOf(List.of(key));
+    return keeper == null ? null : keeper.grants.get(key);
+  }
+
+  static boolean isAnyKept() {
+    return !open().isEmpty();
+  }
+
+  private static List<KeptLocks> open() {
+    List<KeptLocks> open = OPEN.get();
+    if (open == null) {
+      return List.of();
+    }
+    open.removeIf(transaction -> transaction.ended);
+    if (open.isEmpty()) {
+      OPEN.remove();
+    }
+    return open;
+  }
+
+  /** Lets later calls on this thread reenter the lock. */
+  void keep(LockId key, Grant grant) {
+    grants.putIfAbsent(key, grant);
+  }
+
+  /** Prevents the commit if the lease is lost by then. */
+  void requireAtCommit(Lease lease) {
+    requiredAtCommit.add(lease);
+  }
+
+  void releaseAtEnd(Runnable release) {
+    releases.push(release);
+  }
+
+  private void end(boolean rolledBack) {
+    ended = true;
+    List<KeptLocks> unused = open();
+    for (Runnable release : releases) {
+      try {
+        release.run();
+      } catch (RuntimeException failure) {
+        // The outcome of the transaction is final, and the other locks must be released too.
+        LOGGER.log(
+            Level.WARNING,
+            failure instanceof LockLostException lost && rolledBack
+                ? "Lock '%s' was lost (%s), and its transaction was rolled back"
+                    .formatted(lost.lockName(), lost.reason())
+                : failure.getMessage());
+      }
+    }
+  }
+
+  /** Spring calls afterCompletion whatever the commit or other synchronizations have thrown. */
+  private static final class Completion implements TransactionSynchronization {
+
+    private final KeptLocks locks = new KeptLocks();
+
+    static KeptLocks findOrRegister() {
+      for (var synchronization : TransactionSynchronizationManager.getSynchronizations()) {
+        if (synchronization instanceof Completion completion) {
+          return completion.locks;
+        }
+      }
+      Completion completion = new Completion();
+      TransactionSynchronizationManager.registerSynchronization(completion);
+      List<KeptLocks> open = new ArrayList<>(open());
+      open.add(completion.locks);
+      OPEN.set(open);
+      return completion.locks;
+    }
+
+    /** The leases are checked as late as Spring allows. */
+    @Override
+    public int getOrder() {
+      return Ordered.LOWEST_PRECEDENCE;
+    }
+
+    @Override
+    public void beforeCommit(boolean readOnly) {
+      locks.requiredAtCommit.forEach(lease -> lease.requireRemaining(Duration.ZERO));
+    }
+
+    @Override
+    public void afterCompletion(int status) {
+      locks.end(status == STATUS_ROLLED_BACK);
+    }
+  }
+}
