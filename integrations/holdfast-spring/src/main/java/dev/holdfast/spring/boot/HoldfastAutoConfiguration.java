@@ -162,7 +162,7 @@ public class HoldfastAutoConfiguration {
           builder -> {
             apply(properties, backlog, builder.clientName(name));
             if (store.ssl() != null) {
-              ReloadingTls.apply(store.ssl(), bundles.getIfAvailable(), builder);
+              ReloadingTls.apply(store.ssl(), bundles.getIfAvailable(), environment, builder);
             }
             credentials.ifAvailable(builder::credentials);
             listeners.orderedStream().forEach(builder::listener);
