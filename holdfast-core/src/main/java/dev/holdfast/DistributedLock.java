@@ -95,6 +95,27 @@ public interface DistributedLock extends Lock {
   }
 
   /**
+   * Returns a view that caches its grant, whatever the {@linkplain LockClientBuilder#lockCache
+   * client's default}. After a release with nobody waiting, the client keeps the lock in the store
+   * for this long. Its next acquisition in the same mode and with the same options then needs no
+   * round trip, and gets a higher fencing token.
+   *
+   * <p>To other clients a cached lock is held: their {@link #tryLock()} fails, and if this process
+   * crashes they wait for its session TTL. A client that waits causes a release at once. Fair
+   * locks, multi-locks, read locks with a note, and leases with a lease time or a minimum hold time
+   * are never cached.
+   *
+   * @param time at most one hour; zero to release in the store every time
+   * @return a view with the option set
+   * @throws IllegalArgumentException if the time is negative or too long
+   * @throws UnsupportedOperationException if the store cannot notify holders of waiters, or this is
+   *     a multi-lock or a third-party implementation
+   */
+  default DistributedLock cached(Duration time) {
+    throw new UnsupportedOperationException("The lock '" + name() + "' cannot be cached");
+  }
+
+  /**
    * Returns a view with a note that operators see beside the holder or waiter. Holdfast appends a
    * {@linkplain LockView.Holder#minimumHoldUntil minimum hold} to the note in square brackets, so
    * text that imitates that suffix is shown in parentheses instead.

@@ -2,6 +2,7 @@ package dev.holdfast;
 
 import dev.holdfast.engine.ClientFactory;
 import dev.holdfast.engine.ClientOptions;
+import dev.holdfast.engine.ReleaseOptions;
 import dev.holdfast.spi.DurationText;
 import dev.holdfast.spi.LockStoreProvider;
 import dev.holdfast.spi.Scheduler;
@@ -144,6 +145,38 @@ public final class LockClientBuilder {
    */
   public LockClientBuilder interruptOnLoss(boolean interrupt) {
     interruptOnLoss = interrupt;
+    return this;
+  }
+
+  /**
+   * Whether {@code unlock()} and {@code close()} return without waiting for the store, which saves
+   * a round trip. Default: no. Overrides {@code ?release=async} in the address.
+   *
+   * <p>They still throw {@link LockLostException} for a loss that the client knows of. A loss that
+   * only the store knew of, and a release that fails, are logged and reported to {@link
+   * LockListener}s instead. This client finds the lock free at once, but another process may find
+   * it held until the release arrives. Closing the client waits for its releases.
+   *
+   * @param async true to release asynchronously
+   * @return this builder
+   */
+  public LockClientBuilder asyncRelease(boolean async) {
+    storeOptions.put(ReleaseOptions.RELEASE, async ? "async" : "sync");
+    return this;
+  }
+
+  /**
+   * Sets how long the client keeps a lock after its release, so that its next acquisition needs no
+   * round trip: see {@link DistributedLock#cached}. Default: zero, which disables caching.
+   * Overrides {@code ?lockCache=500ms} in the address. A store that cannot notify holders of
+   * waiters rejects this option when the client connects.
+   *
+   * @param time at most one hour
+   * @return this builder
+   * @throws IllegalArgumentException if it is negative or too long
+   */
+  public LockClientBuilder lockCache(Duration time) {
+    storeOptions.put(ReleaseOptions.LOCK_CACHE, ReleaseOptions.checkedCacheTime(time).toString());
     return this;
   }
 

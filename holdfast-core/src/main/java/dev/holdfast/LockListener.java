@@ -31,10 +31,21 @@ public interface LockListener {
    * @param kind what was held
    * @param name the name of the lock or semaphore
    * @param held how long it was held
-   * @param handedOn whether the lock was handed off to another thread of this JVM without a store
-   *     call
+   * @param handedOn whether there was no store call, because the lock was handed off to another
+   *     thread of this JVM or was cached
    */
   default void onRelease(LockKind kind, String name, Duration held, boolean handedOn) {}
+
+  /**
+   * The store has not confirmed an {@linkplain LockClientBuilder#asyncRelease asynchronous release}
+   * in time. The client keeps retrying while its session lasts; {@link #onRelease} or {@link
+   * #onLost} follows if the store responds.
+   *
+   * @param kind what was held
+   * @param name the name of the lock or semaphore
+   * @param failure what a synchronous release would have thrown
+   */
+  default void onReleaseFailed(LockKind kind, String name, ReleaseUnknownException failure) {}
 
   /**
    * A lease was lost.

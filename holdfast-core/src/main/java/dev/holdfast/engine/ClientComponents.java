@@ -13,6 +13,7 @@ import java.util.List;
 record ClientComponents(
     EngineContext context,
     ClientOptions options,
+    ReleaseOptions release,
     Duration sessionTtl,
     List<Runnable> closeActions) {
 

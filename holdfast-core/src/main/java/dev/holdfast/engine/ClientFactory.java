@@ -2,6 +2,7 @@ package dev.holdfast.engine;
 
 import dev.holdfast.HoldfastException;
 import dev.holdfast.LockClient;
+import dev.holdfast.engine.queue.GrantCache;
 import dev.holdfast.engine.session.CallbackExecutors;
 import dev.holdfast.engine.session.Callbacks;
 import dev.holdfast.engine.session.EngineContext;
@@ -18,6 +19,8 @@ import dev.holdfast.spi.Scheduler;
 import dev.holdfast.spi.StoreAddress;
 import dev.holdfast.spi.StoreContext;
 import dev.holdfast.spi.TimeSource;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -30,6 +33,7 @@ import org.jspecify.annotations.Nullable;
 /** Creates clients. This is the API's only entry point into the engine. */
 public final class ClientFactory {
 
+  private static final Logger LOGGER = System.getLogger(ClientFactory.class.getName());
   private static final Duration DEFAULT_TTL = Duration.ofSeconds(30);
 
   private ClientFactory() {}
@@ -45,16 +49,18 @@ public final class ClientFactory {
       Map<String, String> storeOptions,
       @Nullable LockStoreProvider givenProvider,
       ClientOptions options) {
-    StoreAddress address = StoreAddress.parse(uri).with(storeOptions);
+    StoreAddress given = StoreAddress.parse(uri).with(storeOptions);
+    ReleaseOptions release = ReleaseOptions.of(given);
+    StoreAddress address = ReleaseOptions.removeFrom(given);
     LockStoreProvider provider = StoreProviders.find(address, givenProvider);
     Duration ttl = options.sessionTtl().orElseGet(() -> ttlOf(address));
     List<Runnable> closeActions = new ArrayList<>();
     boolean connected = false;
     try {
       EngineContext context = createContext(provider, address, options, closeActions);
-      connectStore(context, options);
+      connectStore(context, options, !release.lockCache().isZero());
       LockClient client =
-          new HoldfastClient(new ClientComponents(context, options, ttl, closeActions));
+          new HoldfastClient(new ClientComponents(context, options, release, ttl, closeActions));
       connected = true;
       return client;
     } finally {
@@ -122,25 +128,16 @@ public final class ClientFactory {
     return timer;
   }
 
-  private static void connectStore(EngineContext context, ClientOptions options) {
+  private static void connectStore(EngineContext context, ClientOptions options, boolean caches) {
     LockStore store = context.store();
     CompletableFuture<Void> connecting = store.connect().toCompletableFuture();
-    if (options.lazyConnect()) {
-      return;
+    RuntimeException failure =
+        options.lazyConnect() ? null : awaitConnection(context, connecting, options.connectWait());
+    if (failure == null && caches) {
+      failure = checkCaching(store, connecting);
     }
-    long connectWaitNanos = Waits.checkedNanos(options.connectWait());
-    HoldfastException failure;
-    try {
-      if (Blocking.await(connecting, connectWaitNanos, context.time())) {
-        return;
-      }
-      Optional<HoldfastException> connectFailure = store.missing(options.connectWait());
-      if (connectFailure.isEmpty()) {
-        return;
-      }
-      failure = connectFailure.get();
-    } catch (RuntimeException cause) {
-      failure = Failures.of(cause, store.address());
+    if (failure == null) {
+      return;
     }
     CompletableFuture<Void> closing = store.close().toCompletableFuture();
     try {
@@ -149,5 +146,34 @@ public final class ClientFactory {
       failure.addSuppressed(closeFailure);
     }
     throw failure;
+  }
+
+  /** Returns null if the store is usable. */
+  private static @Nullable HoldfastException awaitConnection(
+      EngineContext context, CompletableFuture<Void> connecting, Duration wait) {
+    try {
+      return Blocking.await(connecting, Waits.checkedNanos(wait), context.time())
+          ? null
+          : context.store().missing(wait).orElse(null);
+    } catch (RuntimeException cause) {
+      return Failures.of(cause, context.store().address());
+    }
+  }
+
+  /** Returns the refusal of lock caching, or logs it if it is known only after connecting. */
+  private static @Nullable IllegalArgumentException checkCaching(
+      LockStore store, CompletableFuture<Void> connecting) {
+    if (!store.notifiesHolders()) {
+      return new IllegalArgumentException(GrantCache.refusal(store) + "; remove lockCache");
+    }
+    var unused =
+        connecting.thenRun(
+            () -> {
+              if (!store.notifiesHolders()) {
+                LOGGER.log(
+                    Level.WARNING, "{0}; lockCache has no effect", GrantCache.refusal(store));
+              }
+            });
+    return null;
   }
 }

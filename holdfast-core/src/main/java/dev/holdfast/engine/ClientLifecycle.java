@@ -4,7 +4,9 @@ import dev.holdfast.engine.latch.LatchRegistry;
 import dev.holdfast.engine.queue.AcquireSpec;
 import dev.holdfast.engine.queue.ClosingReleases;
 import dev.holdfast.engine.queue.EngineLease;
+import dev.holdfast.engine.queue.GrantCache;
 import dev.holdfast.engine.queue.LocalQueue;
+import dev.holdfast.engine.session.AsyncReleases;
 import dev.holdfast.engine.session.ClosingTasks;
 import dev.holdfast.engine.session.SessionManager;
 import dev.holdfast.engine.time.Blocking;
@@ -56,6 +58,8 @@ final class ClientLifecycle {
   private final LatchRegistry latches;
   private final List<SessionManager> sessionManagers;
   private final ClosingTasks closingTasks;
+  private final AsyncReleases asyncReleases;
+  private final GrantCache grantCache;
   private final AtomicReference<@Nullable Drain> draining = new AtomicReference<>();
   private final AtomicBoolean closed = new AtomicBoolean();
   private final CompletableFuture<Boolean> terminated = new CompletableFuture<>();
@@ -67,12 +71,16 @@ final class ClientLifecycle {
       Collection<LocalQueue> queues,
       LatchRegistry latches,
       List<SessionManager> sessionManagers,
-      ClosingTasks closingTasks) {
+      ClosingTasks closingTasks,
+      AsyncReleases asyncReleases,
+      GrantCache grantCache) {
     this.components = components;
     this.queues = queues;
     this.latches = latches;
     this.sessionManagers = sessionManagers;
     this.closingTasks = closingTasks;
+    this.asyncReleases = asyncReleases;
+    this.grantCache = grantCache;
     if (components.options().shutdownHook()) {
       ShutdownHook hook =
           ShutdownHook.install(() -> shutdown(components.options().shutdownGrace()));
@@ -115,6 +123,7 @@ final class ClientLifecycle {
       List<CompletableFuture<?>> pending = new ArrayList<>(latches.close());
       sendQueuedCalls();
       await("removing minimum holds", releases.flushMinimumHolds(), closeDeadlineNanos);
+      await("confirming releases", asyncReleases.all(), closeDeadlineNanos);
       // Close the sessions right after sending the releases, to free any lock that was not
       // released.
       List<CompletableFuture<?>> sessions = releases.closeSessions();
@@ -156,6 +165,7 @@ final class ClientLifecycle {
   }
 
   private Drain startDrain() {
+    grantCache.disable();
     return Objects.requireNonNull(
         draining.updateAndGet(existing -> existing == null ? new Drain(queues) : existing));
   }

@@ -28,6 +28,7 @@ import dev.holdfast.engine.lock.EngineLock;
 import dev.holdfast.engine.lock.EngineReadWriteLock;
 import dev.holdfast.engine.multilock.MultiLock;
 import dev.holdfast.engine.queue.EngineLease;
+import dev.holdfast.engine.queue.GrantCache;
 import dev.holdfast.engine.queue.LeakDetector;
 import dev.holdfast.engine.queue.LocalQueue;
 import dev.holdfast.engine.queue.LockMode;
@@ -37,6 +38,7 @@ import dev.holdfast.engine.queue.QueueServices;
 import dev.holdfast.engine.queue.ThreadHold;
 import dev.holdfast.engine.queue.Waiter;
 import dev.holdfast.engine.semaphore.EngineSemaphore;
+import dev.holdfast.engine.session.AsyncReleases;
 import dev.holdfast.engine.session.ClientSession;
 import dev.holdfast.engine.session.ClosingTasks;
 import dev.holdfast.engine.session.EngineContext;
@@ -80,6 +82,9 @@ final class HoldfastClient implements LockClient, QueueServices, LeaseServices {
   private final LostHolds lostHolds = new LostHolds();
   private final ClosingTasks closingTasks = new ClosingTasks();
   private final MinimumHolds minimumHolds = new MinimumHolds(this);
+  private final AsyncReleases asyncReleases;
+  private final GrantCache grantCache = new GrantCache();
+  private final LockOptions defaultLockOptions;
   private final ClientLifecycle lifecycle;
 
   HoldfastClient(ClientComponents components) {
@@ -89,6 +94,8 @@ final class HoldfastClient implements LockClient, QueueServices, LeaseServices {
         context.store().recordTtl().map(Duration::toNanos).orElse(Long.MAX_VALUE / 4);
     this.backlog = new Backlog(components.options().maxBacklog(), store());
     this.latches = new LatchRegistry(this, new Backlog(components.options().maxBacklog(), store()));
+    this.asyncReleases = new AsyncReleases(context);
+    this.defaultLockOptions = LockOptions.NONE.withCacheTime(components.release().lockCache());
     List<SessionManager> perShard = new ArrayList<>();
     for (int shard = 0; shard < context.store().shards(); shard++) {
       perShard.add(new SessionManager(context, shard, components.sessionTtl()));
@@ -96,7 +103,14 @@ final class HoldfastClient implements LockClient, QueueServices, LeaseServices {
     this.sessionManagers = List.copyOf(perShard);
     closingTasks.add(new LeakDetector(context, components.sessionTtl(), queues.values())::stop);
     this.lifecycle =
-        new ClientLifecycle(components, queues.values(), latches, sessionManagers, closingTasks);
+        new ClientLifecycle(
+            components,
+            queues.values(),
+            latches,
+            sessionManagers,
+            closingTasks,
+            asyncReleases,
+            grantCache);
   }
 
   @Override
@@ -106,7 +120,7 @@ final class HoldfastClient implements LockClient, QueueServices, LeaseServices {
   }
 
   private EngineLock lock(String name, LockMode mode) {
-    return new EngineLock(this, new ResourceId(ResourceKind.LOCK, name), mode, LockOptions.NONE);
+    return new EngineLock(this, new ResourceId(ResourceKind.LOCK, name), mode, defaultLockOptions);
   }
 
   @Override
@@ -293,6 +307,21 @@ final class HoldfastClient implements LockClient, QueueServices, LeaseServices {
     return sessionManagers
         .get(sessionManagers.size() == 1 ? 0 : context.store().shardOf(resource))
         .flow();
+  }
+
+  @Override
+  public AsyncReleases asyncReleases() {
+    return asyncReleases;
+  }
+
+  @Override
+  public boolean releasesAsynchronously() {
+    return components.release().async();
+  }
+
+  @Override
+  public GrantCache grantCache() {
+    return grantCache;
   }
 
   @Override

@@ -105,6 +105,11 @@ final class MemoryStore implements LockStore {
   }
 
   @Override
+  public boolean notifiesHolders() {
+    return true;
+  }
+
+  @Override
   public boolean takesTogether() {
     return true;
   }

@@ -54,7 +54,7 @@ public final class AddressOptions {
     for (String name : address.options().keySet()) {
       if (!known.contains(name)) {
         throw new IllegalArgumentException(
-            "Unknown option %s for %s; supported: %s"
+            "Unknown option %s for %s; supported: %s, release, lockCache"
                 .formatted(
                     Secrets.optionName(name, address.options().keySet()),
                     store,

@@ -131,6 +131,17 @@ public interface LockStore {
   }
 
   /**
+   * Whether a lock's holders get {@link SessionListener#onOthersWait} when another client starts to
+   * wait. Lock caching requires this. During a temporary lack of notifications, the store reports
+   * {@link Grant#othersWait} instead.
+   *
+   * @return whether holders are notified; true while that is not known yet
+   */
+  default boolean notifiesHolders() {
+    return false;
+  }
+
+  /**
    * Whether a failure means that the store is reachable but a shard is migrating. Callers without a
    * timeout then keep waiting, whereas they eventually give up on an unreachable store.
    *

@@ -72,7 +72,8 @@ final class InterceptedClients {
             Optional.empty());
     EngineContext context =
         new EngineContext(intercept(store, interceptor), time, timer, callbacks);
-    return new HoldfastClient(new ClientComponents(context, options, ttl, closeActions));
+    return new HoldfastClient(
+        new ClientComponents(context, options, ReleaseOptions.DEFAULTS, ttl, closeActions));
   }
 
   private static LockStore intercept(

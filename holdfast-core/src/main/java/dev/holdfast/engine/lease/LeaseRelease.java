@@ -8,6 +8,7 @@ import dev.holdfast.StoreRefusedException;
 import dev.holdfast.engine.flight.FlightEvents;
 import dev.holdfast.engine.queue.EngineLease;
 import dev.holdfast.engine.queue.ReleaseOutcome;
+import dev.holdfast.engine.session.AsyncReleases;
 import dev.holdfast.engine.time.Blocking;
 import dev.holdfast.engine.time.SystemTime;
 import dev.holdfast.spi.DurationText;
@@ -26,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class LeaseRelease {
 
-  public static final long MAX_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(3);
+  public static final long MAX_TIMEOUT_NANOS = AsyncReleases.TIMEOUT_NANOS;
   private static final long MIN_TIMEOUT_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
   private LeaseRelease() {}
@@ -53,6 +54,9 @@ public final class LeaseRelease {
       EngineLease lease,
       CompletableFuture<ReleaseOutcome> release,
       long timeoutNanos) {
+    if (BackgroundRelease.takeOver(client, lease, release)) {
+      return;
+    }
     if (lease.lossReason() == null && !awaitConfirmation(client, release, timeoutNanos)) {
       throw unconfirmedFailure(client, lease);
     }
@@ -149,7 +153,7 @@ public final class LeaseRelease {
    * Notifies listeners of the release, or of a loss that it discovered. Returns the loss reason, or
    * null if the lease was not lost. Throws if the outcome is unknown.
    */
-  private static @Nullable LossReason reportOutcome(
+  static @Nullable LossReason reportOutcome(
       LeaseServices client, EngineLease lease, ReleaseOutcome outcome) {
     ResourceId resource = lease.queue().resource();
     LossReason lossReason = lease.lossReason();

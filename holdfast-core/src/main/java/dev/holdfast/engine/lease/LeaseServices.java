@@ -24,6 +24,9 @@ public interface LeaseServices extends SessionServices {
 
   Duration defaultWait();
 
+  /** Whether a caller that releases returns before the store has confirmed it. */
+  boolean releasesAsynchronously();
+
   /** Whether a lease was lost because it outlasted the shutdown grace period. */
   boolean abandoned(EngineLease lease);
 }

@@ -11,7 +11,9 @@ import dev.holdfast.engine.lease.BlockingAcquisition;
 import dev.holdfast.engine.lease.LeaseHandle;
 import dev.holdfast.engine.lease.LeaseServices;
 import dev.holdfast.engine.queue.AcquireSpec;
+import dev.holdfast.engine.queue.CachedGrant;
 import dev.holdfast.engine.queue.EngineLease;
+import dev.holdfast.engine.queue.GrantCache;
 import dev.holdfast.engine.queue.LocalQueue;
 import dev.holdfast.engine.queue.LockMode;
 import dev.holdfast.engine.queue.LockOptions;
@@ -19,6 +21,7 @@ import dev.holdfast.engine.queue.Waiter;
 import dev.holdfast.engine.request.FailureDetails;
 import dev.holdfast.engine.request.StoreQueries;
 import dev.holdfast.engine.time.Waits;
+import dev.holdfast.spi.LockStore;
 import dev.holdfast.spi.Request;
 import dev.holdfast.spi.ResourceId;
 import java.time.Duration;
@@ -63,7 +66,16 @@ public final class EngineLock extends AbstractLock {
 
   @Override
   public DistributedLock atLeast(Duration minimum) {
-    return with(new LockOptions(options.fair(), options.leaseTime(), options.note(), minimum));
+    return with(options.withAtLeast(minimum));
+  }
+
+  @Override
+  public DistributedLock cached(Duration time) {
+    LockStore store = client.context().store();
+    if (!GrantCache.checkedTime(time).isZero() && !store.notifiesHolders()) {
+      throw new UnsupportedOperationException(GrantCache.refusal(store));
+    }
+    return with(options.withCacheTime(time));
   }
 
   @Override
@@ -194,10 +206,12 @@ public final class EngineLock extends AbstractLock {
 
   /**
    * For the read lock, both readers and writers count as holders. For the write lock, only writers
-   * count.
+   * count. This client's own cached grant does not.
    */
   private boolean countsAsHolder(LockView.Holder holder) {
-    return mode == LockMode.READ || holder.units() == LockView.ALL_UNITS;
+    LocalQueue queue = client.queue(resource);
+    return (mode == LockMode.READ || holder.units() == LockView.ALL_UNITS)
+        && (queue == null || !CachedGrant.hasToken(queue, holder.fencingToken()));
   }
 
   private @Nullable EngineLease localLease() {

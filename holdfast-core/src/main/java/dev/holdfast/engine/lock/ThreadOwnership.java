@@ -4,6 +4,7 @@ import dev.holdfast.LockLostException;
 import dev.holdfast.LossReason;
 import dev.holdfast.NotHeldException;
 import dev.holdfast.ReentrantWaitException;
+import dev.holdfast.engine.lease.BackgroundRelease;
 import dev.holdfast.engine.lease.LeaseHandle;
 import dev.holdfast.engine.lease.LeaseRelease;
 import dev.holdfast.engine.lease.LeaseServices;
@@ -299,6 +300,10 @@ public final class ThreadOwnership {
       if (lossReason != null) {
         throw LossFailures.ofRelease(client, hold.lease(), lossReason);
       }
+      return;
+    }
+    if (BackgroundRelease.takeOver(client, hold.lease(), release)) {
+      queue.forget(hold);
       return;
     }
     if (lossReason == null && !LeaseRelease.awaitConfirmation(client, release, timeoutNanos)) {

@@ -269,7 +269,8 @@ public final class MultiLock extends AbstractLock {
     // only if there is no such wait.
     Optional<Duration> initialLeaseTime =
         waitNanos > NO_WAIT && members.size() > 1 ? Optional.empty() : effectiveLeaseTime;
-    LockOptions options = member.options().withLeaseTime(initialLeaseTime);
+    LockOptions options =
+        member.options().withLeaseTime(initialLeaseTime).withCacheTime(Duration.ZERO);
     if (options.note().isEmpty()) {
       options = options.withNote(noteFor(member));
     }

@@ -64,18 +64,29 @@ public record AcquireSpec(
   }
 
   /**
-   * Whether this reader may share another reader's grant. A request with any lock option may not,
-   * because the store records options per request. That also excludes the members of a multi-lock,
-   * which carry a note even while their lease time is deferred. A caller that does not wait may not
-   * share either, so that it never overtakes a writer.
+   * Whether this reader may share another reader's grant. A request with any lock option but
+   * caching may not, because the store records options per request. That also excludes the members
+   * of a multi-lock, which carry a note even while their lease time is deferred. A caller that does
+   * not wait may not share either, so that it never overtakes a writer.
    */
   boolean mayShareGrant() {
-    return mayWait() && options.equals(LockOptions.NONE);
+    return mayWait() && hasShareableOptions();
+  }
+
+  boolean hasShareableOptions() {
+    return !options.needsOwnGrant() && options.note().isEmpty();
   }
 
   Request toRequest(RequestId id, ResourceId resource, Optional<Duration> leaseTime) {
     return new Request(
-        id, resource, units, mayWait(), options.fair(), leaseTime, threadName, options.note());
+        id,
+        resource,
+        units,
+        mayWait(),
+        options.fair(),
+        leaseTime,
+        threadName,
+        options.storedNote());
   }
 
   boolean isHandleOf(Thread acquirer) {

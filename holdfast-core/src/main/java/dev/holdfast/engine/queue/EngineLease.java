@@ -166,6 +166,11 @@ public final class EngineLease {
     return remainingNanos(nowNanos) > 0 && !request.session().mayHaveBeenSuspended();
   }
 
+  /** Whether the clock may have stood still, so that the validity computed from it is uncertain. */
+  public boolean sessionMayHaveBeenSuspended() {
+    return request.session().mayHaveBeenSuspended();
+  }
+
   /** The remaining validity; zero once the lease has ended. */
   public long remainingNanos(long nowNanos) {
     if (state != State.HELD) {

@@ -124,7 +124,8 @@ final class ExclusiveState extends ModeState {
     if (lease.isOpen()) {
       lease.release();
       current = null;
-      if (tryHandOff(lease, nowNanos, effects)) {
+      if (tryHandOff(lease, nowNanos, effects)
+          || CachedGrant.tryCache(lease, lease.handoffs(), nowNanos)) {
         return CompletableFuture.completedFuture(ReleaseOutcome.HANDED_OFF);
       }
       released = lease.request().pendingRelease().begin(effects);
@@ -165,6 +166,11 @@ final class ExclusiveState extends ModeState {
     queue.handingOff = true;
     effects.add(() -> queue.handingOff = false);
     return true;
+  }
+
+  @Override
+  void reuseGrant(Waiter waiter, StoreRequest request, int handoffs, Effects effects) {
+    grantLease(waiter, request, handoffs, effects);
   }
 
   private void grantLease(Waiter waiter, StoreRequest request, int handoffs, Effects effects) {

@@ -207,7 +207,7 @@ public final class LocalQueue {
         effects -> {
           boolean open = !retired;
           if (open && waiter.joinBacklog(client.backlog())) {
-            lockState().stateFor(waiter.spec()).admit(waiter, effects);
+            lockState().admit(waiter, effects);
           } else if (open) {
             waiter.fail(client.backlog().fullFailure(resource.name()), effects);
           }

@@ -14,12 +14,13 @@ import java.util.Optional;
  * @param note free text that is shown to operators who inspect the lock
  * @param atLeast the minimum hold time, for which the lock stays held even if it is released
  *     earlier; zero for none
+ * @param cacheTime how long the client keeps the grant after the release; zero for not at all
  */
 public record LockOptions(
-    boolean fair, Optional<Duration> leaseTime, String note, Duration atLeast) {
+    boolean fair, Optional<Duration> leaseTime, String note, Duration atLeast, Duration cacheTime) {
 
   public static final LockOptions NONE =
-      new LockOptions(false, Optional.empty(), "", Duration.ZERO);
+      new LockOptions(false, Optional.empty(), "", Duration.ZERO, Duration.ZERO);
   public static final int NOTE_LENGTH_MAX = 256;
 
   public LockOptions {
@@ -35,18 +36,51 @@ public record LockOptions(
   public String describe() {
     return (fair ? ", fair" : "")
         + leaseTime.map(time -> ", lease time " + DurationText.of(time)).orElse("")
-        + (atLeast.isZero() ? "" : ", at least " + DurationText.of(atLeast));
+        + (atLeast.isZero() ? "" : ", at least " + DurationText.of(atLeast))
+        + (isCacheable() ? ", cached for " + DurationText.of(cacheTime) : "");
+  }
+
+  /** Whether the store must enforce more than plain exclusion for this very acquisition. */
+  boolean needsOwnGrant() {
+    return fair || leaseTime.isPresent() || !atLeast.isZero();
+  }
+
+  boolean isCacheable() {
+    return !cacheTime.isZero() && !needsOwnGrant();
+  }
+
+  /**
+   * The note for the store. Caching and reusing a grant send nothing, so operators can only be told
+   * in advance that its holder may be idle.
+   */
+  String storedNote() {
+    if (!isCacheable()) {
+      return note;
+    }
+    return (note.isEmpty() ? "" : note + " ")
+        + "[in use, or cached for "
+        + DurationText.of(cacheTime)
+        + "]";
+  }
+
+  public LockOptions withAtLeast(Duration atLeast) {
+    return new LockOptions(fair, leaseTime, note, atLeast, cacheTime);
+  }
+
+  public LockOptions withCacheTime(Duration cacheTime) {
+    return new LockOptions(fair, leaseTime, note, atLeast, cacheTime);
   }
 
   public LockOptions withFair(boolean fair) {
-    return new LockOptions(fair, leaseTime, note, atLeast);
+    return new LockOptions(fair, leaseTime, note, atLeast, cacheTime);
   }
 
   public LockOptions withLeaseTime(Optional<Duration> leaseTime) {
-    return new LockOptions(fair, leaseTime, note, atLeast);
+    return new LockOptions(fair, leaseTime, note, atLeast, cacheTime);
   }
 
   public LockOptions withNote(String note) {
-    return new LockOptions(fair, leaseTime, Objects.requireNonNull(note, "note"), atLeast);
+    return new LockOptions(
+        fair, leaseTime, Objects.requireNonNull(note, "note"), atLeast, cacheTime);
   }
 }

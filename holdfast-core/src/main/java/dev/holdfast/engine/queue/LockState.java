@@ -22,6 +22,8 @@ final class LockState {
   private final OutageTracker outage = new OutageTracker();
   // Created on first use, so that a lock without readers needs no memory for it.
   private @Nullable SharedState shared;
+  // Null unless a grant is cached. Then there is no lease and no waiter.
+  private @Nullable CachedGrant cachedGrant;
 
   /**
    * Starts empty, or with the exclusive lease that {@link #soleLease} returned before the previous
@@ -57,6 +59,33 @@ final class LockState {
     ResourceId resource = queue.resource();
     boolean exclusiveLock = resource.kind() == ResourceKind.LOCK && spec.units() == Request.ALL;
     return exclusiveLock ? exclusive : shared();
+  }
+
+  /** Grants, queues or refuses a new waiter. */
+  void admit(Waiter waiter, Effects effects) {
+    if (cachedGrant == null || !cachedGrant.reuseOrRelease(waiter, effects)) {
+      stateFor(waiter.spec()).admit(waiter, effects);
+    }
+  }
+
+  @Nullable CachedGrant cachedGrant() {
+    return cachedGrant;
+  }
+
+  void setCachedGrant(@Nullable CachedGrant grant) {
+    cachedGrant = grant;
+  }
+
+  private void releaseCachedGrant(Effects effects) {
+    if (cachedGrant != null) {
+      cachedGrant.release(effects);
+    }
+  }
+
+  boolean hasLeasesOrWaiters() {
+    return exclusive.current() != null
+        || waiterCount() > 0
+        || (shared != null && shared.hasLeases());
   }
 
   boolean idle() {
@@ -200,9 +229,10 @@ final class LockState {
 
   /**
    * Fails the waiters that may not keep waiting during a shutdown: those for which the predicate is
-   * false.
+   * false. Also releases a cached grant.
    */
   void reject(Predicate<AcquireSpec> admitted, Effects effects) {
+    releaseCachedGrant(effects);
     exclusive.reject(admitted, effects);
     if (shared != null) {
       shared.reject(admitted, effects);
@@ -211,6 +241,7 @@ final class LockState {
 
   /** Fails all waiters before releasing the leases, so that no lease is handed off. */
   void close(ClosingReleases releases, Effects effects) {
+    releaseCachedGrant(effects);
     exclusive.failAllWaiters(releases, effects);
     EngineLease writer = exclusive.current();
     if (writer != null) {

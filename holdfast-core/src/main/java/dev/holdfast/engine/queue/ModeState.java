@@ -40,6 +40,9 @@ abstract class ModeState {
   /** Grants, queues or refuses a new waiter. */
   abstract void admit(Waiter waiter, Effects effects);
 
+  /** Gives a waiter a lease on a {@link CachedGrant}, with that number of handoffs in its token. */
+  abstract void reuseGrant(Waiter waiter, StoreRequest request, int handoffs, Effects effects);
+
   /** Sends a request that serves only this waiter. */
   final void sendDedicatedRequest(Waiter waiter, Effects effects) {
     StoreRequest request = newRequest(waiter);

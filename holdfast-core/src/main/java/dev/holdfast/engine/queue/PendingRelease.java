@@ -32,6 +32,7 @@ final class PendingRelease {
   private @Nullable ArrayDeque<PartialRelease> partials;
   private @Nullable MinimumHold minimumHold;
   private @Nullable RevocationHandler revocations;
+  private @Nullable CachedGrant cachedGrant;
   private volatile @Nullable HoldfastException failure;
   private int attempts;
   private boolean serverProcessChanged;
@@ -64,6 +65,20 @@ final class PendingRelease {
       revocations = new RevocationHandler(queue, request);
     }
     return revocations;
+  }
+
+  /** The request's entry in the lock cache, created on first use. */
+  CachedGrant cachedGrant() {
+    if (cachedGrant == null) {
+      cachedGrant = new CachedGrant(queue, request);
+    }
+    return cachedGrant;
+  }
+
+  void endCaching(Effects effects) {
+    if (cachedGrant != null) {
+      cachedGrant.release(effects);
+    }
   }
 
   void discardMinimumHold() {
@@ -162,6 +177,9 @@ final class PendingRelease {
     if (minimumHold != null) {
       minimumHold.endDelay(effects);
       queue.removeMinimumHold(minimumHold);
+    }
+    if (cachedGrant != null) {
+      cachedGrant.onRequestFinished();
     }
   }
 }

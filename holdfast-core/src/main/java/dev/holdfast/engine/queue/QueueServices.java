@@ -13,6 +13,8 @@ public interface QueueServices extends SessionServices {
   /** How long the store keeps a lock's record (its holders and waiters) if no call refreshes it. */
   long recordTtlNanos();
 
+  GrantCache grantCache();
+
   /** Whether a thread is interrupted when it loses a lock that it owns. */
   boolean interruptOnLoss();
 

@@ -7,7 +7,8 @@ public enum ReleaseOutcome {
   /** The store confirmed a partial release; the other units remain held. */
   SHRUNK,
   /**
-   * The lease was handed off to another thread of this JVM, or other readers still use its grant.
+   * The lease was handed off to another thread of this JVM, other readers still use its grant, or
+   * the grant is cached.
    */
   HANDED_OFF,
   /** The lease had already ended, and the lock is free. */

@@ -40,8 +40,14 @@ record RequestMember(StoreRequest request) implements SessionMember {
 
   @Override
   public void onContended() {
-    queue()
-        .transition(effects -> request.budget().onWaiterReported(queue().context().time().nanos()));
+    queue().transition(request::onContended);
+  }
+
+  @Override
+  public void onSuspect() {
+    if (request.spec().options().isCacheable()) {
+      queue().transition(request::releaseIfCached);
+    }
   }
 
   @Override
@@ -60,6 +66,7 @@ record RequestMember(StoreRequest request) implements SessionMember {
               effects -> {
                 // A notification about other waiters may be lost from now on.
                 request.budget().onPossibleContention(queue().client().nanos());
+                request.releaseIfCached(effects);
                 queue().outage().begin(queue().client().nanos());
               });
     }

@@ -66,9 +66,18 @@ final class SharedState extends ModeState {
   }
 
   private boolean mayShareGrant(Waiter waiter) {
+    return waiter.spec().mayShareGrant() && isLockWithoutLocalWriters();
+  }
+
+  /** A reader that does not wait never joins a grant that is in use, but its own may be cached. */
+  private boolean mayOfferGrant(AcquireSpec spec) {
+    return (spec.mayShareGrant() || (spec.options().isCacheable() && spec.hasShareableOptions()))
+        && isLockWithoutLocalWriters();
+  }
+
+  private boolean isLockWithoutLocalWriters() {
     ExclusiveState writers = lockState.exclusive();
     return queue.resource().kind() == ResourceKind.LOCK
-        && waiter.spec().mayShareGrant()
         && writers.current() == null
         && writers.waiters.isEmpty();
   }
@@ -85,6 +94,13 @@ final class SharedState extends ModeState {
     }
     grantLease(waiter, request, ++joinCount, nowNanos, effects);
     return true;
+  }
+
+  @Override
+  void reuseGrant(Waiter waiter, StoreRequest request, int handoffs, Effects effects) {
+    joinableRequest = request;
+    joinCount = handoffs;
+    grantLease(waiter, request, handoffs, queue.client().nanos(), effects);
   }
 
   /**
@@ -118,6 +134,10 @@ final class SharedState extends ModeState {
   boolean anyHeld() {
     long nowNanos = queue.client().nanos();
     return leases().anyMatch(lease -> lease.held(nowNanos));
+  }
+
+  boolean hasLeases() {
+    return !leases.isEmpty();
   }
 
   Stream<EngineLease> leases() {
@@ -171,12 +191,17 @@ final class SharedState extends ModeState {
 
   @Override
   CompletableFuture<ReleaseOutcome> release(EngineLease lease, Effects effects) {
-    expireIfDue(lease, queue.client().nanos(), effects);
+    long nowNanos = queue.client().nanos();
+    expireIfDue(lease, nowNanos, effects);
     if (lease.isOpen()) {
+      // Only the joinable grant's highest token is known.
+      boolean joinable = lease.request() == joinableRequest;
       lease.release();
       remove(lease);
       if (lease.stopUsingGrant()) {
-        return lease.request().pendingRelease().begin(effects);
+        return joinable && CachedGrant.tryCache(lease, joinCount, nowNanos)
+            ? CompletableFuture.completedFuture(ReleaseOutcome.HANDED_OFF)
+            : lease.request().pendingRelease().begin(effects);
       }
     }
     releaseLostGrant(lease, effects);
@@ -256,7 +281,7 @@ final class SharedState extends ModeState {
     }
     lockState.exclusive().expireStale(effects);
     grantLease(waiter, request, 0, queue.client().nanos(), effects);
-    if (mayShareGrant(waiter)) {
+    if (mayOfferGrant(waiter.spec())) {
       joinableRequest = request;
       joinCount = 0;
     }

@@ -6,6 +6,7 @@ import dev.holdfast.StoreRefusedException;
 import dev.holdfast.engine.flow.Priority;
 import dev.holdfast.engine.request.Effects;
 import dev.holdfast.engine.request.RequestDriver;
+import dev.holdfast.engine.session.AsyncReleases;
 import dev.holdfast.engine.session.ClientSession;
 import dev.holdfast.engine.session.OutageTracker;
 import dev.holdfast.engine.session.SessionMember;
@@ -70,6 +71,11 @@ final class StoreRequest extends RequestDriver {
 
   LocalQueue queue() {
     return queue;
+  }
+
+  /** The acquisition whose mode and options the store has recorded. */
+  AcquireSpec spec() {
+    return spec;
   }
 
   /** The lease time that the first call carries. */
@@ -182,6 +188,18 @@ final class StoreRequest extends RequestDriver {
   @Override
   protected @Nullable SessionMember memberToJoin() {
     return state.isActive() ? new RequestMember(this) : null;
+  }
+
+  /**
+   * A request must not be refused because it has overtaken this client's own release. One that
+   * waits for long is sent at once, because it can queue behind that release.
+   */
+  @Override
+  protected CompletableFuture<ClientSession> sessionToJoin() {
+    CompletableFuture<?> releases = client.asyncReleases().of(resource());
+    return releases == null || spec.waitNanos() > AsyncReleases.TIMEOUT_NANOS
+        ? super.sessionToJoin()
+        : releases.thenCompose(settled -> super.sessionToJoin());
   }
 
   @Override
@@ -341,7 +359,19 @@ final class StoreRequest extends RequestDriver {
       // A second grant: the store lost the first, and others may have held the lock in between.
       loseAndRelease(effects);
     } else if (grant.othersWait()) {
-      budget.onWaiterReported(nowNanos);
+      onContended(effects);
+    }
+  }
+
+  /** Another client waits for the lock. */
+  void onContended(Effects effects) {
+    budget.onWaiterReported(client.nanos());
+    releaseIfCached(effects);
+  }
+
+  void releaseIfCached(Effects effects) {
+    if (pendingRelease != null) {
+      pendingRelease.endCaching(effects);
     }
   }
 

@@ -158,8 +158,13 @@ public abstract class RequestDriver {
     var completion = this.<ClientSession>beginCall(Call.OPEN_SESSION, this::join);
     effects.add(
         () -> {
-          var unused = client.session(resource()).whenComplete(completion);
+          var unused = sessionToJoin().whenComplete(completion);
         });
+  }
+
+  /** Completes when the request may be sent in the returned session. Called without the mutex. */
+  protected CompletableFuture<ClientSession> sessionToJoin() {
+    return client.session(resource());
   }
 
   private void join(ClientSession opened, Effects effects) {

@@ -4,6 +4,7 @@ import dev.holdfast.HoldfastException;
 import dev.holdfast.LockView;
 import dev.holdfast.QueueHead;
 import dev.holdfast.StoreUnavailableException;
+import dev.holdfast.engine.session.AsyncReleases;
 import dev.holdfast.engine.session.Failures;
 import dev.holdfast.engine.session.SessionServices;
 import dev.holdfast.engine.time.Blocking;
@@ -22,17 +23,26 @@ public final class StoreQueries {
 
   /** Blocks for at most two command timeouts. */
   public static LockView inspect(SessionServices client, ResourceId resource) {
-    client.checkOpen(resource);
+    awaitOwnReleases(client, resource);
     return awaitResponse(client, resource, inspectAsync(client, resource));
   }
 
   /** Blocks like {@link #inspect}; empty if the permits are not set. */
   public static Optional<Permits> permits(SessionServices client, ResourceId semaphore) {
-    client.checkOpen(semaphore);
+    awaitOwnReleases(client, semaphore);
     return awaitResponse(
         client,
         semaphore,
         RetryingQuery.read(client, semaphore, () -> client.context().store().permits(semaphore)));
+  }
+
+  /** A query must not report a lease that the application has already released. */
+  private static void awaitOwnReleases(SessionServices client, ResourceId resource) {
+    client.checkOpen(resource);
+    CompletableFuture<?> releases = client.asyncReleases().of(resource);
+    if (releases != null) {
+      Blocking.await(releases, AsyncReleases.TIMEOUT_NANOS, client.context().time());
+    }
   }
 
   private static <T> T awaitResponse(
@@ -66,7 +76,7 @@ public final class StoreQueries {
    * may omit other holders, and waiters. Blocks like {@link #inspect}.
    */
   public static LockView anyHolder(SessionServices client, ResourceId resource) {
-    client.checkOpen(resource);
+    awaitOwnReleases(client, resource);
     return awaitResponse(client, resource, anyHolderAsync(client, resource));
   }
 
@@ -83,7 +93,7 @@ public final class StoreQueries {
    * Returns a snapshot that lists every holder, but may omit waiters. Blocks like {@link #inspect}.
    */
   public static LockView allHolders(SessionServices client, ResourceId resource) {
-    client.checkOpen(resource);
+    awaitOwnReleases(client, resource);
     return awaitResponse(
         client, resource, inspectHeadOrWholeQueue(client, resource, QueueHead::listsAllHolders));
   }

@@ -212,6 +212,7 @@ public final class ClientSession implements SessionListener {
         DurationText.of(
             Duration.ofMillis(Math.max(0, remainingNanos(context.time().nanos())) / 1_000_000)));
     renewer.renewNow();
+    members.all().forEach(SessionMember::onSuspect);
   }
 
   /** Whether the session is connected, as far as is known. */

@@ -51,6 +51,9 @@ public interface SessionMember {
     acknowledge.run();
   }
 
+  /** A renewal is overdue, or the machine may have been suspended. */
+  default void onSuspect() {}
+
   /** A renewal succeeded. */
   default void onConfirmed() {}
 

@@ -29,6 +29,8 @@ public interface SessionServices {
   /** Counts and limits the pending acquisitions and latch waits. */
   Backlog backlog();
 
+  AsyncReleases asyncReleases();
+
   DetailReads detailReads();
 
   /** The requested TTL; a store may grant a different one. */

@@ -11,6 +11,7 @@ import dev.holdfast.engine.flow.Backlog;
 import dev.holdfast.engine.flow.DetailReads;
 import dev.holdfast.engine.flow.ShardFlow;
 import dev.holdfast.engine.request.Effects;
+import dev.holdfast.engine.session.AsyncReleases;
 import dev.holdfast.engine.session.Callbacks;
 import dev.holdfast.engine.session.ClientSession;
 import dev.holdfast.engine.session.ClosingTasks;
@@ -402,6 +403,16 @@ class StoreRequestTest {
     @Override
     public ShardFlow flow(ResourceId resource) {
       return sessionManager.flow();
+    }
+
+    @Override
+    public AsyncReleases asyncReleases() {
+      return new AsyncReleases(context);
+    }
+
+    @Override
+    public GrantCache grantCache() {
+      return new GrantCache();
     }
 
     @Override

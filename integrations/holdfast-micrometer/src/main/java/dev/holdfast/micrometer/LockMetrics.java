@@ -6,6 +6,7 @@ import dev.holdfast.LockClient;
 import dev.holdfast.LockKind;
 import dev.holdfast.LockListener;
 import dev.holdfast.LossReason;
+import dev.holdfast.ReleaseUnknownException;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
@@ -84,6 +85,7 @@ public final class LockMetrics {
     for (LossReason reason : LossReason.values()) {
       var unused = sessionLossCounter(reason);
     }
+    var unused = releaseFailureCounter();
   }
 
   /**
@@ -222,6 +224,13 @@ public final class LockMetrics {
         .register(registry);
   }
 
+  private Counter releaseFailureCounter() {
+    return Counter.builder("holdfast.lock.release.failures")
+        .description("Asynchronous releases that the store did not confirm in time")
+        .tags(storeTags)
+        .register(registry);
+  }
+
   private Counter sessionLossCounter(LossReason reason) {
     return Counter.builder("holdfast.session.losses")
         .description("Lost sessions; each loses all its leases")
@@ -251,6 +260,11 @@ public final class LockMetrics {
     public void onLost(
         LockKind kind, String name, long fencingToken, Duration held, LossReason reason) {
       holdTimer(kind, group(name), true).record(held);
+    }
+
+    @Override
+    public void onReleaseFailed(LockKind kind, String name, ReleaseUnknownException failure) {
+      releaseFailureCounter().increment();
     }
 
     @Override

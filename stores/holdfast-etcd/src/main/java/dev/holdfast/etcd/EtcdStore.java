@@ -91,6 +91,11 @@ final class EtcdStore implements LockStore {
   }
 
   @Override
+  public boolean notifiesHolders() {
+    return !options.concurrencyLayout();
+  }
+
+  @Override
   public boolean sharesUnits() {
     return !options.concurrencyLayout();
   }

@@ -69,6 +69,11 @@ final class JdbcStore implements LockStore {
   }
 
   @Override
+  public boolean notifiesHolders() {
+    return sessions.listener().mayListen();
+  }
+
+  @Override
   public boolean sharesUnits() {
     return true;
   }

@@ -160,6 +160,11 @@ final class RedisStore implements LockStore {
   }
 
   @Override
+  public boolean notifiesHolders() {
+    return redissonCommands == null;
+  }
+
+  @Override
   public boolean sharesUnits() {
     return redissonCommands == null;
   }

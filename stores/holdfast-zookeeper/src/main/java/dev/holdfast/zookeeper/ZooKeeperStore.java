@@ -88,6 +88,11 @@ final class ZooKeeperStore implements LockStore {
   }
 
   @Override
+  public boolean notifiesHolders() {
+    return !options.curatorLayout();
+  }
+
+  @Override
   public boolean sharesUnits() {
     return !paths.curator();
   }

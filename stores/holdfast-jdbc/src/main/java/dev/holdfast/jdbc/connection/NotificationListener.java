@@ -47,6 +47,9 @@ public final class NotificationListener {
   /** Written by the listener's thread. Why the client polls; empty while it listens. */
   private volatile String pollingReason = "the database has no notifications";
 
+  /** Written by the thread that finds that this client can never listen. */
+  private volatile boolean unsupported;
+
   /**
    * Creates an idle listener.
    *
@@ -69,6 +72,11 @@ public final class NotificationListener {
     return pollingReason.isEmpty();
   }
 
+  /** False once it is known that the database or the settings rule notifications out. */
+  public boolean mayListen() {
+    return !unsupported && connector.options().listen();
+  }
+
   /** Why the client polls; empty while it listens. */
   public String pollingReason() {
     return pollingReason;
@@ -83,6 +91,7 @@ public final class NotificationListener {
   public CompletableFuture<Void> start(Dialect dialect, Consumer<RowKey> receiver) {
     if (started.compareAndSet(false, true)) {
       if (dialect != Dialect.POSTGRESQL) {
+        unsupported = true;
         firstOutcome.complete(null);
       } else if (!connector.options().listen()) {
         poll("listen=false");
@@ -125,9 +134,11 @@ public final class NotificationListener {
     Connector.setTimeout(connection, connector.options().connectTimeout());
     connection.setAutoCommit(true);
     if (!PostgresDriver.isUsedBy(connection)) {
+      unsupported = true;
       poll("the JDBC driver is not PostgreSQL's own");
     } else if (connector.options().listenAddress().isEmpty()
         && PostgresDriver.isBehindPooler(new Sql(connection))) {
+      unsupported = true;
       poll(
           "a pooler such as PgBouncer is in between; set listenUrl to a direct address, or listen=false");
     } else {

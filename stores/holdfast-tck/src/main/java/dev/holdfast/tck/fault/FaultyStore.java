@@ -98,6 +98,11 @@ public final class FaultyStore implements LockStore {
   }
 
   @Override
+  public boolean notifiesHolders() {
+    return delegate.notifiesHolders();
+  }
+
+  @Override
   public boolean sharesUnits() {
     return delegate.sharesUnits();
   }

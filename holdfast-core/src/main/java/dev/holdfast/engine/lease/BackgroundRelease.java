@@ -1,0 +1,79 @@
+package dev.holdfast.engine.lease;
+
+import dev.holdfast.LossReason;
+import dev.holdfast.ReleaseUnknownException;
+import dev.holdfast.engine.queue.EngineLease;
+import dev.holdfast.engine.queue.ReleaseOutcome;
+import dev.holdfast.spi.ResourceId;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * Reports the outcome of an asynchronous release to the log and to listeners, in place of the
+ * exception that its caller would have got. Runs on store and timer threads.
+ */
+public final class BackgroundRelease {
+
+  private static final Logger LOGGER = System.getLogger(BackgroundRelease.class.getName());
+
+  private BackgroundRelease() {}
+
+  /**
+   * Takes over a release that has been started, if the client releases asynchronously. Returns
+   * false if the caller must await and report it: its outcome is already known, or only the store
+   * can tell whether the lease was still valid.
+   */
+  public static boolean takeOver(
+      LeaseServices client, EngineLease lease, CompletableFuture<ReleaseOutcome> release) {
+    if (!client.releasesAsynchronously()
+        || release.isDone()
+        || lease.lossReason() != null
+        || lease.sessionMayHaveBeenSuspended()) {
+      return false;
+    }
+    var unused =
+        client
+            .asyncReleases()
+            .add(lease.queue().resource(), release)
+            .thenCompose(
+                ended -> {
+                  if (!ended) {
+                    reportFailure(client, lease, LeaseRelease.unconfirmedFailure(client, lease));
+                  }
+                  return release.thenAccept(outcome -> report(client, lease, outcome, !ended));
+                });
+    return true;
+  }
+
+  private static void report(
+      LeaseServices client, EngineLease lease, ReleaseOutcome outcome, boolean failureReported) {
+    try {
+      LossReason loss = LeaseRelease.reportOutcome(client, lease, outcome);
+      if (loss != null) {
+        LOGGER.log(
+            Level.WARNING,
+            "{0}: the store reports that the lease had been lost ({1}). Unless a guard fenced the"
+                + " work, check it",
+            LeaseRelease.messagePrefix(lease.queue().resource()),
+            loss);
+      }
+    } catch (ReleaseUnknownException unknown) {
+      if (!failureReported) {
+        reportFailure(client, lease, unknown);
+      }
+    }
+  }
+
+  private static void reportFailure(
+      LeaseServices client, EngineLease lease, ReleaseUnknownException failure) {
+    ResourceId resource = lease.queue().resource();
+    LOGGER.log(Level.WARNING, "{0}", failure.getMessage());
+    client
+        .context()
+        .callbacks()
+        .notifyListeners(
+            listener ->
+                listener.onReleaseFailed(resource.kind().shown(), resource.name(), failure));
+  }
+}

@@ -1,0 +1,141 @@
+package dev.holdfast.engine.queue;
+
+import dev.holdfast.engine.request.Effects;
+import dev.holdfast.spi.Scheduler.Timer;
+import dev.holdfast.spi.Token;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Keeps a request's grant after its last lease was released, so that the next acquisition is a
+ * local handoff. A grant is cached only while this client has no other lease or waiter for the
+ * lock, and every new waiter either reuses or releases it.
+ *
+ * <pre>
+ * in use --released, nobody waits--> cached --acquired with the same options--> in use
+ * cached --time ends, a waiter, a disconnect, a suspect session, shutdown--> released in the store
+ * </pre>
+ *
+ * <p>Guarded by the queue's mutex.
+ */
+public final class CachedGrant {
+
+  private final LocalQueue queue;
+  private final StoreRequest request;
+
+  private boolean cached;
+  private int handoffs;
+  private long expiryNanos;
+  // Kept while the grant is in use again, so that a cycle schedules and cancels nothing.
+  private @Nullable Timer timer;
+
+  CachedGrant(LocalQueue queue, StoreRequest request) {
+    this.queue = queue;
+    this.request = request;
+  }
+
+  /** Whether the token belongs to a grant that the queue's client has cached. Takes the mutex. */
+  public static boolean hasToken(LocalQueue queue, long token) {
+    return queue.read(
+        () -> {
+          CachedGrant grant = queue.lockState().cachedGrant();
+          return grant != null && grant.request.budget().sequence() == Token.sequence(token);
+        });
+  }
+
+  /**
+   * Caches the grant of a lease that was its last user and has just been released, if that is
+   * allowed. {@link HandoffBudget} bounds how long a lost notification can delay another client.
+   *
+   * @param handoffs the highest number of handoffs in any of the grant's tokens
+   */
+  static boolean tryCache(EngineLease lease, int handoffs, long nowNanos) {
+    StoreRequest request = lease.request();
+    return lease.spec().options().isCacheable()
+        && lease.allowsHandoff()
+        && request.handoffAllowed(handoffs, nowNanos)
+        && request.pendingRelease().cachedGrant().tryCache(lease.spec(), handoffs, nowNanos);
+  }
+
+  private boolean tryCache(AcquireSpec spec, int handoffsSoFar, long nowNanos) {
+    if (!canServe(spec, nowNanos)
+        || queue.lockState().hasLeasesOrWaiters()
+        || !queue.client().grantCache().tryAdd()) {
+      return false;
+    }
+    cached = true;
+    handoffs = handoffsSoFar;
+    expiryNanos = nowNanos + spec.options().cacheTime().toNanos();
+    queue.lockState().setCachedGrant(this);
+    if (timer == null) {
+      scheduleExpiry(nowNanos);
+    }
+    return true;
+  }
+
+  private boolean canServe(AcquireSpec spec, long nowNanos) {
+    return spec.units() == request.spec().units()
+        && spec.options().equals(request.spec().options())
+        && request.state() == RequestState.GRANTED
+        && !request.pendingRelease().hasMinimumHold()
+        && !request.budget().contended()
+        && !request.failing()
+        && request.remainingNanos(nowNanos) > 0
+        && !queue.client().closed();
+  }
+
+  /** Grants the lock to a new waiter and returns true, or else releases the grant. */
+  boolean reuseOrRelease(Waiter waiter, Effects effects) {
+    long nowNanos = queue.client().nanos();
+    if (expiryNanos - nowNanos <= 0
+        || !canServe(waiter.spec(), nowNanos)
+        || request.session().isSuspect(nowNanos)) {
+      release(effects);
+      return false;
+    }
+    leaveCache();
+    request.modeState().reuseGrant(waiter, request, handoffs + 1, effects);
+    return true;
+  }
+
+  /** Releases the grant in the store, unless it is in use. */
+  void release(Effects effects) {
+    if (cached) {
+      leaveCache();
+      request.withdraw(effects);
+      var unused = queue.client().asyncReleases().add(queue.resource(), request.released());
+    }
+  }
+
+  void onRequestFinished() {
+    leaveCache();
+    if (timer != null) {
+      timer.cancel();
+    }
+  }
+
+  private void leaveCache() {
+    if (cached) {
+      cached = false;
+      queue.lockState().setCachedGrant(null);
+      queue.client().grantCache().remove();
+    }
+  }
+
+  private void scheduleExpiry(long nowNanos) {
+    timer =
+        queue
+            .context()
+            .scheduler()
+            .schedule(() -> queue.transition(this::onTimer), expiryNanos - nowNanos);
+  }
+
+  private void onTimer(Effects effects) {
+    timer = null;
+    long nowNanos = queue.client().nanos();
+    if (expiryNanos - nowNanos <= 0) {
+      release(effects);
+    } else if (cached) {
+      scheduleExpiry(nowNanos);
+    }
+  }
+}

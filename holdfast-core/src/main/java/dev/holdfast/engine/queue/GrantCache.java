@@ -1,0 +1,52 @@
+package dev.holdfast.engine.queue;
+
+import dev.holdfast.spi.DurationText;
+import dev.holdfast.spi.LockStore;
+import java.time.Duration;
+import java.util.Objects;
+import java.util.concurrent.atomic.AtomicInteger;
+
+/**
+ * The limits of one client's lock cache. Its entries are {@link CachedGrant}s, which their locks'
+ * queues keep. Thread-safe.
+ */
+public final class GrantCache {
+
+  /** While this many grants are cached, further ones are released in the store. */
+  static final int SIZE_MAX = 4096;
+
+  private static final Duration TIME_MAX = Duration.ofHours(1);
+
+  private final AtomicInteger size = new AtomicInteger();
+  // Written once, by a thread that shuts the client down.
+  private volatile boolean disabled;
+
+  /** Validates how long a grant is to be cached. */
+  public static Duration checkedTime(Duration time) {
+    if (Objects.requireNonNull(time, "time").isNegative() || time.compareTo(TIME_MAX) > 0) {
+      throw new IllegalArgumentException(
+          "A lock can be cached for 0 to 1h, not for " + DurationText.of(time));
+    }
+    return time;
+  }
+
+  /** Why a store that does not notify holders cannot be used with the cache. */
+  public static String refusal(LockStore store) {
+    return store.description()
+        + " cannot notify holders of waiters in this configuration, so its locks cannot be cached";
+  }
+
+  /** Counts one more grant, for which {@link #remove} must be called; false if there is no room. */
+  boolean tryAdd() {
+    return !disabled && size.getAndUpdate(n -> Math.min(n + 1, SIZE_MAX)) < SIZE_MAX;
+  }
+
+  void remove() {
+    size.decrementAndGet();
+  }
+
+  /** Refuses further grants, because the client is shutting down. */
+  public void disable() {
+    disabled = true;
+  }
+}

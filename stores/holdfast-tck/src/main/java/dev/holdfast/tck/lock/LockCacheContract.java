@@ -1,0 +1,206 @@
+package dev.holdfast.tck.lock;
+
+import static dev.holdfast.tck.fixture.Waits.await;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import dev.holdfast.DistributedLock;
+import dev.holdfast.Lease;
+import dev.holdfast.LockClient;
+import dev.holdfast.RevokeMode;
+import dev.holdfast.RevokeOutcome;
+import dev.holdfast.tck.Capability;
+import dev.holdfast.tck.Needs;
+import dev.holdfast.tck.fault.CallType;
+import dev.holdfast.tck.fault.DeliveryFault;
+import dev.holdfast.tck.fault.FaultyNetwork;
+import dev.holdfast.tck.fixture.ContractExtension;
+import dev.holdfast.tck.fixture.ContractFixture;
+import dev.holdfast.tck.fixture.Waits;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+
+/** A cached lock is acquired again without a store call, and is released when it is needed. */
+@ExtendWith(ContractExtension.class)
+final class LockCacheContract {
+
+  /** Outlasts every test, so that only the event under test can end the caching. */
+  private static final Duration CACHE_TIME = Duration.ofMinutes(10);
+
+  private final ContractFixture fixture;
+  private final FaultyNetwork network;
+  private final LockClient client;
+  private final DistributedLock otherClientLock;
+
+  LockCacheContract(ContractFixture fixture) {
+    this.fixture = fixture;
+    this.network = fixture.network();
+    this.otherClientLock = fixture.client().lock(fixture.name());
+    this.client =
+        fixture.client(network.uri(), options -> options.sessionTtl(Duration.ofSeconds(30)));
+  }
+
+  private boolean isSupported() {
+    return network.store().notifiesHolders();
+  }
+
+  private DistributedLock cached() {
+    assumeTrue(isSupported(), "The store does not notify holders");
+    return client.lock(fixture.name()).cached(CACHE_TIME);
+  }
+
+  private DistributedLock cachedReadLock() {
+    assumeTrue(isSupported(), "The store does not notify holders");
+    return client.readWriteLock(fixture.name()).readLock().cached(CACHE_TIME);
+  }
+
+  private static long cycle(DistributedLock lock) throws InterruptedException {
+    return lock.call(Waits.TIMEOUT, Lease::fencingToken);
+  }
+
+  private int calls() {
+    return network.faults().count(CallType.REQUEST) + network.faults().count(CallType.RELEASE);
+  }
+
+  private void awaitFree() {
+    await("the release in the store").until(() -> !otherClientLock.isLocked());
+  }
+
+  @Test
+  void storeThatDoesNotNotifyHolders_refusesTheOption() {
+    assumeTrue(!isSupported(), "The store notifies holders");
+    assertThatThrownBy(() -> client.lock(fixture.name()).cached(CACHE_TIME))
+        .isInstanceOf(UnsupportedOperationException.class)
+        .hasMessageContaining("cannot notify holders");
+    assertThatThrownBy(() -> fixture.client(options -> options.lockCache(CACHE_TIME)))
+        .isInstanceOf(IllegalArgumentException.class)
+        .hasMessageContaining("remove lockCache");
+  }
+
+  @Test
+  void cycles_needOneCall_andGetRisingTokens() throws Exception {
+    assertCyclesNeedOneCall(cached());
+  }
+
+  @Test
+  @Needs(Capability.UNITS)
+  void readCycles_needOneCall_andGetRisingTokens() throws Exception {
+    assertCyclesNeedOneCall(cachedReadLock());
+  }
+
+  private void assertCyclesNeedOneCall(DistributedLock lock) throws InterruptedException {
+    List<Long> tokens = new ArrayList<>();
+    for (int i = 0; i < 50; i++) {
+      assertThat(lock.tryLock()).isTrue();
+      tokens.add(lock.currentLease().orElseThrow().fencingToken());
+      lock.unlock();
+      tokens.add(cycle(lock));
+    }
+    assertThat(calls()).isOne();
+
+    assertThat(lock.isLocked()).isFalse();
+    assertThat(client.status().held()).isEmpty();
+    assertThat(otherClientLock.tryLock()).isFalse();
+    assertThat(otherClientLock.inspect().holders())
+        .singleElement()
+        .satisfies(holder -> assertThat(holder.party().note()).contains("cached for 10m"));
+
+    // A waiter gets the lock long before the time ends.
+    tokens.add(cycle(otherClientLock));
+    assertThat(tokens).isSorted().doesNotHaveDuplicates();
+  }
+
+  @Test
+  void cycles_beyondTheTokensOfOneGrant_getANewGrant() throws Exception {
+    DistributedLock lock = cached();
+    List<Long> tokens = new ArrayList<>();
+    for (int i = 0; i < 2048; i++) {
+      tokens.add(cycle(lock));
+    }
+    assertThat(tokens).isSorted().doesNotHaveDuplicates();
+    assertThat(calls()).isEqualTo(4);
+  }
+
+  @Test
+  void endOfTheTime_releasesTheLock() throws Exception {
+    cycle(cached().cached(Duration.ofMillis(100)));
+    awaitFree();
+  }
+
+  @Test
+  void waiterBeforeTheRelease_getsTheLock() throws Exception {
+    CompletableFuture<Lease> waiter;
+    try (Lease lease = cached().acquire()) {
+      waiter = otherClientLock.acquireAsync(Waits.TIMEOUT);
+      fixture.awaitQueue(1);
+      assertThat(lease.isHeld()).isTrue();
+    }
+    waiter.join().close();
+  }
+
+  @Test
+  @Needs(Capability.UNITS)
+  void ownRequestOfAnotherKind_findsTheLockFree_andIsNotCached() throws Exception {
+    DistributedLock lock = cached();
+    for (DistributedLock other :
+        List.of(
+            lock.fair(),
+            lock.leaseTime(CACHE_TIME),
+            lock.atLeast(Duration.ofMillis(1)),
+            lock.cached(Duration.ZERO),
+            client.multiLock(lock),
+            client.readWriteLock(fixture.name()).readLock())) {
+      cycle(lock);
+      network
+          .faults()
+          .injectNext(CallType.RELEASE, DeliveryFault.delayRequest(Duration.ofMillis(50)));
+      assertThat(other.tryLock()).as("%s", other).isTrue();
+      other.unlock();
+      awaitFree();
+    }
+  }
+
+  @Test
+  void minimumHoldSetLater_preventsCaching() throws Exception {
+    try (Lease lease = cached().acquire()) {
+      assertThat(lease.holdAtLeast(Duration.ofMillis(1))).isTrue();
+    }
+    awaitFree();
+  }
+
+  @Test
+  @Needs(Capability.OPERATOR)
+  void revocation_releasesACachedLock() throws Exception {
+    long token = cycle(cached());
+    assertThat(fixture.client().revoke(fixture.name(), token, RevokeMode.LEASE, Waits.TIMEOUT))
+        .isEqualTo(RevokeOutcome.RELEASED);
+    assertThat(otherClientLock.isLocked()).isFalse();
+  }
+
+  @Test
+  void disconnect_emptiesTheCache() throws Exception {
+    cycle(cached());
+    network.store().disconnect();
+    network.store().reconnect();
+    awaitFree();
+  }
+
+  @Test
+  void close_emptiesTheCache() throws Exception {
+    cycle(cached());
+    client.close();
+    assertThat(otherClientLock.isLocked()).isFalse();
+  }
+
+  @Test
+  void shutdown_emptiesTheCache() throws Exception {
+    cycle(cached());
+    client.shutdown(Waits.TIMEOUT);
+    assertThat(otherClientLock.isLocked()).isFalse();
+  }
+}
