@@ -77,10 +77,6 @@ final class ReloadingTls {
                 tls.new ReloadingTrustSpi(), trust.getProvider(), trust.getAlgorithm()) {});
   }
 
-  static void apply(SslBundle bundle, @Nullable SslBundles registry, LockClientBuilder builder) {
-    apply(bundle, registry, new org.springframework.core.env.StandardEnvironment(), builder);
-  }
-
   /** Before Spring Boot 3.4, a registry lists no names, so only the properties can name one. */
   private static List<String> bundleNames(SslBundles registry, Environment environment) {
     if (ClassUtils.hasMethod(SslBundles.class, "getBundleNames")) {
