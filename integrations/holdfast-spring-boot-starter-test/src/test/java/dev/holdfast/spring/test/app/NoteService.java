@@ -4,7 +4,7 @@ import dev.holdfast.spring.Locked;
 import dev.holdfast.spring.Locked.OnLost;
 import org.springframework.transaction.annotation.Transactional;
 
-/** Each method runs the test's check under its lock, after adding any note. */
+/** A method that takes the test's check runs it under its lock, after adding any note. */
 public class NoteService {
 
   static final String LOCK = "notes";
@@ -25,6 +25,12 @@ public class NoteService {
   @Locked(name = LOCK, onLost = OnLost.INTERRUPT)
   public void runInterruptibly(Runnable check) {
     check.run();
+  }
+
+  @Locked(name = LOCK, fenced = true, release = Locked.Release.AFTER_TRANSACTION)
+  @Transactional
+  public void addAndKeepLock() {
+    notes.add();
   }
 
   @Locked(name = LOCK, fenced = true)

@@ -63,6 +63,16 @@ public abstract class TransactionalTestContract {
   }
 
   @Test
+  void releaseAfterTransaction_keepsTheLockUntilTheTestsRollback() {
+    service.addAndKeepLock();
+    service.addAndKeepLock();
+    assertThat(isHeld()).isTrue();
+
+    assertRollbackUndoes(2);
+    assertThat(isHeld()).isFalse();
+  }
+
+  @Test
   void testTransaction_isRecognizedOnlyOnItsThread_andUntilItEnds() throws Exception {
     assertThat(testTransactions.isActive()).isTrue();
     assertThat(onNewThread(testTransactions::isActive)).isFalse();
