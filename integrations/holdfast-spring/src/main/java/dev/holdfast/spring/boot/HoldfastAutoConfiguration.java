@@ -8,7 +8,9 @@ import dev.holdfast.spi.DurationText;
 import dev.holdfast.spring.EnableLocked;
 import dev.holdfast.spring.FencingSettings;
 import dev.holdfast.spring.FencingTimeouts;
+import dev.holdfast.spring.Locked.Release;
 import dev.holdfast.spring.LockedSettings;
+import dev.holdfast.spring.ReleaseSettings;
 import dev.holdfast.spring.boot.StoreChoice.Store;
 import java.time.Duration;
 import java.util.function.UnaryOperator;
@@ -38,7 +40,8 @@ import org.springframework.core.env.Environment;
   HoldfastBacklogProperties.class,
   HoldfastJdbcProperties.class,
   HoldfastJdbcStoreProperties.class,
-  HoldfastFencingProperties.class
+  HoldfastFencingProperties.class,
+  HoldfastReleaseProperties.class
 })
 @EnableLocked
 public class HoldfastAutoConfiguration {
@@ -78,6 +81,16 @@ public class HoldfastAutoConfiguration {
         properties.spring().order(),
         properties.spring().warnOnUnproxied(),
         requireNonNegative("shutdown-timeout", properties.shutdownTimeout()));
+  }
+
+  @Bean
+  @ConditionalOnMissingBean
+  ReleaseSettings holdfastReleaseSettings(HoldfastReleaseProperties properties) {
+    return new ReleaseSettings(
+        switch (properties.defaultRelease()) {
+          case AFTER_METHOD -> Release.AFTER_METHOD;
+          case AFTER_TRANSACTION -> Release.AFTER_TRANSACTION;
+        });
   }
 
   @Bean
@@ -146,6 +159,7 @@ public class HoldfastAutoConfiguration {
     LockClient holdfastLockClient(
         HoldfastProperties properties,
         HoldfastBacklogProperties backlog,
+        HoldfastReleaseProperties release,
         StoreChoice choice,
         ObjectProvider<SqlStore> sql,
         ObjectProvider<CredentialsSupplier> credentials,
@@ -161,6 +175,7 @@ public class HoldfastAutoConfiguration {
       UnaryOperator<LockClientBuilder> settings =
           builder -> {
             apply(properties, backlog, builder.clientName(name));
+            apply(release, builder);
             if (store.ssl() != null) {
               ReloadingTls.apply(store.ssl(), bundles.getIfAvailable(), environment, builder);
             }
@@ -179,7 +194,7 @@ public class HoldfastAutoConfiguration {
           client =
               settings.apply(LockClient.builder(url).lazyConnect(!properties.failFast())).connect();
         }
-        StoreReport.connected(client, withLayout);
+        StoreReport.connected(client, withLayout, release);
         return client;
       } catch (IllegalArgumentException invalid) {
         throw new HoldfastConfigurationException(
@@ -211,6 +226,17 @@ public class HoldfastAutoConfiguration {
       HoldfastProperties.Redis redis = properties.redis();
       if (redis.minReplicas() != 0) {
         builder.minReplicas(redis.minReplicas(), redis.minReplicasTimeout());
+      }
+    }
+
+    /** An unset property leaves the option in the address in effect. */
+    private static void apply(HoldfastReleaseProperties properties, LockClientBuilder builder) {
+      if (properties.release() != null) {
+        builder.asyncRelease(properties.release() == HoldfastReleaseProperties.Mode.ASYNC);
+      }
+      Duration lockCache = properties.lockCache();
+      if (lockCache != null) {
+        builder.lockCache(requireNonNegative("lock-cache", lockCache));
       }
     }
 

@@ -5,6 +5,9 @@ import dev.holdfast.spi.DurationText;
 import dev.holdfast.spring.boot.StoreChoice.Store;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Objects;
 
 /** Logs where the auto-configured client keeps its locks. */
 final class StoreReport {
@@ -13,13 +16,21 @@ final class StoreReport {
 
   private StoreReport() {}
 
-  static void connected(LockClient client, Store store) {
+  static void connected(LockClient client, Store store, HoldfastReleaseProperties properties) {
+    Map<String, String> options = StoreChoice.parse(store.url()).options();
+    String release = Objects.toString(properties.release(), options.getOrDefault("release", ""));
+    Duration lockCache = properties.lockCache();
+    if (lockCache == null) {
+      lockCache = DurationText.parse("lockCache", options.getOrDefault("lockCache", "0"));
+    }
     LOGGER.log(
         Level.INFO,
-        "Holdfast keeps locks in {0}, layout {1}, session TTL {2}",
+        "Holdfast keeps locks in {0}, layout {1}, session TTL {2}{3}{4}",
         client.store(),
         store.layout(),
-        DurationText.of(client.sessionTtl()));
+        DurationText.of(client.sessionTtl()),
+        release.strip().equalsIgnoreCase("async") ? ", asynchronous release" : "",
+        lockCache.isZero() ? "" : ", lock cache " + DurationText.of(lockCache));
   }
 
   static void defaultedToLocalhost(Store store) {

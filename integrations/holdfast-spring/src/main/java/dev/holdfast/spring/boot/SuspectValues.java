@@ -16,6 +16,7 @@ final class SuspectValues {
   private static final List<String> DURATIONS =
       List.of(
           "holdfast.default-wait",
+          "holdfast.lock-cache",
           "holdfast.shutdown-timeout",
           "holdfast.session.ttl",
           "holdfast.fencing.max-wait",
@@ -65,7 +66,9 @@ final class SuspectValues {
 
   private static void checkKeyPrefix(String value) {
     String stray;
-    if (value.matches("(?s)" + INVISIBLE + ".*|.*" + INVISIBLE)) {
+    if (value.matches("(?s).*[\\xC2-\\xF4][\\x80-\\xBF].*")) {
+      stray = "contains UTF-8 text that was read as ISO 8859-1, as in a .properties file";
+    } else if (value.matches("(?s)" + INVISIBLE + ".*|.*" + INVISIBLE)) {
       stray = "begins or ends with a space or an invisible character";
     } else if (value.matches("(?s)[\"'‘“„].*")) {
       stray = "begins with a quotation mark";
@@ -76,7 +79,7 @@ final class SuspectValues {
     }
     LOGGER.log(
         Level.WARNING,
-        "holdfast.key-prefix {0}, which is part of every lock name. Instances with different"
+        "holdfast.key-prefix {0}. That is part of every lock name. Instances with different"
             + " prefixes do not exclude each other, so stop all of them before you change it.",
         stray);
   }

@@ -33,7 +33,7 @@ final class UnknownProperties {
 
   /** Variables of the command-line tool and of test runs that may resemble a property. */
   private static final String OTHER_VARIABLES =
-      "password\\.file|sessions|(test|run|caller|demo)\\..*";
+      "locks?|lease|token|password\\.file|sessions|(test|run|caller|demo)\\..*";
 
   private final Environment environment;
   private final Set<ConfigurationPropertyName> seen = new HashSet<>();

@@ -158,7 +158,8 @@ class MistakenPropertiesTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"shop: ", "shop:\t", "shop:\u00a0", "\"shop:\"", "shop: # all locks"})
+  @ValueSource(
+      strings = {"shop: ", "shop:\t", "shop:\u00a0", "\"shop:\"", "shop: # all locks", "bÃ¼ro:"})
   void strayCharactersInTheKeyPrefix_areKept_withAWarning(String prefix) {
     with(new MapPropertySource("file", Map.of("holdfast.key-prefix", prefix)))
         .withBean(TestContexts.LockedService.class)

@@ -7,7 +7,9 @@ import dev.holdfast.ClientOverloadedException;
 import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
 import dev.holdfast.LockNotAcquiredException;
+import dev.holdfast.spring.Locked.Release;
 import dev.holdfast.spring.LockedSettings;
+import dev.holdfast.spring.ReleaseSettings;
 import dev.holdfast.spring.Warnings;
 import dev.holdfast.spring.intercept.LockedAdvisor;
 import io.micrometer.core.instrument.MeterRegistry;
@@ -173,6 +175,24 @@ class PropertiesTest {
         context ->
             assertThat(context.getBean(LockedAdvisor.class).getOrder())
                 .isEqualTo(LockedSettings.DEFAULT_ORDER));
+  }
+
+  @Test
+  void defaultRelease_isAfterTheMethod_unlessConfigured() {
+    RUNNER.run(
+        context ->
+            assertThat(context.getBean(ReleaseSettings.class))
+                .isEqualTo(ReleaseSettings.defaults()));
+    RUNNER
+        .withPropertyValues("holdfast.default-release=after-transaction")
+        .run(
+            context ->
+                assertThat(context.getBean(ReleaseSettings.class).defaultRelease())
+                    .isEqualTo(Release.AFTER_TRANSACTION));
+    RUNNER
+        .withPropertyValues("holdfast.default-release=default")
+        .run(
+            context -> assertThat(context).getFailure().hasStackTraceContaining("default-release"));
   }
 
   @Test

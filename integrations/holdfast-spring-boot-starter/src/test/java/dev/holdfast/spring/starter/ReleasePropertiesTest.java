@@ -1,0 +1,71 @@
+package dev.holdfast.spring.starter;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
+
+import dev.holdfast.Lease;
+import dev.holdfast.LockClient;
+import dev.holdfast.spring.boot.HoldfastAutoConfiguration;
+import dev.holdfast.testing.server.RedisServer;
+import java.util.UUID;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.springframework.boot.autoconfigure.AutoConfigurations;
+import org.springframework.boot.test.context.runner.ApplicationContextRunner;
+
+/** The properties that save round trips reach the client, and show in the startup line. */
+class ReleasePropertiesTest {
+
+  private static final ApplicationContextRunner RUNNER =
+      new ApplicationContextRunner()
+          .withConfiguration(AutoConfigurations.of(HoldfastAutoConfiguration.class));
+
+  @RegisterExtension final LogCapture log = new LogCapture("boot.StoreReport");
+
+  @ParameterizedTest
+  @CsvSource({
+    "'', 1h, true",
+    "&lockCache=1h, '', true",
+    "&lockCache=1h, 0, false",
+    "'', '', false"
+  })
+  void lockCache_comesFromTheProperty_orElseTheAddress(
+      String option, String property, boolean cached) {
+    String url = "memory://" + UUID.randomUUID() + "?ttl=1h";
+    RUNNER
+        .withPropertyValues("holdfast.url=" + url + option, "holdfast.lock-cache=" + property)
+        .run(
+            context -> {
+              context.getBean(LockClient.class).lock("n").acquire().close();
+              try (LockClient other = LockClient.connect(url)) {
+                assertThat(other.lock("n").isLocked()).isEqualTo(cached);
+              }
+            });
+    assertThat(log.lines())
+        .singleElement()
+        .asString()
+        .endsWith(cached ? "lock cache 1h" : "TTL 1h");
+  }
+
+  @Test
+  void asyncRelease_doesNotWaitForTheStore() {
+    try (RedisServer redis = RedisServer.start()) {
+      RUNNER
+          .withPropertyValues("holdfast.url=" + redis.uri(), "holdfast.release=async")
+          .run(
+              context -> {
+                Lease lease = context.getBean(LockClient.class).lock("n").acquire();
+                redis.pause();
+                try {
+                  // A synchronous release would throw ReleaseUnknownException.
+                  assertThatCode(lease::close).doesNotThrowAnyException();
+                } finally {
+                  redis.resume();
+                }
+              });
+    }
+    assertThat(log.lines()).singleElement().asString().endsWith(", asynchronous release");
+  }
+}
