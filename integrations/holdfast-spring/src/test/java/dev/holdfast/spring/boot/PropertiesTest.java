@@ -15,6 +15,7 @@ import dev.holdfast.spring.intercept.LockedAdvisor;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.time.Duration;
@@ -71,7 +72,7 @@ class PropertiesTest {
   void unreachableStore_failsStartupOnlyWithFailFast() throws IOException {
     // A port that is bound without listening refuses connections, and nobody else can take it.
     try (Socket reserved = new Socket()) {
-      reserved.bind(new InetSocketAddress("127.0.0.1", 0));
+      reserved.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
       assertFailsOnlyWithFailFast("127.0.0.1:" + reserved.getLocalPort());
     }
   }
