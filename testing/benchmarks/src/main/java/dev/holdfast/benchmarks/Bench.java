@@ -28,12 +28,14 @@ import picocli.CommandLine.Option;
     usageHelpWidth = 100,
     description = {
       "Measures locks of several libraries side by side, on servers that it starts.",
-      "Without options: every figure of docs/performance.md, in about 20 minutes."
+      "Without options: every figure of docs/performance.md, in under 25 minutes."
     },
     footer = {
       "",
       "Examples:",
       "  dev/bench --case own-key-1,own-key-64",
+      "  dev/bench --case delayed-new-key-1,delayed-own-key-1",
+      "  dev/bench --case semaphore-64,postgresql-handoff --delay 2ms",
       "  dev/bench --case handoff --contestant redisson,holdfast --rounds 3",
       "  dev/bench --case etcd-handoff,etcd-held-5,etcd-held-50,etcd-held-150",
       "  dev/bench --case={postgresql,mariadb}-{own-key-32,own-key-1,handoff}",
@@ -41,7 +43,8 @@ import picocli.CommandLine.Option;
       "",
       "Times in the tables are microseconds. commands = what clients send per cycle of one",
       "acquire and one release; server us, client us = CPU time per cycle; JIT %% = compilation",
-      "time during the rounds, which is near 0 in warm JVMs."
+      "time during the rounds, which is near 0 in warm JVMs; delay = the mean time that the proxy",
+      "added to a round trip; proxy us = its CPU time per cycle."
     })
 public final class Bench implements Callable<Integer> {
 
@@ -49,13 +52,17 @@ public final class Bench implements Callable<Integer> {
   private static final int JVMS_MAX = 64;
   private static final int QUICK_JVMS_MAX = 2;
   private static final Duration RECOVERY_TTL = Duration.ofSeconds(5);
+  private static final Duration NETWORK_BOUND_SLICE = Duration.ofMillis(500);
+  private static final Duration DELAY_MAX = Duration.ofMillis(100);
   private static final DateTimeFormatter FILE_TIME = DateTimeFormatter.ofPattern("yyyy-MM-dd-HHmm");
 
   @Option(
       names = "--case",
       split = ",",
       paramLabel = "CASE",
-      description = "One of: ${COMPLETION-CANDIDATES}. Default: all but etcd-held-*.")
+      description =
+          "One of: ${COMPLETION-CANDIDATES}. Default: all but semaphore-64, read-64,"
+              + " etcd-one-key-8, zookeeper-one-key-8 and etcd-held-*.")
   private List<BenchCase> cases = BenchCase.published();
 
   @Option(
@@ -66,9 +73,19 @@ public final class Bench implements Callable<Integer> {
   private List<ContestantKind> contestants = List.of();
 
   @Option(
+      names = "--delay",
+      paramLabel = "TIME",
+      converter = DelayConverter.class,
+      description =
+          "Added to each round trip by a proxy, half in each direction; from 0 to 100ms. Recovery"
+              + " and many-locks are never delayed. Default: 1ms in the delayed cases, else 0.")
+  private @Nullable Duration delay;
+
+  @Option(
       names = "--slice",
       paramLabel = "TIME",
-      description = "Length of one turn, such as 12s or 500ms. Default: 1s.")
+      description =
+          "Length of one turn, such as 12s. Default: 1s, or 500ms for one thread with a delay.")
   private @Nullable Duration slice;
 
   @Option(names = "--rounds", paramLabel = "N", description = "Turns of each. Default: 5.")
@@ -89,7 +106,7 @@ public final class Bench implements Callable<Integer> {
   @Option(
       names = "--sweep-wait",
       paramLabel = "TIME",
-      description = "How long many-locks waits for their keys to be deleted. Default: 2m.")
+      description = "How long many-locks waits for their keys to be deleted. Default: 5m.")
   private @Nullable Duration sweepWait;
 
   @Option(
@@ -198,11 +215,13 @@ public final class Bench implements Callable<Integer> {
         micro && contestants.isEmpty()
             ? List.of(ContestantKind.RAW, ContestantKind.HOLDFAST, ContestantKind.HOLDFAST_LEASE)
             : contestants,
+        Optional.ofNullable(delay),
         slice == null ? sliceDefault : slice,
+        slice == null ? NETWORK_BOUND_SLICE : slice,
         rounds == null ? roundsDefault : rounds,
         Optional.ofNullable(warmUp == null ? warmUpDefault : warmUp),
         locks == null ? locksDefault : locks,
-        sweepWait == null ? Duration.ofSeconds(quick ? 1 : 120) : sweepWait,
+        sweepWait == null ? Duration.ofSeconds(quick ? 1 : 300) : sweepWait,
         RECOVERY_TTL,
         quick ? QUICK_JVMS_MAX : JVMS_MAX,
         server,
@@ -231,6 +250,15 @@ public final class Bench implements Callable<Integer> {
       throw new IllegalArgumentException("time=" + text + " must be greater than zero");
     }
     return duration;
+  }
+
+  /** Unlike the other times, a delay may be zero. */
+  static final class DelayConverter implements CommandLine.ITypeConverter<Duration> {
+    @Override
+    public Duration convert(String text) throws Exception {
+      return converter(time -> DurationText.parse("delay", time, Duration.ZERO, DELAY_MAX))
+          .convert(text);
+    }
   }
 
   /** Adapts a parser so that picocli prints only its error message. */

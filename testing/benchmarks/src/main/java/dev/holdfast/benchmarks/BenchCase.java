@@ -6,13 +6,18 @@ import static dev.holdfast.benchmarks.BenchStore.POSTGRESQL;
 import static dev.holdfast.benchmarks.BenchStore.REDIS;
 import static dev.holdfast.benchmarks.BenchStore.REDLOCK;
 import static dev.holdfast.benchmarks.BenchStore.ZOOKEEPER;
+import static dev.holdfast.benchmarks.Comparison.noLossWith;
 import static dev.holdfast.benchmarks.Comparison.versus;
 import static dev.holdfast.benchmarks.Metric.HANDOFFS;
 import static dev.holdfast.benchmarks.Scenario.Cycles.LOW_LOAD;
+import static dev.holdfast.benchmarks.Scenario.Cycles.fewKeys;
+import static dev.holdfast.benchmarks.Scenario.Cycles.keyPerCycle;
 import static dev.holdfast.benchmarks.Scenario.Cycles.keyPerThread;
 import static dev.holdfast.benchmarks.Scenario.Cycles.sharedKey;
 import static dev.holdfast.benchmarks.contestant.ContestantKind.CURATOR;
 import static dev.holdfast.benchmarks.contestant.ContestantKind.HOLDFAST;
+import static dev.holdfast.benchmarks.contestant.ContestantKind.HOLDFAST_ASYNC;
+import static dev.holdfast.benchmarks.contestant.ContestantKind.HOLDFAST_CACHED;
 import static dev.holdfast.benchmarks.contestant.ContestantKind.HOLDFAST_FAIR;
 import static dev.holdfast.benchmarks.contestant.ContestantKind.JETCD;
 import static dev.holdfast.benchmarks.contestant.ContestantKind.RAW;
@@ -21,6 +26,7 @@ import static dev.holdfast.benchmarks.contestant.ContestantKind.REDISSON_FAIR;
 import static dev.holdfast.benchmarks.contestant.ContestantKind.SHEDLOCK;
 import static dev.holdfast.benchmarks.contestant.ContestantKind.SPRING;
 import static dev.holdfast.benchmarks.contestant.ContestantKind.SPRING_JDBC;
+import static dev.holdfast.benchmarks.contestant.Primitive.MULTI_LOCK;
 import static dev.holdfast.benchmarks.contestant.Primitive.READ_LOCK;
 import static dev.holdfast.benchmarks.contestant.Primitive.SEMAPHORE;
 
@@ -36,10 +42,12 @@ import java.util.stream.Stream;
  * The benchmark cases, in running order. Each names a store, a workload, and the libraries to
  * compare with; the number in {@code versus} is the target ratio of Holdfast's throughput to that
  * library's. {@code OWN_KEY_n} gives each of n threads its own lock, {@code ONE_…} shares one lock,
- * {@code …_CALM} runs at low load, and {@code …_HELD_n} holds the lock for n ms.
+ * {@code …_CALM} runs at low load, {@code …_HELD_n} holds the lock for n ms, and {@code DELAYED_…}
+ * adds 1 ms to each round trip.
  *
  * <p>Consecutive cases on one store reuse its server and client JVMs, so each store starts with the
- * case that warms them up fastest.
+ * case that warms them up fastest. Cases with Holdfast's options come last, so that the others run
+ * on code that the JIT compiled for the defaults.
  */
 @SuppressWarnings("ImmutableEnumChecker") // The fields are records and an unmodifiable list.
 public enum BenchCase {
@@ -58,6 +66,39 @@ public enum BenchCase {
       versus(REDISSON, 15),
       versus(REDISSON_FAIR, 4).using(HOLDFAST_FAIR)),
   HANDOFF_CALM(REDIS, LOW_LOAD, versus(SPRING), versus(REDISSON)),
+  DELAYED_MULTI_1(REDIS, keyPerThread(1).withPrimitive(MULTI_LOCK).delayed(), versus(REDISSON)),
+  DELAYED_NEW_KEY_64(
+      REDIS,
+      keyPerCycle(64).delayed(),
+      versus(RAW),
+      versus(REDISSON),
+      versus(REDISSON, 8).using(HOLDFAST_ASYNC)),
+  DELAYED_NEW_KEY_1(
+      REDIS,
+      keyPerCycle(1).delayed(),
+      versus(RAW),
+      versus(REDISSON),
+      versus(REDISSON, 1.8).using(HOLDFAST_ASYNC)),
+  DELAYED_OWN_KEY_1(
+      REDIS,
+      keyPerThread(1).delayed(),
+      versus(REDISSON),
+      versus(REDISSON, 100).using(HOLDFAST_CACHED)),
+  DELAYED_READ_1(
+      REDIS,
+      keyPerThread(1).withPrimitive(READ_LOCK).delayed(),
+      versus(REDISSON),
+      versus(REDISSON, 100).using(HOLDFAST_CACHED)),
+  DELAYED_FEW_KEYS_8(
+      REDIS, fewKeys(8).delayed(), versus(REDISSON), versus(REDISSON).using(HOLDFAST_CACHED)),
+  DELAYED_HELD_1(
+      REDIS,
+      sharedKey(4, 8).held(1, 0).delayed(),
+      versus(REDISSON),
+      versus(REDISSON).using(HOLDFAST_ASYNC),
+      noLossWith(HOLDFAST_ASYNC),
+      versus(REDISSON).using(HOLDFAST_CACHED),
+      noLossWith(HOLDFAST_CACHED)),
   RECOVERY(REDIS, new Scenario.Recovery()),
 
   REDLOCK_OWN_KEY_64(REDLOCK, keyPerThread(64)),
@@ -70,9 +111,11 @@ public enum BenchCase {
   ETCD_ONE_KEY_8(ETCD, sharedKey(1, 8), versus(JETCD)),
   ETCD_HANDOFF(ETCD, sharedKey(8, 1), versus(JETCD, 1.5)),
   ETCD_HANDOFF_CALM(ETCD, LOW_LOAD),
-  ETCD_HELD_5(ETCD, sharedKey(4, 1).withDelays(5, 0), versus(JETCD)),
-  ETCD_HELD_50(ETCD, sharedKey(4, 1).withDelays(50, 0), versus(JETCD)),
-  ETCD_HELD_150(ETCD, sharedKey(4, 1).withDelays(150, 0), versus(JETCD)),
+  ETCD_HELD_5(ETCD, sharedKey(4, 1).held(5, 0), versus(JETCD)),
+  ETCD_HELD_50(ETCD, sharedKey(4, 1).held(50, 0), versus(JETCD)),
+  ETCD_HELD_150(ETCD, sharedKey(4, 1).held(150, 0), versus(JETCD)),
+  ETCD_DELAYED_OWN_KEY_1(
+      ETCD, keyPerThread(1).delayed(), versus(JETCD), versus(JETCD).using(HOLDFAST_CACHED)),
   ETCD_RECOVERY(ETCD, new Scenario.Recovery()),
 
   ZOOKEEPER_OWN_KEY_64(ZOOKEEPER, keyPerThread(64), versus(CURATOR)),
@@ -80,6 +123,11 @@ public enum BenchCase {
   ZOOKEEPER_ONE_KEY_8(ZOOKEEPER, sharedKey(1, 8), versus(CURATOR, 20)),
   ZOOKEEPER_HANDOFF(ZOOKEEPER, sharedKey(4, 1), versus(CURATOR, 1)),
   ZOOKEEPER_HANDOFF_CALM(ZOOKEEPER, LOW_LOAD),
+  ZOOKEEPER_DELAYED_OWN_KEY_1(
+      ZOOKEEPER,
+      keyPerThread(1).delayed(),
+      versus(CURATOR),
+      versus(CURATOR).using(HOLDFAST_CACHED)),
   ZOOKEEPER_RECOVERY(ZOOKEEPER, new Scenario.Recovery()),
 
   POSTGRESQL_OWN_KEY_64(POSTGRESQL, keyPerThread(64)),
@@ -93,6 +141,11 @@ public enum BenchCase {
       versus(SHEDLOCK),
       versus(SPRING_JDBC)),
   POSTGRESQL_HANDOFF_CALM(POSTGRESQL, LOW_LOAD),
+  POSTGRESQL_DELAYED_OWN_KEY_1(
+      POSTGRESQL,
+      keyPerThread(1).delayed(),
+      versus(SHEDLOCK),
+      versus(SHEDLOCK).using(HOLDFAST_CACHED)),
   POSTGRESQL_RECOVERY(POSTGRESQL, new Scenario.Recovery()),
 
   MARIADB_OWN_KEY_64(MARIADB, keyPerThread(64)),
@@ -124,12 +177,21 @@ public enum BenchCase {
   }
 
   /**
-   * The cases of docs/performance.md. The {@code ETCD_HELD} cases are left out, because they only
-   * diagnose late watch events in etcd.
+   * The cases of docs/performance.md. The {@code ETCD_HELD} cases only diagnose late watch events
+   * in etcd. The other omitted cases repeat what a lock on Redis shows: batching with 64 threads,
+   * and handoffs between the threads of one JVM.
    */
   static List<BenchCase> published() {
-    Set<BenchCase> diagnostic = Set.of(ETCD_HELD_5, ETCD_HELD_50, ETCD_HELD_150);
-    return Arrays.stream(values()).filter(benchCase -> !diagnostic.contains(benchCase)).toList();
+    Set<BenchCase> omitted =
+        Set.of(
+            SEMAPHORE_64,
+            READ_64,
+            ETCD_ONE_KEY_8,
+            ZOOKEEPER_ONE_KEY_8,
+            ETCD_HELD_5,
+            ETCD_HELD_50,
+            ETCD_HELD_150);
+    return Arrays.stream(values()).filter(benchCase -> !omitted.contains(benchCase)).toList();
   }
 
   /** The case's name on the command line. */

@@ -19,6 +19,11 @@ public record Comparison(
     return new Comparison(ContestantKind.HOLDFAST, peer, Metric.CYCLES, OptionalDouble.of(target));
   }
 
+  /** Compares an option with Holdfast's defaults, than which it should be no slower. */
+  static Comparison noLossWith(ContestantKind option) {
+    return versus(ContestantKind.HOLDFAST, 1).using(option);
+  }
+
   Comparison using(ContestantKind variant) {
     return new Comparison(variant, peer, metric, target);
   }

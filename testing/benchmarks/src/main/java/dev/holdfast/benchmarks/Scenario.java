@@ -1,6 +1,7 @@
 package dev.holdfast.benchmarks;
 
 import dev.holdfast.benchmarks.contestant.Primitive;
+import java.time.Duration;
 
 /** The workload of a case, independent of the store. */
 public sealed interface Scenario {
@@ -12,36 +13,55 @@ public sealed interface Scenario {
    * Threads acquire and release in a loop.
    *
    * @param threads the number of threads per JVM
-   * @param contended whether all threads use the same lock, rather than one lock each
    * @param pauseMillis the time between a release and the thread's next acquire
+   * @param delay the time added to each round trip, unless the command line sets another
    */
   record Cycles(
       Primitive primitive,
       int jvms,
       int threads,
-      boolean contended,
+      Names names,
       int holdMillis,
-      int pauseMillis)
+      int pauseMillis,
+      Duration delay)
       implements Scenario {
 
     /** Leaves the CPUs mostly idle, so that handoff latency does not include waiting for a CPU. */
-    public static final Cycles LOW_LOAD = sharedKey(4, 2).withDelays(1, 2);
+    public static final Cycles LOW_LOAD = sharedKey(4, 2).held(1, 2);
 
     /** Each thread of one JVM has its own lock. */
     public static Cycles keyPerThread(int threads) {
-      return new Cycles(Primitive.LOCK, 1, threads, false, 0, 0);
+      return of(1, threads, Names.OWN);
+    }
+
+    static Cycles keyPerCycle(int threads) {
+      return of(1, threads, Names.NEW);
+    }
+
+    static Cycles fewKeys(int threads) {
+      return of(1, threads, Names.FEW);
     }
 
     static Cycles sharedKey(int jvms, int threads) {
-      return new Cycles(Primitive.LOCK, jvms, threads, true, 0, 0);
+      return of(jvms, threads, Names.ONE);
+    }
+
+    private static Cycles of(int jvms, int threads, Names names) {
+      return new Cycles(Primitive.LOCK, jvms, threads, names, 0, 0, Duration.ZERO);
     }
 
     Cycles withPrimitive(Primitive other) {
-      return new Cycles(other, jvms, threads, contended, holdMillis, pauseMillis);
+      return new Cycles(other, jvms, threads, names, holdMillis, pauseMillis, delay);
     }
 
-    Cycles withDelays(int holdMillis, int pauseMillis) {
-      return new Cycles(primitive, jvms, threads, contended, holdMillis, pauseMillis);
+    Cycles held(int holdMillis, int pauseMillis) {
+      return new Cycles(primitive, jvms, threads, names, holdMillis, pauseMillis, delay);
+    }
+
+    /** Adds 1 ms to each round trip, as between the zones of a cloud region. */
+    Cycles delayed() {
+      return new Cycles(
+          primitive, jvms, threads, names, holdMillis, pauseMillis, Duration.ofMillis(1));
     }
 
     /** Whether the lock moves between processes. */
@@ -51,9 +71,10 @@ public sealed interface Scenario {
 
     @Override
     public String title() {
-      String clients = jvms > 1 ? jvms + " JVMs" : threads == 1 ? "1 thread" : threads + " threads";
+      String each = threads == 1 ? "1 thread" : threads + " threads";
+      String clients = jvms == 1 ? each : jvms + " JVMs" + (threads == 1 ? "" : " of " + each);
       String held = holdMillis > 0 ? ", held " + holdMillis + " ms" : "";
-      return (contended ? "one " : "own ") + primitive.title() + ", " + clients + held;
+      return names.title(primitive.title()) + ", " + clients + held;
     }
   }
 

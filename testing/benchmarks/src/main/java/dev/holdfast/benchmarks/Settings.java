@@ -11,7 +11,9 @@ import java.util.Optional;
  *
  * @param cases the cases, in running order
  * @param contestants the lock implementations to measure; empty for each case's defaults
+ * @param delay the time added to each round trip; empty for each case's default
  * @param slice how long each contestant runs per round
+ * @param networkBoundSlice the same for one thread behind a delay, whose rate hardly varies
  * @param rounds the number of rounds
  * @param warmUp the warm-up time per contestant; empty to run until its JIT compiler is idle
  * @param locks how many locks are held in the many-locks case
@@ -25,7 +27,9 @@ import java.util.Optional;
 public record Settings(
     List<BenchCase> cases,
     List<ContestantKind> contestants,
+    Optional<Duration> delay,
     Duration slice,
+    Duration networkBoundSlice,
     int rounds,
     Optional<Duration> warmUp,
     int locks,
@@ -51,6 +55,21 @@ public record Settings(
       return benchCase.contestants();
     }
     return contestants.stream().filter(kind -> kind.supports(benchCase)).distinct().toList();
+  }
+
+  /** The time added to each round trip in a case. Only acquire-release workloads are delayed. */
+  public Duration delayOf(BenchCase benchCase) {
+    return benchCase.scenario() instanceof Scenario.Cycles cycles
+        ? delay.orElse(cycles.delay())
+        : Duration.ZERO;
+  }
+
+  /** How long each contestant runs per round in a case. */
+  public Duration sliceOf(BenchCase benchCase) {
+    boolean oneThread =
+        benchCase.scenario() instanceof Scenario.Cycles cycles
+            && cycles.jvms() * cycles.threads() == 1;
+    return oneThread && !delayOf(benchCase).isZero() ? networkBoundSlice : slice;
   }
 
   /**

@@ -44,7 +44,7 @@ final class Suite {
     try (Testbed testbed = new Testbed(settings, folder)) {
       for (BenchCase benchCase : settings.cases()) {
         if (!settings.contestantsOf(benchCase).isEmpty()) {
-          long seconds = TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - start);
+          long seconds = secondsSince(start);
           print(
               List.of(
                   "", "%s (%s), started at %d s".formatted(benchCase, benchCase.title(), seconds)));
@@ -52,6 +52,7 @@ final class Suite {
         }
       }
     }
+    print(List.of("", "finished at " + secondsSince(start) + " s"));
     if (out != null) {
       System.err.println("Written to " + out + ", with tables and chart beside it");
     }
@@ -63,6 +64,10 @@ final class Suite {
     return !caseFailed && !contestantFailed;
   }
 
+  private static long secondsSince(long start) {
+    return TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - start);
+  }
+
   private List<String> runCase(BenchCase benchCase, Testbed testbed) throws InterruptedException {
     try {
       return measure(benchCase, testbed);
@@ -70,7 +75,7 @@ final class Suite {
       // Server fixtures report timeouts as AssertionError. The next case gets a new server.
       caseFailed = true;
       testbed.close();
-      summary.addCycles(benchCase, List.of());
+      summary.addCycles(benchCase, settings.delayOf(benchCase), List.of());
       return List.of(benchCase + " failed: " + e);
     }
   }
@@ -82,7 +87,7 @@ final class Suite {
       List<ContestantResult> results =
           new CaseRun(benchCase, cycles, testbed, System.err::println).run();
       contestantFailed |= !results.stream().allMatch(ContestantResult::isValid);
-      summary.addCycles(benchCase, results);
+      summary.addCycles(benchCase, settings.delayOf(benchCase), results);
       return new CaseReport(benchCase, results).lines(settings.details());
     }
     return benchCase.scenario() instanceof Scenario.Recovery

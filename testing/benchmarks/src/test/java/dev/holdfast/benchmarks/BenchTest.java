@@ -48,6 +48,24 @@ class BenchTest {
   }
 
   @Test
+  void delayedCases_measureDefaultsAndOptionsBehindTheProxy() throws IOException {
+    List<String> report =
+        quickRun("--case", "delayed-new-key-1,delayed-few-keys-8,delayed-multi-1", "--delay=20ms");
+
+    List<String> rows = rows(report, "cycles/s");
+    assertThat(rows)
+        .map(BenchTest::name)
+        .containsExactly("raw", "redisson", "holdfast", "holdfast-async");
+    // Each cycle of one thread waits for at least one round trip.
+    assertThat(rows).allMatch(row -> Double.parseDouble(row.split(" +", -1)[1]) <= 50);
+    assertThat(report).anyMatch(line -> line.startsWith("delay     20 ms: "));
+    assertThat(folder.resolve("report.md"))
+        .content()
+        .contains("With release=async", "With lockCache=500ms", "multi-lock of 5")
+        .doesNotContain("not measured");
+  }
+
+  @Test
   void handoffsBetweenProcesses_areFound() throws IOException {
     List<String> report = quickRun("--case", "handoff", "--contestant", "spring,holdfast");
 
@@ -101,6 +119,8 @@ class BenchTest {
         "--contestant=none",
         "--slice=12",
         "--slice=0s",
+        "--delay=1",
+        "--delay=1s",
         "--rounds=0",
         "--locks=-1",
         "--what"

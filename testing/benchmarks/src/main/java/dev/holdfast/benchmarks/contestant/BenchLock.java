@@ -8,4 +8,12 @@ public interface BenchLock {
 
   /** Releases, and returns when the library reports completion. */
   void release() throws Exception;
+
+  /**
+   * Waits until the store has applied the last release, if {@link #release} does not. Returns false
+   * if the lock is known to be held after that.
+   */
+  default boolean awaitRelease() {
+    return true;
+  }
 }

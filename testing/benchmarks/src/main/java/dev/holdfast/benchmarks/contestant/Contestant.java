@@ -1,5 +1,7 @@
 package dev.holdfast.benchmarks.contestant;
 
+import java.util.List;
+
 /** A lock library under test, connected to one server. */
 public interface Contestant extends AutoCloseable {
 
@@ -9,6 +11,11 @@ public interface Contestant extends AutoCloseable {
   /** Returns the read lock of a read-write lock. */
   default BenchLock readLock(String name) {
     throw new UnsupportedOperationException("This contestant has no read lock");
+  }
+
+  /** Returns a lock that acquires all the named locks. */
+  default BenchLock multiLock(List<String> names) {
+    throw new UnsupportedOperationException("This contestant has no multi-lock");
   }
 
   /** Creates a semaphore, of which each cycle acquires one permit. */

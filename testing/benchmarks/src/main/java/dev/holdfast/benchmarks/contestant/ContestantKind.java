@@ -2,7 +2,9 @@ package dev.holdfast.benchmarks.contestant;
 
 import dev.holdfast.benchmarks.BenchCase;
 import dev.holdfast.benchmarks.BenchStore;
+import dev.holdfast.benchmarks.Names;
 import dev.holdfast.benchmarks.Scenario;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.stream.Collectors;
 
@@ -34,7 +36,13 @@ public enum ContestantKind {
   CURATOR("curator", "Curator"),
 
   /** Holdfast, as a {@code java.util.concurrent.locks.Lock}. */
-  HOLDFAST("holdfast", "Holdfast"),
+  HOLDFAST("holdfast", "Holdfast's defaults"),
+
+  /** Holdfast with asynchronous release. */
+  HOLDFAST_ASYNC("holdfast-async", "Holdfast release=async"),
+
+  /** Holdfast with lock caching. */
+  HOLDFAST_CACHED("holdfast-cached", "Holdfast lockCache"),
 
   /** Holdfast, with strict FIFO order across all clients. */
   HOLDFAST_FAIR("holdfast-fair", "Holdfast fair()"),
@@ -47,6 +55,8 @@ public enum ContestantKind {
 
   /** Holdfast, through {@code acquire()} and {@code Lease.close()}. */
   HOLDFAST_LEASE("holdfast-lease", "Holdfast acquire(), close()");
+
+  private static final int CACHE_MILLIS = 500;
 
   private final String id;
   private final String title;
@@ -66,34 +76,61 @@ public enum ContestantKind {
     return title;
   }
 
-  /** Whether this contestant supports the case's store, primitive and contention. */
+  /** The address option that sets this contestant apart from Holdfast's defaults, or "". */
+  public String option() {
+    return switch (this) {
+      case HOLDFAST_ASYNC -> "release=async";
+      case HOLDFAST_CACHED -> "lockCache=" + CACHE_MILLIS + "ms";
+      default -> "";
+    };
+  }
+
+  /** How long this contestant keeps a lock in the store after its last release. */
+  public Duration cacheTime() {
+    return Duration.ofMillis(this == HOLDFAST_CACHED ? CACHE_MILLIS : 0);
+  }
+
+  /** Whether this contestant supports the case's store, primitive and names. */
   public boolean supports(BenchCase benchCase) {
     if (!(benchCase.scenario() instanceof Scenario.Cycles cycles)) {
       return this == HOLDFAST;
     }
-    if (cycles.primitive() != Primitive.LOCK) {
-      return this == HOLDFAST || this == REDISSON;
+    if (!supports(cycles.primitive())) {
+      return false;
     }
     return switch (this) {
-      case HOLDFAST, HOLDFAST_SESSIONS, HOLDFAST_LEASE -> true;
+      case HOLDFAST, HOLDFAST_ASYNC, HOLDFAST_LEASE -> true;
+      case HOLDFAST_CACHED ->
+          benchCase.store() != BenchStore.REDLOCK && benchCase.store() != BenchStore.MARIADB;
+      case HOLDFAST_SESSIONS -> cycles.names() == Names.OWN || cycles.names() == Names.ONE;
       case HOLDFAST_FAIR -> benchCase.store() != BenchStore.REDLOCK;
       case HOLDFAST_PLAIN ->
           benchCase.store() == BenchStore.REDIS || benchCase.store() == BenchStore.REDLOCK;
       case SPRING_JDBC, SHEDLOCK -> benchCase.store().isSql();
       case JETCD -> benchCase.store() == BenchStore.ETCD;
       case CURATOR -> benchCase.store() == BenchStore.ZOOKEEPER;
-      case RAW -> benchCase.store() == BenchStore.REDIS && !cycles.contended();
+      case RAW -> benchCase.store() == BenchStore.REDIS && !cycles.names().areShared();
       case REDISSON, REDISSON_FAIR, SPRING -> benchCase.store() == BenchStore.REDIS;
     };
   }
 
+  private boolean supports(Primitive primitive) {
+    boolean hasAll = this == HOLDFAST || this == REDISSON;
+    return switch (primitive) {
+      case LOCK -> true;
+      case READ_LOCK -> hasAll || this == HOLDFAST_ASYNC || this == HOLDFAST_CACHED;
+      case MULTI_LOCK -> hasAll || this == HOLDFAST_ASYNC;
+      case SEMAPHORE -> hasAll;
+    };
+  }
+
   /**
-   * The contestant whose JVMs are used to run this contestant. A fair lock reuses the JVMs of its
-   * non-fair variant, which have already compiled most of its code.
+   * The contestant whose JVMs are used to run this contestant. A fair lock or an option reuses the
+   * JVMs of the default, which have already compiled most of its code.
    */
   public ContestantKind jvmGroup() {
     return switch (this) {
-      case HOLDFAST_FAIR -> HOLDFAST;
+      case HOLDFAST_FAIR, HOLDFAST_ASYNC, HOLDFAST_CACHED -> HOLDFAST;
       case REDISSON_FAIR -> REDISSON;
       default -> this;
     };
@@ -115,6 +152,10 @@ public enum ContestantKind {
       case CURATOR -> new CuratorContestant(uri);
       case JETCD -> new JetcdContestant(uri);
       case HOLDFAST -> HoldfastContestant.nonFair(uri);
+      case HOLDFAST_ASYNC ->
+          HoldfastContestant.releasingAsynchronously(HoldfastContestant.withOption(uri, option()));
+      case HOLDFAST_CACHED ->
+          HoldfastContestant.nonFair(HoldfastContestant.withOption(uri, option()));
       case HOLDFAST_FAIR -> HoldfastContestant.fair(uri);
       case HOLDFAST_PLAIN -> HoldfastContestant.nonFair(plainFormatUriOfFirstNode(uri));
       case HOLDFAST_SESSIONS -> HoldfastContestant.clientPerLock(uri);

@@ -10,7 +10,7 @@ import java.util.concurrent.Callable;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** The benchmark adapter for Holdfast, with its default settings. */
+/** The benchmark adapter for Holdfast. */
 public final class HoldfastContestant implements Contestant {
 
   /**
@@ -22,6 +22,7 @@ public final class HoldfastContestant implements Contestant {
   private final String uri;
   private final boolean clientPerLock;
   private final Function<DistributedLock, BenchLock> adapter;
+  // Not modified while threads run, because only a shared client serves changing names.
   private final List<LockClient> clients = new ArrayList<>();
 
   private HoldfastContestant(
@@ -29,20 +30,30 @@ public final class HoldfastContestant implements Contestant {
     this.uri = address(uri);
     this.clientPerLock = clientPerLock;
     this.adapter = adapter;
+    if (!clientPerLock) {
+      clients.add(LockClient.connect(this.uri));
+    }
   }
 
   /** Adds the options that every benchmark client needs to a server's address. */
   public static String address(String uri) {
     // A restarted Redlock node is left out of the quorum until longestTtl has passed. These nodes
     // are new and have lost no locks.
-    return uri
-        + (uri.contains("?") ? "&" : "?")
-        + LONG_CONNECT_TIMEOUT
+    return withOption(uri, LONG_CONNECT_TIMEOUT)
         + (uri.startsWith("redlock") ? "&longestTtl=0s" : "");
+  }
+
+  static String withOption(String uri, String option) {
+    return uri + (uri.contains("?") ? "&" : "?") + option;
   }
 
   static Contestant nonFair(String uri) {
     return new HoldfastContestant(uri, false, JdkLockAdapter::new);
+  }
+
+  /** For an address with asynchronous release. */
+  static Contestant releasingAsynchronously(String uri) {
+    return new HoldfastContestant(uri, false, AsyncReleaseLock::new);
   }
 
   static Contestant fair(String uri) {
@@ -69,6 +80,12 @@ public final class HoldfastContestant implements Contestant {
   }
 
   @Override
+  public BenchLock multiLock(List<String> names) {
+    LockClient client = client();
+    return adapter.apply(client.multiLock(names.stream().map(client::lock).toList()));
+  }
+
+  @Override
   public BenchLock semaphore(String name, int permits) {
     DistributedSemaphore semaphore = client().semaphore(name);
     semaphore.trySetPermits(permits);
@@ -76,7 +93,7 @@ public final class HoldfastContestant implements Contestant {
   }
 
   private LockClient client() {
-    if (clientPerLock || clients.isEmpty()) {
+    if (clientPerLock) {
       clients.add(LockClient.connect(uri));
     }
     return clients.get(clients.size() - 1);
@@ -85,6 +102,27 @@ public final class HoldfastContestant implements Contestant {
   @Override
   public void close() {
     clients.forEach(LockClient::close);
+  }
+
+  /** A lock whose {@code unlock()} returns before the store has responded. */
+  private record AsyncReleaseLock(DistributedLock lock) implements BenchLock {
+
+    @Override
+    @SuppressWarnings("LockNotBeforeTry") // release() unlocks.
+    public void acquire() {
+      lock.lock();
+    }
+
+    @Override
+    public void release() {
+      lock.unlock();
+    }
+
+    /** A query waits for the client's releases of that lock, and then asks the store. */
+    @Override
+    public boolean awaitRelease() {
+      return !lock.isLocked();
+    }
   }
 
   /** A lock that is released by closing the handle returned by the acquire call. */

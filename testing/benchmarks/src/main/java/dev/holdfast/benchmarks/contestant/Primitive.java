@@ -1,10 +1,15 @@
 package dev.holdfast.benchmarks.contestant;
 
+import java.util.stream.IntStream;
+
 /** The kind of synchronizer that a cycle acquires and releases. */
 public enum Primitive {
   LOCK("lock"),
   READ_LOCK("read lock"),
-  SEMAPHORE("semaphore");
+  SEMAPHORE("semaphore"),
+  MULTI_LOCK("multi-lock of " + Primitive.MEMBERS);
+
+  private static final int MEMBERS = 5;
 
   /** More than one, so that no library can treat the semaphore as a mutex. */
   private static final int PERMITS = 10;
@@ -25,6 +30,8 @@ public enum Primitive {
       case LOCK -> contestant.lock(name);
       case READ_LOCK -> contestant.readLock(name);
       case SEMAPHORE -> contestant.semaphore(name, PERMITS);
+      case MULTI_LOCK ->
+          contestant.multiLock(IntStream.range(0, MEMBERS).mapToObj(i -> name + ":" + i).toList());
     };
   }
 }

@@ -1,5 +1,6 @@
 package dev.holdfast.benchmarks.contestant;
 
+import java.util.List;
 import java.util.function.BiFunction;
 import org.redisson.Redisson;
 import org.redisson.api.RLock;
@@ -36,6 +37,12 @@ final class RedissonContestant implements Contestant {
   @Override
   public BenchLock readLock(String name) {
     return new JdkLockAdapter(client.getReadWriteLock(name).readLock());
+  }
+
+  @Override
+  public BenchLock multiLock(List<String> names) {
+    return new JdkLockAdapter(
+        client.getMultiLock(names.stream().map(client::getLock).toArray(RLock[]::new)));
   }
 
   @Override

@@ -1,5 +1,6 @@
 package dev.holdfast.benchmarks.driver;
 
+import dev.holdfast.benchmarks.Names;
 import dev.holdfast.benchmarks.contestant.Contestant;
 import dev.holdfast.benchmarks.contestant.ContestantKind;
 import dev.holdfast.benchmarks.contestant.Primitive;
@@ -11,7 +12,6 @@ import java.io.InputStreamReader;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
-import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
@@ -22,8 +22,8 @@ import org.jspecify.annotations.Nullable;
  * followed by the result if there is one:
  *
  * <pre>
- * prepare CONTESTANT URI PRIMITIVE THREADS KEY HOLD PAUSE
- *                       connect unless connected, and set the {@link Workload}
+ * prepare CONTESTANT URI PRIMITIVE THREADS NAMES KEY HOLD PAUSE
+ *                       connect unless connected to URI, and set the {@link Workload}
  * run CONTESTANT START END HOLDS
  *                       acquire and release from START to END (monotonic times), and write
  *                       the times of each hold to the file HOLDS unless it is "-"; the
@@ -35,16 +35,18 @@ import org.jspecify.annotations.Nullable;
  * (end of input)        close and exit
  * </pre>
  *
- * <p>CONTESTANT is the lock implementation, and PRIMITIVE the kind of lock. KEY is the lock that
- * all threads share, or "-" for one each. HOLD and PAUSE are the nanoseconds before and after each
- * release.
+ * <p>CONTESTANT is the lock implementation, and PRIMITIVE the kind of lock. NAMES says how threads
+ * choose {@link Names}, and KEY is the name or prefix that they share. HOLD and PAUSE are the
+ * nanoseconds before and after each release.
  *
  * <p>On an error it replies {@code failed}, with the exception messages on the same line, and
  * exits. Nothing else is written to standard output.
  */
 public final class Driver {
 
-  private final Map<ContestantKind, Contestant> contestants = new EnumMap<>(ContestantKind.class);
+  /** By kind and address: a direct and a delayed client share the JVM's compiled code. */
+  private final Map<String, Contestant> contestants = new HashMap<>();
+
   private final Map<String, SliceRunner> runners = new HashMap<>();
   private @Nullable HoldingClient holdingClient;
 
@@ -106,13 +108,15 @@ public final class Driver {
 
   private SliceRunner prepare(String[] args) {
     return new SliceRunner(
-        contestants.computeIfAbsent(ContestantKind.of(args[1]), kind -> kind.connect(args[2])),
+        contestants.computeIfAbsent(
+            args[1] + " " + args[2], key -> ContestantKind.of(args[1]).connect(args[2])),
         new Workload(
             Primitive.valueOf(args[3]),
             Integer.parseInt(args[4]),
-            args[5],
-            Long.parseLong(args[6]),
-            Long.parseLong(args[7])));
+            Names.valueOf(args[5]),
+            args[6],
+            Long.parseLong(args[7]),
+            Long.parseLong(args[8])));
   }
 
   private static String runSlice(SliceRunner runner, String[] args) throws IOException {

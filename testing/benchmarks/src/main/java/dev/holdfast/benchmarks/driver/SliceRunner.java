@@ -36,12 +36,12 @@ final class SliceRunner {
   SliceRunner(Contestant contestant, Workload workload) {
     this.workload = workload;
     for (int thread = 0; thread < workload.threads(); thread++) {
-      locks.add(workload.primitive().open(contestant, workload.keyOf(thread)));
+      locks.add(workload.open(contestant, thread));
     }
   }
 
   Outcome run(boolean warmUp, long start, long end, boolean logHolds) {
-    Workload effective = warmUp ? workload.withoutDelays() : workload;
+    Workload effective = warmUp ? workload.withoutPauses() : workload;
     List<Worker> workers = new ArrayList<>();
     List<Thread> threads = new ArrayList<>();
     for (BenchLock lock : locks) {

@@ -46,6 +46,7 @@ final class Worker implements Runnable {
       pauseUntil(start);
       ThreadUsage before = ThreadUsage.ofCurrentThread();
       runCycles();
+      awaitLastRelease();
       ThreadUsage after = ThreadUsage.ofCurrentThread();
       cpuNanos = after.cpuNanos() - before.cpuNanos();
       allocatedBytes = after.allocatedBytes() - before.allocatedBytes();
@@ -82,6 +83,15 @@ final class Worker implements Runnable {
         begin = System.nanoTime();
       }
     } while (begin - end < 0);
+  }
+
+  /** Counts an asynchronous release towards this slice, and keeps it out of the next one. */
+  private void awaitLastRelease() {
+    long begin = System.nanoTime();
+    if (!lock.awaitRelease() && !workload.names().areShared()) {
+      throw new IllegalStateException("A lock is still held after its release");
+    }
+    lastCycleEndNanos += System.nanoTime() - begin;
   }
 
   private static void pauseUntil(long time) {

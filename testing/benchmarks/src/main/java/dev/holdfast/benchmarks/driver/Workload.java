@@ -1,18 +1,25 @@
 package dev.holdfast.benchmarks.driver;
 
+import dev.holdfast.benchmarks.Names;
+import dev.holdfast.benchmarks.contestant.BenchLock;
+import dev.holdfast.benchmarks.contestant.Contestant;
 import dev.holdfast.benchmarks.contestant.Primitive;
+import java.util.SplittableRandom;
 import java.util.UUID;
+import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * The workload of one process.
  *
  * @param primitive the primitive that its threads acquire
  * @param threads the number of threads
- * @param key the key that all threads share, or {@code -} for one key per thread
+ * @param names how they choose names
+ * @param key the name that all threads share, or the prefix of those names
  * @param holdNanos how long each lock is held; may be 0
  * @param pauseNanos the pause after each release; may be 0
  */
-record Workload(Primitive primitive, int threads, String key, long holdNanos, long pauseNanos) {
+record Workload(
+    Primitive primitive, int threads, Names names, String key, long holdNanos, long pauseNanos) {
 
   Workload {
     if (threads < 1) {
@@ -21,11 +28,23 @@ record Workload(Primitive primitive, int threads, String key, long holdNanos, lo
   }
 
   /** The same workload without holding or pausing, for the highest cycle rate. */
-  Workload withoutDelays() {
-    return new Workload(primitive, threads, key, 0, 0);
+  Workload withoutPauses() {
+    return new Workload(primitive, threads, names, key, 0, 0);
   }
 
-  String keyOf(int thread) {
-    return key.equals("-") ? "own:" + UUID.randomUUID() + ":" + thread : key;
+  /** Returns what one thread acquires and releases. */
+  BenchLock open(Contestant contestant, int thread) {
+    String own = "own:" + UUID.randomUUID() + ":" + thread;
+    AtomicLong cycle = new AtomicLong();
+    SplittableRandom random = new SplittableRandom(thread);
+    return switch (names) {
+      case OWN -> primitive.open(contestant, own);
+      case ONE -> primitive.open(contestant, key);
+      case NEW ->
+          new ChangingLock(() -> primitive.open(contestant, own + ":" + cycle.incrementAndGet()));
+      case FEW ->
+          new ChangingLock(
+              () -> primitive.open(contestant, key + ":" + random.nextInt(Names.FEW_COUNT)));
+    };
   }
 }

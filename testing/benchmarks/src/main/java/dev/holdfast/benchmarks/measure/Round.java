@@ -6,9 +6,10 @@ package dev.holdfast.benchmarks.measure;
  *
  * @param clients the combined result of its processes
  * @param server the server's resource usage during that time
+ * @param proxy the work of the proxy that adds a network delay
  * @param handoffs the handoffs between processes; empty in cases with one process
  */
-public record Round(SliceResult clients, ServerUsage server, Handoffs handoffs) {
+public record Round(SliceResult clients, ServerUsage server, ProxyUsage proxy, Handoffs handoffs) {
 
   /** How often per second the lock moved to another process. */
   public double handoffsPerSecond() {
@@ -31,6 +32,9 @@ public record Round(SliceResult clients, ServerUsage server, Handoffs handoffs) 
     all.add(handoffs);
     all.add(other.handoffs);
     return new Round(
-        clients.plus(other.clients, /* sameSlice= */ false), server.plus(other.server), all);
+        clients.plus(other.clients, /* sameSlice= */ false),
+        server.plus(other.server),
+        proxy.plus(other.proxy),
+        all);
   }
 }

@@ -89,7 +89,12 @@ public final class CaseReport {
 
   private Table cycleTable() {
     Table table = new Table();
-    table.add(HEADER);
+    boolean delayed = succeeded().stream().anyMatch(result -> result.total().proxy().chunks() > 0);
+    List<String> header = new ArrayList<>(HEADER);
+    if (delayed) {
+      header.addAll(List.of("delay", "proxy us"));
+    }
+    table.add(header);
     for (ContestantResult result : succeeded()) {
       Round total = result.total();
       double sent =
@@ -105,6 +110,10 @@ public final class CaseReport {
       row.add(Numbers.format(sent));
       row.add(Numbers.format(total.clientMicrosPerCycle()));
       row.add(Numbers.formatInteger(total.clients().jitShare() * 100));
+      if (delayed) {
+        row.add(Numbers.micros(total.proxy().roundTripNanos()));
+        row.add(Numbers.micros((double) total.proxy().cpuNanos() / total.clients().cycles()));
+      }
       table.add(row);
     }
     return table;

@@ -3,6 +3,8 @@ package dev.holdfast.benchmarks.report;
 import com.zaxxer.hikari.HikariDataSource;
 import dev.holdfast.LockClient;
 import dev.holdfast.benchmarks.Settings;
+import dev.holdfast.benchmarks.measure.Histograms;
+import dev.holdfast.benchmarks.network.RoundTrip;
 import dev.holdfast.benchmarks.run.Testbed;
 import io.etcd.jetcd.Client;
 import io.lettuce.core.RedisClient;
@@ -12,6 +14,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.DriverManager;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.time.ZoneOffset;
 import java.time.ZonedDateTime;
 import java.time.format.DateTimeFormatter;
@@ -43,7 +46,8 @@ public final class Environment {
    * Returns the header's lines.
    *
    * @param command the command line of this run
-   * @throws IOException if a server executable cannot be run to query its version
+   * @throws IOException if a server executable cannot be run to query its version, or the proxy
+   *     fails
    */
   public static List<String> lines(String command, Settings settings) throws IOException {
     List<String> lines = new ArrayList<>();
@@ -88,9 +92,27 @@ public final class Environment {
             .map(time -> "for " + time.toMillis() + " ms")
             .orElse("until the JIT is idle");
     lines.add(
-        "turns     %d of %d ms for each, after warming up %s"
-            .formatted(settings.rounds(), settings.slice().toMillis(), warmUp));
+        "turns     %d of %d ms for each (%d ms for one thread with a delay), after warming up %s"
+            .formatted(
+                settings.rounds(),
+                settings.slice().toMillis(),
+                settings.networkBoundSlice().toMillis(),
+                warmUp));
+    for (Duration delay : settings.cases().stream().map(settings::delayOf).distinct().toList()) {
+      if (!delay.isZero()) {
+        lines.add("delay     " + describe(delay, RoundTrip.measure(delay)));
+      }
+    }
     return lines;
+  }
+
+  private static String describe(Duration delay, RoundTrip measured) {
+    return "%s: a one-byte round trip takes %s us through the proxy (p99 %s), and %s us without it"
+        .formatted(
+            Numbers.exactMillis(delay),
+            Numbers.micros(Histograms.percentileNanos(measured.delayed(), 50)),
+            Numbers.micros(Histograms.percentileNanos(measured.delayed(), 99)),
+            Numbers.micros(Histograms.percentileNanos(measured.direct(), 50)));
   }
 
   private static String cpuModel() {

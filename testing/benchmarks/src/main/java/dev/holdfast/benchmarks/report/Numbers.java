@@ -32,6 +32,10 @@ final class Numbers {
     return time.toNanos() / 1e9;
   }
 
+  static String exactMillis(Duration time) {
+    return formatExact(time.toNanos() / 1e6) + " ms";
+  }
+
   static String micros(double nanos) {
     return format(nanos / 1_000);
   }

@@ -1,20 +1,23 @@
 package dev.holdfast.benchmarks.report;
 
 import java.util.List;
+import java.util.Map;
+import java.util.SortedMap;
 
 /**
  * Draws each ratio of Holdfast's throughput to another library's (the peer's) as a bar that starts
- * at 1 on a logarithmic axis. The chart has its own background, because an embedded image cannot
- * detect whether the page around it is light or dark.
+ * at 1 on a logarithmic axis, which all sections share. The chart has its own background, because
+ * an embedded image cannot detect whether the page around it is light or dark.
  */
 final class RatioChart {
 
-  private static final int WIDTH = 880;
+  private static final int WIDTH = 920;
   private static final int MARGIN = 16;
-  private static final int PEER_LEFT = 280;
-  private static final int PLOT_LEFT = 430;
+  private static final int PEER_LEFT = 320;
+  private static final int PLOT_LEFT = 470;
   private static final int PLOT_WIDTH = 375;
-  private static final int PLOT_TOP = 84;
+  private static final int PLOT_TOP = 56;
+  private static final int HEADING_HEIGHT = 44;
   private static final int ROW_HEIGHT = 22;
   private static final String TEXT_COLOR = "#1f2328";
   private static final String GRID_COLOR = "#d8dee4";
@@ -22,19 +25,22 @@ final class RatioChart {
   private static final String SLOWER_COLOR = "#f0883e";
   private static final String TITLE = "Holdfast's throughput, relative to each peer";
 
-  private final List<Ratio> ratios;
+  private final SortedMap<Section, List<Ratio>> sections;
+  private final int rows;
   private final double lowest;
   private final double highest;
 
-  RatioChart(List<Ratio> ratios) {
-    this.ratios = List.copyOf(ratios);
-    lowest = ratios.stream().mapToDouble(ratio -> ratio.spread().lowest()).reduce(0.5, Math::min);
-    highest = ratios.stream().mapToDouble(ratio -> ratio.spread().highest()).reduce(10, Math::max);
+  RatioChart(SortedMap<Section, List<Ratio>> sections) {
+    this.sections = sections;
+    List<Spread> spreads =
+        sections.values().stream().flatMap(List::stream).map(Ratio::spread).toList();
+    rows = spreads.size();
+    lowest = spreads.stream().mapToDouble(Spread::lowest).reduce(0.5, Math::min);
+    highest = spreads.stream().mapToDouble(Spread::highest).reduce(10, Math::max);
   }
 
   String svg() {
-    int plotHeight = ratios.size() * ROW_HEIGHT;
-    int height = PLOT_TOP + plotHeight + MARGIN;
+    int height = PLOT_TOP + sections.size() * HEADING_HEIGHT + rows * ROW_HEIGHT + MARGIN;
     StringBuilder svg = new StringBuilder();
     svg.append(
         """
@@ -51,22 +57,34 @@ final class RatioChart {
             48,
             "start",
             "Median and range of the rounds, log scale. Left of 1, the peer is faster."));
-    for (double tick : new double[] {0.1, 0.5, 1, 2, 5, 10, 30, 100, 1_000, 10_000}) {
-      if (tick >= lowest && tick <= highest) {
-        svg.append(box(x(tick), PLOT_TOP, 1, plotHeight, tick == 1 ? TEXT_COLOR : GRID_COLOR));
-        svg.append(text(x(tick), PLOT_TOP - 8, "middle", Numbers.formatExact(tick)));
-      }
-    }
-    for (int row = 0; row < ratios.size(); row++) {
-      drawRow(svg, row);
+    int top = PLOT_TOP;
+    for (Map.Entry<Section, List<Ratio>> section : sections.entrySet()) {
+      top += HEADING_HEIGHT;
+      drawSection(svg, section.getKey(), section.getValue(), top);
+      top += section.getValue().size() * ROW_HEIGHT;
     }
     return svg.append("</svg>\n").toString();
   }
 
-  private void drawRow(StringBuilder svg, int row) {
+  private void drawSection(StringBuilder svg, Section section, List<Ratio> ratios, int top) {
+    svg.append(
+        "<text x='%s' y='%s' font-weight='bold'>%s</text>\n"
+            .formatted(MARGIN, top - 8, section.title()));
+    for (double tick : new double[] {0.1, 0.5, 1, 2, 5, 10, 30, 100, 1_000, 10_000}) {
+      if (tick >= lowest && tick <= highest) {
+        svg.append(
+            box(x(tick), top, 1, ratios.size() * ROW_HEIGHT, tick == 1 ? TEXT_COLOR : GRID_COLOR));
+        svg.append(text(x(tick), top - 8, "middle", Numbers.formatExact(tick)));
+      }
+    }
+    for (int row = 0; row < ratios.size(); row++) {
+      drawRow(svg, ratios, row, top + row * ROW_HEIGHT);
+    }
+  }
+
+  private void drawRow(StringBuilder svg, List<Ratio> ratios, int row, int top) {
     Ratio ratio = ratios.get(row);
     Spread spread = ratio.spread();
-    int top = PLOT_TOP + row * ROW_HEIGHT;
     int baseline = top + 16;
     if (row == 0 || !ratios.get(row - 1).title().equals(ratio.title())) {
       svg.append(box(MARGIN, top, WIDTH - 2 * MARGIN, 1, GRID_COLOR));

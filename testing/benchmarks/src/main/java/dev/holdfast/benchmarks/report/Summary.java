@@ -16,6 +16,8 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.stream.DoubleStream;
 import java.util.stream.Stream;
 import org.HdrHistogram.Histogram;
@@ -44,9 +46,8 @@ public final class Summary {
   }
 
   private final Duration recoveryTtl;
-  private final List<Ratio> ratios = new ArrayList<>();
-  private final List<String> peerRows = new ArrayList<>();
-  private final List<Figure> manyLocks = new ArrayList<>();
+  private final SortedMap<Section, List<Ratio>> ratios = new TreeMap<>();
+  private final SortedMap<Section, List<String>> peerRows = new TreeMap<>();
   private final Map<BenchStore, Map<Column, String>> stores = new EnumMap<>(BenchStore.class);
 
   public Summary(Duration recoveryTtl) {
@@ -55,23 +56,38 @@ public final class Summary {
 
   /**
    * Adds the results of a case. A comparison without results is still listed, as "not measured".
+   *
+   * @param delay the time that was added to each round trip
    */
-  public void addCycles(BenchCase benchCase, List<ContestantResult> results) {
+  public void addCycles(BenchCase benchCase, Duration delay, List<ContestantResult> results) {
     for (Comparison comparison : benchCase.comparisons()) {
       Optional<Ratio> ratio = Ratio.of(benchCase, comparison, results);
-      ratio.ifPresent(ratios::add);
-      peerRows.add(
-          ratio
-              .map(Summary::peerRow)
-              .orElse(
-                  row(
-                      comparison.title(benchCase),
-                      "",
-                      comparison.peer().title(),
-                      "",
-                      MISSING,
-                      "")));
+      Section section = new Section(comparison.holdfast().option(), delay);
+      ratio.ifPresent(
+          found -> ratios.computeIfAbsent(section, key -> new ArrayList<>()).add(found));
+      rowsOf(section)
+          .add(
+              ratio
+                  .map(Summary::peerRow)
+                  .orElse(
+                      row(
+                          comparison.title(benchCase),
+                          "",
+                          comparison.peer().title(),
+                          "",
+                          MISSING,
+                          "")));
     }
+    if (delay.isZero()) {
+      addStoreFigure(benchCase, results);
+    }
+  }
+
+  private List<String> rowsOf(Section section) {
+    return peerRows.computeIfAbsent(section, key -> new ArrayList<>());
+  }
+
+  private void addStoreFigure(BenchCase benchCase, List<ContestantResult> results) {
     Stream<Round> holdfastRounds =
         ContestantResult.validRounds(ContestantKind.HOLDFAST, results).stream();
     if (benchCase.scenario().equals(Scenario.Cycles.keyPerThread(1))) {
@@ -121,23 +137,27 @@ public final class Summary {
                     + " after "
                     + seconds(result.timeToKeyCount()),
                 Numbers.verdict(0, result.keysLeft() == 0)));
-    manyLocks.addAll(figures);
+    for (Figure figure : figures) {
+      rowsOf(new Section("", Duration.ZERO))
+          .add(row("Redis: " + figure.title(), figure.value(), "", "", "", figure.verdict()));
+    }
     return figures.stream().map(Figure::line).toList();
   }
 
   /**
-   * Returns two Markdown tables, separated by an empty line: the comparison with peers, and the
-   * comparison of stores.
+   * Returns Markdown tables with headings: a comparison with peers for each option and delay, and
+   * the comparison of stores.
    */
   public List<String> markdown() {
-    List<String> lines =
-        new ArrayList<>(header("case", "Holdfast", "peer", "peer's rate", "ratio", "target"));
-    lines.addAll(peerRows);
-    manyLocks.forEach(
-        figure ->
-            lines.add(
-                row("Redis: " + figure.title(), figure.value(), "", "", "", figure.verdict())));
-    lines.add("");
+    List<String> lines = new ArrayList<>();
+    peerRows.forEach(
+        (section, rows) -> {
+          lines.addAll(List.of("### " + section.title(), ""));
+          lines.addAll(header("case", "Holdfast", "peer", "peer's rate", "ratio", "target"));
+          lines.addAll(rows);
+          lines.add("");
+        });
+    lines.addAll(List.of("### Stores, with defaults and no network delay", ""));
     lines.addAll(
         header("store", "acquire, µs", "handoff, µs", "cycles/s, 64 threads", recoveryTitle()));
     stores.forEach(

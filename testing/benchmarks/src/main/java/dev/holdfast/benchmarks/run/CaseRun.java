@@ -64,6 +64,7 @@ public final class CaseRun {
    */
   public List<ContestantResult> run() throws IOException, InterruptedException {
     List<ContestantKind> kinds = settings.contestantsOf(benchCase);
+    Duration slice = settings.sliceOf(benchCase);
 
     for (ContestantKind kind : kinds) {
       ContestantRun run = new ContestantRun(kind, benchCase, cycles, testbed);
@@ -80,10 +81,9 @@ public final class CaseRun {
           run ->
               rounds
                   .computeIfAbsent(run.kind(), kind -> new ArrayList<>())
-                  .add(run.runSlice(settings.slice())));
+                  .add(run.runSlice(slice)));
     }
-    Duration countPeriod =
-        settings.slice().compareTo(COUNT_PERIOD_MAX) < 0 ? settings.slice() : COUNT_PERIOD_MAX;
+    Duration countPeriod = slice.compareTo(COUNT_PERIOD_MAX) < 0 ? slice : COUNT_PERIOD_MAX;
     forEachActive(
         runs, run -> commandsPerCycle.put(run.kind(), run.countCommandsPerCycle(countPeriod)));
 

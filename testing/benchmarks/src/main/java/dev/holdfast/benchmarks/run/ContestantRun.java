@@ -5,9 +5,11 @@ import dev.holdfast.benchmarks.Scenario;
 import dev.holdfast.benchmarks.contestant.ContestantKind;
 import dev.holdfast.benchmarks.measure.Handoffs;
 import dev.holdfast.benchmarks.measure.HoldLog;
+import dev.holdfast.benchmarks.measure.ProxyUsage;
 import dev.holdfast.benchmarks.measure.Round;
 import dev.holdfast.benchmarks.measure.ServerUsage;
 import dev.holdfast.benchmarks.measure.SliceResult;
+import dev.holdfast.benchmarks.network.DelayProxy;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -20,6 +22,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Drives the processes of one contestant (lock implementation) in one benchmark case. They acquire
@@ -34,7 +37,9 @@ final class ContestantRun {
   private static final Duration DRAIN_WAIT_MAX = Duration.ofSeconds(45);
 
   private static final Duration START_DELAY = Duration.ofMillis(30);
-  private static final String KEY_PER_THREAD = "-";
+
+  /** Allows for the timer and the round trip that release a cached lock. */
+  private static final Duration CACHE_RELEASE_MARGIN = Duration.ofMillis(20);
 
   private static final Duration WARM_UP_STEP = Duration.ofSeconds(1);
   private static final int NEW_JVM_STEPS_MAX = 40;
@@ -47,15 +52,20 @@ final class ContestantRun {
   private final Scenario.Cycles cycles;
   private final Path folder;
   private final BenchServer server;
+  private final Duration delay;
+  private final @Nullable DelayProxy proxy;
   private final boolean jvmsReused;
   private final List<DriverProcess> drivers;
 
-  ContestantRun(ContestantKind kind, BenchCase benchCase, Scenario.Cycles cycles, Testbed testbed) {
+  ContestantRun(ContestantKind kind, BenchCase benchCase, Scenario.Cycles cycles, Testbed testbed)
+      throws IOException {
     this.kind = kind;
     this.benchCase = benchCase;
     this.cycles = cycles;
     this.folder = testbed.folder();
     this.server = testbed.server(benchCase.store());
+    this.delay = testbed.settings().delayOf(benchCase);
+    this.proxy = delay.isZero() ? null : testbed.proxy();
     this.jvmsReused = testbed.hasDrivers(kind, cycles);
     this.drivers = testbed.drivers(kind, cycles);
   }
@@ -66,12 +76,22 @@ final class ContestantRun {
 
   /** Connects the processes, and sets their workload for this case. */
   void prepare() throws InterruptedException {
-    String key = cycles.contended() ? benchCase + ":" + kind : KEY_PER_THREAD;
+    setDelay(Duration.ZERO);
+    String uri = proxy == null ? server.uri() : proxy.route(server.uri());
+    String key = benchCase + ":" + kind;
     long hold = TimeUnit.MILLISECONDS.toNanos(cycles.holdMillis());
     long pause = TimeUnit.MILLISECONDS.toNanos(cycles.pauseMillis());
     for (DriverProcess driver : drivers) {
       driver.send(
-          "prepare", kind, server.uri(), cycles.primitive(), cycles.threads(), key, hold, pause);
+          "prepare",
+          kind,
+          uri,
+          cycles.primitive(),
+          cycles.threads(),
+          cycles.names(),
+          key,
+          hold,
+          pause);
     }
     for (DriverProcess driver : drivers) {
       driver.await();
@@ -79,8 +99,9 @@ final class ContestantRun {
   }
 
   /**
-   * Runs cycles without holding or pausing, for the given time or else until the JIT compilers are
-   * idle. It runs in steps because the start and end of a slice also trigger compilation.
+   * Runs cycles without holding, pausing or network delay, for the given time or else until the JIT
+   * compilers are idle. It runs in steps because the start and end of a slice also trigger
+   * compilation.
    *
    * @return the result of each step
    */
@@ -89,6 +110,7 @@ final class ContestantRun {
     Duration remaining =
         fixedDuration.orElse(
             WARM_UP_STEP.multipliedBy(jvmsReused ? REUSED_JVM_STEPS_MAX : NEW_JVM_STEPS_MAX));
+    setDelay(Duration.ZERO);
     List<SliceResult> steps = new ArrayList<>();
     int idleSteps = 0;
     while (remaining.toNanos() > 0 && (fixedDuration.isPresent() || idleSteps < IDLE_STEPS)) {
@@ -98,6 +120,7 @@ final class ContestantRun {
       idleSteps = step.jitShare() < IDLE_JIT_SHARE ? idleSteps + 1 : 0;
       remaining = remaining.minusNanos(step.elapsedNanos());
     }
+    awaitCacheExpiry();
     return steps;
   }
 
@@ -105,11 +128,32 @@ final class ContestantRun {
    * Runs all processes concurrently for one slice, and sums their results and the server's usage.
    */
   Round runSlice(Duration length) throws IOException, InterruptedException {
-    return runSlice("run", length);
+    setDelay(delay);
+    Round round = runSlice("run", length);
+    awaitCacheExpiry();
+    return round;
+  }
+
+  private void setDelay(Duration roundTrip) {
+    if (proxy != null) {
+      proxy.setDelay(roundTrip);
+    }
+  }
+
+  private ProxyUsage proxyUsage() {
+    return proxy == null ? ProxyUsage.NONE : proxy.usage();
+  }
+
+  /** Keeps the releases of cached locks out of the next slice, which starts with an empty cache. */
+  private void awaitCacheExpiry() throws InterruptedException {
+    if (!kind.cacheTime().isZero()) {
+      Thread.sleep(kind.cacheTime().plus(delay).plus(CACHE_RELEASE_MARGIN).toMillis());
+    }
   }
 
   private Round runSlice(String command, Duration length) throws IOException, InterruptedException {
     ServerUsage before = server.usage();
+    ProxyUsage proxyBefore = proxyUsage();
     long start = System.nanoTime() + START_DELAY.toNanos();
     long end = start + length.toNanos();
     for (int jvm = 0; jvm < drivers.size(); jvm++) {
@@ -124,7 +168,7 @@ final class ContestantRun {
     }
     Objects.requireNonNull(sum, "no processes");
     ServerUsage usage = server.usage().since(before);
-    return new Round(sum, usage, handoffs());
+    return new Round(sum, usage, proxyUsage().since(proxyBefore), handoffs());
   }
 
   private Handoffs handoffs() throws IOException {

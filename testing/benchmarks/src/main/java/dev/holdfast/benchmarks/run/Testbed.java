@@ -4,6 +4,8 @@ import dev.holdfast.benchmarks.BenchStore;
 import dev.holdfast.benchmarks.Scenario;
 import dev.holdfast.benchmarks.Settings;
 import dev.holdfast.benchmarks.contestant.ContestantKind;
+import dev.holdfast.benchmarks.network.DelayProxy;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -41,6 +43,7 @@ public final class Testbed implements AutoCloseable {
   private final Map<Pool, List<DriverProcess>> pools = new HashMap<>();
   private @Nullable BenchStore store;
   private @Nullable BenchServer server;
+  private @Nullable DelayProxy proxy;
   private int startedCount;
 
   /** Creates an empty testbed, which writes logs and temporary files to the folder. */
@@ -65,6 +68,14 @@ public final class Testbed implements AutoCloseable {
       store = requested;
     }
     return server;
+  }
+
+  /** Returns the proxy for the current server, which lasts as long as its clients. */
+  DelayProxy proxy() throws IOException {
+    if (proxy == null) {
+      proxy = new DelayProxy();
+    }
+    return proxy;
   }
 
   /** Starts the store's server if needed, and returns its version unless the header has it. */
@@ -114,6 +125,10 @@ public final class Testbed implements AutoCloseable {
     pools.clear();
     drivers.forEach(DriverProcess::closeInput);
     drivers.forEach(DriverProcess::close);
+    if (proxy != null) {
+      proxy.close();
+      proxy = null;
+    }
     BenchServer running = server;
     server = null;
     if (running != null) {

@@ -8,6 +8,7 @@ import dev.holdfast.benchmarks.measure.CommandStats;
 import dev.holdfast.benchmarks.measure.Handoffs;
 import dev.holdfast.benchmarks.measure.Histograms;
 import dev.holdfast.benchmarks.measure.ProcessUsage;
+import dev.holdfast.benchmarks.measure.ProxyUsage;
 import dev.holdfast.benchmarks.measure.Round;
 import dev.holdfast.benchmarks.measure.ServerUsage;
 import dev.holdfast.benchmarks.measure.SliceResult;
@@ -71,6 +72,17 @@ class CaseReportTest {
         .anyMatch(line -> line.matches(" +worker +4\\.00"));
   }
 
+  @Test
+  void delayedCase_showsTheAddedRoundTripAndTheProxysCpuTime() {
+    Round direct = round(1_000, 10);
+    ProxyUsage proxy = new ProxyUsage(30_000_000, 4_000, 4_000 * 520_000L);
+    Round delayed = new Round(direct.clients(), direct.server(), proxy, direct.handoffs());
+
+    assertThat(report(result(ContestantKind.RAW, delayed, delayed)))
+        .anyMatch(line -> line.matches(".* delay +proxy us"))
+        .anyMatch(line -> line.matches("raw .* 1,040 +30\\.0"));
+  }
+
   private static List<String> report(ContestantResult... results) {
     return new CaseReport(BenchCase.OWN_KEY_1, List.of(results)).lines(/* details= */ false);
   }
@@ -91,6 +103,6 @@ class CaseReportTest {
         new ServerUsage(
             serverMicrosPerCycle * cyclesPerSecond,
             Map.of("evalsha", new CommandStats(2 * cyclesPerSecond, 6 * cyclesPerSecond)));
-    return new Round(clients, server, new Handoffs());
+    return new Round(clients, server, ProxyUsage.NONE, new Handoffs());
   }
 }

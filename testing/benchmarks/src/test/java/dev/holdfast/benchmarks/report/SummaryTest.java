@@ -8,6 +8,7 @@ import dev.holdfast.benchmarks.BenchCase;
 import dev.holdfast.benchmarks.contestant.ContestantKind;
 import dev.holdfast.benchmarks.measure.HoldLog;
 import dev.holdfast.benchmarks.measure.Round;
+import dev.holdfast.benchmarks.run.ContestantResult;
 import dev.holdfast.benchmarks.run.ManyLocksRun;
 import java.time.Duration;
 import java.util.List;
@@ -22,6 +23,7 @@ class SummaryTest {
   void tables_showMediansRangesAndMissingMeasurements() {
     summary.addCycles(
         BenchCase.OWN_KEY_64,
+        Duration.ZERO,
         List.of(
             result(ContestantKind.RAW, round(1_000, 1), round(2_000, 1)),
             result(ContestantKind.HOLDFAST, round(500, 1), round(1_400, 1))));
@@ -36,6 +38,43 @@ class SummaryTest {
   }
 
   @Test
+  void optionsAndDelays_haveTablesAndChartSectionsOfTheirOwn() {
+    List<ContestantResult> results =
+        List.of(
+            result(ContestantKind.CURATOR, round(100, 1)),
+            result(ContestantKind.HOLDFAST, round(200, 1)),
+            result(ContestantKind.HOLDFAST_CACHED, round(900, 1)));
+
+    summary.addCycles(BenchCase.ZOOKEEPER_OWN_KEY_64, Duration.ZERO, results);
+    summary.addCycles(BenchCase.ZOOKEEPER_DELAYED_OWN_KEY_1, Duration.ofMillis(1), results);
+
+    assertThat(summary.markdown())
+        .filteredOn(line -> line.startsWith("###") || line.contains("Curator"))
+        .map(line -> line.replaceFirst("/s .*", ""))
+        .containsExactly(
+            "### Defaults, 1 ms added per round trip",
+            "| ZooKeeper: own lock, 1 thread | 200",
+            "### Defaults, no network delay",
+            "| ZooKeeper: own lock, 64 threads | 200",
+            "### With lockCache=500ms, 1 ms added per round trip",
+            "| ZooKeeper: own lock, 1 thread | 900",
+            "### Stores, with defaults and no network delay");
+    assertThat(summary.chart())
+        .containsSubsequence(
+            "Defaults, 1 ms", "2.00×", "Defaults, no", "2.00×", "With lockCache", "9.00×");
+  }
+
+  @Test
+  void caseRunWithADelay_isLeftOutOfTheStoreTable() {
+    summary.addCycles(
+        BenchCase.OWN_KEY_64,
+        Duration.ofMillis(1),
+        List.of(result(ContestantKind.HOLDFAST, round(500, 1))));
+
+    assertThat(summary.markdown()).noneMatch(line -> line.startsWith("| Redis |"));
+  }
+
+  @Test
   void resultThatViolatesMutualExclusion_isNotPublished() {
     HoldLog holds = new HoldLog();
     holds.add(1, 5, 6);
@@ -44,6 +83,7 @@ class SummaryTest {
 
     summary.addCycles(
         BenchCase.ETCD_HANDOFF,
+        Duration.ZERO,
         List.of(
             result(ContestantKind.JETCD, round(100, 1)),
             result(ContestantKind.HOLDFAST, overlapping)));
@@ -57,6 +97,7 @@ class SummaryTest {
   void handoffRatio_countsOnlyChangesOfTheOwningProcess() {
     summary.addCycles(
         BenchCase.POSTGRESQL_HANDOFF,
+        Duration.ZERO,
         List.of(
             result(ContestantKind.SHEDLOCK, roundWithOwners(0, 0, 0, 1, 1, 1, 0, 0)),
             result(ContestantKind.HOLDFAST, roundWithOwners(0, 1, 0, 1))));

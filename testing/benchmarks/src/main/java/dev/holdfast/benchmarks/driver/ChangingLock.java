@@ -1,0 +1,41 @@
+package dev.holdfast.benchmarks.driver;
+
+import dev.holdfast.benchmarks.contestant.BenchLock;
+import java.util.Objects;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Gets a lock by name in each cycle, as an application that locks records does. Getting it counts
+ * towards the acquire time. Used by one thread at a time.
+ */
+final class ChangingLock implements BenchLock {
+
+  private final Supplier<BenchLock> next;
+  private @Nullable BenchLock current;
+
+  ChangingLock(Supplier<BenchLock> next) {
+    this.next = next;
+  }
+
+  @Override
+  public void acquire() throws Exception {
+    current = next.get();
+    current.acquire();
+  }
+
+  @Override
+  public void release() throws Exception {
+    current().release();
+  }
+
+  /** Earlier releases are complete too: the cases run on Redis, which serves a client in order. */
+  @Override
+  public boolean awaitRelease() {
+    return current().awaitRelease();
+  }
+
+  private BenchLock current() {
+    return Objects.requireNonNull(current, "not acquired");
+  }
+}

@@ -1,0 +1,30 @@
+package dev.holdfast.benchmarks.measure;
+
+/**
+ * The work of the proxy that adds a network delay.
+ *
+ * @param cpuNanos the CPU time of its threads
+ * @param chunks how many pieces of data it forwarded, in both directions
+ * @param heldNanos the total time for which it held them
+ */
+public record ProxyUsage(long cpuNanos, long chunks, long heldNanos) {
+
+  /** The usage in a case without a proxy. */
+  public static final ProxyUsage NONE = new ProxyUsage(0, 0, 0);
+
+  /** The mean time added to a round trip. It exceeds the setting when the CPUs are busy. */
+  public double roundTripNanos() {
+    return chunks == 0 ? 0 : 2.0 * heldNanos / chunks;
+  }
+
+  ProxyUsage plus(ProxyUsage other) {
+    return new ProxyUsage(
+        cpuNanos + other.cpuNanos, chunks + other.chunks, heldNanos + other.heldNanos);
+  }
+
+  /** Returns the usage since an earlier sample of the same proxy. */
+  public ProxyUsage since(ProxyUsage earlier) {
+    return new ProxyUsage(
+        cpuNanos - earlier.cpuNanos, chunks - earlier.chunks, heldNanos - earlier.heldNanos);
+  }
+}

@@ -1,0 +1,184 @@
+package dev.holdfast.benchmarks.network;
+
+import dev.holdfast.benchmarks.measure.ProxyUsage;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.lang.management.ManagementFactory;
+import java.lang.management.ThreadMXBean;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.StandardSocketOptions;
+import java.nio.ByteBuffer;
+import java.nio.channels.Channel;
+import java.nio.channels.SelectionKey;
+import java.nio.channels.Selector;
+import java.nio.channels.ServerSocketChannel;
+import java.nio.channels.SocketChannel;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A TCP proxy for servers on the loopback address that adds a delay to each round trip, half in
+ * each direction. Data is delayed from its own arrival, so pipelined requests stay pipelined.
+ *
+ * <p>The test fixtures' {@code TcpProxy} has four threads per connection, which would take CPU time
+ * from clients with many connections. Here one thread reads all sockets, and a {@link DelayLine}
+ * writes them. The methods are for one controlling thread.
+ */
+public final class DelayProxy implements AutoCloseable {
+
+  static final InetAddress LOOPBACK = InetAddress.getLoopbackAddress();
+
+  private static final String HOST = "127.0.0.1";
+  private static final Pattern ENDPOINT = Pattern.compile(Pattern.quote(HOST) + ":([0-9]+)");
+  private static final int CHUNK_BYTES_MAX = 16 * 1024;
+  private static final int BACKLOG = 512;
+  private static final Duration EXIT_WAIT_MAX = Duration.ofSeconds(10);
+
+  private final Selector selector;
+  private final DelayLine line = new DelayLine();
+  private final List<Thread> threads;
+  // Confined to the controlling thread.
+  private final Map<Integer, Integer> proxyPortByServerPort = new HashMap<>();
+  // Confined to the reader thread.
+  private final ByteBuffer buffer = ByteBuffer.allocateDirect(CHUNK_BYTES_MAX);
+
+  /** Starts a proxy without routes or delay. */
+  public DelayProxy() throws IOException {
+    selector = Selector.open();
+    threads =
+        List.of(
+            new Thread(this::readAll, "proxy-reader"), new Thread(line::writeAll, "proxy-writer"));
+    for (Thread thread : threads) {
+      thread.setDaemon(true);
+      thread.start();
+    }
+  }
+
+  /** Returns the address with each loopback endpoint replaced by one of this proxy. */
+  public String route(String uri) {
+    if (!ENDPOINT.matcher(uri).find()) {
+      throw new IllegalArgumentException("Only servers on " + HOST + " can be delayed");
+    }
+    return ENDPOINT
+        .matcher(uri)
+        .replaceAll(endpoint -> HOST + ":" + route(Integer.parseInt(endpoint.group(1))));
+  }
+
+  /** Returns the port of this proxy that leads to a server's port. */
+  int route(int serverPort) {
+    return proxyPortByServerPort.computeIfAbsent(serverPort, this::listen);
+  }
+
+  /** Sets the time added to a round trip, also on open connections. */
+  public void setDelay(Duration roundTrip) {
+    line.setDelayNanos(roundTrip.toNanos() / 2);
+  }
+
+  /** The proxy's work since it started. */
+  public ProxyUsage usage() {
+    ThreadMXBean bean = ManagementFactory.getThreadMXBean();
+    return line.usage(threads.stream().mapToLong(t -> bean.getThreadCpuTime(t.getId())).sum());
+  }
+
+  private int listen(int serverPort) {
+    try {
+      ServerSocketChannel listener = ServerSocketChannel.open();
+      listener.bind(new InetSocketAddress(LOOPBACK, 0), BACKLOG).configureBlocking(false);
+      listener.register(
+          selector, SelectionKey.OP_ACCEPT, new InetSocketAddress(LOOPBACK, serverPort));
+      selector.wakeup();
+      return listener.socket().getLocalPort();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  private void readAll() {
+    try (selector) {
+      try {
+        while (!Thread.currentThread().isInterrupted()) {
+          selector.select(this::serve);
+        }
+      } finally {
+        selector.keys().forEach(key -> closeQuietly(key.channel()));
+      }
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  private void serve(SelectionKey key) {
+    if (key.attachment() instanceof InetSocketAddress server) {
+      accept((ServerSocketChannel) key.channel(), server);
+    } else {
+      read((SocketChannel) key.channel(), (SocketChannel) key.attachment());
+    }
+  }
+
+  private void accept(ServerSocketChannel listener, InetSocketAddress address) {
+    SocketChannel client = null;
+    SocketChannel server = null;
+    try {
+      client = listener.accept();
+      if (client != null) {
+        // Blocks only briefly, because the server is local.
+        server = SocketChannel.open(address);
+        register(client, server);
+        register(server, client);
+      }
+    } catch (IOException serverUnreachable) {
+      closeQuietly(client);
+      closeQuietly(server);
+    }
+  }
+
+  private void register(SocketChannel source, SocketChannel target) throws IOException {
+    source.setOption(StandardSocketOptions.TCP_NODELAY, true).configureBlocking(false);
+    source.register(selector, SelectionKey.OP_READ, target);
+  }
+
+  private void read(SocketChannel source, SocketChannel target) {
+    int length;
+    try {
+      length = source.read(buffer.clear());
+    } catch (IOException reset) {
+      length = -1;
+    }
+    if (length > 0) {
+      byte[] bytes = new byte[length];
+      buffer.get(0, bytes);
+      line.add(target, bytes);
+    } else if (length < 0) {
+      closeQuietly(source);
+      line.add(target, null);
+    }
+  }
+
+  private static void closeQuietly(@Nullable Channel channel) {
+    try {
+      if (channel != null) {
+        channel.close();
+      }
+    } catch (IOException e) {
+      // Nothing more can be sent either way.
+    }
+  }
+
+  /** Closes all connections, and drops the data in flight. */
+  @Override
+  public void close() {
+    threads.forEach(Thread::interrupt);
+    try {
+      for (Thread thread : threads) {
+        thread.join(EXIT_WAIT_MAX.toMillis());
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+}
