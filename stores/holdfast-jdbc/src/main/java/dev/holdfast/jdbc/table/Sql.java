@@ -24,6 +24,10 @@ public final class Sql {
   private static final int LARGE_STATEMENT_BYTES = 4096;
 
   private static final String SERIALIZATION_FAILURE = "40001";
+
+  /** MySQL's driver gives this error the same state. Each repetition would wait for a second. */
+  private static final int LOCK_WAIT_TIMEOUT = 1205;
+
   private static final int ATTEMPTS_MAX = 10;
 
   private final Connection connection;
@@ -85,6 +89,7 @@ public final class Sql {
         return executeOnce(text, parameters, execution);
       } catch (SQLException error) {
         if (!SERIALIZATION_FAILURE.equals(error.getSQLState())
+            || error.getErrorCode() == LOCK_WAIT_TIMEOUT
             || attempt == ATTEMPTS_MAX
             || !connection.getAutoCommit()) {
           throw error;
