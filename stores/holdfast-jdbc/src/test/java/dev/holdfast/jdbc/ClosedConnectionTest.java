@@ -99,6 +99,7 @@ class ClosedConnectionTest {
   @OnEachDatabase
   void newRenewalConnection_keepsTheOneForChanges_andScansNothing(StoreFixture database)
       throws Exception {
+    database.awaitStableIdentity();
     StatementInterceptor network = new StatementInterceptor(database.dataSource());
     RawSession session = database.session(network.dataSource());
     session.release(session.acquire("job"));

@@ -1,5 +1,6 @@
 package dev.holdfast.jdbc;
 
+import static java.util.concurrent.TimeUnit.MINUTES;
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -15,7 +16,9 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Tag;
 
 /** Clients that compete with faster clients, and with locks on the table. */
@@ -25,34 +28,42 @@ class ContentionTest {
   void slowClient_acquiresAndReleases_whileFasterClientsChangeTheRowConstantly(
       StoreFixture database) throws Exception {
     TcpProxy proxy = database.proxy();
-    LockClient slow = database.connect(database.tables().uriThrough(proxy.port()));
+    LockClient slow = database.connect(database.tables().uriThrough(proxy.port()) + "&timeout=2s");
     slow.semaphore("busy").trySetPermits(5);
     proxy.delay(Direction.TO_SERVER, Duration.ofMillis(20));
     AtomicBoolean done = new AtomicBoolean();
-    List<Callable<Integer>> tasks = new ArrayList<>();
+    CountDownLatch running = new CountDownLatch(2);
+    AtomicInteger fastCycles = new AtomicInteger();
+    List<Callable<Boolean>> tasks = new ArrayList<>();
     for (LockClient fast : List.of(database.client(), database.client())) {
       tasks.add(
           () -> {
-            int cycles = 0;
-            for (; !done.get(); cycles++) {
+            fast.semaphore("busy").acquire(1).close();
+            running.countDown();
+            for (; !done.get(); fastCycles.incrementAndGet()) {
               fast.semaphore("busy").acquire(1).close();
             }
-            return cycles;
+            return true;
           });
     }
     tasks.add(
         () -> {
           try {
-            for (int i = 0; i < 5; i++) {
+            assertThat(running.await(1, MINUTES)).isTrue();
+            // Only cycles that had competition count.
+            for (int contended = 0; contended < 5; ) {
+              int before = fastCycles.get();
               slow.semaphore("busy").acquire(1).close();
+              contended += fastCycles.get() > before ? 1 : 0;
             }
-            return 5;
+            return true;
           } finally {
             done.set(true);
           }
         });
 
-    assertThat(StoreFixture.inParallel(tasks)).allMatch(cycles -> cycles >= 5);
+    StoreFixture.inParallel(tasks);
+
     assertThat(slow.semaphore("busy").availablePermits()).isEqualTo(5);
   }
 
@@ -80,7 +91,7 @@ class ContentionTest {
     // With this option of the test's URL, the driver would wait for the table lock when it
     // reconnects.
     String uri = database.tables().uri().replace("&createDatabaseIfNotExist=true", "");
-    Lease lease = database.connect(uri + "&ttl=4s").lock("job").acquire();
+    Lease lease = database.connect(uri + "&ttl=4s&timeout=2s").lock("job").acquire();
     Tables maintenance = database.beginTransaction();
     String table = database.resourceTable();
     maintenance.sql().update("LOCK TABLE " + table + (database.isPostgres() ? "" : " WRITE"));

@@ -31,7 +31,7 @@ import org.junit.jupiter.api.Test;
 class JdbcDoctorTest {
 
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
-  private static final String PATIENT = "&connectTimeout=30s";
+  private static final String PATIENT = "&timeout=30s&connectTimeout=30s";
 
   @Test
   void relaxedDurability_isAWarningFromTheStart() {
@@ -174,9 +174,9 @@ class JdbcDoctorTest {
     }
     try (Connection blocker = lockRow(server, tables, "LOCK IN SHARE MODE")) {
       String id = "connection " + new Sql(blocker).text("SELECT CONNECTION_ID() /* s3cret */");
-      Map<String, StoreFinding> found = diagnose(tables.uri());
-      expect(found, "blockers", WARNING, "lock tables: 1", id);
-      expect(found, "transactions", OK);
+      // InnoDB caches its list of transactions for 100 ms after each read.
+      awaitFinding(tables.uri(), "blockers", WARNING, "lock tables: 1", id);
+      expect(diagnose(tables.uri() + "&ttl=5m"), "transactions", OK);
 
       awaitFinding(tables.uri() + "&ttl=1s", "transactions", WARNING, id);
     }

@@ -1,5 +1,6 @@
 package dev.holdfast.jdbc;
 
+import static dev.holdfast.jdbc.StoreFixture.patient;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -114,7 +115,7 @@ abstract class JdbcFenceContract {
   }
 
   private LockClient client(String options) {
-    return LockClient.connect(tables.uri() + driverOptions + options);
+    return LockClient.connect(patient(tables.uri() + driverOptions + options));
   }
 
   private Connection connect() throws SQLException {
@@ -168,8 +169,7 @@ abstract class JdbcFenceContract {
   private final class UnawareHolder implements AutoCloseable {
     private final TcpProxy network = TcpProxy.ofBytes("127.0.0.1", server.port());
     final LockClient client =
-        LockClient.connect(
-            tables.uriThrough(network.port()) + driverOptions + "&ttl=5m&timeout=30s");
+        LockClient.connect(patient(tables.uriThrough(network.port()) + driverOptions + "&ttl=5m"));
     private Runnable beforeNextRollback = () -> {};
 
     /** The application's connection, for the fence. */
@@ -563,7 +563,8 @@ abstract class JdbcFenceContract {
             ? server.jdbcUrl() + "&currentSchema=" + schema
             : server.jdbcUrl().replace("/holdfast?", "/" + schema + "?");
     for (String prefix : List.of(tables.names().prefix(), "elsewhere")) {
-      try (LockClient other = LockClient.connect(uri + "&createTables=true&prefix=" + prefix);
+      try (LockClient other =
+              LockClient.connect(patient(uri + "&createTables=true&prefix=" + prefix));
           Lease unused = first.readWriteLock(name).readLock().acquire(WAIT);
           Lease lease = other.readWriteLock(name).readLock().acquire(WAIT)) {
         second.readWriteLock(name).readLock().acquire(WAIT).close();

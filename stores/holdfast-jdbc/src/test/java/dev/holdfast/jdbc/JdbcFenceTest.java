@@ -22,7 +22,7 @@ class JdbcFenceTest {
         throws Exception {
       try (TestTables bare = new TestTables(server)) {
         String table = bare.names().resource();
-        try (LockClient client = LockClient.connect(bare.uri());
+        try (LockClient client = LockClient.connect(StoreFixture.patient(bare.uri()));
             Lease lease = client.lock(name).acquire(WAIT);
             JdbcFence fence = JdbcFence.begin(connection, lease)) {
           execute(
@@ -30,7 +30,7 @@ class JdbcFenceTest {
           fence.check();
           execute(observer, "UPDATE " + table + " SET fence = fence + 1");
         }
-        assertThatThrownBy(() -> LockClient.connect(bare.uri()).close())
+        assertThatThrownBy(() -> LockClient.connect(StoreFixture.patient(bare.uri())).close())
             .hasMessageContaining("unique index on (name, fence)");
       }
     }

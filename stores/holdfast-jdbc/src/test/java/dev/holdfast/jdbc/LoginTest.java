@@ -26,7 +26,6 @@ import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.EnumMap;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -160,7 +159,7 @@ class LoginTest {
   void fullServer_isNamed_andConnectedClientsKeepTheirLeases(StoreFixture database)
       throws Exception {
     Login login = createUser(database);
-    LockClient connected = database.connect(login.address() + "&ttl=3s");
+    LockClient connected = database.connect(login.address() + "&ttl=5s");
     database.direct();
     assertThatThrownBy(
             () -> {
@@ -180,8 +179,8 @@ class LoginTest {
   void exhaustedPool_doesNotAffectAConnectedClient(StoreFixture database) throws Exception {
     HikariDataSource pool = database.closeLater(new HikariDataSource());
     pool.setJdbcUrl(createUser(database).jdbcUrl());
-    LockClientBuilder builder = JdbcLocks.builder(pool, database.prefixOption());
-    LockClient client = database.closeLater(builder.sessionTtl(Duration.ofSeconds(3)).connect());
+    LockClientBuilder builder = JdbcLocks.builder(pool, database.options());
+    LockClient client = database.closeLater(builder.sessionTtl(Duration.ofSeconds(5)).connect());
     int borrowed = pool.getHikariPoolMXBean().getActiveConnections();
     assertThat(borrowed).isEqualTo(database.isPostgres() ? 3 : 2);
     for (int i = borrowed; i < pool.getMaximumPoolSize(); i++) {
@@ -260,13 +259,16 @@ class LoginTest {
     }
 
     private String options() {
-      return "prefix=" + database.tables().names().prefix() + "&connectTimeout=" + connectTimeout;
+      return "prefix="
+          + database.tables().names().prefix()
+          + "&timeout=30s&connectTimeout="
+          + connectTimeout;
     }
 
     /** Connects with an address, a JDBC URL and a data source. */
     List<Callable<LockClient>> forms() throws SQLException {
       DataSource dataSource = database.dataSource(jdbcUrl());
-      Map<String, String> options = new HashMap<>(database.prefixOption());
+      Map<String, String> options = database.options();
       options.put("connectTimeout", connectTimeout);
       return List.of(
           () -> LockClient.connect(address()),

@@ -33,7 +33,7 @@ class MariadbAddressTest {
         TestTables tables = new TestTables(primary)) {
       String address =
           tables.uri().replace("mariadb://", scheme + "://127.0.0.1:" + replica.port() + ",");
-      try (LockClient client = LockClient.connect(address)) {
+      try (LockClient client = LockClient.connect(StoreFixture.patient(address))) {
         assertThat(client.lock("a").tryLock()).isTrue();
         assertThat(tables.usedRows()).hasSize(1);
         client.lock("a").unlock();

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.holdfast.DistributedLock;
 import dev.holdfast.HoldfastException;
 import dev.holdfast.LockClient;
+import dev.holdfast.LockLostException;
 import dev.holdfast.tck.fixture.Waits;
 import dev.holdfast.testing.process.ChildJvm;
 import dev.holdfast.testing.process.LineProcess;
@@ -32,7 +33,7 @@ class PausedClientTest {
       while (true) {
         try {
           lock.acquire().close();
-        } catch (HoldfastException expectedAfterALongPause) {
+        } catch (HoldfastException | LockLostException expectedAfterALongPause) {
           System.err.println(expectedAfterALongPause);
         } catch (InterruptedException stopped) {
           return;
@@ -45,7 +46,8 @@ class PausedClientTest {
   void clientStoppedUnderLoad_leavesNoRowLocked_andItsLocksExpire(StoreFixture database)
       throws Exception {
     LineProcess child =
-        database.closeLater(ChildJvm.of(Load.class, database.tables().uri() + "&ttl=2s").start());
+        database.closeLater(
+            ChildJvm.of(Load.class, database.tables().uri() + "&ttl=2s&connectTimeout=1m").start());
     String resources = database.resourceTable();
     Waits.await("the load")
         .atMost(Duration.ofSeconds(60))

@@ -34,7 +34,7 @@ class PolledLatchTest {
   void waiterThatReadsLate_succeeds_althoughTheLatchWasDeletedAfterReachingZero() throws Exception {
     try (TcpProxy proxy =
             TcpProxy.ofBytes("127.0.0.1", SharedServers.of(DatabaseProgram.POSTGRESQL).port());
-        LockClient owner = LockClient.connect(tables.uri());
+        LockClient owner = LockClient.connect(StoreFixture.patient(tables.uri()));
         LockClient waiter =
             LockClient.connect(tables.uriThrough(proxy.port()) + "&listen=false&timeout=1m")) {
       DistributedCountDownLatch latch = owner.countDownLatch("late");
@@ -54,7 +54,7 @@ class PolledLatchTest {
 
   @Test
   void largeCount_keepsTheRowSmall_andCountsExactly() {
-    try (LockClient client = LockClient.connect(tables.uri())) {
+    try (LockClient client = LockClient.connect(StoreFixture.patient(tables.uri()))) {
       DistributedCountDownLatch latch = client.countDownLatch("large");
       latch.trySetCount(1_000);
       for (int i = 0; i < 600; i++) {

@@ -115,7 +115,7 @@ class PromotionTest {
   @Test
   void grantThatTheSynchronousStandbyHasNotConfirmed_isNeverReported() throws Exception {
     replicateSynchronously();
-    RawSession session = database.session();
+    RawSession session = database.session("timeout=3s");
     stopReplication();
 
     assertThatThrownBy(() -> session.send(tryOnce("job")))
@@ -154,7 +154,8 @@ class PromotionTest {
   private LockClient client() {
     String host = "127.0.0.1:" + primary.port();
     String uri = tables.uri().replace(host, host + ",127.0.0.1:" + standby.port());
-    return database.closeLater(LockClient.builder(uri).sessionTtl(TTL).connect());
+    return database.closeLater(
+        LockClient.builder(StoreFixture.patient(uri)).sessionTtl(TTL).connect());
   }
 
   private static void awaitRenewal(LockClient client) throws Exception {

@@ -32,6 +32,9 @@ final class RawSession implements AutoCloseable {
 
   static final Duration TTL = Duration.ofMinutes(5);
 
+  /** A sweep of one page reads its cursor, scans and stores the cursor. */
+  private static final int SWEEP_STEPS = 3;
+
   private final TimerThread timer = new TimerThread("holdfast-test-timer");
   private final SessionLog log = new SessionLog();
   private final LockStore store;
@@ -41,8 +44,11 @@ final class RawSession implements AutoCloseable {
     store = provider.create(address, new StoreContext("raw", "host", 1, new SystemTime(), timer));
     await(store.connect());
     session = await(store.openSession(0, TTL, log));
-    // Opening a session starts a sweep. This read follows it, and also reads the server's clock.
-    await(store.inspect(lock("unused")));
+    // Opening a session starts a sweep, which would reap a session that a test expires. Calls run
+    // in order, so the last of these reads follows its steps. They also read the server's clock.
+    for (int i = 0; i <= SWEEP_STEPS; i++) {
+      await(store.inspect(lock("unused")));
+    }
   }
 
   static ResourceId lock(String name) {

@@ -134,6 +134,8 @@ class RecoveryTest {
 
   @OnEachDatabase
   void serverIdentity_isTheSameForAllConnections(StoreFixture database) throws Exception {
+    database.awaitStableIdentity();
+
     assertThat(database.connectTo(database.server()).serverIdentity())
         .isEqualTo(database.direct().serverIdentity());
   }

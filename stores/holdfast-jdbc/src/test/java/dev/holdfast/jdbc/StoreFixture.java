@@ -24,6 +24,7 @@ import java.sql.SQLException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -32,6 +33,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
@@ -43,6 +45,10 @@ import org.postgresql.ds.PGSimpleDataSource;
  * shared server, unless the test first calls {@link #useOwnServer}. Confined to the test's thread.
  */
 final class StoreFixture implements AutoCloseable {
+
+  /** A busy machine can exceed the default timeouts, which the contract suites test. */
+  private static final Map<String, String> TIMEOUTS =
+      Map.of("timeout", "30s", "connectTimeout", "1m");
 
   private final DatabaseProgram program;
   private final Deque<AutoCloseable> resources = new ArrayDeque<>();
@@ -145,6 +151,12 @@ final class StoreFixture implements AutoCloseable {
     Waits.await("the end of the connection").until(() -> count(process + connectionId) == 0);
   }
 
+  /** In the second of its start, MariaDB counts as another server at each renewal. */
+  void awaitStableIdentity() {
+    Waits.await("a stable identity")
+        .until(() -> direct().serverIdentity().equals(direct().serverIdentity()));
+  }
+
   /** The server's time in microseconds. */
   long clock() throws SQLException {
     return direct().reader().read(List.of(), List.of(), List.of()).clock();
@@ -183,11 +195,20 @@ final class StoreFixture implements AutoCloseable {
   }
 
   LockClient connect(String uri) {
-    return closeLater(LockClient.connect(uri));
+    return closeLater(LockClient.connect(patient(uri)));
   }
 
   LockClient connect(DataSource dataSource) {
-    return closeLater(JdbcLocks.builder(dataSource, prefixOption()).connect());
+    return closeLater(JdbcLocks.builder(dataSource, options()).connect());
+  }
+
+  /** Adds the long timeouts that the address does not set itself. */
+  static String patient(String uri) {
+    return uri
+        + TIMEOUTS.entrySet().stream()
+            .filter(option -> !uri.contains("&" + option.getKey() + "="))
+            .map(option -> "&" + option.getKey() + "=" + option.getValue())
+            .collect(Collectors.joining());
   }
 
   static String withOptions(String uri, String... options) {
@@ -199,7 +220,7 @@ final class StoreFixture implements AutoCloseable {
   }
 
   RawSession sessionAt(String uri) {
-    return closeLater(new RawSession(new JdbcStoreProvider(), StoreAddress.parse(uri)));
+    return closeLater(new RawSession(new JdbcStoreProvider(), StoreAddress.parse(patient(uri))));
   }
 
   /** Opens a session that polls, so that it sends no statement of its own while it is idle. */
@@ -212,11 +233,16 @@ final class StoreFixture implements AutoCloseable {
 
   /** Options for a client with two connections: first for changes, then for renewals. */
   Map<String, String> pollingOptions() {
-    return Map.of("prefix", tables().names().prefix(), "listen", "false", "timeout", "30s");
+    Map<String, String> options = options();
+    options.put("listen", "false");
+    return options;
   }
 
-  Map<String, String> prefixOption() {
-    return Map.of("prefix", tables().names().prefix());
+  /** A modifiable map of the options for a data source. */
+  Map<String, String> options() {
+    Map<String, String> options = new HashMap<>(TIMEOUTS);
+    options.put("prefix", tables().names().prefix());
+    return options;
   }
 
   DataSource dataSource() throws SQLException {

@@ -18,7 +18,7 @@ class TableCreationTest {
 
   @OnEachDatabase
   void clientsThatStartTogether_allCreateTheTables(StoreFixture database) throws Exception {
-    String uri = database.tables().uri() + "&createTables=true&connectTimeout=1m";
+    String uri = StoreFixture.patient(database.tables().uri() + "&createTables=true");
     Callable<Long> start =
         () -> {
           try (LockClient client = LockClient.connect(uri)) {

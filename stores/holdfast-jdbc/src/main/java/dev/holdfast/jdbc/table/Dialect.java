@@ -13,13 +13,17 @@ public enum Dialect {
       "concat(inet_server_addr(), ':', inet_server_port(), ' ', pg_postmaster_start_time())",
       "substr(state, 1, %s) || %s || substr(state, %s)"),
 
-  /** MariaDB and MySQL, with InnoDB. The high bits of UUID_SHORT are the server's start time. */
+  /**
+   * MariaDB and MySQL, with InnoDB. The high bits of UUID_SHORT are the second in which the server
+   * started. It could restart within that second, so until then its identity keeps changing.
+   */
   MYSQL(
       "mysql",
       "TIMESTAMPDIFF(MICROSECOND, '1970-01-01', UTC_TIMESTAMP(6))",
       "(CONCAT(@@global.read_only, @@global.innodb_read_only)"
           + " NOT IN ('00', '0OFF', 'OFF0', 'OFFOFF'))",
-      "CONCAT(@@hostname, ':', @@port, ' ', UUID_SHORT() >> 24)",
+      "CONCAT(@@hostname, ':', @@port, ' ', UUID_SHORT() >> 24, ' ',"
+          + " IF(((UUID_SHORT() >> 24) & 4294967295) = UNIX_TIMESTAMP(), UTC_TIME(6), ''))",
       "CONCAT(SUBSTR(state, 1, %s), %s, SUBSTR(state, %s))");
 
   private static final int ROW_LOCK_WAIT_MILLIS = 100;
