@@ -29,7 +29,9 @@ import org.springframework.core.annotation.AliasFor;
  *
  * <p>On a class, it applies to all public methods without their own annotation. A method that
  * returns a {@link java.util.concurrent.CompletionStage}, {@code Mono} or {@code Flux} holds the
- * lock until that completes. Self-invocation bypasses the proxy and takes no lock; detectable cases
+ * lock until that completes. With {@code holdfast-kotlin}, so do a {@code suspend} function and a
+ * {@code Flow}, which a lost lock cancels. Other results whose work runs later, such as a {@code
+ * Callable}, fail startup. Self-invocation bypasses the proxy and takes no lock; detectable cases
  * cause a warning at startup.
  */
 @Documented

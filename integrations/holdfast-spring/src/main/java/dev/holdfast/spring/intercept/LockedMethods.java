@@ -14,6 +14,7 @@ import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -95,7 +96,7 @@ public final class LockedMethods {
         AnnotatedElementUtils.hasAnnotation(method, Scheduled.class)
             || AnnotatedElementUtils.hasAnnotation(
                 method, org.springframework.scheduling.annotation.Schedules.class);
-    ResultKind result = ResultKind.of(method, methodName);
+    ResultKind result = ResultKind.of(method, targetClass, methodName);
     boolean skip = locked.ifBusy() == IfBusy.SKIP || (locked.ifBusy() == IfBusy.AUTO && scheduled);
     Class<?> type = method.getReturnType();
     if (skip && type.isPrimitive() && type != void.class) {
@@ -104,6 +105,9 @@ public final class LockedMethods {
               + ": a skipped call has no "
               + type
               + " to return; return an object or void, or use ifBusy = THROW");
+    }
+    if (skip && result == ResultKind.SUSPEND && locked.fallback().isEmpty()) {
+      Coroutines.requireSkippable(method, methodName);
     }
     if (locked.onLost() == OnLost.INTERRUPT && result != ResultKind.VALUE) {
       throw new LockedDeclarationException(
@@ -223,8 +227,8 @@ public final class LockedMethods {
     if (result != ResultKind.VALUE) {
       throw FencedMethod.unfenceableError(
           methodName,
-          "the work behind a future, Mono or Flux can run on other threads. Call a synchronous"
-              + " fenced method from that work");
+          "the work behind a future, Mono, Flux, Flow or suspend function can run on other"
+              + " threads. Call a synchronous fenced method from that work");
     }
     return new FencedMethod(fencing.get(), method, targetClass, methodName);
   }
@@ -262,9 +266,14 @@ public final class LockedMethods {
     Class<?>[] parameterTypes = method.getParameterTypes();
     Class<?>[] withException = Arrays.copyOf(parameterTypes, parameterTypes.length + 1);
     withException[parameterTypes.length] = LockNotAcquiredException.class;
-    Method found = ReflectionUtils.findMethod(targetClass, name, withException);
+    if (Coroutines.isSuspending(method)) {
+      // The continuation stays the last parameter.
+      Collections.swap(
+          Arrays.asList(withException), parameterTypes.length - 1, parameterTypes.length);
+    }
+    Method found = Coroutines.findMethod(targetClass, name, withException);
     if (found == null) {
-      found = ReflectionUtils.findMethod(targetClass, name, parameterTypes);
+      found = Coroutines.findMethod(targetClass, name, parameterTypes);
     }
     if (found == null || !method.getReturnType().isAssignableFrom(found.getReturnType())) {
       throw new LockedDeclarationException(

@@ -22,13 +22,13 @@ import reactor.core.scheduler.Schedulers;
 final class ReactiveCalls {
 
   /** The Reactor context key of Micrometer's current observation. */
-  private static final String OBSERVATION_KEY = "micrometer.observation";
+  static final String OBSERVATION_KEY = "micrometer.observation";
 
   /**
    * A Reactor context key that marks work running under a lock. Nested {@code @Locked} calls from
    * such work are still allowed during shutdown.
    */
-  private static final String UNDER_LOCK_KEY = "holdfast.locked";
+  static final String UNDER_LOCK_KEY = "holdfast.locked";
 
   /**
    * Distinguishes a busy lock from a {@link LockNotAcquiredException} that the method itself

@@ -2,12 +2,11 @@ package dev.holdfast.spring.intercept;
 
 import dev.holdfast.spring.LockedDeclarationException;
 import java.lang.reflect.Method;
-import java.util.Arrays;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Future;
 import org.jspecify.annotations.Nullable;
-import org.springframework.core.ReactiveAdapterRegistry;
+import org.springframework.core.ResolvableType;
 import org.springframework.core.annotation.AnnotatedElementUtils;
 import org.springframework.scheduling.annotation.Async;
 
@@ -20,15 +19,28 @@ enum ResultKind {
   /** Acquired for each subscription, and released when it ends. */
   MONO,
   /** Like {@link #MONO}. */
-  FLUX;
+  FLUX,
+  /** A Kotlin {@code suspend} function: released when its coroutine ends. */
+  SUSPEND,
+  /** A Kotlin {@code Flow}: acquired for each collection, and released when it ends. */
+  FLOW;
 
   /** Runs a call of a method of this kind under its lock. */
   @Nullable Object invoke(LockedInterceptor interceptor, LockedCall call) throws Throwable {
     return switch (this) {
-      case VALUE -> interceptor.invokeSync(call);
-      case STAGE -> StageCalls.invoke(interceptor, call);
-      case MONO -> ReactiveCalls.mono(interceptor, call);
-      case FLUX -> ReactiveCalls.flux(interceptor, call);
+      case VALUE -> {
+        Object result = interceptor.invokeSync(Coroutines.inCoroutine(call, true));
+        DeferredWork.warnIfAsynchronous(result, call.method().methodName());
+        yield result;
+      }
+      case STAGE -> StageCalls.invoke(interceptor, Coroutines.inCoroutine(call, true));
+      case MONO -> ReactiveCalls.mono(interceptor, Coroutines.inCoroutine(call, false));
+      case FLUX -> ReactiveCalls.flux(interceptor, Coroutines.inCoroutine(call, false));
+      case SUSPEND -> {
+        StageCalls.refuseIfHeldByThread(call);
+        yield Coroutines.support().invokeSuspending(new CoroutineCall(interceptor, call));
+      }
+      case FLOW -> Coroutines.support().lockedFlow(new CoroutineCall(interceptor, call));
     };
   }
 
@@ -37,14 +49,43 @@ enum ResultKind {
    *
    * @throws LockedDeclarationException if the lock cannot be held until the method's work ends
    */
-  static ResultKind of(Method method, String methodName) {
-    Class<?> type = method.getReturnType();
-    if (Arrays.stream(method.getParameterTypes())
-        .anyMatch(it -> it.getName().equals("kotlin.coroutines.Continuation"))) {
+  static ResultKind of(Method method, Class<?> targetClass, String methodName) {
+    ResultKind kind = classify(method, methodName);
+    ResolvableType declared = ResolvableType.forMethodReturnType(method, targetClass);
+    // The lock ends when this value is delivered, so the value must not stand for more work.
+    ResolvableType delivered =
+        switch (kind) {
+          case VALUE -> declared;
+          case STAGE, MONO -> declared.getGeneric(0);
+          case SUSPEND -> Coroutines.resultType(method, targetClass);
+          // Their elements are consumed while the lock is held.
+          case FLUX, FLOW -> ResolvableType.NONE;
+        };
+    Class<?> content = DeferredWork.content(delivered);
+    if (DeferredWork.isCertain(content)) {
       throw new LockedDeclarationException(
-          methodName
-              + ": @Locked does not support a suspend function, whose work continues after"
-              + " it returns; call the lock's acquireAsync inside it");
+          "%s: the work behind its %s would run after the lock is released; %s"
+              .formatted(methodName, content.getName(), kind.advice()));
+    }
+    DeferredWork.warnIfPossible(content, methodName);
+    if (kind == SUSPEND || kind == FLOW) {
+      Coroutines.requireLibraries(method, methodName);
+    }
+    return kind;
+  }
+
+  private String advice() {
+    return this == SUSPEND
+        ? "await the result inside the function, or return a Flow from a function that does not"
+            + " suspend"
+        : "return the finished result, a CompletableFuture, a Mono or a Flux, or a Kotlin Flow,"
+            + " or put @Locked on a method that the work calls";
+  }
+
+  private static ResultKind classify(Method method, String methodName) {
+    Class<?> type = method.getReturnType();
+    if (Coroutines.isSuspending(method)) {
+      return SUSPEND;
     }
     if (CompletionStage.class.isAssignableFrom(type)) {
       if (!type.isAssignableFrom(CompletableFuture.class)) {
@@ -63,19 +104,13 @@ enum ResultKind {
           methodName
               + ": a "
               + type.getSimpleName()
-              + " has no completion callback; return a CompletableFuture");
+              + " has no completion callback that Holdfast can use; return a CompletableFuture");
     }
-    if (type.getName().equals("reactor.core.publisher.Mono")) {
-      return MONO;
-    }
-    if (type.getName().equals("reactor.core.publisher.Flux")) {
-      return FLUX;
-    }
-    if (type != Object.class
-        && ReactiveAdapterRegistry.getSharedInstance().getAdapter(type) != null) {
-      throw new LockedDeclarationException(
-          methodName + ": return a Mono or a Flux; " + type.getName() + " is not supported");
-    }
-    return VALUE;
+    return switch (type.getName()) {
+      case "reactor.core.publisher.Mono" -> MONO;
+      case "reactor.core.publisher.Flux" -> FLUX;
+      case "kotlinx.coroutines.flow.Flow" -> FLOW;
+      default -> VALUE;
+    };
   }
 }

@@ -3,8 +3,11 @@ package dev.holdfast.spring.intercept;
 import dev.holdfast.Lease;
 import dev.holdfast.ReentrantWaitException;
 import java.util.Optional;
+import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,6 +21,33 @@ final class StageCalls {
   // The future is returned to the method's caller.
   @SuppressWarnings("FutureReturnValueIgnored")
   static @Nullable Object invoke(LockedInterceptor interceptor, LockedCall call) throws Throwable {
+    refuseIfHeldByThread(call);
+    Optional<Lease> acquired = interceptor.acquire(call);
+    if (acquired.isEmpty()) {
+      Object busyResult = LockedInterceptor.handleBusy(call);
+      return busyResult == null ? CompletableFuture.completedFuture(null) : busyResult;
+    }
+    Lease lease = acquired.get();
+    Object result;
+    try {
+      interceptor.begin(call, lease);
+      result = call.proceedWithNewLease(lease);
+      if (result instanceof Future<?> work && !(result instanceof CompletionStage)) {
+        awaitEnd(work);
+      }
+    } catch (Throwable failure) {
+      interceptor.release(call, lease, failure);
+      throw failure;
+    }
+    if (result instanceof CompletionStage<?> work) {
+      return releaseOnCompletion(interceptor, call, lease, work);
+    }
+    interceptor.release(call, lease, null);
+    return result;
+  }
+
+  /** Refuses asynchronous work under a lock that the calling thread holds. */
+  static void refuseIfHeldByThread(LockedCall call) {
     if (!HeldLocks.find(call).isEmpty()) {
       throw new ReentrantWaitException(
           call.method().methodName()
@@ -29,25 +59,15 @@ final class StageCalls {
           call.client().store(),
           null);
     }
-    Optional<Lease> acquired = interceptor.acquire(call);
-    if (acquired.isEmpty()) {
-      Object busyResult = LockedInterceptor.handleBusy(call);
-      return busyResult == null ? CompletableFuture.completedFuture(null) : busyResult;
-    }
-    Lease lease = acquired.get();
-    Object result;
+  }
+
+  /** Only an {@code @Async} method may return such a future, and its thread awaits it anyway. */
+  private static void awaitEnd(Future<?> work) throws InterruptedException {
     try {
-      interceptor.begin(call, lease);
-      result = call.proceedWithNewLease(lease);
-    } catch (Throwable failure) {
-      interceptor.release(call, lease, failure);
-      throw failure;
+      work.get();
+    } catch (ExecutionException | CancellationException expected) {
+      // The caller gets it from the future.
     }
-    if (result instanceof CompletionStage<?> work) {
-      return releaseOnCompletion(interceptor, call, lease, work);
-    }
-    interceptor.release(call, lease, null);
-    return result;
   }
 
   /** Returns a future that completes after the work has completed and the lock is released. */

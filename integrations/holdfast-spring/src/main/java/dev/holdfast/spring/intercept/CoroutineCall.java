@@ -1,0 +1,131 @@
+package dev.holdfast.spring.intercept;
+
+import dev.holdfast.Lease;
+import dev.holdfast.LockClient;
+import dev.holdfast.LockNotAcquiredException;
+import dev.holdfast.spring.Locked.OnLost;
+import java.lang.reflect.Method;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
+import org.springframework.aop.ProxyMethodInvocation;
+import org.springframework.aop.interceptor.ExposeInvocationInterceptor;
+
+/**
+ * The steps of one {@code @Locked} call, for {@link CoroutineSupport}. Immutable; no step blocks.
+ */
+public final class CoroutineCall {
+
+  /** The Reactor context key of Micrometer's current observation. */
+  public static final String OBSERVATION_KEY = ReactiveCalls.OBSERVATION_KEY;
+
+  /** The Reactor context key that marks the work of a {@code @Locked} publisher. */
+  public static final String UNDER_LOCK_KEY = ReactiveCalls.UNDER_LOCK_KEY;
+
+  private final LockedInterceptor interceptor;
+  private final LockedCall call;
+
+  CoroutineCall(LockedInterceptor interceptor, LockedCall call) {
+    this.interceptor = interceptor;
+    this.call = call;
+  }
+
+  public LockClient client() {
+    return call.client();
+  }
+
+  public List<String> names() {
+    return call.names();
+  }
+
+  public boolean usesPermits() {
+    return call.method().usesPermits();
+  }
+
+  public boolean exclusive() {
+    return call.method().exclusive();
+  }
+
+  public Duration waitFor() {
+    return call.waitFor();
+  }
+
+  public boolean failsOnLoss() {
+    return call.method().onLost() != OnLost.LOG;
+  }
+
+  public Object target() {
+    return call.target();
+  }
+
+  /** A copy of the arguments. The last one of a {@code suspend} function is its continuation. */
+  public @Nullable Object[] arguments() {
+    return call.invocation().getArguments().clone();
+  }
+
+  /**
+   * Returns the call for the names that the coroutine does not hold yet.
+   *
+   * @param held the leases of the other names
+   * @param nested whether the coroutine holds any lock, and so may still call during shutdown
+   */
+  public CoroutineCall narrow(Map<String, Lease> held, boolean nested) {
+    return new CoroutineCall(interceptor, (nested ? call.asNested() : call).reentering(held));
+  }
+
+  /**
+   * Requests the lock or permit. Cancelling the future withdraws the request.
+   *
+   * @param observation the parent of the wait's observation
+   */
+  public CompletableFuture<Lease> acquire(@Nullable Object observation) {
+    interceptor.refuseIfStopping(call);
+    CompletableFuture<Lease> request = interceptor.acquireAsync(call);
+    var unused = interceptor.acquirer().observe(call.client(), call.name(), request, observation);
+    return request;
+  }
+
+  /** Registers the call as in flight, until {@link #release}. */
+  public void begin(Lease lease) {
+    interceptor.begin(call, lease);
+  }
+
+  /** Invokes the next advice or the function, with these arguments and this lease. */
+  public @Nullable Object proceed(@Nullable Object[] arguments, @Nullable Lease lease)
+      throws Throwable {
+    @Nullable Object[] filled =
+        lease == null ? arguments : call.method().withLease(arguments, lease);
+    // AspectJ advice looks up the invocation on its thread, which the proxy has left by now.
+    return ExposeInvocationInterceptor.INSTANCE.invoke(
+        ((ProxyMethodInvocation) call.invocation()).invocableClone(filled));
+  }
+
+  /**
+   * Releases the lease.
+   *
+   * @param blocking runs the removal of a minimum hold time, if the function never started
+   */
+  public CompletableFuture<Void> release(Lease lease, Executor blocking) {
+    return interceptor.requiresBlockingRelease(call, lease)
+        ? CompletableFuture.runAsync(() -> interceptor.release(call, lease, null), blocking)
+        : interceptor.releaseAsync(call, lease, null);
+  }
+
+  /** Whether a busy lock leads to the fallback or skips the call. */
+  public boolean handlesBusyLock() {
+    return fallback() != null || call.method().skipIfBusy();
+  }
+
+  public @Nullable Method fallback() {
+    return call.method().fallback();
+  }
+
+  /** Invokes the fallback of a function that does not suspend; null if there is none. */
+  public @Nullable Object invokeFallback(LockNotAcquiredException busy) throws Throwable {
+    Method fallback = fallback();
+    return fallback == null ? null : call.invokeFallback(fallback, busy);
+  }
+}

@@ -1,0 +1,132 @@
+package dev.holdfast.spring.intercept;
+
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.util.Arrays;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.springframework.core.ReactiveAdapterRegistry;
+import org.springframework.core.ResolvableType;
+
+/**
+ * Recognizes results whose work runs after the method has returned. Types are compared by name, so
+ * the answer does not depend on which adapter libraries are on the class path.
+ */
+final class DeferredWork {
+
+  private static final Logger LOGGER = System.getLogger(DeferredWork.class.getName());
+
+  /** These types and their subtypes stand for work that has not ended. */
+  private static final Set<String> ASYNCHRONOUS =
+      Set.of(
+          "java.util.concurrent.CompletionStage",
+          "java.util.concurrent.Flow$Publisher",
+          "java.util.concurrent.Future",
+          "org.reactivestreams.Publisher",
+          "kotlin.sequences.Sequence",
+          "kotlinx.coroutines.Job",
+          "kotlinx.coroutines.channels.ReceiveChannel",
+          "kotlinx.coroutines.channels.SendChannel",
+          "kotlinx.coroutines.flow.Flow",
+          "rx.Completable",
+          "rx.Observable",
+          "rx.Single",
+          "io.reactivex.CompletableSource",
+          "io.reactivex.MaybeSource",
+          "io.reactivex.ObservableSource",
+          "io.reactivex.SingleSource",
+          "io.reactivex.parallel.ParallelFlowable",
+          "io.reactivex.rxjava3.core.CompletableSource",
+          "io.reactivex.rxjava3.core.MaybeSource",
+          "io.reactivex.rxjava3.core.ObservableSource",
+          "io.reactivex.rxjava3.core.SingleSource",
+          "io.reactivex.rxjava3.parallel.ParallelFlowable",
+          "io.smallrye.mutiny.Uni",
+          "io.vertx.core.Future",
+          "scala.concurrent.Future",
+          "org.springframework.web.context.request.async.DeferredResult",
+          "org.springframework.web.context.request.async.WebAsyncTask",
+          "org.springframework.web.servlet.mvc.method.annotation.ResponseBodyEmitter",
+          "org.springframework.web.servlet.mvc.method.annotation.StreamingResponseBody");
+
+  /** Counts as asynchronous only as such: a class that implements it may be a task's data. */
+  private static final String CALLABLE = "java.util.concurrent.Callable";
+
+  /** These types are often lazy, but can also be views of finished work. */
+  private static final Set<String> POSSIBLY_LAZY =
+      Set.of(
+          "java.lang.Runnable",
+          "java.util.Enumeration",
+          "java.util.Iterator",
+          "java.util.Spliterator",
+          "java.util.function.Supplier",
+          "java.util.stream.DoubleStream",
+          "java.util.stream.IntStream",
+          "java.util.stream.LongStream",
+          "java.util.stream.Stream",
+          "kotlin.Lazy",
+          "kotlin.jvm.functions.Function0");
+
+  /** Types that only carry the value of their type argument. */
+  private static final Set<String> CARRIERS =
+      Set.of(
+          "java.util.Optional",
+          "org.springframework.http.HttpEntity",
+          "org.springframework.http.ResponseEntity");
+
+  private static final ClassValue<Boolean> IS_ASYNCHRONOUS =
+      new ClassValue<>() {
+        @Override
+        protected Boolean computeValue(Class<?> type) {
+          return supertypes(type).map(Class::getName).anyMatch(ASYNCHRONOUS::contains);
+        }
+      };
+
+  /** At most one entry for each annotated method. */
+  private static final Set<String> WARNED = ConcurrentHashMap.newKeySet();
+
+  private DeferredWork() {}
+
+  /** The type of the value itself, without the responses and optionals around it. */
+  static Class<?> content(ResolvableType type) {
+    Class<?> raw = type.toClass();
+    return CARRIERS.contains(raw.getName()) ? content(type.getGeneric(0)) : raw;
+  }
+
+  static boolean isCertain(Class<?> type) {
+    return IS_ASYNCHRONOUS.get(type)
+        || type.getName().equals(CALLABLE)
+        || ReactiveAdapterRegistry.getSharedInstance().getAdapter(type) != null;
+  }
+
+  static void warnIfPossible(Class<?> type, String methodName) {
+    if (POSSIBLY_LAZY.contains(type.getName())) {
+      LOGGER.log(
+          Level.WARNING,
+          "{0} returns a {1}. If that is lazy, its work runs after the lock is released; return"
+              + " a finished result, such as a List",
+          methodName,
+          type.getName());
+    }
+  }
+
+  /** Warns once about a result that its declared type, such as {@code Object}, has hidden. */
+  static void warnIfAsynchronous(@Nullable Object result, String methodName) {
+    if (result != null && IS_ASYNCHRONOUS.get(result.getClass()) && WARNED.add(methodName)) {
+      LOGGER.log(
+          Level.WARNING,
+          "{0} has returned a {1}, whose work runs after the lock is released; declare a"
+              + " CompletableFuture, Mono, Flux or Flow as its return type",
+          methodName,
+          result.getClass().getName());
+    }
+  }
+
+  private static Stream<Class<?>> supertypes(Class<?> type) {
+    Stream<Class<?>> direct =
+        Stream.concat(Stream.ofNullable(type.getSuperclass()), Arrays.stream(type.getInterfaces()));
+    return Stream.concat(Stream.of(type), direct.flatMap(DeferredWork::supertypes));
+  }
+}
