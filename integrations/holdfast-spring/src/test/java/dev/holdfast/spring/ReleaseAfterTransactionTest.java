@@ -84,7 +84,8 @@ class ReleaseAfterTransactionTest {
     public void requiresNew() {}
 
     @Locked(name = "a", waitFor = "0")
-    public CompletableFuture<String> stage() {
+    public CompletableFuture<String> stage(Runnable work) {
+      work.run();
       return CompletableFuture.completedFuture("done");
     }
 
@@ -277,6 +278,15 @@ class ReleaseAfterTransactionTest {
   }
 
   @Test
+  void lockOfAnAsynchronousCall_isNotKept_andItsReleaseIsReported() {
+    try (Warnings warnings = new Warnings("intercept.OpenTransactions")) {
+      transaction(() -> service.stage(() -> service.keep("a")).get(1, MINUTES));
+      assertThat(commits).containsExactly(false);
+      assertThat(warnings.texts()).singleElement().asString().contains("released before");
+    }
+  }
+
+  @Test
   void overlappingNames_andPermits_areKept() {
     transaction(
         () -> {
@@ -310,7 +320,7 @@ class ReleaseAfterTransactionTest {
     transaction(
         () -> {
           service.keep("a");
-          assertThatThrownBy(service::stage).isInstanceOf(ReentrantWaitException.class);
+          assertThatThrownBy(() -> service.stage(() -> {})).isInstanceOf(ReentrantWaitException.class);
         });
   }
 

@@ -43,8 +43,11 @@ final class ConnectionChecks {
   /** Whether another schema has been selected since {@code plan} was made. */
   private boolean schemaSwitched;
 
-  /** The call whose tokens the open transaction has recorded, thereby locking their guard rows. */
+  /** The joined call whose tokens the open transaction has recorded, thereby locking their guard rows. */
   private @Nullable Fence uncommittedCall;
+
+  /** Whether {@code plan} relies on a guard row that another transaction has locked. */
+  private boolean defersToOtherTransaction;
 
   private SqlDialect.@Nullable Reset idleTimeoutReset;
 
@@ -90,15 +93,19 @@ final class ConnectionChecks {
     recordedCall = fence;
   }
 
-  /** Records the tokens as part of the open transaction. */
-  void recordTokensInTransaction(Fence fence, boolean isWrite) throws SQLException {
+  /**
+   * Records the tokens as part of the open transaction.
+   *
+   * @param joined whether that is the transaction of the call's caller
+   */
+  void recordTokensInTransaction(Fence fence, boolean isWrite, boolean joined) throws SQLException {
     if ((readOnly || routedBy != null) && !isWrite) {
       plan = Plan.guardTableOnly(Access.READ_ONLY);
     } else if (!defersToLockedGuardRow(fence, isWrite)) {
       CommitCheck check = fence.setup.check();
       plan = Fence.callUnfenced(() -> check.recordTokensInTransaction(fence, connection));
       schemaSwitched = false;
-      uncommittedCall = plan.usesGuardTable() ? fence : null;
+      uncommittedCall = joined && plan.usesGuardTable() ? fence : null;
     }
     recordedCall = fence;
   }
@@ -120,6 +127,7 @@ final class ConnectionChecks {
               + " locked. Acquire the lock before the first transaction's first statement",
           null);
     }
+    defersToOtherTransaction = locked;
     if (locked) {
       plan = Plan.guardTableOnly(Access.UNGUARDED);
     }
@@ -150,7 +158,7 @@ final class ConnectionChecks {
     // Only PostgreSQL can confirm a write. Elsewhere, a function in a query is most likely a
     // built-in one.
     boolean wrote = kind.writes() || dialect == SqlDialect.POSTGRESQL;
-    if (!wrote && isUnguarded()) {
+    if (!wrote && isUnguarded() && !defersToOtherTransaction) {
       return !readOnly;
     }
     CommitCheck check = fence.setup.check();

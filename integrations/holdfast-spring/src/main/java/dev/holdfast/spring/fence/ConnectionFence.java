@@ -148,7 +148,7 @@ final class ConnectionFence {
           null);
     }
     if (owningCall == fence && hasRunStatements()) {
-      checks.recordTokensInTransaction(fence, isWrite);
+      checks.recordTokensInTransaction(fence, isWrite, fence == joinedCall);
     } else {
       // Ends a transaction that has only read, and with it any snapshot from before the lock.
       transactionEnded();

@@ -52,6 +52,11 @@ public final class HeldLocks {
     return holds().anyMatch(hold -> hold.grants().containsKey(key));
   }
 
+  /** False if an asynchronous call holds the lock, and will release it when its own work ends. */
+  static boolean canBeKept(LockId key) {
+    return holds().noneMatch(it -> it.method().result() != ResultKind.VALUE && it.grants().containsKey(key));
+  }
+
   /** Whether a running fenced method holds the lock. */
   static boolean isFenced(LockId key) {
     return holds().anyMatch(it -> it.method().fenced() != null && it.grants().containsKey(key));

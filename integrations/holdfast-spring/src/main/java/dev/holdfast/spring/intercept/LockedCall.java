@@ -170,7 +170,7 @@ record LockedCall(
     List<Lease> required = new ArrayList<>();
     grants.forEach(
         (key, grant) -> {
-          if (kept != null) {
+          if (kept != null && HeldLocks.canBeKept(key)) {
             kept.keep(key, grant);
           }
           if (method.onLost() != OnLost.LOG

@@ -34,10 +34,12 @@ public final class TransactionLocks {
       grant = new Grant(acquired, true);
       TRANSACTIONS.checkSnapshot(OpenTransactions.currentName());
     }
-    kept.keep(key, grant);
-    if (!HeldLocks.isFenced(key)) {
-      kept.requireAtCommit(grant.lease());
-      grant.lease().requireRemaining(Duration.ZERO);
+    if (HeldLocks.canBeKept(key)) {
+      kept.keep(key, grant);
+      if (!HeldLocks.isFenced(key)) {
+        kept.requireAtCommit(grant.lease());
+        grant.lease().requireRemaining(Duration.ZERO);
+      }
     }
     PersistenceContexts.refresh(OpenTransactions.currentName(), new Object[0], false).run();
     return grant.lease();
