@@ -320,7 +320,8 @@ class ReleaseAfterTransactionTest {
     transaction(
         () -> {
           service.keep("a");
-          assertThatThrownBy(() -> service.stage(() -> {})).isInstanceOf(ReentrantWaitException.class);
+          assertThatThrownBy(() -> service.stage(() -> {}))
+              .isInstanceOf(ReentrantWaitException.class);
         });
   }
 

@@ -3,6 +3,7 @@ package dev.holdfast.spring.fence;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
+import java.util.Set;
 import java.util.function.Predicate;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
@@ -62,6 +63,17 @@ interface CommitCheck {
     }
   }
 
+  /**
+   * What earlier calls in the same transaction have established. It need not be done again, which
+   * would make a loop over many locks quadratic.
+   *
+   * @param inGuardTable the calls whose tokens the guard table has
+   * @param visible the locks whose own rows have shown their grants
+   */
+  record Recorded(Set<Fence> inGuardTable, Set<LockRow> visible) {
+    static final Recorded NOTHING = new Recorded(Set.of(), Set.of());
+  }
+
   /** Called before a lazy data source chooses the database for a read-only transaction. */
   void beforeRouting(Fence fence, DataSource source) throws SQLException;
 
@@ -72,9 +84,11 @@ interface CommitCheck {
   Plan recordTokens(Fence fence, FirstUse use) throws SQLException;
 
   /**
-   * Like {@link #recordTokens}, but inside an open transaction that has switched to another schema.
+   * Like {@link #recordTokens}, but inside an open transaction that the call has joined, or that
+   * has switched to another schema.
    */
-  Plan recordTokensInTransaction(Fence fence, Connection connection) throws SQLException;
+  Plan recordTokensInTransaction(Fence fence, Connection connection, Recorded earlier)
+      throws SQLException;
 
   /**
    * Verifies the tokens, and blocks later holders until the transaction ends.

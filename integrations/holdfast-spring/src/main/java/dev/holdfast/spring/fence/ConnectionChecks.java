@@ -3,11 +3,13 @@ package dev.holdfast.spring.fence;
 import dev.holdfast.spring.fence.CommitCheck.Access;
 import dev.holdfast.spring.fence.CommitCheck.FirstUse;
 import dev.holdfast.spring.fence.CommitCheck.Plan;
+import dev.holdfast.spring.fence.CommitCheck.Recorded;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
+import java.util.Set;
 import java.util.function.Predicate;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
@@ -43,7 +45,10 @@ final class ConnectionChecks {
   /** Whether another schema has been selected since {@code plan} was made. */
   private boolean schemaSwitched;
 
-  /** The joined call whose tokens the open transaction has recorded, thereby locking their guard rows. */
+  /**
+   * The joined call whose tokens the open transaction has recorded, thereby locking their guard
+   * rows.
+   */
   private @Nullable Fence uncommittedCall;
 
   /** Whether {@code plan} relies on a guard row that another transaction has locked. */
@@ -103,11 +108,21 @@ final class ConnectionChecks {
       plan = Plan.guardTableOnly(Access.READ_ONLY);
     } else if (!defersToLockedGuardRow(fence, isWrite)) {
       CommitCheck check = fence.setup.check();
-      plan = Fence.callUnfenced(() -> check.recordTokensInTransaction(fence, connection));
+      Recorded earlier = joined ? recorded() : Recorded.NOTHING;
+      plan = Fence.callUnfenced(() -> check.recordTokensInTransaction(fence, connection, earlier));
       schemaSwitched = false;
       uncommittedCall = joined && plan.usesGuardTable() ? fence : null;
     }
     recordedCall = fence;
+  }
+
+  private Recorded recorded() {
+    if (recordedCall == null || plan.access() != Access.WRITABLE) {
+      return Recorded.NOTHING;
+    }
+    return new Recorded(
+        plan.usesGuardTable() ? Set.copyOf(recordedCall.callChain) : Set.of(),
+        Set.copyOf(plan.lockRows()));
   }
 
   /**
@@ -165,7 +180,7 @@ final class ConnectionChecks {
     try {
       if (schemaSwitched && !fence.lockRows().isEmpty()) {
         // The schema determines which of the tables are visible.
-        plan = check.recordTokensInTransaction(fence, connection);
+        plan = check.recordTokensInTransaction(fence, connection, Recorded.NOTHING);
         schemaSwitched = false;
       }
       limitIdleTime(fence);

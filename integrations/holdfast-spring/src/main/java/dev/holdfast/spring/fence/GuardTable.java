@@ -7,6 +7,7 @@ import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
+import java.util.List;
 import java.util.function.Predicate;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
@@ -255,9 +256,11 @@ final class GuardTable implements CommitCheck {
   }
 
   @Override
-  public Plan recordTokensInTransaction(Fence innermost, Connection connection)
+  public Plan recordTokensInTransaction(Fence innermost, Connection connection, Recorded earlier)
       throws SQLException {
-    checkAll(innermost, connection, fence -> true);
+    List<Fence> calls =
+        innermost.callChain.stream().filter(it -> !earlier.inGuardTable().contains(it)).toList();
+    checkAll(innermost, calls, connection, fence -> true);
     return Plan.guardTableOnly(Access.WRITABLE);
   }
 
@@ -270,16 +273,21 @@ final class GuardTable implements CommitCheck {
   public void beforeCommit(
       Fence innermost, Connection connection, Plan plan, Predicate<Fence> skipRowUpdate)
       throws SQLException {
-    checkAll(innermost, connection, fence -> fence.exclusive && !skipRowUpdate.test(fence));
+    checkAll(
+        innermost,
+        innermost.callChain,
+        connection,
+        fence -> fence.exclusive && !skipRowUpdate.test(fence));
   }
 
-  private void checkAll(Fence innermost, Connection connection, Predicate<Fence> update)
+  private void checkAll(
+      Fence innermost, List<Fence> calls, Connection connection, Predicate<Fence> update)
       throws SQLException {
     SqlDialect dialect = SqlDialect.of(connection);
     if (dialect == null) {
       throw unsupported(innermost, connection);
     }
-    for (Fence fence : innermost.callChain) {
+    for (Fence fence : calls) {
       try {
         checkAndLockRow(fence, dialect, connection, update.test(fence), false);
       } catch (SQLException error) {

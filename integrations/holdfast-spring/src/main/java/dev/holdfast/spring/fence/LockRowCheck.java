@@ -9,6 +9,7 @@ import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import javax.sql.DataSource;
@@ -160,16 +161,17 @@ final class LockRowCheck implements CommitCheck {
   }
 
   @Override
-  public Plan recordTokensInTransaction(Fence fence, Connection connection) throws SQLException {
+  public Plan recordTokensInTransaction(Fence fence, Connection connection, Recorded earlier)
+      throws SQLException {
     SqlDialect dialect = SqlDialect.of(connection);
     if (dialect == null || !dialect.supportsSqlStore() || fence.lockRows().isEmpty()) {
-      return guardTable.recordTokensInTransaction(fence, connection);
+      return guardTable.recordTokensInTransaction(fence, connection, earlier);
     }
-    // The transaction began in this call, so its snapshot is not older than the grants.
-    Findings found = inspect(fence, dialect, connection);
+    // The transaction has no snapshot that is older than the grants.
+    Findings found = inspect(fence, dialect, connection, earlier.visible());
     boolean usesGuardTable = !suffice(fence, found);
     if (usesGuardTable) {
-      guardTable.recordTokensInTransaction(fence, connection);
+      guardTable.recordTokensInTransaction(fence, connection, earlier);
     }
     return new Plan(Access.WRITABLE, found.visible(), usesGuardTable);
   }
@@ -225,16 +227,22 @@ final class LockRowCheck implements CommitCheck {
 
   private Findings inspect(Fence fence, SqlDialect dialect, Connection connection)
       throws SQLException {
+    return inspect(fence, dialect, connection, Set.of());
+  }
+
+  private Findings inspect(
+      Fence fence, SqlDialect dialect, Connection connection, Set<LockRow> seen)
+      throws SQLException {
     List<LockRow> rows = fence.lockRows();
     List<String> names = new ArrayList<>(List.of(guardTable.name()));
-    rows.forEach(row -> names.add(row.table()));
+    rows.stream().map(LockRow::table).distinct().forEach(names::add);
     SqlDialect.Tables tables = dialect.findTables(connection, names);
     List<LockRow> visible = new ArrayList<>();
     List<LockRow> unseen = new ArrayList<>();
     for (LockRow row : rows) {
       try {
         if (tables.exists(row.table())) {
-          (row.isVisible(connection) ? visible : unseen).add(row);
+          (seen.contains(row) || row.isVisible(connection) ? visible : unseen).add(row);
         }
       } catch (SQLException error) {
         throw row.translateSetupError(dialect, error);

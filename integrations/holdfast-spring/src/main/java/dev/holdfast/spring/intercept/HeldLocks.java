@@ -54,7 +54,8 @@ public final class HeldLocks {
 
   /** False if an asynchronous call holds the lock, and will release it when its own work ends. */
   static boolean canBeKept(LockId key) {
-    return holds().noneMatch(it -> it.method().result() != ResultKind.VALUE && it.grants().containsKey(key));
+    return holds()
+        .noneMatch(it -> it.method().result() != ResultKind.VALUE && it.grants().containsKey(key));
   }
 
   /** Whether a running fenced method holds the lock. */

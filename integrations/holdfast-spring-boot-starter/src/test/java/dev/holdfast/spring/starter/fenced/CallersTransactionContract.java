@@ -10,10 +10,13 @@ import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
 import dev.holdfast.LockLostException;
 import dev.holdfast.RevokeMode;
+import dev.holdfast.guard.jdbc.JdbcGuard;
 import dev.holdfast.spring.FencedRollbackException;
 import dev.holdfast.spring.LockedDeclarationException;
 import dev.holdfast.spring.Locks;
 import dev.holdfast.spring.starter.fenced.Bank.Access;
+import java.sql.Connection;
+import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -22,7 +25,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiConsumer;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -32,7 +37,9 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
+import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DataSourceUtils;
+import org.springframework.jdbc.datasource.SingleConnectionDataSource;
 import org.springframework.transaction.annotation.Isolation;
 import org.springframework.transaction.annotation.Propagation;
 import org.springframework.transaction.support.TransactionTemplate;
@@ -92,6 +99,7 @@ abstract class CallersTransactionContract {
 
   @AfterEach
   void assertNothingLeaks() {
+    bank.spy.listener = SpyDataSource.NONE;
     bank.assertNothingLeaks();
     assertThat(client.status().held()).isEmpty();
   }
@@ -275,6 +283,44 @@ abstract class CallersTransactionContract {
         });
     assertBalances(4, 1);
     assertThat(bank.currentToken(other)).isPositive();
+  }
+
+  @Test
+  void loopOverManyLocks_checksEachOnlyAtFirstUseAndAtTheCommit() {
+    int locks = 40;
+    Thread caller = Thread.currentThread();
+    AtomicInteger checks = new AtomicInteger();
+    bank.spy.listener =
+        (sql, connection) -> {
+          if (Thread.currentThread() == caller
+              && sql.matches("(?s).*holdfast_(guard|resource).*")) {
+            checks.incrementAndGet();
+          }
+        };
+    afterEarlierStatements(
+        () -> IntStream.range(0, locks).forEach(i -> calls.fenced(id + i, () -> bank.add(id, 1))));
+    assertBalances(locks, 1);
+    assertThat(checks).hasValueBetween(2 * locks, 5 * locks);
+  }
+
+  @Test
+  void earlierHolderInMidCommit_finishesBeforeTheCallReads() throws SQLException {
+    assumeTrue(store.hasGuardTable());
+    try (Connection earlier = DriverManager.getConnection(url)) {
+      earlier.setAutoCommit(false);
+      new JdbcTemplate(new SingleConnectionDataSource(earlier, true))
+          .update("UPDATE account SET balance = 10 WHERE id = ?", id);
+      JdbcGuard.create().check(earlier, id, 1);
+      // It commits only when the call is about to wait for its guard row.
+      bank.spy.listener =
+          (sql, connection) -> {
+            if (sql.startsWith("INSERT INTO holdfast_guard")) {
+              earlier.commit();
+            }
+          };
+      afterEarlierStatements(() -> calls.fenced(id, this::deposit));
+    }
+    assertBalances(11, 1);
   }
 
   @Test
