@@ -87,10 +87,6 @@
     </dependency>
     <dependency>
       <groupId>org.springframework.boot</groupId>
-      <artifactId>spring-boot-starter-data-jdbc</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>org.springframework.boot</groupId>
       <artifactId>spring-boot-starter-data-jpa</artifactId>
     </dependency>
     <dependency>
@@ -178,7 +174,6 @@
               <testClassesDirectory>${starter}/target/test-classes</testClassesDirectory>
               <classpathDependencyExcludes>
                 <exclude>dev.holdfast:holdfast-spring-boot-starter-test</exclude>
-                <exclude>org.springframework.data:spring-data-jdbc</exclude>
                 <exclude>org.springframework.data:spring-data-jpa</exclude>
               </classpathDependencyExcludes>
               <test>
