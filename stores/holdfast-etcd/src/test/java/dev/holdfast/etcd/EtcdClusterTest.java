@@ -45,6 +45,13 @@ class EtcdClusterTest {
     await().atMost(WAIT).ignoreExceptions().until(() -> cluster.leader() != null);
   }
 
+  /** Since 3.4.31 and 3.5.13, a member checks its leadership first: see etcd-io/etcd#15247. */
+  private static boolean revokesAsFormerLeader(String version) {
+    String[] parts = version.split("\\D", -1);
+    int patch = Integer.parseInt(parts[2]);
+    return (version.startsWith("3.4.") && patch < 31) || (version.startsWith("3.5.") && patch < 13);
+  }
+
   @ParameterizedTest
   @ValueSource(ints = {0, 1, 2})
   void memberFrozenForThreeTtls_noSessionIsLost_andOthersAreServed(int index) throws Exception {
@@ -54,6 +61,7 @@ class EtcdClusterTest {
         LockClient b = client()) {
       Lease held = a.lock("held").acquire(WAIT);
       long revokedBefore = frozen.raw().metric(REVOKED_AS_EXPIRED);
+      boolean mayRevoke = revokesAsFormerLeader(frozen.raw().version());
       frozen.pause();
       try {
         long start = System.nanoTime();
@@ -69,11 +77,15 @@ class EtcdClusterTest {
         frozen.resume();
       }
       // A former leader may wrongly report leases as expired, since it missed their renewals.
-      // Before 3.4.31 and 3.5.13, it can also revoke them, which no client can prevent.
+      // Older releases can also revoke them, which no client can prevent. The metric counts only
+      // the revocations that this member has proposed and the cluster has applied.
       await()
           .during(TTL)
           .atMost(TTL.multipliedBy(2))
-          .until(() -> held.isHeld() || frozen.raw().metric(REVOKED_AS_EXPIRED) > revokedBefore);
+          .until(
+              () ->
+                  held.isHeld()
+                      || (mayRevoke && frozen.raw().metric(REVOKED_AS_EXPIRED) > revokedBefore));
     }
   }
 

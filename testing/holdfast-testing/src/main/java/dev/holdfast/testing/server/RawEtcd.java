@@ -195,6 +195,11 @@ public final class RawEtcd {
     return leader.isEmpty() ? "0" : leader;
   }
 
+  /** This member's release, such as {@code 3.5.13}. */
+  public String version() {
+    return field(call("maintenance/status", "{}"), "version");
+  }
+
   /** This member's id. */
   public String member() {
     return field(call("maintenance/status", "{}"), "member_id");
