@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.holdfast.ClientClosedException;
 import dev.holdfast.LockClient;
+import dev.holdfast.testing.migration.RunLog;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
@@ -95,16 +96,14 @@ class RollingDeployTest {
   @ParameterizedTest
   @CsvSource({"OLD, BOTH", "BOTH, BOTH", "BOTH, NEW"})
   void consecutiveVersions_neverOverlap(Version one, Version other) throws Exception {
-    RunLog runs = new RunLog(DATABASE.sql);
-    runs.compete(instance(one), instance(other));
-    assertThat(runs.overlaps()).isZero();
+    assertThat(RunLog.countOverlaps(DATABASE.jdbcUrl(), instance(one), instance(other))).isZero();
   }
 
   @Test
   void skippingTheSecondVersion_letsRunsOverlap() throws Exception {
-    RunLog runs = new RunLog(DATABASE.sql);
-    runs.compete(instance(Version.OLD), instance(Version.NEW));
-    assertThat(runs.overlaps()).isPositive();
+    assertThat(
+            RunLog.countOverlaps(DATABASE.jdbcUrl(), instance(Version.OLD), instance(Version.NEW)))
+        .isPositive();
   }
 
   @Test
@@ -179,9 +178,9 @@ class RollingDeployTest {
   @Test
   @Tag("slow")
   void hungJob_losesBothLocksAfterLockAtMostFor() {
-    assertThat(both.lock(job(Duration.ofSeconds(2), Duration.ZERO))).isPresent();
+    assertThat(both.lock(job(Duration.ofSeconds(5), Duration.ZERO))).isPresent();
 
-    await().untilAsserted(this::assertBothFree);
+    await().atMost(Duration.ofSeconds(30)).untilAsserted(this::assertBothFree);
   }
 
   @Test

@@ -10,7 +10,7 @@ final class Interrupts {
 
   private Interrupts() {}
 
-  /** Repeats the call after each interrupt, and restores the interrupt flag on return. */
+  /** Clears the interrupt flag, repeats the call after each interrupt, and restores the flag. */
   static <T> T retry(Call<T> call) {
     boolean interrupted = Thread.interrupted();
     try {

@@ -148,13 +148,11 @@ final class OldLock {
 
   void unlock() {
     // Connection pools and Redis clients can refuse an interrupted thread.
-    boolean interrupted = Thread.interrupted();
-    try {
-      registry.obtain(key).unlock();
-    } finally {
-      if (interrupted) {
-        Thread.currentThread().interrupt();
-      }
-    }
+    var unused =
+        Interrupts.retry(
+            () -> {
+              registry.obtain(key).unlock();
+              return true;
+            });
   }
 }

@@ -2,11 +2,8 @@ package dev.holdfast.spring.integration;
 
 import com.zaxxer.hikari.HikariDataSource;
 import dev.holdfast.LockClient;
-import dev.holdfast.testing.server.DatabaseProgram;
-import dev.holdfast.testing.server.DatabaseServer;
+import dev.holdfast.testing.migration.MigrationDatabase;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Objects;
 import org.springframework.core.io.ClassPathResource;
 import org.springframework.integration.jdbc.lock.DefaultLockRepository;
@@ -17,30 +14,18 @@ import org.springframework.jdbc.datasource.init.ResourceDatabasePopulator;
 import org.springframework.jdbc.support.JdbcTransactionManager;
 
 /** A PostgreSQL server with the tables of Holdfast and of Spring Integration. */
-final class Database implements AutoCloseable {
+final class Database extends MigrationDatabase<LockClient> {
 
-  private final DatabaseServer server = DatabaseServer.start(DatabaseProgram.POSTGRESQL);
   private final HikariDataSource pool = new HikariDataSource();
-  private final List<LockClient> clients = new ArrayList<>();
   final JdbcTemplate sql;
 
   Database() {
-    pool.setJdbcUrl(server.jdbcUrl());
+    super("int_lock", LockClient::connect, LockClient::close);
+    pool.setJdbcUrl(jdbcUrl());
     sql = new JdbcTemplate(pool);
     new ResourceDatabasePopulator(
             new ClassPathResource("org/springframework/integration/jdbc/schema-postgresql.sql"))
         .execute(pool);
-  }
-
-  String uri() {
-    return server.jdbcUrl() + "&createTables=true";
-  }
-
-  /** Connects a client, which stays open until {@link #closeClients}. */
-  LockClient connect() {
-    LockClient client = LockClient.connect(uri());
-    clients.add(client);
-    return client;
   }
 
   /** Spring Integration's registry with its defaults, as in a process of its own. */
@@ -77,25 +62,9 @@ final class Database implements AutoCloseable {
     return UUIDConverter.getUUID(key).toString();
   }
 
-  /** Runs an action during which Spring Integration's statements fail. */
-  void withoutOldTable(Runnable action) {
-    sql.execute("ALTER TABLE int_lock RENAME TO hidden");
-    try {
-      action.run();
-    } finally {
-      sql.execute("ALTER TABLE hidden RENAME TO int_lock");
-    }
-  }
-
-  void closeClients() {
-    clients.forEach(LockClient::close);
-    clients.clear();
-  }
-
   @Override
   public void close() {
-    closeClients();
     pool.close();
-    server.close();
+    super.close();
   }
 }

@@ -7,12 +7,14 @@ import static org.awaitility.Awaitility.await;
 import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
 import dev.holdfast.RevokeMode;
+import dev.holdfast.testing.migration.RunLog;
 import java.time.Duration;
 import java.util.ConcurrentModificationException;
 import java.util.UUID;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Lock;
+import java.util.concurrent.locks.ReentrantLock;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -41,6 +43,20 @@ class RollingDeployTest {
     OLD,
     BOTH,
     NEW
+  }
+
+  /** An old lock that stays busy, and adds up how long it was asked to wait. */
+  @SuppressWarnings("serial") // Never serialized.
+  private static final class BusyLock extends ReentrantLock {
+    // Written by the waiter, and read once it has ended.
+    long waitedMillis;
+
+    @Override
+    public boolean tryLock(long time, TimeUnit unit) throws InterruptedException {
+      waitedMillis += unit.toMillis(time);
+      unit.sleep(time);
+      return false;
+    }
   }
 
   private final String key = UUID.randomUUID().toString();
@@ -115,16 +131,14 @@ class RollingDeployTest {
   @ParameterizedTest
   @CsvSource({"OLD, BOTH", "BOTH, BOTH", "BOTH, NEW"})
   void consecutiveVersions_neverOverlap(Version one, Version other) throws Exception {
-    RunLog runs = new RunLog(DATABASE.sql);
-    runs.compete(instance(one), instance(other));
-    assertThat(runs.overlaps()).isZero();
+    assertThat(RunLog.countOverlaps(DATABASE.jdbcUrl(), instance(one), instance(other))).isZero();
   }
 
   @Test
   void skippingTheSecondVersion_letsRunsOverlap() throws Exception {
-    RunLog runs = new RunLog(DATABASE.sql);
-    runs.compete(instance(Version.OLD), instance(Version.NEW));
-    assertThat(runs.overlaps()).isPositive();
+    assertThat(
+            RunLog.countOverlaps(DATABASE.jdbcUrl(), instance(Version.OLD), instance(Version.NEW)))
+        .isPositive();
   }
 
   @Test
@@ -156,16 +170,22 @@ class RollingDeployTest {
 
   @Test
   void timeout_coversBothLocks() throws Exception {
-    heldBy(Version.OLD);
+    Duration wait = Duration.ofSeconds(3);
+    BusyLock old = new BusyLock();
+    Lock timed = holdfast.alsoLocking((LockRegistry) unusedKey -> old).obtain(key);
     Lease newHolder = DATABASE.connect().lock("app:" + key).acquire();
-    assertThat(newHolder.closeAfter(Duration.ofMillis(2_500))).isTrue();
+    FutureTask<Boolean> waiter =
+        new FutureTask<>(() -> timed.tryLock(wait.toMillis(), TimeUnit.MILLISECONDS));
     long start = System.nanoTime();
+    start(waiter);
+    await().until(() -> waiter.isDone() || !client.lock("app:" + key).inspect().queue().isEmpty());
+    assertThat(newHolder.closeAfter(Duration.ofMillis(2_500))).isTrue();
 
-    assertThat(lock.tryLock(3, TimeUnit.SECONDS)).isFalse();
+    assertThat(waiter.get()).isFalse();
 
-    // Separate timeouts would add up to 5.5 s.
-    assertThat(Duration.ofNanos(System.nanoTime() - start))
-        .isBetween(Duration.ofSeconds(3), Duration.ofSeconds(5));
+    assertThat(Duration.ofNanos(System.nanoTime() - start)).isGreaterThanOrEqualTo(wait);
+    // However slow the machine is, the old lock gets at most what Holdfast's has left over.
+    assertThat(old.waitedMillis).isLessThanOrEqualTo(500);
   }
 
   @Test
