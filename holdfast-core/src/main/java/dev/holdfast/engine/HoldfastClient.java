@@ -395,6 +395,11 @@ final class HoldfastClient implements LockClient, QueueServices, LeaseServices {
   }
 
   @Override
+  public LockClient asLockClient() {
+    return this;
+  }
+
+  @Override
   public Duration defaultWait() {
     return components.options().defaultWait();
   }

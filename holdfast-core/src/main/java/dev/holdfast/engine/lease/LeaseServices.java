@@ -1,5 +1,6 @@
 package dev.holdfast.engine.lease;
 
+import dev.holdfast.LockClient;
 import dev.holdfast.engine.queue.EngineLease;
 import dev.holdfast.engine.queue.LocalQueue;
 import dev.holdfast.engine.queue.Waiter;
@@ -26,6 +27,9 @@ public interface LeaseServices extends SessionServices {
 
   /** Whether a caller that releases returns before the store has confirmed it. */
   boolean releasesAsynchronously();
+
+  /** The client as the application sees it. */
+  LockClient asLockClient();
 
   /** Whether a lease was lost because it outlasted the shutdown grace period. */
   boolean abandoned(EngineLease lease);

@@ -2,9 +2,11 @@ package dev.holdfast.engine.lock;
 
 import dev.holdfast.DistributedLock;
 import dev.holdfast.Lease;
+import dev.holdfast.LockClient;
 import dev.holdfast.LockNotAcquiredException;
 import dev.holdfast.engine.lease.LeaseServices;
 import dev.holdfast.engine.time.Waits;
+import dev.holdfast.spi.ClientHandle;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -15,7 +17,7 @@ import java.util.concurrent.locks.Condition;
  * Maps the overloads of {@link DistributedLock} to a few core methods, for single locks and
  * multi-locks.
  */
-public abstract class AbstractLock implements DistributedLock {
+public abstract class AbstractLock implements DistributedLock, ClientHandle {
 
   protected static final long NO_WAIT = 0;
 
@@ -29,6 +31,16 @@ public abstract class AbstractLock implements DistributedLock {
   protected abstract boolean lockForThread(
       long waitNanos, Optional<Duration> leaseTime, boolean interruptible)
       throws InterruptedException;
+
+  @Override
+  public LockClient owner() {
+    return client.asLockClient();
+  }
+
+  @Override
+  public Duration defaultWait() {
+    return client.defaultWait();
+  }
 
   @Override
   public void lock() {

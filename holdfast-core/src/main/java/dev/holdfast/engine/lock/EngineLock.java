@@ -54,6 +54,11 @@ public final class EngineLock extends AbstractLock {
   }
 
   @Override
+  public boolean isReadLock() {
+    return mode == LockMode.READ;
+  }
+
+  @Override
   public DistributedLock fair() {
     return with(options.withFair(true));
   }
@@ -170,6 +175,11 @@ public final class EngineLock extends AbstractLock {
                 client, resource, spec, lease -> new LeaseHandle(client, lease))
             .start()
         : CompletableFuture.failedFuture(refusal);
+  }
+
+  @Override
+  public void discard(Lease lease) {
+    ((LeaseHandle) lease).release();
   }
 
   // ---- queries --------------------------------------------------------------------------------

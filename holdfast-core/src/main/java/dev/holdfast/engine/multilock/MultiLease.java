@@ -127,6 +127,11 @@ final class MultiLease implements Lease {
         MultiRelease.awaitAllAsync(releases), leases.get(0).callbacks());
   }
 
+  /** Releases the members without their minimum hold times, and without awaiting confirmation. */
+  void discard() {
+    leases.forEach(LeaseHandle::release);
+  }
+
   @Override
   public String toString() {
     return "Lease[" + name + (isHeld() ? ", held]" : ", over]");

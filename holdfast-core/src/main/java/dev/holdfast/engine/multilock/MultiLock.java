@@ -56,6 +56,11 @@ public final class MultiLock extends AbstractLock {
   }
 
   @Override
+  public List<DistributedLock> memberLocks() {
+    return List.copyOf(members);
+  }
+
+  @Override
   public String name() {
     return members.stream().map(EngineLock::name).collect(Collectors.joining(", "));
   }
@@ -191,6 +196,11 @@ public final class MultiLock extends AbstractLock {
     MultiAcquisition acquisition = new MultiAcquisition(requests);
     return CallbackFutures.of(
         acquisition.start().thenCompose(this::toAsyncResult), client, acquisition::requestCancel);
+  }
+
+  @Override
+  public void discard(Lease lease) {
+    ((MultiLease) lease).discard();
   }
 
   private CompletableFuture<Lease> toAsyncResult(Result result) {

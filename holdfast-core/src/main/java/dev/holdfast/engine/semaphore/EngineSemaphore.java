@@ -1,6 +1,7 @@
 package dev.holdfast.engine.semaphore;
 
 import dev.holdfast.DistributedSemaphore;
+import dev.holdfast.LockClient;
 import dev.holdfast.LockView;
 import dev.holdfast.Permits;
 import dev.holdfast.engine.lease.AcquireFailures;
@@ -12,6 +13,7 @@ import dev.holdfast.engine.queue.LockOptions;
 import dev.holdfast.engine.queue.Waiter;
 import dev.holdfast.engine.request.StoreQueries;
 import dev.holdfast.engine.time.Waits;
+import dev.holdfast.spi.ClientHandle;
 import dev.holdfast.spi.PermitsChange.Action;
 import dev.holdfast.spi.Request;
 import dev.holdfast.spi.ResourceId;
@@ -21,7 +23,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /** The engine's {@link DistributedSemaphore}. Immutable: setting an option returns a copy. */
-public final class EngineSemaphore implements DistributedSemaphore {
+public final class EngineSemaphore implements DistributedSemaphore, ClientHandle {
 
   private static final long NO_WAIT = 0;
 
@@ -40,6 +42,16 @@ public final class EngineSemaphore implements DistributedSemaphore {
   @Override
   public String name() {
     return resource.name();
+  }
+
+  @Override
+  public LockClient owner() {
+    return client.asLockClient();
+  }
+
+  @Override
+  public Duration defaultWait() {
+    return client.defaultWait();
   }
 
   @Override
