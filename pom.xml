@@ -34,6 +34,7 @@
     <module>integrations/holdfast-shedlock</module>
     <module>integrations/holdfast-spring-integration</module>
     <module>integrations/holdfast-spring</module>
+    <module>integrations/holdfast-kotlin</module>
     <module>integrations/holdfast-spring-boot3-starter</module>
     <module>integrations/holdfast-spring-boot-starter</module>
     <module>integrations/holdfast-spring-boot-starter-test</module>

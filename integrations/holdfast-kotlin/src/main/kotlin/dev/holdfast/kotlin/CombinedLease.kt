@@ -1,0 +1,50 @@
+package dev.holdfast.kotlin
+
+import dev.holdfast.Lease
+import dev.holdfast.LossReason
+import java.time.Duration
+import java.util.Optional
+import java.util.concurrent.atomic.AtomicBoolean
+
+/**
+ * The lease of a multi-lock of which enclosing calls hold some members. It is a view: each member
+ * is released by the call that acquired it. Immutable.
+ */
+internal class CombinedLease(private val name: String, private val members: List<Lease>) : Lease {
+    override fun name(): String = name
+
+    override fun members(): List<Lease> = members.toList()
+
+    override fun fencingToken(): Long = throw UnsupportedOperationException(
+        "Each lock has its own fencing token: call fencingToken(lockName) with one of $name",
+    )
+
+    override fun fencingToken(lockName: String): Long =
+        requireNotNull(members.singleOrNull { it.name() == lockName }) {
+            "This lease does not hold exactly one lock named '$lockName'; it holds $name"
+        }.fencingToken()
+
+    override fun isHeld(): Boolean = members.all { it.isHeld }
+
+    override fun remaining(): Duration = members.minOf { it.remaining() }
+
+    override fun requireRemaining(atLeast: Duration) = members.forEach {
+        it.requireRemaining(atLeast)
+    }
+
+    override fun onLost(listener: Runnable) {
+        val notified = AtomicBoolean()
+        members.forEach { it.onLost { if (!notified.getAndSet(true)) listener.run() } }
+    }
+
+    override fun lossReason(): Optional<LossReason> =
+        members.map { it.lossReason() }.find { it.isPresent } ?: Optional.empty()
+
+    override fun closeAfter(time: Duration): Boolean = throw notReleasable()
+
+    override fun close(): Unit = throw notReleasable()
+
+    private fun notReleasable() = UnsupportedOperationException(
+        "The locks $name are released by the calls that acquired them",
+    )
+}

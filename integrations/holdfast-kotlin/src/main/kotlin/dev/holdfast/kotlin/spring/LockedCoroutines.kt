@@ -1,0 +1,45 @@
+package dev.holdfast.kotlin.spring
+
+import dev.holdfast.LockClient
+import dev.holdfast.LockNotAcquiredException
+import dev.holdfast.kotlin.Holds
+import dev.holdfast.kotlin.Section
+import dev.holdfast.spring.intercept.CoroutineCall
+import dev.holdfast.spring.intercept.CoroutineSupport
+import kotlinx.coroutines.currentCoroutineContext
+import kotlinx.coroutines.flow.Flow
+import kotlinx.coroutines.flow.emitAll
+import kotlinx.coroutines.flow.emptyFlow
+import kotlinx.coroutines.flow.flow
+
+/** Runs `@Locked` functions as sections. Must load without Reactor, which flows do not need. */
+internal class LockedCoroutines : CoroutineSupport {
+    override fun invokeSuspending(call: CoroutineCall): Any = lockedMono(call)
+
+    override fun lockedFlow(call: CoroutineCall): Flow<Any?> = flow {
+        val enclosing = Holds.of(currentCoroutineContext())
+        val section = Section(LockedRequest(call, enclosing.isNotEmpty(), null), enclosing)
+        try {
+            section.execute {
+                val work = asFlow(call.proceed(call.arguments(), section.leaseFor(call)))
+                Holds.emitAll(section, work, this)
+            }
+        } catch (busy: LockNotAcquiredException) {
+            if (section.began || !call.handlesBusyLock()) {
+                throw busy
+            }
+            emitAll(asFlow(call.invokeFallback(busy)))
+        }
+    }
+
+    override fun isAnyHeld(): Boolean = Holds.onThisThread().isNotEmpty()
+
+    override fun conflicts(client: LockClient, name: String, exclusive: Boolean): Boolean {
+        val resource = resource(client, name, isSemaphore = false)
+        return Holds.onThisThread().any {
+            it.claim.resource == resource && (exclusive || !it.claim.isRead)
+        }
+    }
+
+    private fun asFlow(result: Any?): Flow<Any?> = result as Flow<Any?>? ?: emptyFlow()
+}

@@ -1,0 +1,64 @@
+package dev.holdfast.kotlin.spring
+
+import dev.holdfast.Lease
+import dev.holdfast.LockClient
+import dev.holdfast.kotlin.Acquisition
+import dev.holdfast.kotlin.Claim
+import dev.holdfast.kotlin.Hold
+import dev.holdfast.kotlin.LeaseAcquisition
+import dev.holdfast.kotlin.Request
+import dev.holdfast.kotlin.Resource
+import dev.holdfast.kotlin.Section
+import dev.holdfast.spring.intercept.CoroutineCall
+import kotlinx.coroutines.Dispatchers
+import kotlinx.coroutines.asExecutor
+import java.time.Duration
+import java.util.concurrent.CompletableFuture
+
+/**
+ * The request of a `@Locked` call.
+ *
+ * @param nested whether the caller holds a lock, and so may still call during shutdown
+ * @param observation the parent of the wait's observation
+ */
+internal class LockedRequest(
+    private val call: CoroutineCall,
+    private val nested: Boolean,
+    private val observation: Any?,
+) : Request {
+    override val claims = call.names().map { name ->
+        val units =
+            when {
+                call.usesPermits() -> 1
+                call.exclusive() -> Claim.WRITE
+                else -> Claim.READ
+            }
+        Claim(resource(call.client(), name, call.usesPermits()), units)
+    }
+    override val wait: Duration = call.waitFor()
+    override val failsOnLoss = call.failsOnLoss()
+
+    override fun acquire(missing: List<Claim>, reentered: List<Hold>): Acquisition<*> {
+        val held = reentered.associate { it.claim.resource.name to checkNotNull(it.lease) }
+        val rest = call.narrow(held, nested)
+        return object : LeaseAcquisition(rest.acquire(observation)) {
+            override fun leaseOf(claim: Claim): Lease? = when {
+                call.usesPermits() -> null
+                claims.size == 1 -> handle
+                else -> handle.members().single { it.name() == claim.resource.name }
+            }
+
+            override fun begin() = rest.begin(handle)
+
+            override fun release(began: Boolean): CompletableFuture<*> =
+                rest.release(handle, Dispatchers.IO.asExecutor())
+        }
+    }
+}
+
+/** The resource that `withLock` or `withPermit` sees, also if the client bean is a decorator. */
+internal fun resource(client: LockClient, name: String, isSemaphore: Boolean) =
+    Resource(Claim.clientOf(client.lock(name), otherwise = client), name, isSemaphore)
+
+internal fun Section.leaseFor(call: CoroutineCall): Lease? =
+    if (call.usesPermits()) null else lease(call.names().joinToString())

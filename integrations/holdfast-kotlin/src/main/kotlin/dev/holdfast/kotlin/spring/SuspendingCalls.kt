@@ -1,0 +1,129 @@
+package dev.holdfast.kotlin.spring
+
+import dev.holdfast.LockNotAcquiredException
+import dev.holdfast.kotlin.Holds
+import dev.holdfast.kotlin.Section
+import dev.holdfast.spring.intercept.CoroutineCall
+import kotlinx.coroutines.CancellationException
+import kotlinx.coroutines.Job
+import kotlinx.coroutines.NonCancellable
+import kotlinx.coroutines.ThreadContextElement
+import kotlinx.coroutines.currentCoroutineContext
+import kotlinx.coroutines.reactor.ReactorContext
+import kotlinx.coroutines.reactor.awaitSingleOrNull
+import kotlinx.coroutines.reactor.mono
+import kotlinx.coroutines.withContext
+import org.springframework.core.CoroutinesUtils
+import reactor.core.Disposable
+import reactor.core.publisher.Mono
+import reactor.util.context.Context
+import kotlin.coroutines.AbstractCoroutineContextElement
+import kotlin.coroutines.Continuation
+import kotlin.coroutines.CoroutineContext
+
+/**
+ * Runs a `suspend` function under its lock. Inside a Spring proxy, such a function is a `Mono`:
+ * advice gets one from the next advice and returns one, which the proxy awaits.
+ */
+internal fun lockedMono(call: CoroutineCall): Any {
+    val caller = (call.arguments().last() as Continuation<*>).context
+    val enclosing = Holds.of(caller)
+    return mono(caller.minusKey(Job)) {
+        val reactor = caller[ReactorContext]?.context ?: Context.empty()
+        val nested = enclosing.isNotEmpty() || reactor.hasKey(CoroutineCall.UNDER_LOCK_KEY)
+        val observation = reactor.getOrDefault<Any>(CoroutineCall.OBSERVATION_KEY, null)
+        val section = Section(LockedRequest(call, nested, observation), enclosing)
+        try {
+            section.execute { proceed(call, section) }
+        } catch (busy: LockNotAcquiredException) {
+            if (section.began || !call.handlesBusyLock()) {
+                throw busy
+            }
+            invokeFallback(call, busy, Holds(enclosing))
+        }
+    }
+}
+
+/**
+ * Awaits the end of the function and of the advice around it, such as its transaction.
+ *
+ * Cancelling the subscription would return at once, and the lock would be released while the
+ * function is still running. So the subscription stays, and the function's own job is cancelled.
+ */
+private suspend fun proceed(call: CoroutineCall, section: Section): Any? {
+    val context = currentCoroutineContext()
+    val function = FunctionJob()
+    val arguments = call.arguments()
+    // Spring takes only the context from the continuation, and never resumes it.
+    arguments[arguments.lastIndex] = Continuation<Any?>(context + section.holds() + function) {}
+    val result = call.proceed(arguments, section.leaseFor(call))
+    val cancellation = Job(context[Job])
+    cancellation.invokeOnCompletion { cause -> cause?.let(function::cancel) }
+    try {
+        return withContext(NonCancellable) { await(result) }
+    } finally {
+        cancellation.complete()
+    }
+}
+
+private suspend fun invokeFallback(
+    call: CoroutineCall,
+    busy: LockNotAcquiredException,
+    holds: Holds,
+): Any? {
+    val fallback = call.fallback() ?: return null
+    val arguments = call.arguments().toMutableList()
+    if (fallback.parameterCount > arguments.size) {
+        arguments.add(arguments.lastIndex, busy)
+    }
+    val context = currentCoroutineContext().minusKey(Job) + holds
+    return await(
+        CoroutinesUtils.invokeSuspendingFunction(
+            context,
+            fallback,
+            call.target(),
+            *arguments.toTypedArray(),
+        ),
+    )
+}
+
+/** Advice such as a cache can answer with a plain value. */
+private suspend fun await(result: Any?): Any? =
+    if (result is Mono<*>) result.awaitSingleOrNull() else result
+
+/**
+ * Finds the job in which Spring runs the function, which has no parent. It is the first to run with
+ * this element; advice that retries starts another one after it has completed.
+ */
+private class FunctionJob :
+    AbstractCoroutineContextElement(FunctionJob),
+    ThreadContextElement<Unit> {
+    // Both are guarded by this.
+    private var job: Job? = null
+    private var cancellation: CancellationException? = null
+
+    /** Cancels the job, now or when it starts. */
+    fun cancel(cause: Throwable) {
+        val reason = cause as? CancellationException ?: CancellationException(cause.message, cause)
+        synchronized(this) {
+            cancellation = reason
+            job
+        }?.cancel(reason)
+    }
+
+    override fun updateThreadContext(context: CoroutineContext) {
+        // The coroutine of a Mono is also its subscription, unlike those that the function starts.
+        val running = context[Job]?.takeIf { it is Disposable } ?: return
+        synchronized(this) {
+            if (job?.isCompleted == false) {
+                return
+            }
+            job = running
+            cancellation
+        }?.let(running::cancel)
+    }
+
+    override fun restoreThreadContext(context: CoroutineContext, oldState: Unit) {}
+
+    companion object Key : CoroutineContext.Key<FunctionJob>
+}
