@@ -2,7 +2,6 @@ package dev.holdfast;
 
 import dev.holdfast.engine.ClientFactory;
 import dev.holdfast.engine.ClientOptions;
-import dev.holdfast.engine.ReleaseOptions;
 import dev.holdfast.spi.DurationText;
 import dev.holdfast.spi.LockStoreProvider;
 import dev.holdfast.spi.Scheduler;
@@ -161,7 +160,7 @@ public final class LockClientBuilder {
    * @return this builder
    */
   public LockClientBuilder asyncRelease(boolean async) {
-    storeOptions.put(ReleaseOptions.RELEASE, async ? "async" : "sync");
+    storeOptions.put("release", async ? "async" : "sync");
     return this;
   }
 
@@ -176,7 +175,7 @@ public final class LockClientBuilder {
    * @throws IllegalArgumentException if it is negative or too long
    */
   public LockClientBuilder lockCache(Duration time) {
-    storeOptions.put(ReleaseOptions.LOCK_CACHE, ReleaseOptions.checkedCacheTime(time).toString());
+    storeOptions.put("lockCache", ClientOptions.checkedCacheTime(time).toString());
     return this;
   }
 

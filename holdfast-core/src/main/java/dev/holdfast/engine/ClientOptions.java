@@ -3,6 +3,7 @@ package dev.holdfast.engine;
 import dev.holdfast.CredentialsSupplier;
 import dev.holdfast.LockListener;
 import dev.holdfast.engine.flow.Backlog;
+import dev.holdfast.engine.queue.GrantCache;
 import dev.holdfast.spi.DurationText;
 import dev.holdfast.spi.Scheduler;
 import dev.holdfast.spi.TimeSource;
@@ -41,6 +42,11 @@ public record ClientOptions(
   /** The default backlog limit. */
   public static int defaultMaxBacklog() {
     return Backlog.defaultMax();
+  }
+
+  /** Validates how long a lock is to be cached. */
+  public static Duration checkedCacheTime(Duration time) {
+    return GrantCache.checkedTime(time);
   }
 
   /** Validates a session TTL from the builder or the address. */

@@ -15,10 +15,10 @@ import java.util.Map;
  * @param async whether callers return before the store has confirmed a release
  * @param lockCache how long a released grant is kept by default; zero if it is not
  */
-public record ReleaseOptions(boolean async, Duration lockCache) {
+record ReleaseOptions(boolean async, Duration lockCache) {
 
-  public static final String RELEASE = "release";
-  public static final String LOCK_CACHE = "lockCache";
+  private static final String RELEASE = "release";
+  private static final String LOCK_CACHE = "lockCache";
   static final ReleaseOptions DEFAULTS = new ReleaseOptions(false, Duration.ZERO);
 
   static ReleaseOptions of(StoreAddress address) {
@@ -33,12 +33,7 @@ public record ReleaseOptions(boolean async, Duration lockCache) {
         };
     Duration lockCache =
         DurationText.parse(LOCK_CACHE, address.options().getOrDefault(LOCK_CACHE, "0"));
-    return new ReleaseOptions(async, checkedCacheTime(lockCache));
-  }
-
-  /** Validates a cache time from the builder or the address. */
-  public static Duration checkedCacheTime(Duration time) {
-    return GrantCache.checkedTime(time);
+    return new ReleaseOptions(async, GrantCache.checkedTime(lockCache));
   }
 
   /** The address without these options. */
