@@ -14,8 +14,10 @@ import dev.holdfast.jdbc.JdbcLocks;
 import dev.holdfast.spring.FencedRollbackException;
 import dev.holdfast.spring.LockedDeclarationException;
 import dev.holdfast.spring.starter.fenced.Bank.Access;
+import dev.holdfast.testing.proxy.TcpProxy;
 import dev.holdfast.testing.server.DatabaseProgram;
 import dev.holdfast.testing.server.DatabaseServer;
+import java.net.URI;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.ResultSet;
@@ -50,14 +52,42 @@ class LockRowTest {
     return new Bank.Setup(url, access).store(Store.SQL);
   }
 
-  private static void takeOver(Bank bank, String url, String id) {
-    bank.endSession();
-    try (LockClient successor = LockClient.connect(url)) {
-      successor.lock(id).run(WAIT, lease -> {});
-    } catch (InterruptedException e) {
-      throw new AssertionError(e);
+  /** The route from a bank's lock client to its database. */
+  private record StoreNetwork(String url, TcpProxy proxy) implements AutoCloseable {
+
+    static StoreNetwork to(String url) {
+      int port = URI.create(url.substring("jdbc:".length())).getPort();
+      return new StoreNetwork(url, TcpProxy.ofBytes("127.0.0.1", port));
     }
-    assertThat(Bank.lease().isHeld()).isTrue();
+
+    String storeUrl() {
+      return url.replaceFirst(":\\d+/", ":" + proxy.port() + "/");
+    }
+
+    /** Gives the lock to a successor. The holder cannot notice before its row is next checked. */
+    void takeOver(Bank bank, String id) {
+      Lease lease = Bank.lease();
+      proxy.blackHole();
+      bank.endSession();
+      try (LockClient successor = LockClient.connect(url)) {
+        successor.lock(id).run(WAIT, unused -> {});
+      } catch (InterruptedException e) {
+        throw new AssertionError(e);
+      }
+      bank.spy.listener =
+          (step, connection) -> {
+            if (step.contains("SELECT fence")) {
+              bank.spy.listener = SpyDataSource.NONE;
+              assertThat(lease.isHeld()).isTrue();
+              proxy.heal();
+            }
+          };
+    }
+
+    @Override
+    public void close() {
+      proxy.close();
+    }
   }
 
   private static void checkGuard(Bank bank, String id, long token) {
@@ -76,7 +106,8 @@ class LockRowTest {
     String url = database.create();
     String strict =
         database == Database.MARIADB ? "&sessionVariables=innodb_snapshot_isolation=ON" : "";
-    try (Bank bank = setup(url + strict, Access.JDBC).start();
+    try (StoreNetwork network = StoreNetwork.to(url + strict);
+        Bank bank = setup(url + strict, Access.JDBC).store(network.storeUrl()).start();
         LockClient other = LockClient.connect(url + "&createTables=true")) {
       for (int level :
           List.of(
@@ -100,7 +131,7 @@ class LockRowTest {
               var unused = other.lock(id).acquireAsync(WAIT).thenCompose(Lease::closeAsync);
               await().until(() -> other.lock(id).inspect().queue().size() == 1);
             });
-        assertThatThrownBy(() -> depositThen.accept(() -> takeOver(bank, url, id)))
+        assertThatThrownBy(() -> depositThen.accept(() -> network.takeOver(bank, id)))
             .isInstanceOf(FencedRollbackException.class);
         assertThat(bank.committedBalance(id)).isOne();
         assertThat(bank.hasGuardTable()).isFalse();
@@ -112,11 +143,12 @@ class LockRowTest {
   @EnumSource(names = {"SQL", "SQL_WITH_GUARD_TABLE"})
   void sessionReapedBeforeTheFirstStatement_isALostLock_notAnotherDatabase(Store store) {
     String url = Database.POSTGRESQL.create();
-    try (Bank bank = setup(url, Access.JDBC).store(store).start()) {
+    try (StoreNetwork network = StoreNetwork.to(url);
+        Bank bank = setup(url, Access.JDBC).store(store).store(network.storeUrl()).start()) {
       String id = bank.openAccount();
       Runnable work =
           () -> {
-            takeOver(bank, url, id);
+            network.takeOver(bank, id);
             bank.add(id, 1);
           };
       assertThatThrownBy(() -> bank.calls.transactional(id, work))
