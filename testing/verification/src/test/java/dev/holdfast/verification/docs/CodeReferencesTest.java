@@ -74,7 +74,7 @@ class CodeReferencesTest {
         Repository.files(
                 name ->
                     name.matches(
-                        "(stores/)?holdfast-(core|redis|jdbc|etcd|zookeeper|guard)/src/main/.*\\.java"))
+                        "(\\w+/)?holdfast-(core|redis|jdbc|etcd|zookeeper|guard|spring)/src/main/.*\\.java"))
             .stream()
             .map(Repository::read)
             .map(text -> text.replaceAll("\"\\s*\\+\\s*\"", "").replace("''", "'"))
