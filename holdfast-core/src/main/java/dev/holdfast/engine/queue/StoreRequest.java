@@ -290,7 +290,11 @@ final class StoreRequest extends RequestDriver {
       onSessionGone(effects);
       return;
     }
-    if (state == RequestState.QUEUED && !(answer instanceof RequestAnswer.Queued)) {
+    // The waiter may have timed out while its poll was in flight.
+    boolean polled =
+        state == RequestState.QUEUED
+            || (state == RequestState.RELEASING && grantedFromQueue && !everGranted);
+    if (polled && !(answer instanceof RequestAnswer.Queued)) {
       // The outcome came from a poll, not a notification, so the next waiter may have missed its
       // notification too.
       ClientSession session = session();
