@@ -5,6 +5,7 @@ import dev.holdfast.LockKind;
 import dev.holdfast.engine.flight.AcquireEvent;
 import dev.holdfast.engine.flight.FlightEvents;
 import dev.holdfast.engine.queue.AcquireSpec;
+import dev.holdfast.engine.queue.CachedGrant;
 import dev.holdfast.engine.queue.EngineLease;
 import dev.holdfast.engine.queue.LocalQueue;
 import dev.holdfast.engine.queue.MinimumHold;
@@ -104,6 +105,8 @@ public abstract class Acquisition {
         owner == null
             ? lease.queue().release(lease)
             : lease.queue().unlock(owner, spec.mode()).release();
+    // A caller that was told that it acquired nothing must not keep other clients out.
+    CachedGrant.evict(lease);
     report(outcome);
     return release == null ? CompletableFuture.completedFuture(true) : release;
   }

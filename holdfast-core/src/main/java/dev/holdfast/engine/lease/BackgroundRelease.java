@@ -32,6 +32,8 @@ public final class BackgroundRelease {
         || lease.sessionMayHaveBeenSuspended()) {
       return false;
     }
+    // After a partial release, the lease itself or its final release reports a loss.
+    boolean partial = lease.units() > 0;
     var unused =
         client
             .asyncReleases()
@@ -41,7 +43,9 @@ public final class BackgroundRelease {
                   if (!ended) {
                     reportFailure(client, lease, LeaseRelease.unconfirmedFailure(client, lease));
                   }
-                  return release.thenAccept(outcome -> report(client, lease, outcome, !ended));
+                  return partial
+                      ? CompletableFuture.<Void>completedFuture(null)
+                      : release.thenAccept(outcome -> report(client, lease, outcome, !ended));
                 });
     return true;
   }

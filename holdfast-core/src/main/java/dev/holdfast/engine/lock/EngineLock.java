@@ -28,6 +28,9 @@ import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.LongPredicate;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** An exclusive or read lock with its options. Immutable. */
@@ -187,8 +190,7 @@ public final class EngineLock extends AbstractLock {
   @Override
   public boolean isLocked() {
     return localLease() != null
-        || StoreQueries.anyHolder(client, resource).holders().stream()
-            .anyMatch(this::countsAsHolder);
+        || holders(() -> StoreQueries.anyHolder(client, resource)).findAny().isPresent();
   }
 
   @Override
@@ -197,8 +199,7 @@ public final class EngineLock extends AbstractLock {
     if (local != null) {
       return Duration.ofNanos(local.remainingNanos(client.nanos()));
     }
-    return StoreQueries.allHolders(client, resource).holders().stream()
-        .filter(this::countsAsHolder)
+    return holders(() -> StoreQueries.allHolders(client, resource))
         .map(LockView.Holder::remaining)
         .reduce((a, b) -> a.compareTo(b) > 0 ? a : b)
         .orElse(Duration.ZERO);
@@ -218,10 +219,14 @@ public final class EngineLock extends AbstractLock {
    * For the read lock, both readers and writers count as holders. For the write lock, only writers
    * count. This client's own cached grant does not.
    */
-  private boolean countsAsHolder(LockView.Holder holder) {
-    LocalQueue queue = client.queue(resource);
-    return (mode == LockMode.READ || holder.units() == LockView.ALL_UNITS)
-        && (queue == null || !CachedGrant.hasToken(queue, holder.fencingToken()));
+  private Stream<LockView.Holder> holders(Supplier<LockView> query) {
+    // The caching may end or begin while the query is in flight.
+    LongPredicate cachedBefore = CachedGrant.tokensOf(client.queue(resource));
+    LockView view = query.get();
+    LongPredicate cached = cachedBefore.or(CachedGrant.tokensOf(client.queue(resource)));
+    return view.holders().stream()
+        .filter(holder -> mode == LockMode.READ || holder.units() == LockView.ALL_UNITS)
+        .filter(holder -> !cached.test(holder.fencingToken()));
   }
 
   private @Nullable EngineLease localLease() {

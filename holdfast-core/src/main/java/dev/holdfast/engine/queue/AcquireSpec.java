@@ -86,7 +86,7 @@ public record AcquireSpec(
         options.fair(),
         leaseTime,
         threadName,
-        options.storedNote());
+        mode() == LockMode.READ && !hasShareableOptions() ? options.note() : options.storedNote());
   }
 
   boolean isHandleOf(Thread acquirer) {

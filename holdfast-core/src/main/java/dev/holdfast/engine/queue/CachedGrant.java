@@ -3,6 +3,7 @@ package dev.holdfast.engine.queue;
 import dev.holdfast.engine.request.Effects;
 import dev.holdfast.spi.Scheduler.Timer;
 import dev.holdfast.spi.Token;
+import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -33,13 +34,15 @@ public final class CachedGrant {
     this.request = request;
   }
 
-  /** Whether the token belongs to a grant that the queue's client has cached. Takes the mutex. */
-  public static boolean hasToken(LocalQueue queue, long token) {
-    return queue.read(
-        () -> {
-          CachedGrant grant = queue.lockState().cachedGrant();
-          return grant != null && grant.request.budget().sequence() == Token.sequence(token);
-        });
+  /** Matches the tokens of the grant that is cached now, if there is one. Takes the mutex. */
+  public static LongPredicate tokensOf(@Nullable LocalQueue queue) {
+    CachedGrant grant = queue == null ? null : queue.read(() -> queue.lockState().cachedGrant());
+    return token -> grant != null && grant.request.budget().sequence() == Token.sequence(token);
+  }
+
+  /** Releases the grant of a lease if it has been cached. Takes the mutex. */
+  public static void evict(EngineLease lease) {
+    lease.queue().transition(lease.request()::releaseIfCached);
   }
 
   /**

@@ -9,18 +9,29 @@ import dev.holdfast.LockClient;
 import dev.holdfast.LockKind;
 import dev.holdfast.LockListener;
 import dev.holdfast.LossReason;
+import dev.holdfast.Permits;
 import dev.holdfast.ReleaseUnknownException;
 import dev.holdfast.memory.MemorySpaceView;
+import dev.holdfast.spi.PermitsChange;
+import dev.holdfast.spi.RequestId;
+import dev.holdfast.spi.ResourceId;
+import dev.holdfast.spi.ResourceKind;
+import dev.holdfast.tck.VirtualSession;
 import dev.holdfast.tck.fault.CallType;
 import dev.holdfast.tck.fault.DeliveryFault;
 import dev.holdfast.tck.fault.Faults;
 import dev.holdfast.tck.fault.FaultyNetwork;
 import dev.holdfast.tck.time.VirtualTime;
 import java.time.Duration;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Queue;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.FutureTask;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -112,6 +123,64 @@ class RoundTripsTest {
     lease.close();
     advance(Duration.ofSeconds(1));
     assertThat(events).containsExactly("lost");
+  }
+
+  @Test
+  void lossFoundByAPartialAndAFullRelease_isReportedOnce() {
+    VirtualSession operator = new VirtualSession(time, "memory://" + name, "operator", TTL);
+    ResourceId semaphore = new ResourceId(ResourceKind.SEMAPHORE, "s");
+    operator.await(
+        operator.session.changePermits(
+            new PermitsChange(new RequestId("set"), semaphore, PermitsChange.Action.SET, 3)));
+    Permits permits = await(client("release=async").semaphore("s").acquireAsync(3, TTL));
+    storeState.forget(semaphore);
+    faults.delay(ROUND_TRIP);
+    permits.release(1);
+    permits.close();
+    advance(Duration.ofSeconds(1));
+    assertThat(events).containsExactly("lost");
+  }
+
+  @Test
+  void grantThatRacedWithACancellation_isNotCached() {
+    Queue<Runnable> callbacks = new ArrayDeque<>();
+    LockClient client = connect(network.uri() + "?lockCache=10m", callbacks::add);
+    CompletableFuture<Lease> pending = client.lock("a").acquireAsync(TTL);
+    advance(ROUND_TRIP);
+    assertThat(heldInStore()).isOne();
+    assertThat(pending.cancel(false)).isTrue();
+    while (!callbacks.isEmpty()) {
+      callbacks.remove().run();
+    }
+    advance(ROUND_TRIP);
+    assertThat(heldInStore()).isZero();
+  }
+
+  @Test
+  void cacheTimeThatEndsDuringAQuery_doesNotMakeTheLockLookHeld() throws Exception {
+    DistributedLock lock = client("lockCache=500ms").lock("a");
+    cycle(lock);
+    advance(Duration.ofMillis(499));
+    faults.injectNext(CallType.INSPECT, DeliveryFault.delayResponse(ROUND_TRIP));
+    FutureTask<Boolean> locked = new FutureTask<>(lock::isLocked);
+    Thread caller = new Thread(locked);
+    caller.start();
+    Awaitility.await()
+        .until(
+            () ->
+                faults.count(CallType.INSPECT) == 1
+                    && caller.getState() == Thread.State.TIMED_WAITING);
+    advance(ROUND_TRIP.multipliedBy(2));
+    assertThat(heldInStore()).isZero();
+    assertThat(locked.get()).isFalse();
+  }
+
+  @Test
+  void readLockWithANote_isNotShownAsCached() {
+    await(client("lockCache=500ms").readWriteLock("a").readLock().note("report").acquireAsync(TTL));
+    assertThat(storeState.inspect(new ResourceId(ResourceKind.LOCK, "a")).holders())
+        .extracting(holder -> holder.party().note())
+        .containsExactly("report");
   }
 
   @Test
@@ -214,11 +283,15 @@ class RoundTripsTest {
   }
 
   private LockClient connect(String uri) {
+    return connect(uri, time);
+  }
+
+  private LockClient connect(String uri, Executor callbackExecutor) {
     return LockClient.builder(uri)
         .sessionTtl(TTL)
         .time(time, time)
         .shutdownHook(false)
-        .callbackExecutor(time)
+        .callbackExecutor(callbackExecutor)
         .lazyConnect(true)
         .connect();
   }
