@@ -3,9 +3,12 @@ package dev.holdfast.tck.simulation;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.holdfast.tck.simulation.Simulation.Options;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.EnumMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.logging.Handler;
 import java.util.logging.Level;
@@ -94,13 +97,23 @@ class EngineSimulationTest {
       return;
     }
     int validLeases = 0;
+    Map<Options, Integer> reusedGrants = new EnumMap<>(Options.class);
+    Map<Options, Integer> probes = new EnumMap<>(Options.class);
     for (long seed = 1; seed <= seeds; seed++) {
-      validLeases += runSeed(seed, useEntryServer, false);
+      InvariantChecker checker = runSeed(seed, useEntryServer, false);
+      validLeases += checker.validLeases();
+      reusedGrants.merge(Options.of(seed), checker.reusedGrants(), Integer::sum);
+      probes.merge(Options.of(seed), checker.uncontendedProbes(), Integer::sum);
     }
     assertThat(validLeases).as("leases that were valid").isGreaterThan(seeds);
+    reusedGrants.forEach(
+        (options, count) ->
+            assertThat(count > 0).as("grants reused with %s", options).isEqualTo(options.caches()));
+    probes.remove(Options.NONE);
+    assertThat(probes).as("uncontended requests after a release").doesNotContainValue(0);
   }
 
-  private int runSeed(long seed, boolean useEntryServer, boolean verbose) {
+  private InvariantChecker runSeed(long seed, boolean useEntryServer, boolean verbose) {
     Simulation simulation = new Simulation(seed, useEntryServer, verbose);
     if (seed % OVERLOAD_SEED_INTERVAL == 0) {
       simulation.addBursts();
@@ -108,7 +121,7 @@ class EngineSimulationTest {
     try {
       simulation.run();
       assertThat(errors).isEmpty();
-      return simulation.checker().validLeases();
+      return simulation.checker();
     } catch (RuntimeException | AssertionError failure) {
       throw new AssertionError("Seed " + seed + ", replay with -Dseed=" + seed, failure);
     } finally {

@@ -69,6 +69,11 @@ public final class EntryServerProvider implements LockStoreProvider {
     }
 
     @Override
+    public boolean notifiesHolders() {
+      return true;
+    }
+
+    @Override
     public boolean sharesUnits() {
       return true;
     }

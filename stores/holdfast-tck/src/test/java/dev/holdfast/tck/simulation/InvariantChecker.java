@@ -11,12 +11,15 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 
 /**
  * Checks a simulation's invariants after every event. A lease is valid while it reports that it is
  * held. The store must hold every valid lease, no conflicting lease may be valid, and its token
  * must exceed those of all earlier conflicting leases. Held permits never exceed the semaphore's
- * maximum capacity.
+ * maximum capacity. A client is not refused because of its own release: see {@link
+ * OwnReleaseProbe}.
  */
 final class InvariantChecker {
 
@@ -34,7 +37,11 @@ final class InvariantChecker {
 
   private final Set<Long> deliveredSequences = new HashSet<>();
   private final Map<Long, Long> undeliveredSinceNanos = new HashMap<>();
+  private final Set<Long> cachedSequences = new HashSet<>();
+  private final List<OwnReleaseProbe> probes = new ArrayList<>();
   private int validLeases;
+  private int reusedGrants;
+  private int uncontendedProbes;
 
   InvariantChecker(SimulatedStore store, VirtualTime time) {
     this.store = store;
@@ -44,6 +51,33 @@ final class InvariantChecker {
   void add(TrackedLease lease) {
     deliveredSequences.add(lease.sequence());
     leases.add(lease);
+    if (cachedSequences.remove(lease.sequence())) {
+      reusedGrants++;
+    }
+  }
+
+  /** Records that the grant of a released lease is now in its client's cache. */
+  void recordCached(TrackedLease released) {
+    cachedSequences.add(released.sequence());
+  }
+
+  /** Sends and checks a request that does not wait, right after its client's own release. */
+  void probe(TrackedLease released, Supplier<CompletableFuture<?>> request) {
+    OwnReleaseProbe probe = new OwnReleaseProbe(store, time, released, request);
+    if (!probe.isExcused()) {
+      probes.add(probe);
+      uncontendedProbes++;
+    }
+  }
+
+  /** The number of leases that came from a cache. */
+  int reusedGrants() {
+    return reusedGrants;
+  }
+
+  /** The number of probes that were sent without a competitor. */
+  int uncontendedProbes() {
+    return uncontendedProbes;
   }
 
   void remove(TrackedLease lease) {
@@ -91,6 +125,7 @@ final class InvariantChecker {
       checkHeldInStore(lease);
     }
     holders.forEach(this::checkExclusion);
+    probes.removeIf(OwnReleaseProbe::check);
   }
 
   private void checkExclusion(ResourceId resource, List<TrackedLease> holders) {

@@ -1,10 +1,13 @@
 package dev.holdfast.tck.simulation;
 
 import dev.holdfast.DistributedLock;
+import dev.holdfast.DistributedReadWriteLock;
 import dev.holdfast.DistributedSemaphore;
 import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
+import dev.holdfast.LockLostException;
 import dev.holdfast.Permits;
+import dev.holdfast.engine.ReleaseOptions;
 import dev.holdfast.spi.ResourceKind;
 import dev.holdfast.spi.StoreSession;
 import dev.holdfast.tck.fault.FaultyNetwork;
@@ -23,9 +26,16 @@ final class SimulatedClient {
   private final Simulation simulation;
   private final String name;
   private final FaultyNetwork network;
+  private final ReleaseOptions options;
   private final LockClient client;
 
-  SimulatedClient(Simulation simulation, String name, FaultyNetwork network, SkewedTime time) {
+  SimulatedClient(
+      Simulation simulation,
+      String name,
+      FaultyNetwork network,
+      SkewedTime time,
+      ReleaseOptions options) {
+    this.options = options;
     this.simulation = simulation;
     this.name = name;
     this.network = network;
@@ -36,6 +46,8 @@ final class SimulatedClient {
             .time(time, time)
             .shutdownHook(false)
             .callbackExecutor(simulation.time())
+            .asyncRelease(options.async())
+            .lockCache(options.lockCache())
             .lazyConnect(true)
             .connect();
     useDeterministicRequestIds(client, name);
@@ -90,14 +102,17 @@ final class SimulatedClient {
         simulation.withProbability(0.2)
             ? Duration.ZERO
             : simulation.randomDuration(Duration.ofSeconds(8));
-    simulation.trace(() -> this + " requests a lock, wait " + wait);
+    maybeCancel(request(lock, wait, description));
+  }
+
+  private CompletableFuture<Lease> request(DistributedLock lock, Duration wait, String label) {
+    simulation.trace(() -> this + " requests " + label + ", wait " + wait);
     CompletableFuture<Lease> pending = lock.acquireAsync(wait);
-    String label = description;
     simulation.track(pending, label + ", wait " + wait);
     simulation.track(
         pending.thenAccept(lease -> TrackedLease.of(this, lease, label).forEach(this::hold)),
         "hold");
-    maybeCancel(pending);
+    return pending;
   }
 
   private DistributedLock randomLock() {
@@ -181,20 +196,63 @@ final class SimulatedClient {
   private void releaseOnePermit(TrackedLease held) {
     if (held.units() > 1) {
       simulation.trace(() -> "releases one unit of " + held);
-      simulation.track(held.releaseOnePermit(), "partial release of " + held);
+      if (options.async() && held.closesWithoutBlocking()) {
+        ignoringLoss(held::closeOnePermit);
+      } else {
+        simulation.track(held.releaseOnePermit(), "partial release of " + held);
+      }
     }
   }
 
   private void release(TrackedLease held) {
     simulation.trace(() -> "releases " + held);
-    simulation.track(
-        held.release()
-            .thenAccept(
-                outcome -> {
-                  simulation.trace(() -> outcome + " " + held);
-                  simulation.checker().remove(held);
-                }),
-        "release of " + held);
+    boolean closed = options.async() && held.closesWithoutBlocking() && ignoringLoss(held::close);
+    if (closed) {
+      simulation.checker().remove(held);
+    } else {
+      simulation.track(
+          held.release()
+              .thenAccept(
+                  outcome -> {
+                    simulation.trace(() -> outcome + " " + held);
+                    simulation.checker().remove(held);
+                  }),
+          "release of " + held);
+    }
+    boolean cached = held.isGrantCached();
+    if (cached) {
+      simulation.checker().recordCached(held);
+    }
+    if ((closed || cached)
+        && held.resource().kind() == ResourceKind.LOCK
+        && simulation.isInFaultPhase()
+        && simulation.withProbability(cached ? 0.8 : 0.3)) {
+      requestAgain(held);
+    }
+  }
+
+  /** Returns false if the store reported a loss before the call returned. */
+  private static boolean ignoringLoss(Runnable release) {
+    try {
+      release.run();
+      return true;
+    } catch (LockLostException lost) {
+      return false;
+    }
+  }
+
+  /** Requests a lock that was just released, mostly in the same mode. */
+  private void requestAgain(TrackedLease released) {
+    DistributedReadWriteLock modes = client.readWriteLock(released.resource().name());
+    boolean sameMode = simulation.withProbability(0.8);
+    DistributedLock lock = released.exclusive() == sameMode ? modes.writeLock() : modes.readLock();
+    if (simulation.withProbability(0.5)) {
+      simulation.checker().probe(released, () -> request(lock, Duration.ZERO, lock + " again"));
+    } else {
+      // The delay may outlast the cache time, and faults may strike during it.
+      Duration delay = simulation.randomDuration(options.lockCache().multipliedBy(2));
+      simulation.schedule(delay, () -> acquireLock(lock));
+    }
   }
 
   void injectFault() {

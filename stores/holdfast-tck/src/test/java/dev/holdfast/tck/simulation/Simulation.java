@@ -3,6 +3,7 @@ package dev.holdfast.tck.simulation;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.LockClient;
+import dev.holdfast.engine.ReleaseOptions;
 import dev.holdfast.memory.MemorySpaceView;
 import dev.holdfast.spi.PermitsChange;
 import dev.holdfast.spi.PermitsChange.Action;
@@ -41,6 +42,31 @@ final class Simulation {
   private static final Duration FAULT_PHASE = Duration.ofSeconds(40);
   private static final Duration RECOVERY_PHASE = Duration.ofSeconds(60);
 
+  /** The options that save round trips. The first client has them, and most others. */
+  enum Options {
+    NONE,
+    ASYNC_RELEASE,
+    LOCK_CACHE,
+    BOTH;
+
+    /** Half of the seeds use the defaults. */
+    static Options of(long seed) {
+      return seed % 2 != 0
+          ? NONE
+          : List.of(BOTH, ASYNC_RELEASE, LOCK_CACHE).get(Math.floorMod(seed / 2, 3));
+    }
+
+    boolean releasesAsynchronously() {
+      return this == ASYNC_RELEASE || this == BOTH;
+    }
+
+    boolean caches() {
+      return this == LOCK_CACHE || this == BOTH;
+    }
+  }
+
+  private final Options options;
+  private final Duration maxActionInterval;
   private final Random random;
   private final VirtualTime time;
   private final SimulatedStore store;
@@ -75,6 +101,10 @@ final class Simulation {
             ? new EntryServer(name, time, seed)
             : new SimulatedStore.Memory("memory://" + name, MemorySpaceView.open(name, time));
     checker = new InvariantChecker(store, time);
+    options = Options.of(seed);
+    // A lock that always has waiters is never cached, and never free after a release.
+    maxActionInterval =
+        Duration.ofMillis(options != Options.NONE && withProbability(0.7) ? 2_000 : 300);
     lockCount = 1 + randomInt(2);
     notificationFaultsOnly = withProbability(0.2);
     int count = 2 + randomInt(3);
@@ -92,8 +122,8 @@ final class Simulation {
       }
       SkewedTime clock =
           new SkewedTime(time, randomInt(9) - 4, Duration.ofMinutes(randomInt(7) - 3));
-      clients.add(
-          new SimulatedClient(this, "client-" + i, FaultyNetwork.to(store.uri(), faults), clock));
+      FaultyNetwork network = FaultyNetwork.to(store.uri(), faults);
+      clients.add(new SimulatedClient(this, "client-" + i, network, clock, releaseOptions(i)));
     }
     if (store instanceof EntryServer server) {
       // Inject the faults in the server's own network, so that they can strike between the server
@@ -113,6 +143,15 @@ final class Simulation {
                 FAULT_PHASE.plus(RECOVERY_PHASE).plus(RECOVERY_PHASE))
             : null;
     changePermits(Action.SET, permits);
+  }
+
+  private ReleaseOptions releaseOptions(int client) {
+    if (options == Options.NONE || (client > 0 && withProbability(0.25))) {
+      return new ReleaseOptions(false, Duration.ZERO);
+    }
+    Duration cacheTime = withProbability(0.7) ? Duration.ofMillis(500) : SimulatedClient.TTL;
+    return new ReleaseOptions(
+        options.releasesAsynchronously(), options.caches() ? cacheTime : Duration.ZERO);
   }
 
   private void changePermits(Action action, int number) {
@@ -135,7 +174,7 @@ final class Simulation {
   void run() {
     for (Duration at = Duration.ZERO;
         at.compareTo(FAULT_PHASE) < 0;
-        at = at.plus(randomDuration(maxActionInterval()))) {
+        at = at.plus(randomDuration(maxActionInterval))) {
       SimulatedClient simulated = clients.get(randomInt(clients.size()));
       boolean injectsFault = !notificationFaultsOnly && withProbability(0.08);
       schedule(at, injectsFault ? simulated::injectFault : simulated::acquireRandomly);
@@ -180,8 +219,8 @@ final class Simulation {
     }
   }
 
-  private Duration maxActionInterval() {
-    return Duration.ofMillis(300);
+  boolean isInFaultPhase() {
+    return time.elapsedNanos() < FAULT_PHASE.toNanos();
   }
 
   private void advanceAndCheck(Duration duration) {

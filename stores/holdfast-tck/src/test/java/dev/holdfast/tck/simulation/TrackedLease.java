@@ -2,6 +2,7 @@ package dev.holdfast.tck.simulation;
 
 import dev.holdfast.Lease;
 import dev.holdfast.Permits;
+import dev.holdfast.engine.queue.CachedGrant;
 import dev.holdfast.engine.queue.EngineLease;
 import dev.holdfast.engine.queue.ReleaseOutcome;
 import dev.holdfast.spi.ResourceId;
@@ -67,6 +68,32 @@ final class TrackedLease {
 
   long sequence() {
     return Token.sequence(token());
+  }
+
+  /**
+   * Whether the handle's own methods return at once if its client releases asynchronously. They
+   * query or await the store if the lease is not known to be valid.
+   */
+  boolean closesWithoutBlocking() {
+    return isValid() && !lease.sessionMayHaveBeenSuspended();
+  }
+
+  /** Releases as an application does. */
+  void close() {
+    if (handle instanceof Permits permits) {
+      permits.close();
+    } else {
+      ((Lease) handle).close();
+    }
+  }
+
+  /** Releases one permit as an application does. */
+  void closeOnePermit() {
+    ((Permits) handle).release(1);
+  }
+
+  boolean isGrantCached() {
+    return CachedGrant.tokensOf(lease.queue()).test(token());
   }
 
   /** Releases asynchronously, because {@code close()} would block the simulation's only thread. */
