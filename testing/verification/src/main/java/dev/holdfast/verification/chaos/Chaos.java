@@ -43,6 +43,7 @@ import picocli.CommandLine.Option;
       "  dev/chaos --duration 10m --store cluster --pace 500ms",
       "  dev/chaos --duration 10m --store redlock",
       "  dev/chaos --duration 10m --store postgresql",
+      "  dev/chaos --duration 10m --async-release --lock-cache 500ms --names 6 --pace 100ms",
       "  dev/chaos --duration 20s --plant split      (must fail)",
       "  dev/chaos spring --duration 10m",
       "",
@@ -56,6 +57,7 @@ public final class Chaos implements Callable<Integer> {
   private static final Duration TTL_MIN = Duration.ofMillis(500);
   private static final Duration TTL_MAX = Duration.ofMinutes(1);
   private static final Duration PACE_MAX = Duration.ofSeconds(5);
+  private static final Duration LOCK_CACHE_MAX = Duration.ofHours(1);
 
   @Option(
       names = "--duration",
@@ -120,6 +122,17 @@ public final class Chaos implements Callable<Integer> {
               + " Default: ${DEFAULT-VALUE}.")
   private Duration pace = Duration.ZERO;
 
+  @Option(names = "--async-release", description = "All processes but the last use release=async.")
+  private boolean asyncRelease;
+
+  @Option(
+      names = "--lock-cache",
+      paramLabel = "TIME",
+      description =
+          "All processes but the last cache locks for this long. The run fails unless a cached"
+              + " grant is reused, so leave locks idle with --names and --pace.")
+  private Duration lockCache = Duration.ZERO;
+
   @Option(
       names = "--plant",
       paramLabel = "FAULT",
@@ -177,17 +190,33 @@ public final class Chaos implements Callable<Integer> {
     if (pace.compareTo(PACE_MAX) > 0) {
       return usageError("--pace must be at most 5s");
     }
+    if (lockCache.compareTo(LOCK_CACHE_MAX) > 0) {
+      return usageError("--lock-cache must be at most 1h");
+    }
+    if (!lockCache.isZero() && !store.notifiesHolders()) {
+      return usageError("--lock-cache needs another --store than " + store);
+    }
     long actualSeed = seed == null ? ThreadLocalRandom.current().nextInt(1_000_000) : seed;
     ChaosOptions options =
         new ChaosOptions(
-            duration, actualSeed, ttl, store, processes, threads, lockCount, plantedBug, pace);
+            duration,
+            actualSeed,
+            ttl,
+            store,
+            processes,
+            threads,
+            lockCount,
+            plantedBug,
+            pace,
+            asyncRelease,
+            lockCache);
     if (options.primitives().isEmpty()) {
       return usageError(
           "--plant " + ChaosReport.label(plantedBug) + " needs another --store or more --names");
     }
     System.out.printf(
         Locale.ROOT,
-        "seed %d: %s, TTL %s, %s, %d processes with %d threads, %d names, pace %s%n",
+        "seed %d: %s, TTL %s, %s, %d processes with %d threads, %d names, pace %s%s%n",
         actualSeed,
         DurationText.of(duration),
         DurationText.of(ttl),
@@ -195,7 +224,8 @@ public final class Chaos implements Callable<Integer> {
         processes,
         threads,
         lockCount,
-        DurationText.of(pace));
+        DurationText.of(pace),
+        options.releaseOptions(1).replace("&", ", "));
     Path folder = Files.createTempDirectory("holdfast-chaos-");
     System.err.println("Logging to " + folder);
     ChaosReport report = new ChaosRun(options, folder, System.err::println).run();

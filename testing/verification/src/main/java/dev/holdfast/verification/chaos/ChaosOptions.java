@@ -1,5 +1,6 @@
 package dev.holdfast.verification.chaos;
 
+import dev.holdfast.spi.DurationText;
 import dev.holdfast.testing.history.Primitive;
 import dev.holdfast.verification.chaos.worker.PlantedBug;
 import java.time.Duration;
@@ -19,6 +20,8 @@ import java.util.stream.Stream;
  * @param lockCount the number of locks
  * @param plantedBug the deliberate bug, if any
  * @param pace a thread's mean idle time between two requests
+ * @param asyncRelease whether workers release asynchronously
+ * @param lockCache how long workers cache locks; zero if they do not
  */
 public record ChaosOptions(
     Duration duration,
@@ -29,7 +32,26 @@ public record ChaosOptions(
     int threads,
     int lockCount,
     PlantedBug plantedBug,
-    Duration pace) {
+    Duration pace,
+    boolean asyncRelease,
+    Duration lockCache) {
+
+  boolean savesRoundTrips() {
+    return asyncRelease || caches();
+  }
+
+  boolean caches() {
+    return !lockCache.isZero();
+  }
+
+  /** The options of a process, numbered from 1. The last of several keeps the defaults. */
+  String releaseOptions(int process) {
+    if (process > 1 && process == processes) {
+      return "";
+    }
+    return (asyncRelease ? "&release=async" : "")
+        + (caches() ? "&lockCache=" + DurationText.of(lockCache) : "");
+  }
 
   /** The primitives that the workers acquire. */
   List<Primitive> primitives() {

@@ -142,7 +142,8 @@ final class ChaosRun {
       if (overtimeNanos > OVERTIME_MAX.toNanos()
           || (overtimeNanos >= 0
               && scheduler.missingRequired().isEmpty()
-              && allWorkersCompletedEnoughLeases())) {
+              && allWorkersCompletedEnoughLeases()
+              && (!options.caches() || totalStats().get(WorkerStats.REUSED) > 0))) {
         return;
       }
       if (elapsedNanos >= nextFaultNanos) {
@@ -198,8 +199,12 @@ final class ChaosRun {
     return options.pace().toNanos() + ttlNanos / 20 + random.nextLong(ttlNanos / 2);
   }
 
+  private Snapshot totalStats() {
+    return slots.stream().map(WorkerSlot::stats).reduce(Snapshot.ZERO, Snapshot::plus);
+  }
+
   private void reportProgress(FaultScheduler scheduler, long elapsedNanos) {
-    Snapshot sum = slots.stream().map(WorkerSlot::stats).reduce(Snapshot.ZERO, Snapshot::plus);
+    Snapshot sum = totalStats();
     progress.accept(
         "%3d s: %d leases, %d lost, %d faults"
             .formatted(

@@ -62,6 +62,11 @@ public enum ChaosStore {
     return this != REDIS_PLAIN && this != REDLOCK;
   }
 
+  /** Whether the store notifies holders of waiters, which lock caching needs. */
+  boolean notifiesHolders() {
+    return hasQueues() && this != MARIADB;
+  }
+
   /** Starts the servers for the given session TTL. */
   StoreServers start(Duration sessionTtl) {
     return switch (this) {

@@ -57,11 +57,12 @@ final class WorkerSlot implements AutoCloseable {
     long timeoutMillis = Math.max(200, Math.min(2_000, options.ttl().toMillis() / 2));
     boolean separatePrefix = options.plantedBug() == PlantedBug.SPLIT && number == 1;
     String uri =
-        "%s?timeout=%dms&connectTimeout=2s%s%s"
+        "%s?timeout=%dms&connectTimeout=2s%s%s%s"
             .formatted(
                 network.translate(servers.uri()),
                 timeoutMillis,
                 servers.addressOptions(),
+                options.releaseOptions(number),
                 separatePrefix ? "&prefix=apart" : "");
     WorkerOptions workerOptions =
         new WorkerOptions(
@@ -76,7 +77,8 @@ final class WorkerSlot implements AutoCloseable {
             options.plantedBug(),
             options.pace(),
             options.primitives(),
-            options.store().hasQueues());
+            options.store().hasQueues(),
+            options.savesRoundTrips());
     return ChildJvm.of(Worker.class, workerOptions.arguments())
         .options("-Xmx128m")
         .withClassArchive()

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.testing.server.RedisVersion;
 import dev.holdfast.verification.chaos.worker.PlantedBug;
+import dev.holdfast.verification.chaos.worker.WorkerStats;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -71,10 +72,34 @@ class ChaosTest {
   @TestFactory
   List<DynamicTest> everyStore_keepsItsGuaranteesUnderFaults() {
     // The longest runs start first.
-    return Stream.of(ChaosStore.values())
-        .sorted(Comparator.comparing(ChaosStore::ttl).reversed())
-        .map(this::underFaults)
+    Stream<DynamicTest> withDefaults =
+        Stream.of(ChaosStore.values())
+            .sorted(Comparator.comparing(ChaosStore::ttl).reversed())
+            .map(this::underFaults);
+    return Stream.concat(withDefaults, Stream.of(ChaosStore.REDIS_6_2).map(this::savingRoundTrips))
         .toList();
+  }
+
+  private DynamicTest savingRoundTrips(ChaosStore store) {
+    long seed = ThreadLocalRandom.current().nextInt(1_000_000);
+    return start(
+        store + " with asynchronous release and lock caching",
+        new ChaosOptions(
+            Duration.ofSeconds(15),
+            seed,
+            store.ttl(),
+            store,
+            3,
+            4,
+            3,
+            PlantedBug.NONE,
+            Duration.ofMillis(50),
+            true,
+            Duration.ofMillis(500)),
+        report -> {
+          assertThat(report.failures()).as("%s, seed %d", store, seed).isEmpty();
+          assertThat(report.workerStats().get(WorkerStats.REUSED)).isPositive();
+        });
   }
 
   private DynamicTest underFaults(ChaosStore store) {
@@ -90,7 +115,9 @@ class ChaosTest {
             8,
             2,
             PlantedBug.NONE,
-            Duration.ofMillis(50)),
+            Duration.ofMillis(50),
+            false,
+            Duration.ZERO),
         report -> {
           assertThat(report.failures()).as("%s, seed %d", store, seed).isEmpty();
           assertThat(report.history().workIntervals()).isPositive();
@@ -133,7 +160,9 @@ class ChaosTest {
             8,
             2,
             plantedBug,
-            Duration.ofMillis(50)),
+            Duration.ofMillis(50),
+            false,
+            Duration.ZERO),
         check);
   }
 
@@ -149,6 +178,8 @@ class ChaosTest {
     assertThat(Chaos.run("--plant", "tree")).isEqualTo(64);
     assertThat(Chaos.run("--pace", "1m")).isEqualTo(64);
     assertThat(Chaos.run("--store", "redlock", "--plant", "extra-permit")).isEqualTo(64);
+    assertThat(Chaos.run("--store", "redlock", "--lock-cache", "500ms")).isEqualTo(64);
+    assertThat(Chaos.run("--lock-cache", "2h")).isEqualTo(64);
     assertThat(Chaos.run("--threads", "0")).isEqualTo(64);
   }
 }

@@ -14,6 +14,7 @@ import dev.holdfast.LockView.Holder;
 import dev.holdfast.Permits;
 import dev.holdfast.RevokeMode;
 import dev.holdfast.RevokeOutcome;
+import dev.holdfast.spi.Token;
 import dev.holdfast.testing.process.ChildJvm;
 import dev.holdfast.testing.process.LineProcess;
 import dev.holdfast.testing.server.EtcdServer;
@@ -71,6 +72,9 @@ class MixedClientsTest {
    */
   private static final String OPTIONS = "?ttl=10m&timeout=30s&connectTimeout=1m";
 
+  /** The cache time exceeds {@link #WAIT}, so only a notification can end it in time. */
+  private static final String ROUND_TRIP_OPTIONS = "&release=async&lockCache=10m";
+
   private static final List<RedisServer> REDIS = new ArrayList<>();
   private static EtcdServer etcd;
   private static ZooKeeperNode zooKeeper;
@@ -126,6 +130,14 @@ class MixedClientsTest {
    */
   static Stream<Arguments> storedMinimumHolds() {
     return storesWithEveryPrimitive().filter(arguments -> arguments.get()[1] != Version.V0_1);
+  }
+
+  /** Each store that can cache locks, with each release that supports it. */
+  static Stream<Arguments> cachingStores() {
+    return storesWithEveryPrimitive()
+        .map(Arguments::get)
+        .filter(pair -> pair[1] != Version.CURRENT)
+        .map(pair -> Arguments.of(pair[0], pair[1]));
   }
 
   private static Stream<Arguments> pairs(Store... stores) {
@@ -206,6 +218,55 @@ class MixedClientsTest {
     viaB.readLock().acquire(ZERO).close();
     Lease writer = handOff(store, reader, viaB.writeLock());
     handOff(store, writer, viaA.readLock()).close();
+  }
+
+  @ParameterizedTest
+  @MethodSource("cachingStores")
+  void cachedLock_goesToAWaiterOfARelease_andBack(Store store, Version release) throws Exception {
+    connect(store, release, Version.CURRENT);
+    DistributedLock released = a.lock(name);
+    DistributedLock caching = connectSavingRoundTrips(store).lock(name);
+    for (DistributedLock waiter : List.of(released, released.fair())) {
+      long cachedToken = cache(caching);
+      assertThat(waiter.tryAcquire(ZERO)).isEmpty();
+      Lease held = waiter.acquire(WAIT);
+      assertThat(held.fencingToken()).isGreaterThan(cachedToken);
+      handOff(store, held, caching).close();
+    }
+  }
+
+  @ParameterizedTest
+  @MethodSource("cachingStores")
+  void cachedReadLocks_admitAReaderOfARelease_andGoToItsWriter(Store store, Version release)
+      throws Exception {
+    connect(store, release, Version.CURRENT);
+    DistributedReadWriteLock released = a.readWriteLock(name);
+    DistributedLock caching = connectSavingRoundTrips(store).readWriteLock(name).readLock();
+    cache(caching);
+    // The writer must reach every client that caches, not only the first.
+    long cachedToken = cache(connectSavingRoundTrips(store).readWriteLock(name).readLock());
+    released.readLock().acquire(ZERO).close();
+    Lease writer = released.writeLock().acquire(WAIT);
+    assertThat(writer.fencingToken()).isGreaterThan(cachedToken);
+    handOff(store, writer, caching).close();
+  }
+
+  private LockClient connectSavingRoundTrips(Store store) {
+    LockClient client = LockClient.connect(uri(store) + ROUND_TRIP_OPTIONS);
+    clients.add(client);
+    return client;
+  }
+
+  /** Uses a lock until it has come from the cache, and returns the last token. */
+  private static long cache(DistributedLock lock) {
+    return await()
+        .atMost(WAIT)
+        .pollDelay(ZERO)
+        .until(() -> lock.call(WAIT, Lease::fencingToken), MixedClientsTest::isReusedGrant);
+  }
+
+  private static boolean isReusedGrant(long token) {
+    return token > Token.of(Token.sequence(token), 0);
   }
 
   @ParameterizedTest

@@ -45,6 +45,7 @@ public final class Worker {
   private final PrintStream out;
   private final HistoryLog log;
   private final WorkerStats stats = new WorkerStats();
+  private final GrantReuse grantReuse = new GrantReuse();
   private final LockClient client;
   private final ScheduledExecutorService timer = Executors.newScheduledThreadPool(1);
   private final Interrupter interrupter = new Interrupter(timer);
@@ -233,6 +234,10 @@ public final class Worker {
 
   WorkerStats stats() {
     return stats;
+  }
+
+  GrantReuse grantReuse() {
+    return grantReuse;
   }
 
   Interrupter interrupter() {

@@ -23,6 +23,7 @@ import java.util.stream.Stream;
  * @param pace a thread's mean idle time between two requests
  * @param primitives the primitives that the threads acquire
  * @param fair whether the store supports fair requests
+ * @param repeats whether a thread often repeats a request right after its release
  */
 public record WorkerOptions(
     Path folder,
@@ -36,7 +37,8 @@ public record WorkerOptions(
     PlantedBug plantedBug,
     Duration pace,
     List<Primitive> primitives,
-    boolean fair) {
+    boolean fair,
+    boolean repeats) {
 
   /**
    * The semaphore's name. It equals the first lock's name, so that Redis Cluster keeps both in one
@@ -47,7 +49,7 @@ public record WorkerOptions(
   /** The capacity of the semaphore. */
   public static final int PERMITS = 3;
 
-  private static final int ARGUMENT_COUNT = 12;
+  private static final int ARGUMENT_COUNT = 13;
 
   static WorkerOptions parse(String[] arguments) {
     if (arguments.length != ARGUMENT_COUNT) {
@@ -65,7 +67,8 @@ public record WorkerOptions(
         PlantedBug.valueOf(arguments[8]),
         Duration.parse(arguments[9]),
         Stream.of(arguments[10].split(",")).map(Primitive::valueOf).toList(),
-        Boolean.parseBoolean(arguments[11]));
+        Boolean.parseBoolean(arguments[11]),
+        Boolean.parseBoolean(arguments[12]));
   }
 
   /** Formats the options as process arguments, one per component. */
@@ -82,7 +85,8 @@ public record WorkerOptions(
       plantedBug.name(),
       pace.toString(),
       primitives.stream().map(Primitive::name).collect(Collectors.joining(",")),
-      Boolean.toString(fair)
+      Boolean.toString(fair),
+      Boolean.toString(repeats)
     };
   }
 

@@ -16,6 +16,9 @@ public final class WorkerStats {
   /** Leases that were handed off between threads of one process. */
   public static final String HANDED_OFF = "HANDED_OFF";
 
+  /** Those of the handed-off leases that certainly came from the lock cache. */
+  public static final String REUSED = "REUSED";
+
   /**
    * The counts at one moment.
    *

@@ -11,6 +11,7 @@ import dev.holdfast.testing.history.Primitive;
 import dev.holdfast.testing.history.RequestSpec;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.CancellationException;
@@ -55,14 +56,40 @@ final class WorkerThread implements Runnable {
           shouldInterrupt ? worker.interrupter().interruptAfter(random.nextInt(50_000)) : null;
       try {
         LoggedRequest request = randomRequest();
-        acquire(request)
-            .ifPresent(held -> new CriticalSection(worker, counter, random, request, held).run());
+        while (runCycle(request) && shouldRepeat()) {
+          request = new LoggedRequest(worker.log(), request.spec(), request.names());
+        }
       } finally {
         if (interrupt != null) {
           Interrupter.cancel(interrupt);
         }
       }
       LockSupport.parkNanos(random.nextLong(2 * options.pace().toNanos()));
+    }
+  }
+
+  /** A repeated request finds its own release in flight, or its grant in the cache. */
+  private boolean shouldRepeat() {
+    return options.repeats() && !worker.isStopping() && random.nextBoolean();
+  }
+
+  /** Acquires, works and releases. Returns false if nothing was acquired. */
+  private boolean runCycle(LoggedRequest request) {
+    List<String> locks =
+        request.spec().primitive() == Primitive.SEMAPHORE ? List.of() : request.names();
+    Map<String, Long> idleGrants = worker.grantReuse().begin(locks);
+    try {
+      HeldLease held = acquire(request).orElse(null);
+      if (held == null) {
+        return false;
+      }
+      if (worker.grantReuse().onGranted(held, idleGrants)) {
+        worker.stats().count(WorkerStats.REUSED);
+      }
+      new CriticalSection(worker, counter, random, request, held).run();
+      return true;
+    } finally {
+      worker.grantReuse().end(locks);
     }
   }
 
