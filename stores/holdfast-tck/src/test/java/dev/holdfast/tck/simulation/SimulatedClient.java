@@ -7,7 +7,6 @@ import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
 import dev.holdfast.LockLostException;
 import dev.holdfast.Permits;
-import dev.holdfast.engine.ReleaseOptions;
 import dev.holdfast.spi.ResourceKind;
 import dev.holdfast.spi.StoreSession;
 import dev.holdfast.tck.fault.FaultyNetwork;
@@ -20,6 +19,8 @@ import java.util.concurrent.CompletableFuture;
 
 /** One client of a {@link Simulation}, with its own network and clocks, that acts at random. */
 final class SimulatedClient {
+
+  record ReleaseOptions(boolean async, Duration lockCache) {}
 
   static final Duration TTL = Duration.ofSeconds(3);
 

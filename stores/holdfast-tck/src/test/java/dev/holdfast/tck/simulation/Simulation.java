@@ -3,7 +3,6 @@ package dev.holdfast.tck.simulation;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.LockClient;
-import dev.holdfast.engine.ReleaseOptions;
 import dev.holdfast.memory.MemorySpaceView;
 import dev.holdfast.spi.PermitsChange;
 import dev.holdfast.spi.PermitsChange.Action;
@@ -13,6 +12,7 @@ import dev.holdfast.spi.ResourceKind;
 import dev.holdfast.tck.VirtualSession;
 import dev.holdfast.tck.fault.Faults;
 import dev.holdfast.tck.fault.FaultyNetwork;
+import dev.holdfast.tck.simulation.SimulatedClient.ReleaseOptions;
 import dev.holdfast.tck.time.SkewedTime;
 import dev.holdfast.tck.time.VirtualTime;
 import java.time.Duration;
