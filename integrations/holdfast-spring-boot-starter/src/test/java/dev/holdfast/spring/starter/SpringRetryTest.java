@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
+import dev.holdfast.LockLostException;
 import dev.holdfast.LockNotAcquiredException;
 import dev.holdfast.RevokeMode;
 import dev.holdfast.spring.FencedRollbackException;
@@ -20,6 +21,8 @@ import java.util.function.Consumer;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
@@ -97,6 +100,95 @@ class SpringRetryTest {
     public void run(Runnable work) {
       work.run();
     }
+  }
+
+  static class Payments {
+    @Retryable
+    @Locked("payment")
+    public void pay(Runnable work) {
+      work.run();
+    }
+  }
+
+  static class PaymentsForAnyException extends Payments {
+    @Retryable(Exception.class)
+    @Override
+    public void pay(Runnable work) {
+      work.run();
+    }
+  }
+
+  static class PaymentsExceptLosses extends Payments {
+    @Retryable(noRetryFor = LockLostException.class)
+    @Override
+    public void pay(Runnable work) {
+      work.run();
+    }
+  }
+
+  static class IdempotentPayments extends Payments {
+    @Retryable(retryFor = {Exception.class, LockLostException.class})
+    @Override
+    public void pay(Runnable work) {
+      work.run();
+    }
+  }
+
+  static class Shipments {
+    @Retryable(retryFor = IllegalStateException.class)
+    @Locked("shipment")
+    public boolean ship() {
+      throw new IllegalStateException("no carrier");
+    }
+
+    @Recover
+    public boolean cancel(IllegalStateException failure) {
+      return Locks.currentLease().isPresent();
+    }
+  }
+
+  @Test
+  void recoveryFromOtherFailures_staysUnderTheLock() {
+    runner()
+        .withBean(Shipments.class)
+        .run(context -> assertThat(context.getBean(Shipments.class).ship()).isTrue());
+    assertThat(log.lines()).singleElement().asString().contains("Shipments.ship", "@Recover");
+  }
+
+  @ParameterizedTest
+  @ValueSource(classes = {Payments.class, PaymentsForAnyException.class})
+  void catchAllPolicy_doesNotRepeatWorkThatHasSucceeded(Class<? extends Payments> bean) {
+    assertThat(payAndLoseTheFirstLease(bean)).containsExactly("paid", "lost");
+    assertThat(log.lines()).singleElement().asString().contains(".pay", "retryFor");
+  }
+
+  @Test
+  void policyThatNamesTheLoss_isFollowed() {
+    assertThat(payAndLoseTheFirstLease(PaymentsExceptLosses.class)).containsExactly("paid", "lost");
+    assertThat(payAndLoseTheFirstLease(IdempotentPayments.class)).containsExactly("paid", "paid");
+    assertThat(log.lines()).isEmpty();
+  }
+
+  private List<String> payAndLoseTheFirstLease(Class<? extends Payments> bean) {
+    List<String> events = new ArrayList<>();
+    runner()
+        .withBean(bean)
+        .run(
+            context -> {
+              Runnable work =
+                  () -> {
+                    events.add("paid");
+                    if (events.size() == 1) {
+                      revoke(context.getBean(LockClient.class), Locks.currentLease().orElseThrow());
+                    }
+                  };
+              try {
+                context.getBean(bean).pay(work);
+              } catch (LockLostException lost) {
+                events.add("lost");
+              }
+            });
+    return events;
   }
 
   @Test

@@ -1,21 +1,20 @@
 package dev.holdfast.spring.intercept;
 
+import dev.holdfast.LockLostException;
 import dev.holdfast.spring.Locked;
+import dev.holdfast.spring.Locked.OnLost;
 import dev.holdfast.spring.LockedSettings;
+import dev.holdfast.spring.PartialCommitException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
-import java.lang.reflect.AnnotatedElement;
 import java.lang.reflect.Method;
+import java.util.ArrayList;
 import java.util.List;
-import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 import org.springframework.aop.Advisor;
 import org.springframework.aop.framework.Advised;
 import org.springframework.aop.support.AopUtils;
 import org.springframework.beans.factory.config.SmartInstantiationAwareBeanPostProcessor;
 import org.springframework.core.Ordered;
-import org.springframework.core.annotation.MergedAnnotations;
-import org.springframework.core.annotation.MergedAnnotations.SearchStrategy;
 import org.springframework.util.ReflectionUtils;
 
 /**
@@ -25,10 +24,25 @@ import org.springframework.util.ReflectionUtils;
 public final class RetryOrder implements SmartInstantiationAwareBeanPostProcessor, Ordered {
 
   private static final Logger LOGGER = System.getLogger(RetryOrder.class.getName());
-  private static final String RETRYABLE = "org.springframework.retry.annotation.Retryable";
   private static final String RETRY_INTERCEPTOR =
       "org.springframework.retry.annotation.AnnotationAwareRetryOperationsInterceptor";
   private static final int DEFAULT_RETRY_ORDER = Ordered.LOWEST_PRECEDENCE - 1;
+
+  /** A method that is both locked and retryable. */
+  private record Retried(Method method, Locked locked, RetryPolicy policy) {
+
+    /** A placeholder counts as a minimum hold time, whatever its value. */
+    boolean hasMinimumHold() {
+      return !locked.atLeast().matches("(0[a-z]*)?");
+    }
+
+    /** The lock advice throws these exceptions after the method's writes have taken effect. */
+    boolean couldRepeatCommittedWork() {
+      return locked.fenced()
+          ? policy.retriesImplicitly(PartialCommitException.class)
+          : locked.onLost() != OnLost.LOG && policy.retriesImplicitly(LockLostException.class);
+    }
+  }
 
   /** Called by Spring. */
   public RetryOrder() {}
@@ -63,19 +77,32 @@ public final class RetryOrder implements SmartInstantiationAwareBeanPostProcesso
 
   private static void moveOrWarn(Advised proxy, Advisor retry, LockedAdvisor lock) {
     Class<?> type = AopUtils.getTargetClass(proxy);
-    List<Method> methods =
-        Stream.of(ReflectionUtils.getUniqueDeclaredMethods(type, it -> !it.isSynthetic()))
-            .filter(it -> LockedMethods.annotation(it, type) != null)
-            .filter(it -> isRetryable(it) || isRetryable(type))
-            .toList();
+    List<Retried> methods = new ArrayList<>();
+    for (Method method : ReflectionUtils.getUniqueDeclaredMethods(type, it -> !it.isSynthetic())) {
+      Locked locked = LockedMethods.annotation(method, type);
+      RetryPolicy policy = RetryPolicy.of(method, type);
+      if (locked != null && policy != null) {
+        methods.add(new Retried(method, locked, policy));
+      }
+    }
     if (methods.isEmpty()) {
       return;
     }
     String reason;
-    if (methods.stream().anyMatch(it -> hasMinimumHold(LockedMethods.annotation(it, type)))) {
+    if (methods.stream().anyMatch(Retried::hasMinimumHold)) {
       reason =
           "With atLeast, a new attempt would find the lock still held. Retry inside that method"
               + " instead, with a RetryTemplate";
+    } else if (methods.stream().anyMatch(Retried::couldRepeatCommittedWork)) {
+      reason =
+          "Otherwise a call that has committed and lost its lock would be repeated. In each"
+              + " @Retryable of this bean's @Locked methods, list specific exceptions in retryFor,"
+              + " such as LockNotAcquiredException and FencedRollbackException";
+    } else if (RetryPolicy.hasRecovery(type)
+        && methods.stream().noneMatch(it -> it.policy().asksToRetryLockFailures())) {
+      reason =
+          "Otherwise @Recover would run without the lock. If it may, add LockNotAcquiredException"
+              + " to retryFor";
     } else if (proxy.isFrozen()
         || lock.getOrder() != LockedSettings.DEFAULT_ORDER
         || !(retry instanceof Ordered ordered && ordered.getOrder() == DEFAULT_RETRY_ORDER)) {
@@ -85,22 +112,13 @@ public final class RetryOrder implements SmartInstantiationAwareBeanPostProcesso
       proxy.addAdvisor(proxy.indexOf(lock), retry);
       return;
     }
-    for (Method method : methods) {
+    for (Retried retried : methods) {
       LOGGER.log(
           Level.WARNING,
           "{0} is retried inside its lock, so a busy lock is not retried and a lost one is not"
               + " acquired again. {1}",
-          LockedMethods.describe(method, type),
+          LockedMethods.describe(retried.method(), type),
           reason);
     }
-  }
-
-  private static boolean isRetryable(AnnotatedElement element) {
-    return MergedAnnotations.from(element, SearchStrategy.TYPE_HIERARCHY).isPresent(RETRYABLE);
-  }
-
-  /** A placeholder counts as a minimum hold time, whatever its value. */
-  private static boolean hasMinimumHold(@Nullable Locked locked) {
-    return locked != null && !locked.atLeast().matches("(0[a-z]*)?");
   }
 }
