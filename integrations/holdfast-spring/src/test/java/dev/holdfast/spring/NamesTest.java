@@ -9,8 +9,10 @@ import dev.holdfast.LockLostException;
 import dev.holdfast.LockNotAcquiredException;
 import dev.holdfast.ReentrantWaitException;
 import dev.holdfast.RevokeMode;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -61,6 +63,14 @@ class NamesTest {
     }
   }
 
+  /** Like Kotlin's ranges, this has a stable text, and is not a {@code Collection}. */
+  record Range(int first, int last) implements Iterable<Integer> {
+    @Override
+    public Iterator<Integer> iterator() {
+      return IntStream.rangeClosed(first, last).iterator();
+    }
+  }
+
   private final AnnotationConfigApplicationContext context =
       TestApplication.start("memory://" + UUID.randomUUID(), Shop.class);
   private final Shop shop = context.getBean(Shop.class);
@@ -92,6 +102,7 @@ class NamesTest {
       assertThat(locked()).isEmpty();
     }
     assertThat(shop.products(2, this::locked)).containsExactly(2);
+    assertThat(shop.products(Path.of("2"), this::locked)).containsExactly(2);
     assertThat(shop.reactive(List.of(4, 5), () -> locked().equals(List.of(4, 5))).block()).isTrue();
   }
 
@@ -107,12 +118,22 @@ class NamesTest {
   void valueThatCannotNameLocks_isRejectedBeforeTheMethodRuns() {
     Map<Object, String> problems =
         Map.of(
-            List.of(), "nothing to lock",
-            Arrays.asList(1, null), "has an element that is null",
-            List.of(List.of(1, 2)), "is a collection",
-            Map.of(1, 2), "is a collection",
-            List.of(new Object()), "use an ID",
-            IntStream.range(0, 129).toArray(), "128");
+            List.of(),
+            "nothing to lock",
+            Arrays.asList(1, null),
+            "has an element that is null",
+            List.of(List.of(1, 2)),
+            "is a collection",
+            Map.of(1, 2),
+            "is a collection",
+            new Range(1, 3),
+            "convert it to a List",
+            List.of(new Range(1, 3)),
+            "convert it to a List",
+            List.of(new Object()),
+            "use an ID",
+            IntStream.range(0, 129).toArray(),
+            "128");
     problems.forEach(
         (ids, message) ->
             assertThatThrownBy(() -> shop.products(ids, () -> "ran"))

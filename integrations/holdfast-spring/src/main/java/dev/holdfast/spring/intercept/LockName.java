@@ -4,6 +4,7 @@ import dev.holdfast.spring.LockedDeclarationException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.lang.reflect.Method;
+import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.LinkedHashMap;
@@ -271,6 +272,14 @@ final class LockName {
 
   private void checkNoCollection(Expression part, String subject, @Nullable Object value) {
     if (elementsOf(value) == null && !(value instanceof Map)) {
+      // Not expanded, because it may be endless, or readable only once.
+      if (use == Use.ONE_OF_SEVERAL && value instanceof Iterable && !(value instanceof Path)) {
+        throw new IllegalArgumentException(
+            messagePrefix(part)
+                + subject
+                + "is an Iterable but not a Collection, and would form one name. To lock each"
+                + " element, convert it to a List");
+      }
       return;
     }
     String problem =
