@@ -11,13 +11,17 @@ import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 import org.springframework.scheduling.concurrent.CustomizableThreadFactory;
 
 /**
@@ -36,6 +40,12 @@ final class Semaphores {
 
   /** The totals that this process has set or verified. Emptied when it is full. */
   private final Map<Key, Integer> totals = new ConcurrentHashMap<>();
+
+  /**
+   * The unfinished attempts to set a total, which concurrent non-blocking calls share. Otherwise
+   * each would wait for the queries, or the timeouts, of all calls before it.
+   */
+  private final Map<Key, FutureTask<Boolean>> attempts = new ConcurrentHashMap<>();
 
   /** Sets totals for callers that must not block. Its threads end when they are idle. */
   private final ThreadPoolExecutor initializer;
@@ -106,19 +116,27 @@ final class Semaphores {
   }
 
   private void initializeAndRequest(LockedCall call, CompletableFuture<Lease> result) {
+    Key key = new Key(call.client(), call.name());
+    FutureTask<Boolean> attempt = attempts.computeIfAbsent(key, absent -> newAttempt(key, call));
     try {
       initializer.execute(
           () -> {
             try {
+              // Only the first of these runs has an effect.
+              attempt.run();
+              attempt.get();
+              requireSameTotal(call, totals.get(key));
               if (!result.isDone()) {
-                initialize(call);
                 request(call, result, false);
               }
+            } catch (ExecutionException failed) {
+              result.completeExceptionally(Objects.requireNonNullElse(failed.getCause(), failed));
             } catch (InterruptedException | RuntimeException failure) {
               result.completeExceptionally(failure);
             }
           });
     } catch (RejectedExecutionException full) {
+      attempts.remove(key, attempt);
       result.completeExceptionally(
           new ClientOverloadedException(
               "Cannot use semaphore '%s': %d calls wait for their totals to be set"
@@ -129,14 +147,30 @@ final class Semaphores {
     }
   }
 
+  private FutureTask<Boolean> newAttempt(Key key, LockedCall call) {
+    return new FutureTask<>(
+        () -> {
+          try {
+            initialize(call);
+            return true;
+          } finally {
+            attempts.remove(key);
+          }
+        });
+  }
+
   private boolean isInitialized(LockedCall call) {
     Integer total = totals.get(new Key(call.client(), call.name()));
+    requireSameTotal(call, total);
+    return total != null;
+  }
+
+  private static void requireSameTotal(LockedCall call, @Nullable Integer total) {
     if (total != null && total != call.method().permits()) {
       throw new LockedDeclarationException(
           "%s declares %d permits for '%s', and another method declares %d; use one number"
               .formatted(call.method().methodName(), call.method().permits(), call.name(), total));
     }
-    return total != null;
   }
 
   private void initialize(LockedCall call) throws InterruptedException {

@@ -1,0 +1,97 @@
+package dev.holdfast.spring;
+
+import static java.util.concurrent.TimeUnit.MINUTES;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.holdfast.DistributedSemaphore;
+import dev.holdfast.LockClient;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
+import org.aopalliance.intercept.MethodInterceptor;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.springframework.aop.framework.ProxyFactory;
+import org.springframework.context.annotation.AnnotationConfigApplicationContext;
+import reactor.core.publisher.Mono;
+
+/** Tests a burst of non-blocking calls that arrives before their semaphore's total is set. */
+class FirstPermitsTest {
+
+  private static final int CALLS = 50;
+
+  @EnableLocked
+  static class Exports {
+    @Locked(name = "export", permits = "2", waitFor = "2m")
+    public Mono<String> run() {
+      return Mono.just("done");
+    }
+  }
+
+  private final LockClient client = LockClient.connect("memory://" + UUID.randomUUID());
+  private final AtomicInteger attempts = new AtomicInteger();
+
+  /** Holds back each attempt to set the total, and determines whether it fails. */
+  private volatile CompletableFuture<Boolean> storeAnswers = new CompletableFuture<>();
+
+  private final AnnotationConfigApplicationContext context = start();
+
+  private AnnotationConfigApplicationContext start() {
+    MethodInterceptor delay =
+        call -> {
+          if (call.getMethod().getName().equals("trySetPermits")) {
+            attempts.incrementAndGet();
+            if (!storeAnswers.get(1, MINUTES)) {
+              throw new IllegalStateException("no answer");
+            }
+          }
+          return call.proceed();
+        };
+    MethodInterceptor decorate =
+        call -> {
+          Object result = call.proceed();
+          return result instanceof DistributedSemaphore semaphore
+              ? proxy(DistributedSemaphore.class, semaphore, delay)
+              : result;
+        };
+    var started = new AnnotationConfigApplicationContext();
+    started.getBeanFactory().registerSingleton("client", proxy(LockClient.class, client, decorate));
+    started.register(Exports.class);
+    started.refresh();
+    return started;
+  }
+
+  private static <T> T proxy(Class<T> type, T target, MethodInterceptor advice) {
+    ProxyFactory factory = new ProxyFactory(type, advice);
+    factory.setTarget(target);
+    return type.cast(factory.getProxy());
+  }
+
+  @AfterEach
+  void stop() {
+    try (client) {
+      context.close();
+    }
+  }
+
+  private List<String> burst(boolean answered) {
+    storeAnswers = new CompletableFuture<>();
+    Mono<String> call =
+        context.getBean(Exports.class).run().onErrorResume(it -> Mono.just(it.getMessage()));
+    List<CompletableFuture<String>> calls = Stream.generate(call::toFuture).limit(CALLS).toList();
+    storeAnswers.complete(answered);
+    return calls.stream().map(it -> it.orTimeout(2, MINUTES).join()).toList();
+  }
+
+  @Test
+  void callsShareOneAttemptToSetTheTotal_andLaterCallsRepeatAFailedOne() {
+    assertThat(burst(false)).containsOnly("no answer");
+    assertThat(attempts).hasValue(1);
+
+    assertThat(burst(true)).containsOnly("done");
+    assertThat(attempts).hasValue(2);
+    assertThat(client.semaphore("export").availablePermits()).isEqualTo(2);
+  }
+}
