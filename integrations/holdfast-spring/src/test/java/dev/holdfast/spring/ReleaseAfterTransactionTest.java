@@ -286,6 +286,24 @@ class ReleaseAfterTransactionTest {
     }
   }
 
+  /** An after-commit event listener runs there. JDBC commits its writes after the callback. */
+  @Test
+  void callFromACompletionCallback_isNotKept_andItsReleaseIsReported() {
+    List<Boolean> heldAfterCall = new ArrayList<>();
+    TransactionSynchronization listener =
+        new TransactionSynchronization() {
+          @Override
+          public void afterCompletion(int status) {
+            heldAfterCall.add(service.keep("a").isHeld());
+          }
+        };
+    try (Warnings warnings = new Warnings("intercept.OpenTransactions")) {
+      transaction(() -> TransactionSynchronizationManager.registerSynchronization(listener));
+      assertThat(heldAfterCall).containsExactly(false);
+      assertThat(warnings.texts()).singleElement().asString().contains("completion callback");
+    }
+  }
+
   @Test
   void overlappingNames_andPermits_areKept() {
     transaction(

@@ -97,7 +97,7 @@ final class OpenTransactions {
       if (!method.usesPermits()) {
         checkSnapshot(method.methodName());
       }
-    } else if (method.release() == Release.DEFAULT
+    } else if (method.release() != Release.AFTER_METHOD
         && TransactionSynchronizationManager.isActualTransactionActive()
         && !TransactionSynchronizationManager.isCurrentTransactionReadOnly()
         && isFirst(Topic.EARLY_RELEASE, method.methodName())) {
@@ -106,11 +106,19 @@ final class OpenTransactions {
           "{0} is called within a transaction, and its lock is released before that is committed:"
               + " the next holder may not see what was written. {1}",
           method.methodName(),
-          method.result() == ResultKind.VALUE
-              ? "Declare release = AFTER_TRANSACTION, or acquire the lock outside the transaction."
-                  + " Avoid REQUIRES_NEW: waiters can leave the holder no second connection"
-              : "Acquire the lock outside the transaction");
+          adviceOnEarlyRelease(method));
     }
+  }
+
+  private static String adviceOnEarlyRelease(LockedMethod method) {
+    if (!isOpen()) {
+      return "A transaction cannot keep a lock that its completion callback acquires. If the method"
+          + " writes, give it @Transactional(propagation = REQUIRES_NEW)";
+    }
+    return method.result() == ResultKind.VALUE
+        ? "Declare release = AFTER_TRANSACTION, or acquire the lock outside the transaction."
+            + " Avoid REQUIRES_NEW: waiters can leave the holder no second connection"
+        : "Acquire the lock outside the transaction";
   }
 
   /** Checks a method whose work continues after it has returned. */
