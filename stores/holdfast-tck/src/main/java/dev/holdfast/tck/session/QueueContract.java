@@ -3,6 +3,7 @@ package dev.holdfast.tck.session;
 import static dev.holdfast.tck.fixture.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.holdfast.DistributedLock;
 import dev.holdfast.spi.Grant;
 import dev.holdfast.spi.RequestAnswer.Granted;
 import dev.holdfast.tck.Capability;
@@ -38,9 +39,19 @@ final class QueueContract {
       sessions.forEach(session -> queue.add(session.request()));
     }
     long sequence = holder.assertGranted().sequence();
+    DistributedLock observer = fixture.client().lock(fixture.name());
+    boolean mayQueueLocally = !fixture.store().capabilities().contains(Capability.PLACES);
+    int waiting = queue.size();
     for (TestRequest next : queue) {
       holder.release();
       Grant grant = next.awaitGrant();
+      waiting--;
+      if (mayQueueLocally) {
+        // A session sends its second request in the background once its first is released. The
+        // next session's could overtake it, so it must be in the queue before the next release.
+        int queued = Math.min(waiting, sessions.size() - 1);
+        await(queued + " waiters").until(() -> observer.inspect().queue().size() >= queued);
+      }
       assertThat(grant.sequence()).isGreaterThan(sequence);
       assertThat(next.assertGrantedOnResend().sequence()).isEqualTo(grant.sequence());
       sequence = grant.sequence();
