@@ -79,6 +79,12 @@ class EngineSimulationTest {
     runSeeds(true, Math.max(1, SEEDS / 10));
   }
 
+  /** In this seed, a client sends two requests for a lock at once, and notifications are lost. */
+  @Test
+  void simultaneousWaitersOfOneClient_receiveLostGrantsWithinOnePoll() {
+    runSeed(105, true, false);
+  }
+
   @Test
   void storeThatReversesItsQueue_failsTheInvariantCheck() {
     Simulation simulation = new Simulation(1, true, false);
@@ -115,6 +121,16 @@ class EngineSimulationTest {
 
   private InvariantChecker runSeed(long seed, boolean useEntryServer, boolean verbose) {
     Simulation simulation = new Simulation(seed, useEntryServer, verbose);
+    InvariantChecker checker = run(seed, simulation);
+    if (useEntryServer && simulation.hasNotificationFaultsOnly()) {
+      Simulation lossyWatches = new Simulation(seed, true, verbose);
+      lossyWatches.loseWatchEventsAndReorderCalls();
+      run(seed, lossyWatches);
+    }
+    return checker;
+  }
+
+  private InvariantChecker run(long seed, Simulation simulation) {
     if (seed % OVERLOAD_SEED_INTERVAL == 0) {
       simulation.addBursts();
     }

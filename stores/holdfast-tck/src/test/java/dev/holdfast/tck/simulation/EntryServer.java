@@ -4,6 +4,7 @@ import dev.holdfast.LockView;
 import dev.holdfast.StoreUnavailableException;
 import dev.holdfast.spi.PermitsAnswer;
 import dev.holdfast.spi.PermitsChange;
+import dev.holdfast.spi.RequestId;
 import dev.holdfast.spi.ResourceId;
 import dev.holdfast.spi.Scheduler;
 import dev.holdfast.spi.StoreSession;
@@ -54,12 +55,20 @@ final class EntryServer implements SimulatedStore {
    */
   boolean reversesQueue;
 
+  /** Whether each client's calls and responses arrive in the order in which they were sent. */
+  boolean keepsCallOrder;
+
+  /** The probability that a watch event is lost, in addition to the loss of any message. */
+  double watchLossRate;
+
   private final String name;
   private final Random random;
   private final Map<ResourceId, NavigableMap<Long, QueueEntry>> queues = new LinkedHashMap<>();
   private final Map<ResourceId, PermitsValue> permits = new HashMap<>();
   private final Map<ResourceId, Long> lastWriteRevisions = new HashMap<>();
   private final Map<String, Long> partitionedUntilNanos = new HashMap<>();
+  private final Map<String, Long> lastArrivalNanos = new HashMap<>();
+  private final Map<RequestId, Long> firstSequences = new HashMap<>();
   // Caches the results of inspect(), which the invariant checker calls after every event.
   private final Map<ResourceId, LockView> views = new HashMap<>();
   private long revision = 1;
@@ -78,6 +87,8 @@ final class EntryServer implements SimulatedStore {
     maxDelayNanos = maxDelay.toNanos();
     messageLossRate = lossRate;
     partitionedUntilNanos.clear();
+    keepsCallOrder = false;
+    watchLossRate = 0;
   }
 
   void partition(String client, Duration duration) {
@@ -86,12 +97,27 @@ final class EntryServer implements SimulatedStore {
 
   /** Delivers a message after a random delay, possibly out of order, or drops it. */
   void send(String client, Runnable message) {
+    send(client, false, message);
+  }
+
+  void sendWatchEvent(String client, Runnable event) {
+    if (watchLossRate == 0 || random.nextDouble() >= watchLossRate) {
+      send(client, event);
+    }
+  }
+
+  private void send(String client, boolean inOrder, Runnable message) {
     if (client.equals("operator")) {
       var unused = time.schedule(message, 0);
     } else if (random.nextDouble() >= messageLossRate
         && time.elapsedNanos() >= partitionedUntilNanos.getOrDefault(client, 0L)) {
-      var unused =
-          time.schedule(message, (long) (maxDelayNanos * Math.pow(random.nextDouble(), 3)));
+      long nowNanos = time.elapsedNanos();
+      long arrivalNanos = nowNanos + (long) (maxDelayNanos * Math.pow(random.nextDouble(), 3));
+      if (inOrder) {
+        arrivalNanos =
+            lastArrivalNanos.merge(client, arrivalNanos, (last, next) -> Math.max(last + 1, next));
+      }
+      var unused = time.schedule(message, arrivalNanos - nowNanos);
     }
   }
 
@@ -105,10 +131,11 @@ final class EntryServer implements SimulatedStore {
             () -> response.completeExceptionally(unavailable()), Math.max(0, timeoutNanos));
     send(
         client,
+        keepsCallOrder,
         () -> {
           if (!response.isDone()) {
             CompletableFuture<T> result = CompletableFuture.supplyAsync(operation, Runnable::run);
-            send(client, () -> Futures.forward(() -> result, response));
+            send(client, keepsCallOrder, () -> Futures.forward(() -> result, response));
           }
         });
     return response.whenComplete((value, failure) -> timeout.cancel());
@@ -150,8 +177,15 @@ final class EntryServer implements SimulatedStore {
 
   void put(ResourceId resource, QueueEntry entry) {
     entries(resource).put(entry.sequence(), entry);
+    firstSequences.putIfAbsent(entry.id(), entry.sequence());
     lastWriteRevisions.put(resource, revision);
     onChanged(resource);
+  }
+
+  /** Whether a request in a resource's queue has lost its first entry and joined the tail again. */
+  boolean hasRequeuedRequest(ResourceId resource) {
+    return entries(resource).values().stream()
+        .anyMatch(entry -> firstSequences.getOrDefault(entry.id(), 0L) < entry.sequence());
   }
 
   boolean delete(ResourceId resource, Predicate<QueueEntry> filter) {

@@ -186,7 +186,8 @@ final class FakeEntryStore implements EntryStore {
     for (Watch watch : watches) {
       if (watch.resource().equals(resource)) {
         QueueSnapshot queue = listQueue(resource);
-        sendToClient(
+        server.sendWatchEvent(
+            client,
             server.resourceOf(watch.waiter()).isPresent()
                 ? () -> watch.observer().onQueue(queue, !server.transactional)
                 : () -> watch.observer().onDeleted(watch.waiter(), queue));

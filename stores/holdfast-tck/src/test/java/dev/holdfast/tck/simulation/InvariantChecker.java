@@ -148,6 +148,10 @@ final class InvariantChecker {
         if (deliveredSequences.contains(sequence)) {
           continue;
         }
+        if (pollsMayMissTheHolder(resource)) {
+          undeliveredSinceNanos.remove(sequence);
+          continue;
+        }
         long since = undeliveredSinceNanos.computeIfAbsent(sequence, s -> time.elapsedNanos());
         if (time.elapsedNanos() - since > MAX_UNDELIVERED_NANOS) {
           throw new AssertionError(
@@ -155,6 +159,17 @@ final class InvariantChecker {
         }
       }
     }
+  }
+
+  /**
+   * A client still polls a requeued request as its oldest, and reaches the others round robin. That
+   * matters only if notifications are lost above the store: a lost watch event is found by any
+   * poll.
+   */
+  private boolean pollsMayMissTheHolder(ResourceId resource) {
+    return store instanceof EntryServer server
+        && server.keepsCallOrder
+        && server.hasRequeuedRequest(resource);
   }
 
   private void checkToken(TrackedLease lease) {

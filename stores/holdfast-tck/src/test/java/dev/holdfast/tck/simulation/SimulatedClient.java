@@ -288,6 +288,11 @@ final class SimulatedClient {
     }
   }
 
+  /** Makes the listener receive every notification of its session, some of them twice. */
+  void stopLosingNotifications() {
+    network.faults().loseOrDuplicateMessages(0, 0.2);
+  }
+
   void clearFaults() {
     network.faults().clear();
     network.store().reconnect();

@@ -132,6 +132,9 @@ final class Simulation {
           randomDuration(
               Duration.ofMillis(notificationFaultsOnly || withProbability(0.5) ? 20 : 600)),
           notificationFaultsOnly || withProbability(0.4) ? 0 : 0.03);
+      // A poll is sure to repeat only the request that was answered first. If another is ahead of
+      // it in the store, a notification lost above the store takes several polls to find.
+      server.keepsCallOrder = notificationFaultsOnly;
     }
     usesReadLocksAndSemaphore = withProbability(0.5);
     operator =
@@ -202,6 +205,18 @@ final class Simulation {
           FAULT_PHASE.multipliedBy(i).dividedBy(BURSTS),
           () -> burst(randomClient().client(), prefix));
     }
+  }
+
+  /**
+   * Moves the loss of notifications from the session's listener to the entry server's watches,
+   * which is where etcd and ZooKeeper can lose them, and lets calls overtake each other. The store
+   * checks all of its waiters on each poll, so their order must not delay a grant.
+   */
+  void loseWatchEventsAndReorderCalls() {
+    EntryServer server = (EntryServer) store;
+    server.keepsCallOrder = false;
+    server.watchLossRate = 0.5;
+    clients.forEach(SimulatedClient::stopLosingNotifications);
   }
 
   private void burst(LockClient client, String prefix) {
