@@ -1,5 +1,6 @@
 package dev.holdfast;
 
+import dev.holdfast.spi.DurationText;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.format.DateTimeParseException;
@@ -109,6 +110,7 @@ public record LockView(
     // component to this Java record would break callers' record patterns.
     private static final Pattern MINIMUM_HOLD =
         Pattern.compile("\\[(holder gone, )?minimum hold until (\\S+)]$");
+    private static final Pattern CACHED = Pattern.compile("\\[in use, or cached for ([^]]+)]$");
 
     /**
      * A request that holds all units.
@@ -146,6 +148,23 @@ public record LockView(
           holderGone || left.compareTo(remaining) > 0 ? left : remaining,
           fencingToken,
           units);
+    }
+
+    /**
+     * How long the holder's client {@linkplain DistributedLock#cached caches} this grant after a
+     * release. The store does not know whether it is in use at the moment.
+     *
+     * @return the time, as the note states it; empty if the grant is never cached
+     */
+    public Optional<Duration> cacheTime() {
+      Matcher cached = CACHED.matcher(party.note());
+      try {
+        return cached.find()
+            ? Optional.of(DurationText.parse("lockCache", cached.group(1)))
+            : Optional.empty();
+      } catch (IllegalArgumentException notDuration) {
+        return Optional.empty();
+      }
     }
 
     /**

@@ -164,7 +164,8 @@ public final class ClientFactory {
   private static @Nullable IllegalArgumentException checkCaching(
       LockStore store, CompletableFuture<Void> connecting) {
     if (!store.notifiesHolders()) {
-      return new IllegalArgumentException(GrantCache.refusal(store) + "; remove lockCache");
+      return new IllegalArgumentException(
+          GrantCache.refusal(store) + "; remove lockCache (in Spring Boot, holdfast.lock-cache)");
     }
     var unused =
         connecting.thenRun(

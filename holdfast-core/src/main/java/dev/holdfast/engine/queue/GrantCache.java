@@ -33,7 +33,8 @@ public final class GrantCache {
   /** Why a store that does not notify holders cannot be used with the cache. */
   public static String refusal(LockStore store) {
     return store.description()
-        + " cannot notify holders of waiters in this configuration, so its locks cannot be cached";
+        + " cannot notify holders of waiters, so its locks cannot be cached. That needs the native"
+        + " layout of Redis, etcd or ZooKeeper, or PostgreSQL with notifications";
   }
 
   /** Counts one more grant, for which {@link #remove} must be called; false if there is no room. */

@@ -4,6 +4,7 @@ import dev.holdfast.LockKind;
 import dev.holdfast.LockSummary;
 import dev.holdfast.LockView;
 import dev.holdfast.cli.report.Printable;
+import dev.holdfast.spi.DurationText;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -22,19 +23,23 @@ enum LockColumn {
   EXPIRES_IN,
   TOKEN,
   WAITING,
-  MIN_HOLD;
+  MIN_HOLD,
+  CACHE;
 
   private static final String NONE = "-";
 
   /**
-   * Returns a header row and one row per lock. The {@link #MIN_HOLD} column appears only if some
-   * lock has a minimum hold time.
+   * Returns a header row and one row per lock. {@link #MIN_HOLD} and {@link #CACHE} appear only if
+   * some lock has a value for them.
    */
   static List<List<String>> table(List<LockColumn> columns, List<LockSummary> locks, Instant now) {
-    boolean anyMinimumHold =
-        locks.stream().anyMatch(lock -> !MIN_HOLD.cell(lock, now).equals(NONE));
     List<LockColumn> shown =
-        columns.stream().filter(column -> anyMinimumHold || column != MIN_HOLD).toList();
+        columns.stream()
+            .filter(
+                column ->
+                    (column != MIN_HOLD && column != CACHE)
+                        || locks.stream().anyMatch(lock -> !column.cell(lock, now).equals(NONE)))
+            .toList();
     List<List<String>> rows = new ArrayList<>();
     rows.add(shown.stream().map(column -> column.name().replace('_', '-')).toList());
     locks.forEach(lock -> rows.add(shown.stream().map(column -> column.cell(lock, now)).toList()));
@@ -64,6 +69,7 @@ enum LockColumn {
           case TOKEN -> holder.map(it -> Long.toString(it.fencingToken()));
           case WAITING -> Optional.of(lock.waiting() + (lock.more() ? "+" : ""));
           case MIN_HOLD -> holder.flatMap(it -> formatMinimumHold(it, now));
+          case CACHE -> holder.flatMap(LockView.Holder::cacheTime).map(DurationText::of);
         };
     return Printable.text(text.orElse(NONE));
   }

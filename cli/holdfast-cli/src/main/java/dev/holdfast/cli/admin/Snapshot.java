@@ -44,6 +44,7 @@ record Snapshot(Instant time, List<LockSummary> locks, long total, String error)
           LockColumn.HELD,
           LockColumn.HOLDER,
           LockColumn.MIN_HOLD,
+          LockColumn.CACHE,
           LockColumn.PID,
           LockColumn.KIND,
           LockColumn.EXPIRES_IN,

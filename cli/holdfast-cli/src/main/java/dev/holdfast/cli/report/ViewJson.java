@@ -32,6 +32,7 @@ public final class ViewJson {
               fields.put("minimumHoldUntil", until.toString());
               fields.put("minimumHoldOnly", holder.minimumHoldOnly());
             });
+    holder.cacheTime().ifPresent(time -> fields.put("cacheMillis", time.toMillis()));
     return fields;
   }
 

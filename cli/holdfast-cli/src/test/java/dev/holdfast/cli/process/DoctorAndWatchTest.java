@@ -107,6 +107,17 @@ class DoctorAndWatchTest {
   }
 
   @Test
+  void cachedLock_isMarked() throws Exception {
+    try (LockClient client = LockClient.connect(server.uri() + CliProcess.LONG_CONNECT_TIMEOUT)) {
+      client.lock("partition").cached(Duration.ofSeconds(630)).acquire().close();
+
+      assertThat(command("ls").run().expect(0).out()).contains("CACHE", "630s");
+      assertThat(command("show", "partition", "--json").run().expect(0).out())
+          .contains("\"cacheMillis\":630000");
+    }
+  }
+
+  @Test
   void lineBreakInAName_doesNotSplitAnError() throws Exception {
     String plainFormatUrl =
         server.uri().replace("redis:", "redis-plain:") + CliProcess.LONG_CONNECT_TIMEOUT;

@@ -172,6 +172,17 @@ class PermitsTest {
   }
 
   @Test
+  void layoutWithoutSemaphores_failsStartup() {
+    assertThatThrownBy(
+            () ->
+                Instance.start(
+                        Application.class, redis, "limit=3", "holdfast.redis.layout=redisson")
+                    .close())
+        .isInstanceOf(LockedDeclarationException.class)
+        .hasMessageContaining("cannot use permits");
+  }
+
+  @Test
   void twoTotalsForOneName_areRefused() {
     exports(0).withoutWaiting("conflict");
     assertThatThrownBy(() -> exports(0).withAnotherTotal("conflict"))

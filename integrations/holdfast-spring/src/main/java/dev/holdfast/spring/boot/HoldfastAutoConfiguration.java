@@ -194,7 +194,7 @@ public class HoldfastAutoConfiguration {
           client =
               settings.apply(LockClient.builder(url).lazyConnect(!properties.failFast())).connect();
         }
-        StoreReport.connected(client, withLayout, release);
+        StoreReport.connected(client, withLayout, release, properties.keyPrefix());
         return client;
       } catch (IllegalArgumentException invalid) {
         throw new HoldfastConfigurationException(

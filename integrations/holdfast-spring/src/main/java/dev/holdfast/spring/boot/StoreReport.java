@@ -16,7 +16,8 @@ final class StoreReport {
 
   private StoreReport() {}
 
-  static void connected(LockClient client, Store store, HoldfastReleaseProperties properties) {
+  static void connected(
+      LockClient client, Store store, HoldfastReleaseProperties properties, String keyPrefix) {
     Map<String, String> options = StoreChoice.parse(store.url()).options();
     String release = Objects.toString(properties.release(), options.getOrDefault("release", ""));
     Duration lockCache = properties.lockCache();
@@ -25,10 +26,11 @@ final class StoreReport {
     }
     LOGGER.log(
         Level.INFO,
-        "Holdfast keeps locks in {0}, layout {1}, session TTL {2}{3}{4}",
+        "Holdfast keeps locks in {0}, layout {1}, session TTL {2}{3}{4}{5}",
         client.store(),
         store.layout(),
         DurationText.of(client.sessionTtl()),
+        keyPrefix.isEmpty() ? "" : ", key prefix '" + keyPrefix + "'",
         release.strip().equalsIgnoreCase("async") ? ", asynchronous release" : "",
         lockCache.isZero() ? "" : ", lock cache " + DurationText.of(lockCache));
   }

@@ -1,6 +1,8 @@
 package dev.holdfast.spring.intercept;
 
+import dev.holdfast.LockClient;
 import dev.holdfast.spring.Locked;
+import dev.holdfast.spring.LockedDeclarationException;
 import dev.holdfast.spring.fence.FencedMethod;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -112,6 +114,7 @@ public final class LockedChecks implements SmartInitializingSingleton {
                   }
                   checkModifiers(method, type, AopUtils.isJdkDynamicProxy(instance), fence != null);
                   checkSchedule(method, locked);
+                  checkPermits(locked);
                 });
       }
     }
@@ -188,6 +191,27 @@ public final class LockedChecks implements SmartInitializingSingleton {
           fenced,
           "%s is @Locked and %s, so it cannot be proxied: calls take no lock"
               .formatted(LockedMethods.describe(method, type), modifier));
+    }
+  }
+
+  /** Some layouts have no semaphores, so that every call would fail. */
+  private void checkPermits(LockedMethod locked) {
+    if (!locked.usesPermits()) {
+      return;
+    }
+    LockClient client =
+        locked.client().isEmpty()
+            ? beans.getBeanProvider(LockClient.class).getIfUnique()
+            : beans.getBean(locked.client(), LockClient.class);
+    try {
+      if (client != null) {
+        var unused = client.semaphore("permits");
+      }
+    } catch (UnsupportedOperationException unsupported) {
+      throw new LockedDeclarationException(
+          ("%s cannot use permits. %s. To keep this store for other methods, name a second"
+                  + " LockClient bean in the client attribute")
+              .formatted(locked.methodName(), unsupported.getMessage()));
     }
   }
 
