@@ -58,8 +58,8 @@ final class EntryServer implements SimulatedStore {
   /** Whether each client's calls and responses arrive in the order in which they were sent. */
   boolean keepsCallOrder;
 
-  /** The probability that a watch event is lost, in addition to the loss of any message. */
-  double watchLossRate;
+  /** Whether all watch events are lost, so that only polls can find grants. */
+  boolean losesWatchEvents;
 
   private final String name;
   private final Random random;
@@ -88,7 +88,7 @@ final class EntryServer implements SimulatedStore {
     messageLossRate = lossRate;
     partitionedUntilNanos.clear();
     keepsCallOrder = false;
-    watchLossRate = 0;
+    losesWatchEvents = false;
   }
 
   void partition(String client, Duration duration) {
@@ -101,7 +101,7 @@ final class EntryServer implements SimulatedStore {
   }
 
   void sendWatchEvent(String client, Runnable event) {
-    if (watchLossRate == 0 || random.nextDouble() >= watchLossRate) {
+    if (!losesWatchEvents) {
       send(client, event);
     }
   }

@@ -215,7 +215,7 @@ final class Simulation {
   void loseWatchEventsAndReorderCalls() {
     EntryServer server = (EntryServer) store;
     server.keepsCallOrder = false;
-    server.watchLossRate = 0.5;
+    server.losesWatchEvents = true;
     clients.forEach(SimulatedClient::stopLosingNotifications);
   }
 
