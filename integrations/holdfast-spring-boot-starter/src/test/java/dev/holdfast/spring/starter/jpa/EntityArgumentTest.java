@@ -7,6 +7,7 @@ import dev.holdfast.spring.starter.jpa.Model.Wallet;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.logging.Level;
 import java.util.logging.Logger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -63,6 +64,8 @@ class EntityArgumentTest extends ShopFixture {
     Wallet wallet = wallet();
     List<String> warnings = new ArrayList<>();
     Logger logger = Logger.getLogger("dev.holdfast.spring.jpa.PersistenceContexts");
+    // An earlier Boot application in this JVM may have turned the root logger off.
+    logger.setLevel(Level.WARNING);
     logger.setFilter(entry -> warnings.add(entry.getMessage()));
     try {
       service.lockedWith(wallet, it -> {});
@@ -73,6 +76,7 @@ class EntityArgumentTest extends ShopFixture {
       assertThat(warnings).singleElement().asString().contains("Pass its id");
     } finally {
       logger.setFilter(null);
+      logger.setLevel(null);
     }
   }
 }

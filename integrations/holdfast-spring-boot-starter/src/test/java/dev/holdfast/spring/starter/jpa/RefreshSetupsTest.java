@@ -15,6 +15,7 @@ import java.lang.reflect.Proxy;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.logging.Level;
 import java.util.logging.Logger;
 import org.hibernate.annotations.TenantId;
 import org.hibernate.context.spi.CurrentTenantIdentifierResolver;
@@ -126,6 +127,8 @@ class RefreshSetupsTest {
             (proxy, method, args) -> method.getName().equals("isOpen") ? true : proxy);
     List<String> events = new ArrayList<>();
     Logger logger = Logger.getLogger("dev.holdfast.spring.jpa.PersistenceContexts");
+    // An earlier Boot application in this JVM may have turned the root logger off.
+    logger.setLevel(Level.WARNING);
     try (Shop shop = Shop.inMemory()) {
       logger.setFilter(record -> !events.add(record.getLevel().getName()));
       TransactionSynchronizationManager.bindResource(
@@ -134,6 +137,7 @@ class RefreshSetupsTest {
       shop.service.locked(() -> events.add("ran"));
     } finally {
       logger.setFilter(null);
+      logger.setLevel(null);
       TransactionSynchronizationManager.unbindResourceIfPossible(this);
     }
     assertThat(events).containsExactly("WARNING", "ran", "ran");
