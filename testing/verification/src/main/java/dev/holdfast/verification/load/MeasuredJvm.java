@@ -8,6 +8,7 @@ import java.io.InputStreamReader;
 import java.lang.management.ManagementFactory;
 import java.lang.management.ThreadMXBean;
 import java.nio.charset.StandardCharsets;
+import java.text.MessageFormat;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -102,9 +103,10 @@ public final class MeasuredJvm implements AutoCloseable {
 
   /** Runs in the child's main thread: executes commands until standard input ends. */
   public static void serve(Handler handler) throws IOException, InterruptedException, JMException {
-    // The first log record loads about 5,000 objects of locale data. That must precede the first
-    // measurement, or a later warning would look like a leak.
-    System.getLogger(MeasuredJvm.class.getName()).log(System.Logger.Level.INFO, "Ready");
+    // The first formatted number loads about 4,000 objects of locale data. That must precede the
+    // first measurement, or a later message would look like a leak. Logging a record is not enough:
+    // the CLI's logger, which is on this class path, formats nothing that it does not show.
+    System.err.println(MessageFormat.format("Ready as process {0}", ProcessHandle.current().pid()));
     BufferedReader in =
         new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
     for (String line = in.readLine(); line != null; line = in.readLine()) {
