@@ -105,7 +105,7 @@ public abstract class Acquisition {
         owner == null
             ? lease.queue().release(lease)
             : lease.queue().unlock(owner, spec.mode()).release();
-    // A caller that was told that it acquired nothing must not keep other clients out.
+    // A failed or cancelled acquisition must not keep other clients out.
     CachedGrant.evict(lease);
     report(outcome);
     return release == null ? CompletableFuture.completedFuture(true) : release;

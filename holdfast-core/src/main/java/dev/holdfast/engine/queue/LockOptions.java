@@ -50,8 +50,8 @@ public record LockOptions(
   }
 
   /**
-   * The note for the store. Caching and reusing a grant send nothing, so operators can only be told
-   * in advance that its holder may be idle.
+   * The note for the store. Caching and reusing a grant send nothing, so the note states in advance
+   * that its holder may be idle.
    */
   String storedNote() {
     if (!isCacheable()) {
