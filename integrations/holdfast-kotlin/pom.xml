@@ -20,6 +20,8 @@
     <automatic.module.name>dev.holdfast.kotlin</automatic.module.name>
     <!-- The last compiler line that can target Kotlin 1.9. It also runs on JDK 25. -->
     <kotlin-compiler.version>2.2.21</kotlin-compiler.version>
+    <!-- The compiler daemon would outlive the build. -->
+    <kotlin.compiler.daemon>false</kotlin.compiler.daemon>
     <!-- The lowest libraries we support: those of Spring Boot 3.2. -->
     <kotlin.version>1.9.25</kotlin.version>
     <coroutines.version>1.7.3</coroutines.version>
