@@ -194,11 +194,11 @@ class LockNameTemplateTest {
           Warnings warnings = new Warnings("intercept.LockName")) {
         Named named = context.getBean(Named.class);
         assertThat(List.of(named.object(part), named.object(part))).containsOnly("order:" + part);
+        // A collection also gets the warning that it forms one name.
         assertThat(warnings.texts())
-            .filteredOn(text -> !text.contains("is a collection"))
-            .singleElement()
-            .asString()
-            .contains("#{#id}");
+            .hasSize(part instanceof Iterable ? 2 : 1)
+            .doesNotHaveDuplicates()
+            .allMatch(text -> text.contains("#{#id}"));
       }
     }
   }
