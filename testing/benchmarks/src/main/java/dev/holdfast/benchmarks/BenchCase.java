@@ -6,7 +6,7 @@ import static dev.holdfast.benchmarks.BenchStore.POSTGRESQL;
 import static dev.holdfast.benchmarks.BenchStore.REDIS;
 import static dev.holdfast.benchmarks.BenchStore.REDLOCK;
 import static dev.holdfast.benchmarks.BenchStore.ZOOKEEPER;
-import static dev.holdfast.benchmarks.Comparison.noLossWith;
+import static dev.holdfast.benchmarks.Comparison.noSlowerThanDefaults;
 import static dev.holdfast.benchmarks.Comparison.versus;
 import static dev.holdfast.benchmarks.Metric.HANDOFFS;
 import static dev.holdfast.benchmarks.Scenario.Cycles.LOW_LOAD;
@@ -96,9 +96,9 @@ public enum BenchCase {
       sharedKey(4, 8).held(1, 0).delayed(),
       versus(REDISSON),
       versus(REDISSON).using(HOLDFAST_ASYNC),
-      noLossWith(HOLDFAST_ASYNC),
+      noSlowerThanDefaults(HOLDFAST_ASYNC),
       versus(REDISSON).using(HOLDFAST_CACHED),
-      noLossWith(HOLDFAST_CACHED)),
+      noSlowerThanDefaults(HOLDFAST_CACHED)),
   RECOVERY(REDIS, new Scenario.Recovery()),
 
   REDLOCK_OWN_KEY_64(REDLOCK, keyPerThread(64)),

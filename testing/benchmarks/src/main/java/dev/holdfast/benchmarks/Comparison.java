@@ -20,7 +20,7 @@ public record Comparison(
   }
 
   /** Compares an option with Holdfast's defaults, than which it should be no slower. */
-  static Comparison noLossWith(ContestantKind option) {
+  static Comparison noSlowerThanDefaults(ContestantKind option) {
     return versus(ContestantKind.HOLDFAST, 1).using(option);
   }
 

@@ -20,7 +20,7 @@ public sealed interface Scenario {
       Primitive primitive,
       int jvms,
       int threads,
-      Names names,
+      NameStrategy nameStrategy,
       int holdMillis,
       int pauseMillis,
       Duration delay)
@@ -31,37 +31,37 @@ public sealed interface Scenario {
 
     /** Each thread of one JVM has its own lock. */
     public static Cycles keyPerThread(int threads) {
-      return of(1, threads, Names.OWN);
+      return of(1, threads, NameStrategy.PER_THREAD);
     }
 
     static Cycles keyPerCycle(int threads) {
-      return of(1, threads, Names.NEW);
+      return of(1, threads, NameStrategy.PER_CYCLE);
     }
 
     static Cycles fewKeys(int threads) {
-      return of(1, threads, Names.FEW);
+      return of(1, threads, NameStrategy.RANDOM_SHARED);
     }
 
     static Cycles sharedKey(int jvms, int threads) {
-      return of(jvms, threads, Names.ONE);
+      return of(jvms, threads, NameStrategy.SINGLE_SHARED);
     }
 
-    private static Cycles of(int jvms, int threads, Names names) {
-      return new Cycles(Primitive.LOCK, jvms, threads, names, 0, 0, Duration.ZERO);
+    private static Cycles of(int jvms, int threads, NameStrategy nameStrategy) {
+      return new Cycles(Primitive.LOCK, jvms, threads, nameStrategy, 0, 0, Duration.ZERO);
     }
 
     Cycles withPrimitive(Primitive other) {
-      return new Cycles(other, jvms, threads, names, holdMillis, pauseMillis, delay);
+      return new Cycles(other, jvms, threads, nameStrategy, holdMillis, pauseMillis, delay);
     }
 
     Cycles held(int holdMillis, int pauseMillis) {
-      return new Cycles(primitive, jvms, threads, names, holdMillis, pauseMillis, delay);
+      return new Cycles(primitive, jvms, threads, nameStrategy, holdMillis, pauseMillis, delay);
     }
 
     /** Adds 1 ms to each round trip, as between the zones of a cloud region. */
     Cycles delayed() {
       return new Cycles(
-          primitive, jvms, threads, names, holdMillis, pauseMillis, Duration.ofMillis(1));
+          primitive, jvms, threads, nameStrategy, holdMillis, pauseMillis, Duration.ofMillis(1));
     }
 
     /** Whether the lock moves between processes. */
@@ -74,7 +74,7 @@ public sealed interface Scenario {
       String each = threads == 1 ? "1 thread" : threads + " threads";
       String clients = jvms == 1 ? each : jvms + " JVMs" + (threads == 1 ? "" : " of " + each);
       String held = holdMillis > 0 ? ", held " + holdMillis + " ms" : "";
-      return names.title(primitive.title()) + ", " + clients + held;
+      return nameStrategy.title(primitive.title()) + ", " + clients + held;
     }
   }
 

@@ -53,14 +53,14 @@ public final class Faults {
   /**
    * Drops requests and responses at random.
    *
-   * @param call the probability of losing a request, from 0 to 1
+   * @param requestLoss the probability of losing a request, from 0 to 1
    * @param responseLoss the probability of losing a response, from 0 to 1
    * @return this
    */
-  public Faults loseCalls(double call, double responseLoss) {
+  public Faults loseCalls(double requestLoss, double responseLoss) {
     withMutex(
         () -> {
-          requestLossRate = call;
+          requestLossRate = requestLoss;
           responseLossRate = responseLoss;
         });
     return this;

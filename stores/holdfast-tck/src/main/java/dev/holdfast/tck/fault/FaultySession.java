@@ -171,7 +171,7 @@ final class FaultySession implements StoreSession {
             requests.get(0).resource().name(),
             store.commandTimeout(),
             () -> delegate().requestTogether(requests, allOrNone))
-        .whenComplete((answers, failure) -> withMutex(() -> end(requests, answers)));
+        .whenComplete((answers, failure) -> withMutex(() -> onBatchCompleted(requests, answers)));
   }
 
   private void markInFlight(Request request) {
@@ -184,7 +184,7 @@ final class FaultySession implements StoreSession {
     }
   }
 
-  private void end(List<Request> requests, @Nullable List<RequestAnswer> answers) {
+  private void onBatchCompleted(List<Request> requests, @Nullable List<RequestAnswer> answers) {
     requests.forEach(request -> inFlight.remove(request.id()));
     if (answers == null) {
       return;

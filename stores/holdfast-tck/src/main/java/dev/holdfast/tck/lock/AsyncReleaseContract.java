@@ -25,7 +25,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @ExtendWith(ContractExtension.class)
 final class AsyncReleaseContract {
 
-  private static final DeliveryFault SLOW = DeliveryFault.delayRequest(Duration.ofMillis(200));
+  private static final DeliveryFault REQUEST_DELAY = DeliveryFault.delayRequest(Duration.ofMillis(200));
 
   private final ContractFixture fixture;
   private final FaultyNetwork network;
@@ -62,17 +62,17 @@ final class AsyncReleaseContract {
   }
 
   @Test
-  void ownClient_findsTheLockFree_withOneCallPerStep() throws Exception {
+  void sameClient_findsTheLockFree_withoutExtraStoreCalls() throws Exception {
     lock.lock();
-    network.faults().injectNext(CallType.RELEASE, SLOW);
+    network.faults().injectNext(CallType.RELEASE, REQUEST_DELAY);
     lock.unlock();
     assertThat(lock.tryLock()).isTrue();
 
-    network.faults().injectNext(CallType.RELEASE, SLOW);
+    network.faults().injectNext(CallType.RELEASE, REQUEST_DELAY);
     lock.unlock();
     Lease lease = lock.acquireAsync(Duration.ofMillis(1)).join();
 
-    network.faults().injectNext(CallType.RELEASE, SLOW);
+    network.faults().injectNext(CallType.RELEASE, REQUEST_DELAY);
     lease.close();
     assertThat(lock.isLocked()).isFalse();
     assertThat(network.faults().count(CallType.REQUEST)).isEqualTo(3);
@@ -80,34 +80,34 @@ final class AsyncReleaseContract {
   }
 
   @Test
-  void ownClient_findsAMultiLockFree() {
+  void sameClient_findsAMultiLockFree() {
     DistributedLock both = client.multiLock(lock, client.lock(fixture.name() + "-2"));
     for (int round = 0; round < 2; round++) {
       assertThat(both.tryLock()).isTrue();
-      network.faults().injectNext(CallType.RELEASE, SLOW);
+      network.faults().injectNext(CallType.RELEASE, REQUEST_DELAY);
       both.unlock();
     }
   }
 
   @Test
   @Needs(Capability.UNITS)
-  void ownClient_findsPermitsAndReadLocksFree() throws Exception {
+  void sameClient_findsPermitsAndReadLocksFree() throws Exception {
     DistributedSemaphore semaphore = client.semaphore(fixture.name());
     semaphore.trySetPermits(1);
-    network.faults().injectNext(CallType.RELEASE, SLOW);
+    network.faults().injectNext(CallType.RELEASE, REQUEST_DELAY);
     semaphore.acquire().close();
     semaphore.tryAcquire().orElseThrow().close();
     assertThat(semaphore.availablePermits()).isOne();
     semaphore.delete();
 
-    network.faults().injectNext(CallType.RELEASE, SLOW);
+    network.faults().injectNext(CallType.RELEASE, REQUEST_DELAY);
     client.readWriteLock(fixture.name()).readLock().acquire().close();
     assertThat(lock.tryLock()).isTrue();
     lock.unlock();
   }
 
   @Test
-  void lossThatTheClientKnowsOf_isStillThrown() throws Exception {
+  void alreadyDetectedLoss_stillThrowsLockLostException() throws Exception {
     Lease lease = lock.leaseTime(Duration.ofMillis(200)).acquire();
     await("the end of the lease").until(() -> !lease.isHeld());
     assertThatThrownBy(lease::close).isInstanceOf(LockLostException.class);
@@ -115,7 +115,7 @@ final class AsyncReleaseContract {
 
   @Test
   void close_waitsForReleases() throws Exception {
-    network.faults().injectNext(CallType.RELEASE, SLOW);
+    network.faults().injectNext(CallType.RELEASE, REQUEST_DELAY);
     lock.acquire().close();
     client.close();
     assertThat(otherClientLock.isLocked()).isFalse();
@@ -123,7 +123,7 @@ final class AsyncReleaseContract {
 
   @Test
   void shutdown_waitsForReleases() throws Exception {
-    network.faults().injectNext(CallType.RELEASE, SLOW);
+    network.faults().injectNext(CallType.RELEASE, REQUEST_DELAY);
     lock.acquire().close();
     client.shutdown(Waits.TIMEOUT);
     assertThat(otherClientLock.isLocked()).isFalse();

@@ -45,25 +45,25 @@ final class LockCacheContract {
         fixture.client(network.uri(), options -> options.sessionTtl(Duration.ofSeconds(30)));
   }
 
-  private boolean isSupported() {
+  private boolean storeNotifiesHolders() {
     return network.store().notifiesHolders();
   }
 
-  private DistributedLock cached() {
-    assumeTrue(isSupported(), "The store does not notify holders");
+  private DistributedLock cachedLock() {
+    assumeTrue(storeNotifiesHolders(), "The store does not notify holders");
     return client.lock(fixture.name()).cached(CACHE_TIME);
   }
 
   private DistributedLock cachedReadLock() {
-    assumeTrue(isSupported(), "The store does not notify holders");
+    assumeTrue(storeNotifiesHolders(), "The store does not notify holders");
     return client.readWriteLock(fixture.name()).readLock().cached(CACHE_TIME);
   }
 
-  private static long cycle(DistributedLock lock) throws InterruptedException {
+  private static long acquireAndRelease(DistributedLock lock) throws InterruptedException {
     return lock.call(Waits.TIMEOUT, Lease::fencingToken);
   }
 
-  private int calls() {
+  private int storeCalls() {
     return network.faults().count(CallType.REQUEST) + network.faults().count(CallType.RELEASE);
   }
 
@@ -73,7 +73,7 @@ final class LockCacheContract {
 
   @Test
   void storeThatDoesNotNotifyHolders_refusesTheOption() {
-    assumeTrue(!isSupported(), "The store notifies holders");
+    assumeTrue(!storeNotifiesHolders(), "The store notifies holders");
     assertThatThrownBy(() -> client.lock(fixture.name()).cached(CACHE_TIME))
         .isInstanceOf(UnsupportedOperationException.class)
         .hasMessageContaining("cannot notify holders");
@@ -83,25 +83,25 @@ final class LockCacheContract {
   }
 
   @Test
-  void cycles_needOneCall_andGetRisingTokens() throws Exception {
-    assertCyclesNeedOneCall(cached());
+  void repeatedAcquisitions_needOneStoreCall_andTokensIncrease() throws Exception {
+    assertAcquisitionsNeedOneStoreCall(cachedLock());
   }
 
   @Test
   @Needs(Capability.UNITS)
-  void readCycles_needOneCall_andGetRisingTokens() throws Exception {
-    assertCyclesNeedOneCall(cachedReadLock());
+  void repeatedReadAcquisitions_needOneStoreCall_andTokensIncrease() throws Exception {
+    assertAcquisitionsNeedOneStoreCall(cachedReadLock());
   }
 
-  private void assertCyclesNeedOneCall(DistributedLock lock) throws InterruptedException {
+  private void assertAcquisitionsNeedOneStoreCall(DistributedLock lock) throws InterruptedException {
     List<Long> tokens = new ArrayList<>();
     for (int i = 0; i < 50; i++) {
       assertThat(lock.tryLock()).isTrue();
       tokens.add(lock.currentLease().orElseThrow().fencingToken());
       lock.unlock();
-      tokens.add(cycle(lock));
+      tokens.add(acquireAndRelease(lock));
     }
-    assertThat(calls()).isOne();
+    assertThat(storeCalls()).isOne();
 
     assertThat(lock.isLocked()).isFalse();
     assertThat(client.status().held()).isEmpty();
@@ -111,31 +111,31 @@ final class LockCacheContract {
         .satisfies(holder -> assertThat(holder.party().note()).contains("cached for 10m"));
 
     // A waiter gets the lock long before the time ends.
-    tokens.add(cycle(otherClientLock));
+    tokens.add(acquireAndRelease(otherClientLock));
     assertThat(tokens).isSorted().doesNotHaveDuplicates();
   }
 
   @Test
-  void cycles_beyondTheTokensOfOneGrant_getANewGrant() throws Exception {
-    DistributedLock lock = cached();
+  void grantWithExhaustedTokens_isReplacedByANewGrant() throws Exception {
+    DistributedLock lock = cachedLock();
     List<Long> tokens = new ArrayList<>();
     for (int i = 0; i < 2048; i++) {
-      tokens.add(cycle(lock));
+      tokens.add(acquireAndRelease(lock));
     }
     assertThat(tokens).isSorted().doesNotHaveDuplicates();
-    assertThat(calls()).isEqualTo(4);
+    assertThat(storeCalls()).isEqualTo(4);
   }
 
   @Test
-  void endOfTheTime_releasesTheLock() throws Exception {
-    cycle(cached().cached(Duration.ofMillis(100)));
+  void cacheExpiry_releasesTheLock() throws Exception {
+    acquireAndRelease(cachedLock().cached(Duration.ofMillis(100)));
     awaitFree();
   }
 
   @Test
-  void waiterBeforeTheRelease_getsTheLock() throws Exception {
+  void waiterQueuedBeforeTheRelease_getsTheLock() throws Exception {
     CompletableFuture<Lease> waiter;
-    try (Lease lease = cached().acquire()) {
+    try (Lease lease = cachedLock().acquire()) {
       waiter = otherClientLock.acquireAsync(Waits.TIMEOUT);
       fixture.awaitQueue(1);
       assertThat(lease.isHeld()).isTrue();
@@ -145,8 +145,8 @@ final class LockCacheContract {
 
   @Test
   @Needs(Capability.UNITS)
-  void ownRequestOfAnotherKind_findsTheLockFree_andIsNotCached() throws Exception {
-    DistributedLock lock = cached();
+  void sameClientWithOtherOptions_findsTheLockFree_andDoesNotCacheIt() throws Exception {
+    DistributedLock lock = cachedLock();
     for (DistributedLock other :
         List.of(
             lock.fair(),
@@ -155,7 +155,7 @@ final class LockCacheContract {
             lock.cached(Duration.ZERO),
             client.multiLock(lock),
             client.readWriteLock(fixture.name()).readLock())) {
-      cycle(lock);
+      acquireAndRelease(lock);
       network
           .faults()
           .injectNext(CallType.RELEASE, DeliveryFault.delayRequest(Duration.ofMillis(50)));
@@ -167,7 +167,7 @@ final class LockCacheContract {
 
   @Test
   void minimumHoldSetLater_preventsCaching() throws Exception {
-    try (Lease lease = cached().acquire()) {
+    try (Lease lease = cachedLock().acquire()) {
       assertThat(lease.holdAtLeast(Duration.ofMillis(1))).isTrue();
     }
     awaitFree();
@@ -176,7 +176,7 @@ final class LockCacheContract {
   @Test
   @Needs(Capability.OPERATOR)
   void revocation_releasesACachedLock() throws Exception {
-    long token = cycle(cached());
+    long token = acquireAndRelease(cachedLock());
     assertThat(fixture.client().revoke(fixture.name(), token, RevokeMode.LEASE, Waits.TIMEOUT))
         .isEqualTo(RevokeOutcome.RELEASED);
     assertThat(otherClientLock.isLocked()).isFalse();
@@ -184,7 +184,7 @@ final class LockCacheContract {
 
   @Test
   void disconnect_emptiesTheCache() throws Exception {
-    cycle(cached());
+    acquireAndRelease(cachedLock());
     network.store().disconnect();
     network.store().reconnect();
     awaitFree();
@@ -192,14 +192,14 @@ final class LockCacheContract {
 
   @Test
   void close_emptiesTheCache() throws Exception {
-    cycle(cached());
+    acquireAndRelease(cachedLock());
     client.close();
     assertThat(otherClientLock.isLocked()).isFalse();
   }
 
   @Test
   void shutdown_emptiesTheCache() throws Exception {
-    cycle(cached());
+    acquireAndRelease(cachedLock());
     client.shutdown(Waits.TIMEOUT);
     assertThat(otherClientLock.isLocked()).isFalse();
   }

@@ -78,8 +78,8 @@ final class PermitsAcquireContract {
   void oneThread_mayHoldPermitsSeveralTimes() throws Exception {
     try (Permits first = semaphore.acquire();
         Permits second = semaphore.acquire();
-        Permits closingClient = semaphore.tryAcquire().orElseThrow()) {
-      assertThat(List.of(first, second, closingClient)).allMatch(Permits::isHeld);
+        Permits third = semaphore.tryAcquire().orElseThrow()) {
+      assertThat(List.of(first, second, third)).allMatch(Permits::isHeld);
     }
   }
 

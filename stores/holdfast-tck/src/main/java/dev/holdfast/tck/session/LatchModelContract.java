@@ -68,9 +68,7 @@ final class LatchModelContract {
       compareNotifications();
     }
     int lastSession = sessions.size() - 1;
-    long last =
-        sendAndCompare(lastSession, new LatchRequest.Look(newId(lastSession), fixture.latch()))
-            .round();
+    long last = readState(lastSession, newId(lastSession)).round();
     if (last != 0) {
       sendAndCompare(
           lastSession, new LatchRequest.Delete(newId(lastSession), fixture.latch(), last));
@@ -116,10 +114,14 @@ final class LatchModelContract {
     } else if (roll < 94 && round > 0) {
       sendAndCompare(sessionIndex, new LatchRequest.Delete(id, fixture.latch(), round));
     } else if (roll < 97) {
-      sendAndCompare(sessionIndex, new LatchRequest.Look(id, fixture.latch()));
+      readState(sessionIndex, id);
     } else {
       replaceSession(sessionIndex);
     }
+  }
+
+  private LatchState readState(int sessionIndex, RequestId id) {
+    return sendAndCompare(sessionIndex, new LatchRequest.Look(id, fixture.latch()));
   }
 
   /** Returns the model's state, or {@code NONE} if the session is gone. */

@@ -40,13 +40,13 @@ final class QueueContract {
     }
     long sequence = holder.assertGranted().sequence();
     DistributedLock observer = fixture.client().lock(fixture.name());
-    boolean mayQueueLocally = !fixture.store().capabilities().contains(Capability.PLACES);
+    boolean oneQueueEntryPerSession = !fixture.store().capabilities().contains(Capability.PLACES);
     int waiting = queue.size();
     for (TestRequest next : queue) {
       holder.release();
       Grant grant = next.awaitGrant();
       waiting--;
-      if (mayQueueLocally) {
+      if (oneQueueEntryPerSession) {
         // A session sends its second request in the background once its first is released. The
         // next session's could overtake it, so it must be in the queue before the next release.
         int queued = Math.min(waiting, sessions.size() - 1);

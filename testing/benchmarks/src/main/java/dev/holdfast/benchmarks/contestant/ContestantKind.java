@@ -2,7 +2,7 @@ package dev.holdfast.benchmarks.contestant;
 
 import dev.holdfast.benchmarks.BenchCase;
 import dev.holdfast.benchmarks.BenchStore;
-import dev.holdfast.benchmarks.Names;
+import dev.holdfast.benchmarks.NameStrategy;
 import dev.holdfast.benchmarks.Scenario;
 import java.time.Duration;
 import java.util.Arrays;
@@ -102,25 +102,25 @@ public enum ContestantKind {
       case HOLDFAST, HOLDFAST_ASYNC, HOLDFAST_LEASE -> true;
       case HOLDFAST_CACHED ->
           benchCase.store() != BenchStore.REDLOCK && benchCase.store() != BenchStore.MARIADB;
-      case HOLDFAST_SESSIONS -> cycles.names() == Names.OWN || cycles.names() == Names.ONE;
+      case HOLDFAST_SESSIONS -> cycles.nameStrategy() == NameStrategy.PER_THREAD || cycles.nameStrategy() == NameStrategy.SINGLE_SHARED;
       case HOLDFAST_FAIR -> benchCase.store() != BenchStore.REDLOCK;
       case HOLDFAST_PLAIN ->
           benchCase.store() == BenchStore.REDIS || benchCase.store() == BenchStore.REDLOCK;
       case SPRING_JDBC, SHEDLOCK -> benchCase.store().isSql();
       case JETCD -> benchCase.store() == BenchStore.ETCD;
       case CURATOR -> benchCase.store() == BenchStore.ZOOKEEPER;
-      case RAW -> benchCase.store() == BenchStore.REDIS && !cycles.names().areShared();
+      case RAW -> benchCase.store() == BenchStore.REDIS && !cycles.nameStrategy().sharesNames();
       case REDISSON, REDISSON_FAIR, SPRING -> benchCase.store() == BenchStore.REDIS;
     };
   }
 
   private boolean supports(Primitive primitive) {
-    boolean hasAll = this == HOLDFAST || this == REDISSON;
+    boolean hasAllPrimitives = this == HOLDFAST || this == REDISSON;
     return switch (primitive) {
       case LOCK -> true;
-      case READ_LOCK -> hasAll || this == HOLDFAST_ASYNC || this == HOLDFAST_CACHED;
-      case MULTI_LOCK -> hasAll || this == HOLDFAST_ASYNC;
-      case SEMAPHORE -> hasAll;
+      case READ_LOCK -> hasAllPrimitives || this == HOLDFAST_ASYNC || this == HOLDFAST_CACHED;
+      case MULTI_LOCK -> hasAllPrimitives || this == HOLDFAST_ASYNC;
+      case SEMAPHORE -> hasAllPrimitives;
     };
   }
 

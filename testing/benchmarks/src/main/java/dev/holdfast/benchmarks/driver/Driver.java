@@ -1,6 +1,6 @@
 package dev.holdfast.benchmarks.driver;
 
-import dev.holdfast.benchmarks.Names;
+import dev.holdfast.benchmarks.NameStrategy;
 import dev.holdfast.benchmarks.contestant.Contestant;
 import dev.holdfast.benchmarks.contestant.ContestantKind;
 import dev.holdfast.benchmarks.contestant.Primitive;
@@ -35,8 +35,7 @@ import org.jspecify.annotations.Nullable;
  * (end of input)        close and exit
  * </pre>
  *
- * <p>CONTESTANT is the lock implementation, and PRIMITIVE the kind of lock. NAMES says how threads
- * choose {@link Names}, and KEY is the name or prefix that they share. HOLD and PAUSE are the
+ * <p>CONTESTANT is the lock implementation, and PRIMITIVE the kind of lock. NAMES is the {@link NameStrategy}, and KEY is the name or prefix that they share. HOLD and PAUSE are the
  * nanoseconds before and after each release.
  *
  * <p>On an error it replies {@code failed}, with the exception messages on the same line, and
@@ -113,7 +112,7 @@ public final class Driver {
         new Workload(
             Primitive.valueOf(args[3]),
             Integer.parseInt(args[4]),
-            Names.valueOf(args[5]),
+            NameStrategy.valueOf(args[5]),
             args[6],
             Long.parseLong(args[7]),
             Long.parseLong(args[8])));

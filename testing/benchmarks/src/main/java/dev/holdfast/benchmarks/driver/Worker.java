@@ -88,7 +88,7 @@ final class Worker implements Runnable {
   /** Counts an asynchronous release towards this slice, and keeps it out of the next one. */
   private void awaitLastRelease() {
     long begin = System.nanoTime();
-    if (!lock.awaitRelease() && !workload.names().areShared()) {
+    if (!lock.awaitRelease() && !workload.nameStrategy().sharesNames()) {
       throw new IllegalStateException("A lock is still held after its release");
     }
     lastCycleEndNanos += System.nanoTime() - begin;

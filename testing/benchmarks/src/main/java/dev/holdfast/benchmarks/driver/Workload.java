@@ -1,6 +1,6 @@
 package dev.holdfast.benchmarks.driver;
 
-import dev.holdfast.benchmarks.Names;
+import dev.holdfast.benchmarks.NameStrategy;
 import dev.holdfast.benchmarks.contestant.BenchLock;
 import dev.holdfast.benchmarks.contestant.Contestant;
 import dev.holdfast.benchmarks.contestant.Primitive;
@@ -13,13 +13,13 @@ import java.util.concurrent.atomic.AtomicLong;
  *
  * @param primitive the primitive that its threads acquire
  * @param threads the number of threads
- * @param names how they choose names
+ * @param nameStrategy how they choose the names to lock
  * @param key the name that all threads share, or the prefix of those names
  * @param holdNanos how long each lock is held; may be 0
  * @param pauseNanos the pause after each release; may be 0
  */
 record Workload(
-    Primitive primitive, int threads, Names names, String key, long holdNanos, long pauseNanos) {
+    Primitive primitive, int threads, NameStrategy nameStrategy, String key, long holdNanos, long pauseNanos) {
 
   Workload {
     if (threads < 1) {
@@ -29,22 +29,22 @@ record Workload(
 
   /** The same workload without holding or pausing, for the highest cycle rate. */
   Workload withoutPauses() {
-    return new Workload(primitive, threads, names, key, 0, 0);
+    return new Workload(primitive, threads, nameStrategy, key, 0, 0);
   }
 
   /** Returns what one thread acquires and releases. */
   BenchLock open(Contestant contestant, int thread) {
-    String own = "own:" + UUID.randomUUID() + ":" + thread;
+    String perThreadName = "own:" + UUID.randomUUID() + ":" + thread;
     AtomicLong cycle = new AtomicLong();
     SplittableRandom random = new SplittableRandom(thread);
-    return switch (names) {
-      case OWN -> primitive.open(contestant, own);
-      case ONE -> primitive.open(contestant, key);
-      case NEW ->
-          new ChangingLock(() -> primitive.open(contestant, own + ":" + cycle.incrementAndGet()));
-      case FEW ->
-          new ChangingLock(
-              () -> primitive.open(contestant, key + ":" + random.nextInt(Names.FEW_COUNT)));
+    return switch (nameStrategy) {
+      case PER_THREAD -> primitive.open(contestant, perThreadName);
+      case SINGLE_SHARED -> primitive.open(contestant, key);
+      case PER_CYCLE ->
+          new PerCycleLock(() -> primitive.open(contestant, perThreadName + ":" + cycle.incrementAndGet()));
+      case RANDOM_SHARED ->
+          new PerCycleLock(
+              () -> primitive.open(contestant, key + ":" + random.nextInt(NameStrategy.SHARED_NAME_COUNT)));
     };
   }
 }

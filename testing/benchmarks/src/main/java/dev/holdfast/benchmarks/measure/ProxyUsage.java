@@ -5,26 +5,26 @@ package dev.holdfast.benchmarks.measure;
  *
  * @param cpuNanos the CPU time of its threads
  * @param chunks how many pieces of data it forwarded, in both directions
- * @param heldNanos the total time for which it held them
+ * @param totalDelayNanos the total time for which it held them
  */
-public record ProxyUsage(long cpuNanos, long chunks, long heldNanos) {
+public record ProxyUsage(long cpuNanos, long chunks, long totalDelayNanos) {
 
   /** The usage in a case without a proxy. */
   public static final ProxyUsage NONE = new ProxyUsage(0, 0, 0);
 
   /** The mean time added to a round trip. It exceeds the setting when the CPUs are busy. */
   public double roundTripNanos() {
-    return chunks == 0 ? 0 : 2.0 * heldNanos / chunks;
+    return chunks == 0 ? 0 : 2.0 * totalDelayNanos / chunks;
   }
 
   ProxyUsage plus(ProxyUsage other) {
     return new ProxyUsage(
-        cpuNanos + other.cpuNanos, chunks + other.chunks, heldNanos + other.heldNanos);
+        cpuNanos + other.cpuNanos, chunks + other.chunks, totalDelayNanos + other.totalDelayNanos);
   }
 
   /** Returns the usage since an earlier sample of the same proxy. */
   public ProxyUsage since(ProxyUsage earlier) {
     return new ProxyUsage(
-        cpuNanos - earlier.cpuNanos, chunks - earlier.chunks, heldNanos - earlier.heldNanos);
+        cpuNanos - earlier.cpuNanos, chunks - earlier.chunks, totalDelayNanos - earlier.totalDelayNanos);
   }
 }

@@ -31,7 +31,7 @@ final class DelayLine {
 
   private final BlockingQueue<Chunk> chunks = new LinkedBlockingQueue<>(CHUNKS_MAX);
   private final AtomicLong delivered = new AtomicLong();
-  private final AtomicLong heldNanos = new AtomicLong();
+  private final AtomicLong totalDelayNanos = new AtomicLong();
   private volatile long delayNanos;
 
   void setDelayNanos(long oneWay) {
@@ -39,7 +39,7 @@ final class DelayLine {
   }
 
   ProxyUsage usage(long cpuNanos) {
-    return new ProxyUsage(cpuNanos, delivered.get(), heldNanos.get());
+    return new ProxyUsage(cpuNanos, delivered.get(), totalDelayNanos.get());
   }
 
   /** Queues bytes for a socket; null closes it after the earlier ones. */
@@ -72,7 +72,7 @@ final class DelayLine {
       return;
     }
     long start = System.nanoTime();
-    heldNanos.addAndGet(start - chunk.arrivalNanos());
+    totalDelayNanos.addAndGet(start - chunk.arrivalNanos());
     delivered.incrementAndGet();
     try {
       // A full socket buffer delays all connections. Lock traffic is too small to fill one.

@@ -88,7 +88,7 @@ final class ContestantRun {
           uri,
           cycles.primitive(),
           cycles.threads(),
-          cycles.names(),
+          cycles.nameStrategy(),
           key,
           hold,
           pause);

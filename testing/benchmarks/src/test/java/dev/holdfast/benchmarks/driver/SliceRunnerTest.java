@@ -3,7 +3,7 @@ package dev.holdfast.benchmarks.driver;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.LockClient;
-import dev.holdfast.benchmarks.Names;
+import dev.holdfast.benchmarks.NameStrategy;
 import dev.holdfast.benchmarks.contestant.Contestant;
 import dev.holdfast.benchmarks.contestant.ContestantKind;
 import dev.holdfast.benchmarks.contestant.HoldfastContestant;
@@ -29,7 +29,7 @@ class SliceRunnerTest {
         LockClient direct = LockClient.connect(HoldfastContestant.address(server.uri()));
         Contestant async = ContestantKind.HOLDFAST_ASYNC.connect(proxy.route(server.uri()))) {
       SliceRunner runner =
-          new SliceRunner(async, new Workload(Primitive.LOCK, 1, Names.ONE, "name", 0, 0));
+          new SliceRunner(async, new Workload(Primitive.LOCK, 1, NameStrategy.SINGLE_SHARED, "name", 0, 0));
       runOneCycle(runner);
       proxy.setDelay(delay);
 

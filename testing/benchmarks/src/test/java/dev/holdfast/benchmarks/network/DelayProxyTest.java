@@ -89,7 +89,7 @@ class DelayProxyTest {
   }
 
   @Test
-  void address_hasEveryEndpointReplaced() {
+  void route_replacesEveryEndpointOfAnAddress() {
     String direct = "127.0.0.1:" + listener.getLocalPort();
     String delayed = "127.0.0.1:" + client.getPort();
 

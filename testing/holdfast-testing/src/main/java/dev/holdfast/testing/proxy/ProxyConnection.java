@@ -133,7 +133,7 @@ final class ProxyConnection {
   /** Broken connections are expected; only unparsable data is an error. */
   private void reportIfCorrupt(@Nullable IOException failure) {
     if (failure instanceof StreamCorruptedException) {
-      state.firstError(failure);
+      state.recordError(failure);
     }
   }
 

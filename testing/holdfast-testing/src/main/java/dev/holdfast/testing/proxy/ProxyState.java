@@ -54,7 +54,7 @@ final class ProxyState {
   }
 
   /** Records the proxy's first internal error, which {@link TcpProxy#close} throws. */
-  void firstError(IOException error) {
+  void recordError(IOException error) {
     firstError.compareAndSet(null, error);
   }
 

@@ -36,11 +36,11 @@ public record ChaosOptions(
     boolean asyncRelease,
     Duration lockCache) {
 
-  boolean savesRoundTrips() {
-    return asyncRelease || caches();
+  boolean usesAsyncReleaseOrLockCache() {
+    return asyncRelease || usesLockCache();
   }
 
-  boolean caches() {
+  boolean usesLockCache() {
     return !lockCache.isZero();
   }
 
@@ -50,7 +50,7 @@ public record ChaosOptions(
       return "";
     }
     return (asyncRelease ? "&release=async" : "")
-        + (caches() ? "&lockCache=" + DurationText.of(lockCache) : "");
+        + (usesLockCache() ? "&lockCache=" + DurationText.of(lockCache) : "");
   }
 
   /** The primitives that the workers acquire. */

@@ -81,7 +81,7 @@ record ChaosReport(
     if (injected.containsKey(FaultKind.PAUSE_BEFORE_WRITE) && writes.rejected() == 0) {
       missing.add("stale write was rejected");
     }
-    if (options.caches() && workerStats.get(WorkerStats.REUSED) == 0) {
+    if (options.usesLockCache() && workerStats.get(WorkerStats.CACHE_HITS) == 0) {
       missing.add("cached grant was reused; try more --names or a longer --pace");
     }
     return missing;
@@ -103,7 +103,7 @@ record ChaosReport(
         "  shared        " + counts(history.shared()),
         "  held through  " + counts(leasesHeldThroughFault),
         "  handed off    " + workerStats.get(WorkerStats.HANDED_OFF),
-        "  from a cache  " + workerStats.get(WorkerStats.REUSED),
+        "  from a cache  " + workerStats.get(WorkerStats.CACHE_HITS),
         "leases lost     " + workerStats.get(WorkerStats.LOST),
         "leases exempt   " + history.exempt(),
         "work intervals  %d checked; %d overlaps, including work after lease expiry"

@@ -143,7 +143,7 @@ final class ChaosRun {
           || (overtimeNanos >= 0
               && scheduler.missingRequired().isEmpty()
               && allWorkersCompletedEnoughLeases()
-              && (!options.caches() || totalStats().get(WorkerStats.REUSED) > 0))) {
+              && (!options.usesLockCache() || totalStats().get(WorkerStats.CACHE_HITS) > 0))) {
         return;
       }
       if (elapsedNanos >= nextFaultNanos) {

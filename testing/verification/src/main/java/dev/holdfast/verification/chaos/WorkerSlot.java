@@ -78,7 +78,7 @@ final class WorkerSlot implements AutoCloseable {
             options.pace(),
             options.primitives(),
             options.store().hasQueues(),
-            options.savesRoundTrips());
+            options.usesAsyncReleaseOrLockCache());
     return ChildJvm.of(Worker.class, workerOptions.arguments())
         .options("-Xmx128m")
         .withClassArchive()

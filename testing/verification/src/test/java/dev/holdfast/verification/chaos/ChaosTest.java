@@ -98,7 +98,7 @@ class ChaosTest {
             Duration.ofMillis(500)),
         report -> {
           assertThat(report.failures()).as("%s, seed %d", store, seed).isEmpty();
-          assertThat(report.workerStats().get(WorkerStats.REUSED)).isPositive();
+          assertThat(report.workerStats().get(WorkerStats.CACHE_HITS)).isPositive();
         });
   }
 

@@ -73,7 +73,7 @@ class MixedClientsTest {
   private static final String OPTIONS = "?ttl=10m&timeout=30s&connectTimeout=1m";
 
   /** The cache time exceeds {@link #WAIT}, so only a notification can end it in time. */
-  private static final String ROUND_TRIP_OPTIONS = "&release=async&lockCache=10m";
+  private static final String CACHING_OPTIONS = "&release=async&lockCache=10m";
 
   private static final List<RedisServer> REDIS = new ArrayList<>();
   private static EtcdServer etcd;
@@ -222,12 +222,12 @@ class MixedClientsTest {
 
   @ParameterizedTest
   @MethodSource("cachingStores")
-  void cachedLock_goesToAWaiterOfARelease_andBack(Store store, Version release) throws Exception {
-    connect(store, release, Version.CURRENT);
-    DistributedLock released = a.lock(name);
-    DistributedLock caching = connectSavingRoundTrips(store).lock(name);
-    for (DistributedLock waiter : List.of(released, released.fair())) {
-      long cachedToken = cache(caching);
+  void cachedLock_isHandedOffToAnOlderClient_andBack(Store store, Version older) throws Exception {
+    connect(store, older, Version.CURRENT);
+    DistributedLock olderLock = a.lock(name);
+    DistributedLock caching = connectCachingClient(store).lock(name);
+    for (DistributedLock waiter : List.of(olderLock, olderLock.fair())) {
+      long cachedToken = awaitCacheHit(caching);
       assertThat(waiter.tryAcquire(ZERO)).isEmpty();
       Lease held = waiter.acquire(WAIT);
       assertThat(held.fencingToken()).isGreaterThan(cachedToken);
@@ -237,28 +237,28 @@ class MixedClientsTest {
 
   @ParameterizedTest
   @MethodSource("cachingStores")
-  void cachedReadLocks_admitAReaderOfARelease_andGoToItsWriter(Store store, Version release)
+  void cachedReadLocks_admitAnOlderClientsReader_andAreReleasedForItsWriter(Store store, Version older)
       throws Exception {
-    connect(store, release, Version.CURRENT);
-    DistributedReadWriteLock released = a.readWriteLock(name);
-    DistributedLock caching = connectSavingRoundTrips(store).readWriteLock(name).readLock();
-    cache(caching);
+    connect(store, older, Version.CURRENT);
+    DistributedReadWriteLock olderLock = a.readWriteLock(name);
+    DistributedLock caching = connectCachingClient(store).readWriteLock(name).readLock();
+    awaitCacheHit(caching);
     // The writer must reach every client that caches, not only the first.
-    long cachedToken = cache(connectSavingRoundTrips(store).readWriteLock(name).readLock());
-    released.readLock().acquire(ZERO).close();
-    Lease writer = released.writeLock().acquire(WAIT);
+    long cachedToken = awaitCacheHit(connectCachingClient(store).readWriteLock(name).readLock());
+    olderLock.readLock().acquire(ZERO).close();
+    Lease writer = olderLock.writeLock().acquire(WAIT);
     assertThat(writer.fencingToken()).isGreaterThan(cachedToken);
     handOff(store, writer, caching).close();
   }
 
-  private LockClient connectSavingRoundTrips(Store store) {
-    LockClient client = LockClient.connect(uri(store) + ROUND_TRIP_OPTIONS);
+  private LockClient connectCachingClient(Store store) {
+    LockClient client = LockClient.connect(uri(store) + CACHING_OPTIONS);
     clients.add(client);
     return client;
   }
 
   /** Uses a lock until it has come from the cache, and returns the last token. */
-  private static long cache(DistributedLock lock) {
+  private static long awaitCacheHit(DistributedLock lock) {
     return await()
         .atMost(WAIT)
         .pollDelay(ZERO)

@@ -43,26 +43,26 @@ final class LoggedRequest {
   }
 
   void logFailure(Outcome outcome) {
-    perLockRequests.forEach(m -> log.outcome(m.name(), m.requestNumber(), outcome));
+    perLockRequests.forEach(member -> log.outcome(member.name(), member.requestNumber(), outcome));
   }
 
   void logGrant(HeldLease held) {
-    perLockRequests.forEach(m -> log.granted(m.name(), m.requestNumber(), held.token(m.name())));
+    perLockRequests.forEach(member -> log.granted(member.name(), member.requestNumber(), held.token(member.name())));
   }
 
   boolean checkAndLogHeld(HeldLease held, BooleanSupplier isHeld) {
     return perLockRequests.stream()
-        .allMatch(m -> log.isHeld(m.name(), m.requestNumber(), held.token(m.name()), isHeld));
+        .allMatch(member -> log.isHeld(member.name(), member.requestNumber(), held.token(member.name()), isHeld));
   }
 
   void logWork(HeldLease held, long deadlineNanos) {
     perLockRequests.forEach(
-        m -> log.worked(m.name(), m.requestNumber(), held.token(m.name()), deadlineNanos));
+        member -> log.worked(member.name(), member.requestNumber(), held.token(member.name()), deadlineNanos));
   }
 
   void logRelease(HeldLease held, long releaseNanos, ReleaseStatus outcome) {
     perLockRequests.forEach(
-        m ->
-            log.released(m.name(), m.requestNumber(), held.token(m.name()), releaseNanos, outcome));
+        member ->
+            log.released(member.name(), member.requestNumber(), held.token(member.name()), releaseNanos, outcome));
   }
 }

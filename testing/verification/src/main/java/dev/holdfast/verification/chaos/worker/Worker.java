@@ -45,7 +45,7 @@ public final class Worker {
   private final PrintStream out;
   private final HistoryLog log;
   private final WorkerStats stats = new WorkerStats();
-  private final GrantReuse grantReuse = new GrantReuse();
+  private final CacheHitDetector cacheHitDetector = new CacheHitDetector();
   private final LockClient client;
   private final ScheduledExecutorService timer = Executors.newScheduledThreadPool(1);
   private final Interrupter interrupter = new Interrupter(timer);
@@ -236,8 +236,8 @@ public final class Worker {
     return stats;
   }
 
-  GrantReuse grantReuse() {
-    return grantReuse;
+  CacheHitDetector cacheHitDetector() {
+    return cacheHitDetector;
   }
 
   Interrupter interrupter() {

@@ -23,7 +23,7 @@ import java.util.stream.Stream;
  * @param pace a thread's mean idle time between two requests
  * @param primitives the primitives that the threads acquire
  * @param fair whether the store supports fair requests
- * @param repeats whether a thread often repeats a request right after its release
+ * @param reacquires whether a thread often repeats a request right after its release
  */
 public record WorkerOptions(
     Path folder,
@@ -38,7 +38,7 @@ public record WorkerOptions(
     Duration pace,
     List<Primitive> primitives,
     boolean fair,
-    boolean repeats) {
+    boolean reacquires) {
 
   /**
    * The semaphore's name. It equals the first lock's name, so that Redis Cluster keeps both in one
@@ -86,7 +86,7 @@ public record WorkerOptions(
       pace.toString(),
       primitives.stream().map(Primitive::name).collect(Collectors.joining(",")),
       Boolean.toString(fair),
-      Boolean.toString(repeats)
+      Boolean.toString(reacquires)
     };
   }
 

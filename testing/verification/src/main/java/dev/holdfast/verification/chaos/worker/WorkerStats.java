@@ -17,7 +17,7 @@ public final class WorkerStats {
   public static final String HANDED_OFF = "HANDED_OFF";
 
   /** Those of the handed-off leases that certainly came from the lock cache. */
-  public static final String REUSED = "REUSED";
+  public static final String CACHE_HITS = "CACHE_HITS";
 
   /**
    * The counts at one moment.

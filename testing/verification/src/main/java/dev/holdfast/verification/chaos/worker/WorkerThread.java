@@ -56,7 +56,7 @@ final class WorkerThread implements Runnable {
           shouldInterrupt ? worker.interrupter().interruptAfter(random.nextInt(50_000)) : null;
       try {
         LoggedRequest request = randomRequest();
-        while (runCycle(request) && shouldRepeat()) {
+        while (runCycle(request) && shouldReacquire()) {
           request = new LoggedRequest(worker.log(), request.spec(), request.names());
         }
       } finally {
@@ -69,27 +69,27 @@ final class WorkerThread implements Runnable {
   }
 
   /** A repeated request finds its own release in flight, or its grant in the cache. */
-  private boolean shouldRepeat() {
-    return options.repeats() && !worker.isStopping() && random.nextBoolean();
+  private boolean shouldReacquire() {
+    return options.reacquires() && !worker.isStopping() && random.nextBoolean();
   }
 
   /** Acquires, works and releases. Returns false if nothing was acquired. */
   private boolean runCycle(LoggedRequest request) {
     List<String> locks =
         request.spec().primitive() == Primitive.SEMAPHORE ? List.of() : request.names();
-    Map<String, Long> idleGrants = worker.grantReuse().begin(locks);
+    Map<String, Long> cacheCandidates = worker.cacheHitDetector().begin(locks);
     try {
       HeldLease held = acquire(request).orElse(null);
       if (held == null) {
         return false;
       }
-      if (worker.grantReuse().onGranted(held, idleGrants)) {
-        worker.stats().count(WorkerStats.REUSED);
+      if (worker.cacheHitDetector().onGranted(held, cacheCandidates)) {
+        worker.stats().count(WorkerStats.CACHE_HITS);
       }
       new CriticalSection(worker, counter, random, request, held).run();
       return true;
     } finally {
-      worker.grantReuse().end(locks);
+      worker.cacheHitDetector().end(locks);
     }
   }
 

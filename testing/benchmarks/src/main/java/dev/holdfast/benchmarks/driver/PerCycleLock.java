@@ -9,12 +9,12 @@ import org.jspecify.annotations.Nullable;
  * Gets a lock by name in each cycle, as an application that locks records does. Getting it counts
  * towards the acquire time. Used by one thread at a time.
  */
-final class ChangingLock implements BenchLock {
+final class PerCycleLock implements BenchLock {
 
   private final Supplier<BenchLock> next;
   private @Nullable BenchLock current;
 
-  ChangingLock(Supplier<BenchLock> next) {
+  PerCycleLock(Supplier<BenchLock> next) {
     this.next = next;
   }
 
