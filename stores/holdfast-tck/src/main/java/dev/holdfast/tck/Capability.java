@@ -8,8 +8,8 @@ public enum Capability {
   /** Waiters queue in the store in FIFO order. */
   QUEUE,
   /**
-   * Each request has its own position in the store's queue, even if several come from one session.
-   * Holders are notified when a waiter arrives.
+   * Each request has its own entry in the store's queue, even if several come from one session, and
+   * holders are notified when a waiter arrives.
    */
   PLACES,
   /** A release sends a message that notifies the next waiter, so waiters need not poll. */
@@ -21,8 +21,8 @@ public enum Capability {
   /** Tests can end a session without notifying its client: {@link StoreUnderTest#endSession}. */
   END_SESSION,
   /**
-   * When a session ends, the store serves the queue immediately: it grants the session's locks to
-   * the next waiters, which need not poll.
+   * When a session ends, the store immediately grants its locks to the next waiters, which need not
+   * poll.
    */
   SERVES_AT_END,
   /**
@@ -31,13 +31,13 @@ public enum Capability {
    */
   FORGET,
   /**
-   * Several locks can be requested together, in a single store call: {@code
+   * The store supports batch requests, which acquire several locks in one call: {@code
    * StoreSession.requestTogether}.
    */
   TOGETHER,
   /**
-   * A resource's capacity is divided into units that several holders can hold concurrently, as read
-   * locks and semaphores require.
+   * The store supports read locks and semaphores, which have several holders at once. A unit is one
+   * reader's share of a lock, or one permit.
    */
   UNITS,
   /** The store supports countdown latches. */

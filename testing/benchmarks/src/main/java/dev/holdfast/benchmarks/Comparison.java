@@ -19,7 +19,7 @@ public record Comparison(
     return new Comparison(ContestantKind.HOLDFAST, peer, Metric.CYCLES, OptionalDouble.of(target));
   }
 
-  /** Compares an option with Holdfast's defaults, than which it should be no slower. */
+  /** Compares an option with Holdfast's defaults. The target is at least the same rate. */
   static Comparison noSlowerThanDefaults(ContestantKind option) {
     return versus(ContestantKind.HOLDFAST, 1).using(option);
   }

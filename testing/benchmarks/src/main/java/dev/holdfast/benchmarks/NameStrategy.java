@@ -1,15 +1,18 @@
 package dev.holdfast.benchmarks;
 
-/** How the threads of a case choose the name to lock. */
+/** How benchmark threads choose the name to lock. A cycle is one acquire and one release. */
 public enum NameStrategy {
 
   /** Each thread has one name of its own. */
   PER_THREAD,
 
-  /** Each cycle has a name that was never used before. */
+  /** Each cycle uses a name that was never used before. */
   PER_CYCLE,
 
-  /** Each cycle has one of {@value #SHARED_NAME_COUNT} names that all threads share, chosen at random. */
+  /**
+   * Each cycle uses one of {@value #SHARED_NAME_COUNT} names that all threads share, chosen at
+   * random.
+   */
   RANDOM_SHARED,
 
   /** All threads use the same name. */

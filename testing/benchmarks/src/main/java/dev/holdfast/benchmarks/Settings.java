@@ -13,7 +13,8 @@ import java.util.Optional;
  * @param contestants the lock implementations to measure; empty for each case's defaults
  * @param delay the time added to each round trip; empty for each case's default
  * @param slice how long each contestant runs per round
- * @param networkBoundSlice the same for one thread behind a delay, whose rate hardly varies
+ * @param networkBoundSlice replaces {@code slice} in single-threaded cases with a network delay,
+ *     whose rate hardly varies
  * @param rounds the number of rounds
  * @param warmUp the warm-up time per contestant; empty to run until its JIT compiler is idle
  * @param locks how many locks are held in the many-locks case

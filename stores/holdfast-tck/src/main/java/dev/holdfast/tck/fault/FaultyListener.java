@@ -72,7 +72,7 @@ final class FaultyListener extends ForwardingSessionListener {
 
   @Override
   public void onGone() {
-    // {@code onGone} means that the store has ended the session. If a disconnect drops this event,
+    // onGone means that the store has ended the session. If a disconnect drops this event,
     // the session check after the reconnect detects the end instead.
     SimulatedSocket socket = store.connection().socket();
     if (socket.state() == SimulatedSocket.State.UP) {

@@ -21,11 +21,15 @@ import java.time.Duration;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** With {@code release=async}, a release returns before the store has confirmed it. */
+/**
+ * With {@code release=async}, a release returns before the store has confirmed it. The releasing
+ * client's later calls must still find the lock free.
+ */
 @ExtendWith(ContractExtension.class)
 final class AsyncReleaseContract {
 
-  private static final DeliveryFault REQUEST_DELAY = DeliveryFault.delayRequest(Duration.ofMillis(200));
+  private static final DeliveryFault REQUEST_DELAY =
+      DeliveryFault.delayRequest(Duration.ofMillis(200));
 
   private final ContractFixture fixture;
   private final FaultyNetwork network;

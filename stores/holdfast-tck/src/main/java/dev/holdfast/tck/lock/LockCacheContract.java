@@ -25,7 +25,11 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** A cached lock is acquired again without a store call, and is released when it is needed. */
+/**
+ * With lock caching, a client keeps a lock's grant in the store after an unlock, and reacquires it
+ * without a store call. It releases the grant when the cache time ends or another client waits.
+ * Each reacquisition uses one of the grant's limited number of fencing tokens.
+ */
 @ExtendWith(ContractExtension.class)
 final class LockCacheContract {
 
@@ -93,7 +97,8 @@ final class LockCacheContract {
     assertAcquisitionsNeedOneStoreCall(cachedReadLock());
   }
 
-  private void assertAcquisitionsNeedOneStoreCall(DistributedLock lock) throws InterruptedException {
+  private void assertAcquisitionsNeedOneStoreCall(DistributedLock lock)
+      throws InterruptedException {
     List<Long> tokens = new ArrayList<>();
     for (int i = 0; i < 50; i++) {
       assertThat(lock.tryLock()).isTrue();
@@ -110,7 +115,7 @@ final class LockCacheContract {
         .singleElement()
         .satisfies(holder -> assertThat(holder.party().note()).contains("cached for 10m"));
 
-    // A waiter gets the lock long before the time ends.
+    // A waiter gets the lock long before the cache time ends.
     tokens.add(acquireAndRelease(otherClientLock));
     assertThat(tokens).isSorted().doesNotHaveDuplicates();
   }

@@ -27,7 +27,8 @@ import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
  * A multi-lock acquired with {@code acquire}, which returns one {@code Lease} handle that no thread
- * owns. The multi-lock's members are the individual locks that it combines.
+ * owns. The multi-lock's members are the individual locks that it combines. The loss reason {@code
+ * STORE_SAID} means that the store reported the loss.
  */
 @ExtendWith(ContractExtension.class)
 final class MultiHandleContract {

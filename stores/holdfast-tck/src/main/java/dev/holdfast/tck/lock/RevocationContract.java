@@ -26,7 +26,10 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** Revocation of a lease by an operator. */
+/**
+ * Revocation of a lease by an operator. The outcome {@code HANDED_ON} means that nothing was
+ * revoked, because the lock had been handed off to another thread of the same client.
+ */
 @ExtendWith(ContractExtension.class)
 @Needs(Capability.OPERATOR)
 final class RevocationContract {

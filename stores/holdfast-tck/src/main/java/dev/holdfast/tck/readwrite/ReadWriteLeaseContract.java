@@ -25,7 +25,8 @@ import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
  * Each reader and writer has its own lease. Fencing tokens increase between leases that exclude
- * each other, such as a reader's and a later writer's.
+ * each other, such as a reader's and a later writer's. The loss reason {@code STORE_SAID} means
+ * that the store reported the loss.
  */
 @ExtendWith(ContractExtension.class)
 @Needs({Capability.UNITS, Capability.QUEUE})

@@ -47,8 +47,8 @@ final class QueueContract {
       Grant grant = next.awaitGrant();
       waiting--;
       if (oneQueueEntryPerSession) {
-        // A session sends its second request in the background once its first is released. The
-        // next session's could overtake it, so it must be in the queue before the next release.
+        // A session enqueues its second request in the background, once its first is released.
+        // Wait for that before the next release, or the next session's request could overtake it.
         int queued = Math.min(waiting, sessions.size() - 1);
         await(queued + " waiters").until(() -> observer.inspect().queue().size() >= queued);
       }

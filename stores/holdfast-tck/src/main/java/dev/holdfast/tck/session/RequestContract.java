@@ -94,6 +94,7 @@ final class RequestContract {
     fixture.session(Duration.ofSeconds(5)).request().assertGranted();
     Queued answer = fixture.session().request().assertQueued();
     assertThat(answer.checkAgainIn()).isPositive().isLessThanOrEqualTo(Duration.ofSeconds(5));
-    assertThat(answer.place()).isIn(0, 1);
+    int queuePosition = answer.place();
+    assertThat(queuePosition).isIn(0, 1);
   }
 }

@@ -22,7 +22,8 @@ import org.junit.jupiter.api.extension.ExtendWith;
 /**
  * Tests revocations, which are an operator's requests that a holder release its lock. A revocation
  * identifies a grant by its sequence number. It is redelivered until the holder acknowledges it,
- * and does not itself release the lock.
+ * and does not itself release the lock. The answer {@code Noted} means that the store has recorded
+ * the revocation; its boolean is true for a duplicate.
  */
 @ExtendWith(ContractExtension.class)
 @Needs(Capability.OPERATOR)

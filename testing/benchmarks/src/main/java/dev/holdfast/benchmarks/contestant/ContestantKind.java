@@ -102,7 +102,9 @@ public enum ContestantKind {
       case HOLDFAST, HOLDFAST_ASYNC, HOLDFAST_LEASE -> true;
       case HOLDFAST_CACHED ->
           benchCase.store() != BenchStore.REDLOCK && benchCase.store() != BenchStore.MARIADB;
-      case HOLDFAST_SESSIONS -> cycles.nameStrategy() == NameStrategy.PER_THREAD || cycles.nameStrategy() == NameStrategy.SINGLE_SHARED;
+      case HOLDFAST_SESSIONS ->
+          cycles.nameStrategy() == NameStrategy.PER_THREAD
+              || cycles.nameStrategy() == NameStrategy.SINGLE_SHARED;
       case HOLDFAST_FAIR -> benchCase.store() != BenchStore.REDLOCK;
       case HOLDFAST_PLAIN ->
           benchCase.store() == BenchStore.REDIS || benchCase.store() == BenchStore.REDLOCK;

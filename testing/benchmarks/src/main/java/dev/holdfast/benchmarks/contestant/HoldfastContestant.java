@@ -22,7 +22,8 @@ public final class HoldfastContestant implements Contestant {
   private final String uri;
   private final boolean clientPerLock;
   private final Function<DistributedLock, BenchLock> adapter;
-  // Not modified while threads run, because only a shared client serves changing names.
+  // Needs no synchronization: clientPerLock is used only with fixed lock names, so all clients
+  // are added before the worker threads start.
   private final List<LockClient> clients = new ArrayList<>();
 
   private HoldfastContestant(
@@ -51,7 +52,7 @@ public final class HoldfastContestant implements Contestant {
     return new HoldfastContestant(uri, false, JdkLockAdapter::new);
   }
 
-  /** For an address with asynchronous release. */
+  /** The address must have the option {@code release=async}. */
   static Contestant releasingAsynchronously(String uri) {
     return new HoldfastContestant(uri, false, AsyncReleaseLock::new);
   }
@@ -118,7 +119,7 @@ public final class HoldfastContestant implements Contestant {
       lock.unlock();
     }
 
-    /** A query waits for the client's releases of that lock, and then asks the store. */
+    /** {@code isLocked()} first waits for the client's pending releases of this lock. */
     @Override
     public boolean awaitRelease() {
       return !lock.isLocked();

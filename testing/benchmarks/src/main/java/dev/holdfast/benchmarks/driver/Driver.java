@@ -35,15 +35,19 @@ import org.jspecify.annotations.Nullable;
  * (end of input)        close and exit
  * </pre>
  *
- * <p>CONTESTANT is the lock implementation, and PRIMITIVE the kind of lock. NAMES is the {@link NameStrategy}, and KEY is the name or prefix that they share. HOLD and PAUSE are the
- * nanoseconds before and after each release.
+ * <p>CONTESTANT is the lock implementation, and PRIMITIVE the kind of lock. NAMES is the {@link
+ * NameStrategy}, and KEY is the name or prefix that they share. HOLD and PAUSE are the nanoseconds
+ * before and after each release.
  *
  * <p>On an error it replies {@code failed}, with the exception messages on the same line, and
  * exits. Nothing else is written to standard output.
  */
 public final class Driver {
 
-  /** By kind and address: a direct and a delayed client share the JVM's compiled code. */
+  /**
+   * Keyed by kind and address, because one warmed-up JVM connects both directly and through the
+   * delay proxy.
+   */
   private final Map<String, Contestant> contestants = new HashMap<>();
 
   private final Map<String, SliceRunner> runners = new HashMap<>();

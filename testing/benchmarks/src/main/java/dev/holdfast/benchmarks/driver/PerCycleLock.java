@@ -6,8 +6,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Gets a lock by name in each cycle, as an application that locks records does. Getting it counts
- * towards the acquire time. Used by one thread at a time.
+ * Looks up a lock by name for each acquisition, like an application that locks individual records.
+ * The lookup counts towards the acquire time. Used by one thread at a time.
  */
 final class PerCycleLock implements BenchLock {
 
@@ -29,7 +29,10 @@ final class PerCycleLock implements BenchLock {
     current().release();
   }
 
-  /** Earlier releases are complete too: the cases run on Redis, which serves a client in order. */
+  /**
+   * Awaiting the last release is enough, because these cases run on Redis, which executes a
+   * client's commands in order.
+   */
   @Override
   public boolean awaitRelease() {
     return current().awaitRelease();

@@ -85,7 +85,9 @@ final class Worker implements Runnable {
     } while (begin - end < 0);
   }
 
-  /** Counts an asynchronous release towards this slice, and keeps it out of the next one. */
+  /**
+   * Waits for a pending asynchronous release, so that it counts towards this slice, not the next.
+   */
   private void awaitLastRelease() {
     long begin = System.nanoTime();
     if (!lock.awaitRelease() && !workload.nameStrategy().sharesNames()) {

@@ -19,7 +19,12 @@ import java.util.concurrent.atomic.AtomicLong;
  * @param pauseNanos the pause after each release; may be 0
  */
 record Workload(
-    Primitive primitive, int threads, NameStrategy nameStrategy, String key, long holdNanos, long pauseNanos) {
+    Primitive primitive,
+    int threads,
+    NameStrategy nameStrategy,
+    String key,
+    long holdNanos,
+    long pauseNanos) {
 
   Workload {
     if (threads < 1) {
@@ -32,7 +37,7 @@ record Workload(
     return new Workload(primitive, threads, nameStrategy, key, 0, 0);
   }
 
-  /** Returns what one thread acquires and releases. */
+  /** Returns the lock for one thread. */
   BenchLock open(Contestant contestant, int thread) {
     String perThreadName = "own:" + UUID.randomUUID() + ":" + thread;
     AtomicLong cycle = new AtomicLong();
@@ -41,10 +46,13 @@ record Workload(
       case PER_THREAD -> primitive.open(contestant, perThreadName);
       case SINGLE_SHARED -> primitive.open(contestant, key);
       case PER_CYCLE ->
-          new PerCycleLock(() -> primitive.open(contestant, perThreadName + ":" + cycle.incrementAndGet()));
+          new PerCycleLock(
+              () -> primitive.open(contestant, perThreadName + ":" + cycle.incrementAndGet()));
       case RANDOM_SHARED ->
           new PerCycleLock(
-              () -> primitive.open(contestant, key + ":" + random.nextInt(NameStrategy.SHARED_NAME_COUNT)));
+              () ->
+                  primitive.open(
+                      contestant, key + ":" + random.nextInt(NameStrategy.SHARED_NAME_COUNT)));
     };
   }
 }

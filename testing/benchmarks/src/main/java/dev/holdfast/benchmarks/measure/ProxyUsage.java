@@ -5,7 +5,7 @@ package dev.holdfast.benchmarks.measure;
  *
  * @param cpuNanos the CPU time of its threads
  * @param chunks how many pieces of data it forwarded, in both directions
- * @param totalDelayNanos the total time for which it held them
+ * @param totalDelayNanos the sum of their delays
  */
 public record ProxyUsage(long cpuNanos, long chunks, long totalDelayNanos) {
 
@@ -25,6 +25,8 @@ public record ProxyUsage(long cpuNanos, long chunks, long totalDelayNanos) {
   /** Returns the usage since an earlier sample of the same proxy. */
   public ProxyUsage since(ProxyUsage earlier) {
     return new ProxyUsage(
-        cpuNanos - earlier.cpuNanos, chunks - earlier.chunks, totalDelayNanos - earlier.totalDelayNanos);
+        cpuNanos - earlier.cpuNanos,
+        chunks - earlier.chunks,
+        totalDelayNanos - earlier.totalDelayNanos);
   }
 }

@@ -96,7 +96,7 @@ final class DelayLine {
     }
   }
 
-  /** The reader then sees the end of the stream, and closes the socket. */
+  /** Shuts down both directions. The proxy's reader thread then closes the socket. */
   private static void disconnect(SocketChannel socket) {
     try {
       socket.shutdownOutput().shutdownInput();

@@ -28,7 +28,7 @@ interface BenchServer extends AutoCloseable {
   /** The server's address for clients. */
   String uri();
 
-  /** The server's version, unless the report's header has it. */
+  /** The server's version; empty if the report's header already lists it. */
   default Optional<String> version() {
     return Optional.empty();
   }

@@ -144,7 +144,10 @@ final class ContestantRun {
     return proxy == null ? ProxyUsage.NONE : proxy.usage();
   }
 
-  /** Keeps the releases of cached locks out of the next slice, which starts with an empty cache. */
+  /**
+   * Waits until cached locks have been released, so that the releases do not count towards the next
+   * slice and that slice starts with an empty cache.
+   */
   private void awaitCacheExpiry() throws InterruptedException {
     if (!kind.cacheTime().isZero()) {
       Thread.sleep(kind.cacheTime().plus(delay).plus(CACHE_RELEASE_MARGIN).toMillis());

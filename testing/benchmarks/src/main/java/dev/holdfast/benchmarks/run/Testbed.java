@@ -70,7 +70,7 @@ public final class Testbed implements AutoCloseable {
     return server;
   }
 
-  /** Returns the proxy for the current server, which lasts as long as its clients. */
+  /** Returns the delay proxy for the current server. It stays open until the client JVMs exit. */
   DelayProxy proxy() throws IOException {
     if (proxy == null) {
       proxy = new DelayProxy();
@@ -78,7 +78,10 @@ public final class Testbed implements AutoCloseable {
     return proxy;
   }
 
-  /** Starts the store's server if needed, and returns its version unless the header has it. */
+  /**
+   * Starts the store's server if needed, and returns its version; empty if the report's header
+   * already lists it.
+   */
   public Optional<String> serverVersion(BenchStore requested) {
     return server(requested).version();
   }

@@ -29,7 +29,8 @@ class SliceRunnerTest {
         LockClient direct = LockClient.connect(HoldfastContestant.address(server.uri()));
         Contestant async = ContestantKind.HOLDFAST_ASYNC.connect(proxy.route(server.uri()))) {
       SliceRunner runner =
-          new SliceRunner(async, new Workload(Primitive.LOCK, 1, NameStrategy.SINGLE_SHARED, "name", 0, 0));
+          new SliceRunner(
+              async, new Workload(Primitive.LOCK, 1, NameStrategy.SINGLE_SHARED, "name", 0, 0));
       runOneCycle(runner);
       proxy.setDelay(delay);
 

@@ -43,7 +43,7 @@ class DelayProxyTest {
     assertThat(proxy.usage().roundTripNanos()).isGreaterThanOrEqualTo(40e6);
   }
 
-  /** One delay after another would take longer than the test's timeout. */
+  /** If the delays added up, the test would time out. */
   @Test
   void pipelinedMessages_areDelayedConcurrently() throws Exception {
     proxy.setDelay(Duration.ofSeconds(1));
@@ -52,7 +52,7 @@ class DelayProxyTest {
 
     for (byte message : messages) {
       client.getOutputStream().write(message);
-      // Lets the proxy read each one separately.
+      // Lets the proxy read each message separately.
       Thread.sleep(1);
     }
 

@@ -13,7 +13,10 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Phaser;
 import java.util.concurrent.atomic.AtomicBoolean;
 
-/** Runs competing instances, and records the interval of each run by PostgreSQL's clock. */
+/**
+ * Checks mutual exclusion between application instances that compete for one lock. Each run of the
+ * critical section is logged in PostgreSQL, as an interval on the server's clock.
+ */
 public final class RunLog {
 
   private static final int ROUNDS = 15;
@@ -32,9 +35,10 @@ public final class RunLog {
   }
 
   /**
-   * Lets the instances compete, each on a thread of its own, and returns the number of pairs of
-   * runs that overlapped. Each runs once per round, so one that polls cannot starve. A round opens
-   * when the last run of the previous one starts, so its first attempts meet a held lock.
+   * Runs each instance on its own thread, and returns the number of pairs of runs that overlapped.
+   * Each instance runs once per round, so an instance that polls for the lock cannot be starved.
+   * The next round begins as soon as the last run of a round starts, so that its first attempts
+   * find the lock held.
    */
   public static int countOverlaps(String jdbcUrl, Instance... instances) throws Exception {
     RunLog log = new RunLog(jdbcUrl);

@@ -142,7 +142,9 @@ public final class DatabaseServer implements AutoCloseable {
     return start(program, options, initCommand, Map.of());
   }
 
-  /** The last argument has the files to overwrite in the initialized data folder, by name. */
+  /**
+   * {@code files} maps file names to contents, which are written to the initialized data folder.
+   */
   private static DatabaseServer start(
       DatabaseProgram program,
       List<String> options,

@@ -73,7 +73,7 @@ public final class PgBouncer implements AutoCloseable {
     }
   }
 
-  /** The JDBC URL, for a user with all privileges. It has no option that is meant for a pooler. */
+  /** The JDBC URL, for a user with all privileges. It sets no pooler-specific driver options. */
   public String jdbcUrl() {
     return DatabaseProgram.POSTGRESQL.jdbcUrl(port);
   }

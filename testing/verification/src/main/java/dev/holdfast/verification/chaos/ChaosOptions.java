@@ -44,7 +44,10 @@ public record ChaosOptions(
     return !lockCache.isZero();
   }
 
-  /** The options of a process, numbered from 1. The last of several keeps the defaults. */
+  /**
+   * The address options for asynchronous release and lock caching. Processes are numbered from 1.
+   * If there are several, the last one keeps the defaults, so that both kinds of client compete.
+   */
   String releaseOptions(int process) {
     if (process > 1 && process == processes) {
       return "";

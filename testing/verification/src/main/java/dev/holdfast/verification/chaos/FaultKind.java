@@ -59,7 +59,7 @@ enum FaultKind {
   SERVER_CRASH(3),
   /** A database ends one or all of its client connections. */
   BACKEND_TERMINATION(4),
-  /** Another transaction locks the row of a lock, as a fenced one does, for up to a TTL. */
+  /** A transaction locks a lock's database row for up to a TTL, as a fencing token check does. */
   ROW_LOCK(2),
   /** A server is cut off from the other servers, but not from its clients. */
   SERVER_PARTITION(3),

@@ -13,7 +13,9 @@ import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.List;
 
-/** A SQL server with the lock tables, and a direct connection to them. Not thread-safe. */
+/**
+ * A database server with the SQL store's tables, and a direct connection to it. Not thread-safe.
+ */
 public final class LockDatabase implements AutoCloseable {
 
   private static final int NETWORK_TIMEOUT_MILLIS = 60_000;
@@ -26,7 +28,10 @@ public final class LockDatabase implements AutoCloseable {
    */
   public record Resource(String name, String state) {
 
-    /** The holders, waiters and latch subscriptions, each as the name and its request id. */
+    /**
+     * Lists the row's holders, waiters and latch subscriptions, each as the resource name followed
+     * by the request id.
+     */
     public List<String> entries() {
       return state
           .lines()

@@ -32,7 +32,10 @@ final class SqlServers implements StoreServers {
     return database.uri(database.server().port());
   }
 
-  /** A worker with the planted bug {@code split} uses tables of its own. */
+  /**
+   * Workers create missing tables, because one with the deliberate bug {@code --plant split} uses a
+   * different table prefix.
+   */
   @Override
   public String addressOptions() {
     return "&createTables=true";
@@ -64,7 +67,10 @@ final class SqlServers implements StoreServers {
     }
   }
 
-  /** Ends one or all of the workers' connections. One that has already ended fails the attempt. */
+  /**
+   * Terminates one or all of the workers' connections. May throw if a connection has just closed;
+   * the fault sequence then retries.
+   */
   private boolean terminateBackends(FaultParameters params) {
     List<Long> ids =
         database.numbers(
@@ -83,7 +89,10 @@ final class SqlServers implements StoreServers {
     return true;
   }
 
-  /** Takes the row lock of a fenced transaction, without waiting for a write in progress. */
+  /**
+   * Takes the shared row lock that a fencing token check takes. Returns false instead of waiting
+   * for a write in progress.
+   */
   private boolean tryLockRow(String lock) {
     String mode = database.isPostgres() ? "FOR KEY SHARE" : "LOCK IN SHARE MODE";
     return !database.resources("name = 'L" + lock + "' " + mode + " SKIP LOCKED").isEmpty();

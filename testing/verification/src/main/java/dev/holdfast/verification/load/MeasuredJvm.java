@@ -103,9 +103,9 @@ public final class MeasuredJvm implements AutoCloseable {
 
   /** Runs in the child's main thread: executes commands until standard input ends. */
   public static void serve(Handler handler) throws IOException, InterruptedException, JMException {
-    // The first formatted number loads about 4,000 objects of locale data. That must precede the
-    // first measurement, or a later message would look like a leak. Logging a record is not enough:
-    // the CLI's logger, which is on this class path, formats nothing that it does not show.
+    // The first formatted number loads about 4,000 objects of locale data. Load them before
+    // the first measurement, or they would later look like a leak. A log call would not load them:
+    // the CLI's logger, which is on this class path, does not format suppressed messages.
     System.err.println(MessageFormat.format("Ready as process {0}", ProcessHandle.current().pid()));
     BufferedReader in =
         new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));

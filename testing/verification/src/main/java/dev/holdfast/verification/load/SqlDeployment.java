@@ -18,11 +18,12 @@ import org.jspecify.annotations.Nullable;
 final class SqlDeployment implements Deployment {
 
   /**
-   * The sweep deletes an unused row on its first pass after ten minutes. An older one is a leak.
+   * The store's periodic cleanup deletes rows that have been unused for ten minutes. An unused row
+   * that exceeds this age is a leak.
    */
   private static final Duration UNUSED_AGE_MAX = Duration.ofMinutes(20);
 
-  /** Matches a row that is empty, or has only entries of ended sessions. */
+  /** Matches a row that is empty, or whose holders and waiters all belong to ended sessions. */
   private static final String UNUSED =
       "(length(state) = 0 OR (POSITION(' session=' IN state) > 0"
           + " AND NOT EXISTS (SELECT 1 FROM holdfast_session WHERE POSITION(id IN state) > 0)))";
@@ -89,7 +90,10 @@ final class SqlDeployment implements Deployment {
         .get(0);
   }
 
-  /** Each entry counts as a key too, since it can leak in a row that is in use anyway. */
+  /**
+   * Each row counts as a key. So does each holder or waiter in a row, because it can leak while the
+   * row is still in use. A row's {@code version} is about the time of its last write.
+   */
   @Override
   public Keys keys() {
     long oldestMicros = MILLISECONDS.toMicros(Instant.now().minus(UNUSED_AGE_MAX).toEpochMilli());

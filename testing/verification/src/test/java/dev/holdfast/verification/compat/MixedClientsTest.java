@@ -72,7 +72,9 @@ class MixedClientsTest {
    */
   private static final String OPTIONS = "?ttl=10m&timeout=30s&connectTimeout=1m";
 
-  /** The cache time exceeds {@link #WAIT}, so only a notification can end it in time. */
+  /**
+   * The cache time exceeds {@link #WAIT}, so only a notification can release a cached lock in time.
+   */
   private static final String CACHING_OPTIONS = "&release=async&lockCache=10m";
 
   private static final List<RedisServer> REDIS = new ArrayList<>();
@@ -132,7 +134,7 @@ class MixedClientsTest {
     return storesWithEveryPrimitive().filter(arguments -> arguments.get()[1] != Version.V0_1);
   }
 
-  /** Each store that can cache locks, with each release that supports it. */
+  /** Each store that can cache locks, with each older version that supports the store. */
   static Stream<Arguments> cachingStores() {
     return storesWithEveryPrimitive()
         .map(Arguments::get)
@@ -237,13 +239,13 @@ class MixedClientsTest {
 
   @ParameterizedTest
   @MethodSource("cachingStores")
-  void cachedReadLocks_admitAnOlderClientsReader_andAreReleasedForItsWriter(Store store, Version older)
-      throws Exception {
+  void cachedReadLocks_admitAnOlderClientsReader_andAreReleasedForItsWriter(
+      Store store, Version older) throws Exception {
     connect(store, older, Version.CURRENT);
     DistributedReadWriteLock olderLock = a.readWriteLock(name);
     DistributedLock caching = connectCachingClient(store).readWriteLock(name).readLock();
     awaitCacheHit(caching);
-    // The writer must reach every client that caches, not only the first.
+    // Every caching client must be notified of the writer, not only the first.
     long cachedToken = awaitCacheHit(connectCachingClient(store).readWriteLock(name).readLock());
     olderLock.readLock().acquire(ZERO).close();
     Lease writer = olderLock.writeLock().acquire(WAIT);
@@ -257,7 +259,7 @@ class MixedClientsTest {
     return client;
   }
 
-  /** Uses a lock until it has come from the cache, and returns the last token. */
+  /** Acquires and releases until an acquisition is a cache hit, and returns its token. */
   private static long awaitCacheHit(DistributedLock lock) {
     return await()
         .atMost(WAIT)

@@ -6,16 +6,23 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Recognizes leases that came from the lock cache. Such a lease has the grant of an earlier one,
- * although no thread of the process held or wanted the lock when it was requested. That rules out a
- * handoff and a grant shared by readers. Thread-safe; the fields are guarded by this object.
+ * Detects leases that came from the client's lock cache. A fencing token contains the sequence
+ * number of the store's grant. A lease is a cache hit if it repeats the previous lease's sequence
+ * number although no other thread of the process held or awaited the lock when it was requested.
+ * That condition excludes the other two ways to repeat the number: a handoff between threads, and
+ * readers that share a grant.
+ *
+ * <p>Thread-safe; the fields are guarded by this object.
  */
 final class CacheHitDetector {
 
   private final Map<String, Integer> activeRequests = new HashMap<>();
   private final Map<String, Long> lastSequences = new HashMap<>();
 
-  /** Starts a request. Returns the sequence numbers of the grants that may be cached for it. */
+  /**
+   * Records the start of a request. Returns the last sequence number of each lock that no other
+   * thread is using, and whose grant may therefore be cached.
+   */
   synchronized Map<String, Long> begin(List<String> names) {
     Map<String, Long> cacheCandidates = new HashMap<>();
     for (String name : names) {
@@ -27,14 +34,15 @@ final class CacheHitDetector {
     return cacheCandidates;
   }
 
-  /** Records a lease, and returns whether it has one of the grants that {@link #begin} returned. */
+  /** Records a lease, and returns whether it reuses a grant that {@link #begin} returned. */
   synchronized boolean onGranted(HeldLease held, Map<String, Long> cacheCandidates) {
     held.tokens().forEach((name, token) -> lastSequences.put(name, Token.sequence(token)));
     return cacheCandidates.entrySet().stream()
-        .anyMatch(candidate -> candidate.getValue() == Token.sequence(held.token(candidate.getKey())));
+        .anyMatch(
+            candidate -> candidate.getValue() == Token.sequence(held.token(candidate.getKey())));
   }
 
-  /** Ends a request, after its release or failure. */
+  /** Records the end of a request, after its release or failure. */
   synchronized void end(List<String> names) {
     names.forEach(name -> activeRequests.merge(name, -1, Integer::sum));
   }

@@ -47,22 +47,33 @@ final class LoggedRequest {
   }
 
   void logGrant(HeldLease held) {
-    perLockRequests.forEach(member -> log.granted(member.name(), member.requestNumber(), held.token(member.name())));
+    perLockRequests.forEach(
+        member -> log.granted(member.name(), member.requestNumber(), held.token(member.name())));
   }
 
   boolean checkAndLogHeld(HeldLease held, BooleanSupplier isHeld) {
     return perLockRequests.stream()
-        .allMatch(member -> log.isHeld(member.name(), member.requestNumber(), held.token(member.name()), isHeld));
+        .allMatch(
+            member ->
+                log.isHeld(
+                    member.name(), member.requestNumber(), held.token(member.name()), isHeld));
   }
 
   void logWork(HeldLease held, long deadlineNanos) {
     perLockRequests.forEach(
-        member -> log.worked(member.name(), member.requestNumber(), held.token(member.name()), deadlineNanos));
+        member ->
+            log.worked(
+                member.name(), member.requestNumber(), held.token(member.name()), deadlineNanos));
   }
 
   void logRelease(HeldLease held, long releaseNanos, ReleaseStatus outcome) {
     perLockRequests.forEach(
         member ->
-            log.released(member.name(), member.requestNumber(), held.token(member.name()), releaseNanos, outcome));
+            log.released(
+                member.name(),
+                member.requestNumber(),
+                held.token(member.name()),
+                releaseNanos,
+                outcome));
   }
 }

@@ -16,7 +16,7 @@ public final class WorkerStats {
   /** Leases that were handed off between threads of one process. */
   public static final String HANDED_OFF = "HANDED_OFF";
 
-  /** Those of the handed-off leases that certainly came from the lock cache. */
+  /** Leases that certainly came from the lock cache. They also count as {@link #HANDED_OFF}. */
   public static final String CACHE_HITS = "CACHE_HITS";
 
   /**

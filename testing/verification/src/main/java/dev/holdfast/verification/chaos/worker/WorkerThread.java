@@ -68,7 +68,10 @@ final class WorkerThread implements Runnable {
     }
   }
 
-  /** A repeated request finds its own release in flight, or its grant in the cache. */
+  /**
+   * Reacquiring immediately exercises asynchronous release and lock caching: the previous release
+   * is still in flight, or the grant is still cached.
+   */
   private boolean shouldReacquire() {
     return options.reacquires() && !worker.isStopping() && random.nextBoolean();
   }
