@@ -31,10 +31,10 @@ public interface LockListener {
    * @param kind what was held
    * @param name the name of the lock or semaphore
    * @param held how long it was held
-   * @param handedOn whether there was no store call, because the lock was handed off to another
+   * @param handedOff whether there was no store call, because the lock was handed off to another
    *     thread of this JVM or was cached
    */
-  default void onRelease(LockKind kind, String name, Duration held, boolean handedOn) {}
+  default void onRelease(LockKind kind, String name, Duration held, boolean handedOff) {}
 
   /**
    * The store has not confirmed an {@linkplain LockClientBuilder#asyncRelease asynchronous release}

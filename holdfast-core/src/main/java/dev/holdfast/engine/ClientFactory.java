@@ -128,12 +128,12 @@ public final class ClientFactory {
     return timer;
   }
 
-  private static void connectStore(EngineContext context, ClientOptions options, boolean caches) {
+  private static void connectStore(EngineContext context, ClientOptions options, boolean cachingEnabled) {
     LockStore store = context.store();
     CompletableFuture<Void> connecting = store.connect().toCompletableFuture();
     RuntimeException failure =
         options.lazyConnect() ? null : awaitConnection(context, connecting, options.connectWait());
-    if (failure == null && caches) {
+    if (failure == null && cachingEnabled) {
       failure = checkCaching(store, connecting);
     }
     if (failure == null) {
@@ -165,14 +165,14 @@ public final class ClientFactory {
       LockStore store, CompletableFuture<Void> connecting) {
     if (!store.notifiesHolders()) {
       return new IllegalArgumentException(
-          GrantCache.refusal(store) + "; remove lockCache (in Spring Boot, holdfast.lock-cache)");
+          GrantCache.unsupportedMessage(store) + "; remove lockCache (in Spring Boot, holdfast.lock-cache)");
     }
     var unused =
         connecting.thenRun(
             () -> {
               if (!store.notifiesHolders()) {
                 LOGGER.log(
-                    Level.WARNING, "{0}; lockCache has no effect", GrantCache.refusal(store));
+                    Level.WARNING, "{0}; lockCache has no effect", GrantCache.unsupportedMessage(store));
               }
             });
     return null;

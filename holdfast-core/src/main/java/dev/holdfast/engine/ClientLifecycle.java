@@ -123,7 +123,7 @@ final class ClientLifecycle {
       List<CompletableFuture<?>> pending = new ArrayList<>(latches.close());
       sendQueuedCalls();
       await("removing minimum holds", releases.flushMinimumHolds(), closeDeadlineNanos);
-      await("confirming releases", asyncReleases.all(), closeDeadlineNanos);
+      await("confirming releases", asyncReleases.allPending(), closeDeadlineNanos);
       // Close the sessions right after sending the releases, to free any lock that was not
       // released.
       List<CompletableFuture<?>> sessions = releases.closeSessions();
@@ -178,7 +178,7 @@ final class ClientLifecycle {
       return;
     }
     closingTasks.run();
-    queues.forEach(queue -> queue.reject(spec -> false));
+    queues.forEach(queue -> queue.rejectWaitersUnless(spec -> false));
     List<CompletableFuture<?>> pending = new ArrayList<>(latches.close());
     // A lease may have been granted since the last check. No more are granted from here on.
     poll(() -> !drain.advance(), deadlineNanos);

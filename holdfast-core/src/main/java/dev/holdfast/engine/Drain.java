@@ -77,7 +77,7 @@ final class Drain {
    */
   boolean advance() {
     BiPredicate<ResourceId, AcquireSpec> admission = admissionFilter();
-    queues.forEach(queue -> queue.reject(spec -> admission.test(queue.resource(), spec)));
+    queues.forEach(queue -> queue.rejectWaitersUnless(spec -> admission.test(queue.resource(), spec)));
     Map<Thread, Boolean> stoppedThreads = new HashMap<>();
     boolean releaseExpected = false;
     for (EngineLease lease : inUse()) {

@@ -90,8 +90,8 @@ final class MemorySession implements StoreSession {
   private LatchAnswer recordSequence(LatchAnswer answer) {
     if (answer instanceof LatchAnswer.Applied applied) {
       store.observeSequence(applied.state().round());
-    } else if (answer instanceof LatchAnswer.Other other) {
-      store.observeSequence(other.state().round());
+    } else if (answer instanceof LatchAnswer.Other mismatch) {
+      store.observeSequence(mismatch.state().round());
     }
     return answer;
   }
@@ -104,7 +104,7 @@ final class MemorySession implements StoreSession {
             command ->
                 command
                     .model()
-                    .requestTogether(
+                    .requestBatch(
                         command.now(), id, store.highestSeenSequence(), requests, allOrNone))
         .thenApply(
             answers -> {

@@ -44,21 +44,21 @@ public final class AddressOptions {
    * @param address the address
    * @param encrypted whether the scheme enables TLS
    * @param store the store's name in messages
-   * @param known the option names that the store supports
+   * @param supported the option names that the store supports
    * @return the options
    * @throws IllegalArgumentException if an option is unknown or requires TLS, a timeout is out of
    *     range, only one of {@code cert} and {@code key} is set, or a file is unusable
    */
   public static AddressOptions of(
-      StoreAddress address, boolean encrypted, String store, List<String> known) {
+      StoreAddress address, boolean encrypted, String store, List<String> supported) {
     for (String name : address.options().keySet()) {
-      if (!known.contains(name)) {
+      if (!supported.contains(name)) {
         throw new IllegalArgumentException(
             "Unknown option %s for %s; supported: %s, release, lockCache"
                 .formatted(
                     Secrets.optionName(name, address.options().keySet()),
                     store,
-                    String.join(", ", known)));
+                    String.join(", ", supported)));
       }
       if (!encrypted && TLS_ONLY_OPTIONS.contains(name)) {
         throw new IllegalArgumentException(
@@ -73,11 +73,11 @@ public final class AddressOptions {
    * Builds a hint about quotes and invisible characters in a credential or a name. Such characters
    * are valid there, but are usually copied by mistake from a secret or an env file.
    *
-   * @param what the name of the value in the message
+   * @param label the name of the value in the message
    * @param value the value to check; it is never included in the result
    * @return a clause that starts with a semicolon, or an empty string
    */
-  public static String strayCharacterHint(String what, String value) {
+  public static String strayCharacterHint(String label, String value) {
     int last = value.length() - 1;
     boolean quoted =
         last > 0 && PastedText.isQuote(value.charAt(0)) && PastedText.isQuote(value.charAt(last));
@@ -85,7 +85,7 @@ public final class AddressOptions {
       char c = value.charAt(i);
       if (quoted || (PastedText.isInvisible(c) && (c != ' ' || i == 0 || i == last))) {
         String place = i == 0 ? "starts with" : i == last ? "ends with" : "contains";
-        return "; %s %s %s".formatted(what, place, PastedText.describe(c));
+        return "; %s %s %s".formatted(label, place, PastedText.describe(c));
       }
     }
     return "";
@@ -138,14 +138,14 @@ public final class AddressOptions {
    * Parses a timeout option.
    *
    * @param name the option
-   * @param otherwise the default
+   * @param defaultValue the default
    * @return the duration
    * @throws IllegalArgumentException if the option is not a duration from 50 milliseconds to 5
    *     minutes
    */
-  public Duration timeout(String name, Duration otherwise) {
+  public Duration timeout(String name, Duration defaultValue) {
     return text(name)
         .map(text -> DurationText.parse(name, text, TIMEOUT_MIN, TIMEOUT_MAX))
-        .orElse(otherwise);
+        .orElse(defaultValue);
   }
 }

@@ -61,14 +61,14 @@ public final class DurationText {
   /**
    * Parses a duration, ignoring surrounding whitespace.
    *
-   * @param what the setting's name in messages, such as {@code ttl}
+   * @param setting the setting's name in messages, such as {@code ttl}
    * @param text the duration
    * @return the duration, which may be zero but not negative
    * @throws IllegalArgumentException if the text is not a duration; the message includes the
    *     setting's name, the text and the cause
    */
-  public static Duration parse(String what, String text) {
-    return parse(text, cause -> new IllegalArgumentException(what + "=" + text + " " + cause));
+  public static Duration parse(String setting, String text) {
+    return parse(text, cause -> new IllegalArgumentException(setting + "=" + text + " " + cause));
   }
 
   /**
@@ -126,19 +126,19 @@ public final class DurationText {
   /**
    * Parses a duration and checks its range.
    *
-   * @param what the setting's name in messages, such as {@code ttl}
+   * @param setting the setting's name in messages, such as {@code ttl}
    * @param text as for {@link #parse(String, String)}
    * @param min the minimum, inclusive
    * @param max the maximum, inclusive
    * @return the duration
    * @throws IllegalArgumentException if the text is malformed or out of range
    */
-  public static Duration parse(String what, String text, Duration min, Duration max) {
-    Duration value = parse(what, text);
+  public static Duration parse(String setting, String text, Duration min, Duration max) {
+    Duration value = parse(setting, text);
     if (value.compareTo(min) < 0 || value.compareTo(max) > 0) {
       throw new IllegalArgumentException(
           "%s=%s is outside the allowed range of %s to %s"
-              .formatted(what, of(value), of(min), of(max)));
+              .formatted(setting, of(value), of(min), of(max)));
     }
     return value;
   }

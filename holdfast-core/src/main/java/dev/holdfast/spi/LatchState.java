@@ -30,13 +30,13 @@ public record LatchState(long round, long unbrokenFrom, long count) {
   /**
    * Returns the status of a round that was previously seen open.
    *
-   * @param seen the round's number
+   * @param seenRound the round's number
    * @return its status in this snapshot
    */
-  public Standing standingOf(long seen) {
-    if (seen == round && count > 0) {
+  public Standing standingOf(long seenRound) {
+    if (seenRound == round && count > 0) {
       return Standing.OPEN;
     }
-    return unbrokenFrom <= seen && seen <= round ? Standing.ENDED : Standing.LOST;
+    return unbrokenFrom <= seenRound && seenRound <= round ? Standing.ENDED : Standing.LOST;
   }
 }

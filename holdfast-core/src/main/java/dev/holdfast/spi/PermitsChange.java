@@ -70,10 +70,10 @@ public record PermitsChange(
   /**
    * Returns this change as a retry.
    *
-   * @param since the time since the first attempt that may have been applied
+   * @param retryAge the time since the first attempt that may have been applied
    * @return the change with its age
    */
-  public PermitsChange again(Duration since) {
-    return new PermitsChange(id, semaphore, action, permits, since);
+  public PermitsChange again(Duration retryAge) {
+    return new PermitsChange(id, semaphore, action, permits, retryAge);
   }
 }

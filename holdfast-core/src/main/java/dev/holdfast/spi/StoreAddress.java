@@ -84,12 +84,12 @@ public record StoreAddress(
   /**
    * The same address with further options.
    *
-   * @param more options, which replace those of the same name
+   * @param overrides options, which replace those of the same name
    * @return an address
    */
-  public StoreAddress with(Map<String, String> more) {
+  public StoreAddress with(Map<String, String> overrides) {
     Map<String, String> all = new LinkedHashMap<>(options);
-    all.putAll(more);
+    all.putAll(overrides);
     return new StoreAddress(scheme, user, password, hosts, path, all);
   }
 

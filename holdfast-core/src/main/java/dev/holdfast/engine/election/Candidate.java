@@ -109,9 +109,9 @@ public final class Candidate implements LeaderElection {
 
   @Override
   public CompletableFuture<Lease> campaignAsync() {
-    ReentrantWaitException refusal = ownership.selfDeadlockFailure();
-    if (refusal != null) {
-      return CompletableFuture.failedFuture(refusal);
+    ReentrantWaitException selfDeadlock = ownership.selfDeadlockFailure();
+    if (selfDeadlock != null) {
+      return CompletableFuture.failedFuture(selfDeadlock);
     }
     Campaign started = startCampaign(spec(Waits.MAX.toNanos()));
     CompletableFuture<Lease> elected =

@@ -32,7 +32,7 @@ public final class RequestsInDoubt {
    * Returns the exception with which to reject a new request; empty while the count is below the
    * limit.
    */
-  public Optional<HoldfastException> refusal() {
+  public Optional<HoldfastException> failureIfFull() {
     return count.get() < MAX_REQUESTS ? Optional.empty() : Optional.ofNullable(lastFailure);
   }
 }

@@ -113,8 +113,8 @@ public final class LatchCommand implements LatchRequestDriver.Handler {
       // A deletion reports true only if a round was open.
       boolean changed = !(operation instanceof LatchOperation.Delete) || roundWasOpen;
       complete(changed, applied.state(), effects);
-    } else if (answer instanceof LatchAnswer.Other other) {
-      onRoundMismatch(other.state(), effects);
+    } else if (answer instanceof LatchAnswer.Other mismatch) {
+      onRoundMismatch(mismatch.state(), effects);
     }
   }
 

@@ -52,7 +52,7 @@ final class LatchRequestDriver extends RequestDriver implements SessionMember {
     void onFailure(HoldfastException failure, Effects effects);
 
     /** Repeated every few seconds while disconnected. */
-    default void onStillDetached(Effects effects) {}
+    default void onStillDisconnected(Effects effects) {}
 
     /** Notifications may have been lost, or a poll is due. */
     default void onRefreshNeeded() {}
@@ -227,22 +227,22 @@ final class LatchRequestDriver extends RequestDriver implements SessionMember {
   }
 
   @Override
-  public void onDetached() {
+  public void onDisconnected() {
     transition(effects -> outage().begin(client.nanos()));
   }
 
   @Override
-  public void onStillDetached() {
+  public void onStillDisconnected() {
     transition(
         effects -> {
           if (state == State.OPEN) {
-            handler.onStillDetached(effects);
+            handler.onStillDisconnected(effects);
           }
         });
   }
 
   @Override
-  public void onAttached(Phase phase, boolean processChanged) {
+  public void onReconnected(Phase phase, boolean processChanged) {
     transition(
         effects -> {
           if ((state == State.CANCELLING) == (phase == Phase.RELEASES)) {

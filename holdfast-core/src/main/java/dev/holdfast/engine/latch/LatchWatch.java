@@ -289,7 +289,7 @@ final class LatchWatch implements LatchRequestDriver.Handler {
   }
 
   @Override
-  public void onStillDetached(Effects effects) {
+  public void onStillDisconnected(Effects effects) {
     if (driver.outage().limitExceeded(client.nanos())) {
       failAll(LatchAwaiter::untimed, driver.unavailableFailure(), effects);
     }

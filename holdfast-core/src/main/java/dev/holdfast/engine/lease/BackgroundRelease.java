@@ -39,13 +39,13 @@ public final class BackgroundRelease {
             .asyncReleases()
             .add(lease.queue().resource(), release)
             .thenCompose(
-                ended -> {
-                  if (!ended) {
+                confirmedInTime -> {
+                  if (!confirmedInTime) {
                     reportFailure(client, lease, LeaseRelease.unconfirmedFailure(client, lease));
                   }
                   return partial
                       ? CompletableFuture.<Void>completedFuture(null)
-                      : release.thenAccept(outcome -> report(client, lease, outcome, !ended));
+                      : release.thenAccept(outcome -> report(client, lease, outcome, !confirmedInTime));
                 });
     return true;
   }

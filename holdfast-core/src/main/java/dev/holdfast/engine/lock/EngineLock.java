@@ -81,7 +81,7 @@ public final class EngineLock extends AbstractLock {
   public DistributedLock cached(Duration time) {
     LockStore store = client.context().store();
     if (!GrantCache.checkedTime(time).isZero() && !store.notifiesHolders()) {
-      throw new UnsupportedOperationException(GrantCache.refusal(store));
+      throw new UnsupportedOperationException(GrantCache.unsupportedMessage(store));
     }
     return with(options.withCacheTime(time));
   }
@@ -172,12 +172,12 @@ public final class EngineLock extends AbstractLock {
   @Override
   public CompletableFuture<Lease> acquireAsync(Duration wait) {
     AcquireSpec spec = spec(Waits.checkedNanos(wait), options, false);
-    ReentrantWaitException refusal = spec.mayWait() ? ownership.selfDeadlockFailure() : null;
-    return refusal == null
+    ReentrantWaitException selfDeadlock = spec.mayWait() ? ownership.selfDeadlockFailure() : null;
+    return selfDeadlock == null
         ? new AsyncAcquisition<Lease>(
                 client, resource, spec, lease -> new LeaseHandle(client, lease))
             .start()
-        : CompletableFuture.failedFuture(refusal);
+        : CompletableFuture.failedFuture(selfDeadlock);
   }
 
   @Override

@@ -211,9 +211,9 @@ public final class ThreadOwnership {
 
   /** Throws the result of {@link #selfDeadlockFailure}, if any. */
   public void checkSelfDeadlock() {
-    ReentrantWaitException refusal = selfDeadlockFailure();
-    if (refusal != null) {
-      throw refusal;
+    ReentrantWaitException selfDeadlock = selfDeadlockFailure();
+    if (selfDeadlock != null) {
+      throw selfDeadlock;
     }
   }
 
@@ -303,14 +303,14 @@ public final class ThreadOwnership {
       return;
     }
     if (BackgroundRelease.takeOver(client, hold.lease(), release)) {
-      queue.forget(hold);
+      queue.removeEndedHold(hold);
       return;
     }
     if (lossReason == null && !LeaseRelease.awaitConfirmation(client, release, timeoutNanos)) {
       queue.onReleaseUnconfirmed(hold, release);
       throw LeaseRelease.unconfirmedFailure(client, hold.lease());
     }
-    queue.forget(hold);
+    queue.removeEndedHold(hold);
     LeaseRelease.report(client, hold.lease(), release.getNow(ReleaseOutcome.UNKNOWN));
   }
 

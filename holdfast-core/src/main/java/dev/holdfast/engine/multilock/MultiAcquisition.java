@@ -107,12 +107,12 @@ final class MultiAcquisition {
 
   /** Cancels the attempt and releases anything it has acquired. */
   void requestCancel() {
-    Runnable attempt;
+    Runnable withdraw;
     Status previousStatus;
     mutex.lock();
     try {
       cancelled = true;
-      attempt = withdrawAction;
+      withdraw = withdrawAction;
       previousStatus = status;
       status = previousStatus == Status.ACQUIRING ? previousStatus : Status.ENDED;
     } finally {
@@ -121,8 +121,8 @@ final class MultiAcquisition {
     switch (previousStatus) {
       case ACQUIRING -> {
         // Between requests, the running step notices the cancellation.
-        if (attempt != null) {
-          attempt.run();
+        if (withdraw != null) {
+          withdraw.run();
         }
       }
       case PAUSING, ACQUIRED -> finishCancelled();
@@ -312,12 +312,12 @@ final class MultiAcquisition {
   private void pause(MemberRequest busy) {
     LeaseServices client = busy.member().client();
     client.closingTasks().add(resume);
-    boolean unwanted;
+    boolean wasCancelled;
     mutex.lock();
     try {
-      unwanted = cancelled;
+      wasCancelled = cancelled;
       startIndex = requests.indexOf(busy);
-      if (!unwanted) {
+      if (!wasCancelled) {
         status = Status.PAUSING;
         long nanos = DeadlockBackoff.pauseNanos(busy, pauseCount++);
         pauseTimer = client.context().waitTimer().schedule(resume, nanos);
@@ -325,7 +325,7 @@ final class MultiAcquisition {
     } finally {
       mutex.unlock();
     }
-    if (unwanted) {
+    if (wasCancelled) {
       finishCancelled();
     } else if (client.closed()) {
       // The client closed meanwhile: its timer has stopped, and the closing task may have run
@@ -420,16 +420,16 @@ final class MultiAcquisition {
 
   /** Releases the grants in reverse order, without awaiting confirmation. */
   private void rollBack() {
-    List<PendingAcquisition> unwanted;
+    List<PendingAcquisition> grants;
     mutex.lock();
     try {
-      unwanted = new ArrayList<>(acquired);
+      grants = new ArrayList<>(acquired);
       acquired.clear();
       minimumHoldsStored = 0;
     } finally {
       mutex.unlock();
     }
-    Collections.reverse(unwanted);
-    unwanted.forEach(rollback::add);
+    Collections.reverse(grants);
+    grants.forEach(rollback::add);
   }
 }

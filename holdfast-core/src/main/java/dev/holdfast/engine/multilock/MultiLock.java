@@ -190,8 +190,8 @@ public final class MultiLock extends AbstractLock {
     List<MemberRequest> requests;
     try {
       requests = requestsForHandle(Waits.checkedNanos(wait));
-    } catch (ReentrantWaitException refusal) {
-      return CompletableFuture.failedFuture(refusal);
+    } catch (ReentrantWaitException selfDeadlock) {
+      return CompletableFuture.failedFuture(selfDeadlock);
     }
     MultiAcquisition acquisition = new MultiAcquisition(requests);
     return CallbackFutures.of(

@@ -37,9 +37,9 @@ public final class ClosingReleases {
   public ClosingReleases(Collection<LocalQueue> queues, long nowNanos) {
     bulk = queues.size() > INDIVIDUAL_RELEASES_MAX;
     for (LocalQueue queue : queues) {
-      // claim() takes over the release without the queue's mutex. A regular close touches a dozen
-      // objects per lock, which would take a second for a million locks.
-      StoreRequest claimed = bulk ? queue.claim(nowNanos) : null;
+      // claimRelease() takes over the release without the queue's mutex. A regular close touches a
+      // dozen objects per lock, which would take a second for a million locks.
+      StoreRequest claimed = bulk ? queue.claimRelease(nowNanos) : null;
       if (claimed == null) {
         queue.close(this);
       } else {

@@ -31,7 +31,7 @@ public final class GrantCache {
   }
 
   /** Why a store that does not notify holders cannot be used with the cache. */
-  public static String refusal(LockStore store) {
+  public static String unsupportedMessage(LockStore store) {
     return store.description()
         + " cannot notify holders of waiters, so its locks cannot be cached. That needs the native"
         + " layout of Redis, etcd or ZooKeeper, or PostgreSQL with notifications";

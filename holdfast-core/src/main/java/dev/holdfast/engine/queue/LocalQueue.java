@@ -39,8 +39,8 @@ import org.jspecify.annotations.Nullable;
  * Under it, only the mutexes of the session's helpers are taken, and those never take this one.
  */
 public final class LocalQueue {
-  private static final AtomicReferenceFieldUpdater<LocalQueue, @Nullable StoreRequest> CLAIMABLE =
-      AtomicReferenceFieldUpdater.newUpdater(LocalQueue.class, StoreRequest.class, "claimable");
+  private static final AtomicReferenceFieldUpdater<LocalQueue, @Nullable StoreRequest> CLAIMABLE_RELEASE =
+      AtomicReferenceFieldUpdater.newUpdater(LocalQueue.class, StoreRequest.class, "claimableRelease");
 
   private final QueueServices client;
   private final ResourceId resource;
@@ -58,11 +58,11 @@ public final class LocalQueue {
   // Guarded by mutex.
   private boolean retired;
 
-  // The request whose release a closing client may take over: see claim(). Written atomically: a
-  // transition sets it, and the next transition or claim() clears it.
-  private volatile @Nullable StoreRequest claimable;
-  // Guarded by mutex: whether the last transition set claimable.
-  private boolean claimOffered;
+  // The request whose release a closing client may take over: see claimRelease(). Written
+  // atomically: a transition sets it, and the next transition or claimRelease() clears it.
+  private volatile @Nullable StoreRequest claimableRelease;
+  // Guarded by mutex: whether the last transition set claimableRelease.
+  private boolean releaseClaimOffered;
 
   // A hint that needs no lock: true while the previous holder is still waking the current holder
   // after a handoff.
@@ -150,12 +150,12 @@ public final class LocalQueue {
     T result;
     mutex.lock();
     try {
-      if (claimOffered && CLAIMABLE.getAndSet(this, null) == null) {
+      if (releaseClaimOffered && CLAIMABLE_RELEASE.getAndSet(this, null) == null) {
         Objects.requireNonNull(lockState().exclusive().current()).releaseWithSession();
       }
-      claimOffered = false;
+      releaseClaimOffered = false;
       result = transition.apply(effects);
-      offerClaim();
+      offerReleaseClaim();
       if (!retired && openRequests == 0 && lockState().idle()) {
         retired = true;
         effects.add(() -> client.retire(this));
@@ -167,15 +167,15 @@ public final class LocalQueue {
     return result;
   }
 
-  private void offerClaim() {
+  private void offerReleaseClaim() {
     EngineLease lease = lockState().exclusive().current();
     if (lease != null
         && !lease.hasLeaseTime()
         && lease.request().canDeferRelease()
         && openRequests == 1
         && lockState().waiterCount() == 0) {
-      claimOffered = true;
-      CLAIMABLE.lazySet(this, lease.request());
+      releaseClaimOffered = true;
+      CLAIMABLE_RELEASE.lazySet(this, lease.request());
     }
   }
 
@@ -184,10 +184,10 @@ public final class LocalQueue {
    * acquiring the mutex. Returns the lease's request, or null if there is no such lease. The lease
    * ends with its session or before the next transition, whichever comes first.
    */
-  @Nullable StoreRequest claim(long nowNanos) {
-    StoreRequest request = claimable;
+  @Nullable StoreRequest claimRelease(long nowNanos) {
+    StoreRequest request = claimableRelease;
     boolean valid = request != null && request.remainingNanos(nowNanos) > 0;
-    return valid && CLAIMABLE.compareAndSet(this, request, null) ? request : null;
+    return valid && CLAIMABLE_RELEASE.compareAndSet(this, request, null) ? request : null;
   }
 
   <T extends @Nullable Object> T read(Supplier<T> reader) {
@@ -349,7 +349,7 @@ public final class LocalQueue {
   }
 
   /** Removes a hold that has ended, without an unlock. */
-  public void forget(ThreadHold hold) {
+  public void removeEndedHold(ThreadHold hold) {
     transition(
         effects -> {
           ThreadHolds holds = lockState().holds(hold.mode());
@@ -481,8 +481,8 @@ public final class LocalQueue {
    * Fails the waiters that may not keep waiting during a shutdown: those for which the predicate is
    * false. The predicate runs under the mutex.
    */
-  public void reject(Predicate<AcquireSpec> admitted) {
-    transition(effects -> lockState().reject(admitted, effects));
+  public void rejectWaitersUnless(Predicate<AcquireSpec> admitted) {
+    transition(effects -> lockState().rejectWaitersUnless(admitted, effects));
   }
 
   /** Fails the waiters and releases the leases, because the client is closing. */

@@ -231,11 +231,11 @@ final class LockState {
    * Fails the waiters that may not keep waiting during a shutdown: those for which the predicate is
    * false. Also releases a cached grant.
    */
-  void reject(Predicate<AcquireSpec> admitted, Effects effects) {
+  void rejectWaitersUnless(Predicate<AcquireSpec> admitted, Effects effects) {
     releaseCachedGrant(effects);
-    exclusive.reject(admitted, effects);
+    exclusive.rejectWaitersUnless(admitted, effects);
     if (shared != null) {
-      shared.reject(admitted, effects);
+      shared.rejectWaitersUnless(admitted, effects);
     }
   }
 

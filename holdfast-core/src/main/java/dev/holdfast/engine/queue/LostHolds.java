@@ -57,7 +57,7 @@ public final class LostHolds {
       mutex.unlock();
     }
     for (ThreadHold old : evicted) {
-      old.lease().queue().forget(old);
+      old.lease().queue().removeEndedHold(old);
     }
     if (!hold.lease().queue().containsHold(hold)) {
       // The owner unlocked the hold between the loss and this call.

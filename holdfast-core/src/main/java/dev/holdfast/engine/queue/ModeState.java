@@ -283,7 +283,7 @@ abstract class ModeState {
         fail(waiter, effects);
       }
     }
-    onStillDetached(request, effects);
+    onStillDisconnected(request, effects);
   }
 
   /**
@@ -291,7 +291,7 @@ abstract class ModeState {
    * periodically while disconnected, because no call is sent then whose failure would trigger this
    * check.
    */
-  final void onStillDetached(StoreRequest request, Effects effects) {
+  final void onStillDisconnected(StoreRequest request, Effects effects) {
     if (!queue.outage().limitExceeded(queue.client().nanos())) {
       return;
     }
@@ -329,7 +329,7 @@ abstract class ModeState {
    * Fails the waiters that may not keep waiting during a shutdown: those for which the predicate is
    * false.
    */
-  final void reject(Predicate<AcquireSpec> admitted, Effects effects) {
+  final void rejectWaitersUnless(Predicate<AcquireSpec> admitted, Effects effects) {
     for (Waiter waiter : waiters.all()) {
       if (!admitted.test(waiter.spec())) {
         remove(waiter, effects);
@@ -344,7 +344,7 @@ abstract class ModeState {
       return;
     }
     waiters.requests().forEach(request -> releases.add(request.released()));
-    reject(spec -> false, effects);
+    rejectWaitersUnless(spec -> false, effects);
   }
 
   final HoldfastException closedFailure() {

@@ -59,7 +59,7 @@ record RequestMember(StoreRequest request) implements SessionMember {
   }
 
   @Override
-  public void onDetached() {
+  public void onDisconnected() {
     if (request.state() != RequestState.DONE) {
       queue()
           .transition(
@@ -73,7 +73,7 @@ record RequestMember(StoreRequest request) implements SessionMember {
   }
 
   @Override
-  public void onAttached(Phase phase, boolean processChanged) {
+  public void onReconnected(Phase phase, boolean processChanged) {
     RequestState state = request.state();
     boolean resend = state.isWaiting() || state == RequestState.SHRINKING;
     if (phase == Phase.RELEASES ? state == RequestState.RELEASING : resend) {
@@ -91,9 +91,9 @@ record RequestMember(StoreRequest request) implements SessionMember {
   }
 
   @Override
-  public void onStillDetached() {
+  public void onStillDisconnected() {
     if (request.state().isWaiting()) {
-      queue().transition(effects -> request.modeState().onStillDetached(request, effects));
+      queue().transition(effects -> request.modeState().onStillDisconnected(request, effects));
     }
   }
 

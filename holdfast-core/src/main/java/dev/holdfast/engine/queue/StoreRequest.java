@@ -196,10 +196,10 @@ final class StoreRequest extends RequestDriver {
    */
   @Override
   protected CompletableFuture<ClientSession> sessionToJoin() {
-    CompletableFuture<?> releases = client.asyncReleases().of(resource());
+    CompletableFuture<?> releases = client.asyncReleases().pendingFor(resource());
     return releases == null || spec.waitNanos() > AsyncReleases.TIMEOUT_NANOS
         ? super.sessionToJoin()
-        : releases.thenCompose(settled -> super.sessionToJoin());
+        : releases.thenCompose(unused -> super.sessionToJoin());
   }
 
   @Override

@@ -117,7 +117,7 @@ public abstract class RequestDriver {
 
   /** Whether the last call failed or the session is disconnected. */
   public final boolean failing() {
-    return failures > 0 || (hasJoinedSession() && !session().attached());
+    return failures > 0 || (hasJoinedSession() && !session().connected());
   }
 
   /** Whether any completed call may have created state in the store. */
@@ -210,7 +210,7 @@ public abstract class RequestDriver {
   private <T> CompletionStage<T> startFirstCall(
       ShardFlow flow, StoreSession store, LongFunction<CompletionStage<T>> start, long sentNanos) {
     Optional<HoldfastException> failure =
-        store.unavailable(resource().name()).or(flow.inDoubt()::refusal);
+        store.unavailable(resource().name()).or(flow.inDoubt()::failureIfFull);
     return failure.isPresent()
         ? CompletableFuture.failedFuture(new NotSentException(failure.get()))
         : start.apply(sentNanos);
@@ -299,7 +299,7 @@ public abstract class RequestDriver {
    * retry instead.
    */
   protected final void retry() {
-    if (!hasJoinedSession() || session().attached()) {
+    if (!hasJoinedSession() || session().connected()) {
       flow()
           .retries()
           .add(

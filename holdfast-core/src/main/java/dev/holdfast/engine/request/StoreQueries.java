@@ -39,7 +39,7 @@ public final class StoreQueries {
   /** A query must not report a lease that the application has already released. */
   private static void awaitOwnReleases(SessionServices client, ResourceId resource) {
     client.checkOpen(resource);
-    CompletableFuture<?> releases = client.asyncReleases().of(resource);
+    CompletableFuture<?> releases = client.asyncReleases().pendingFor(resource);
     if (releases != null) {
       Blocking.await(releases, AsyncReleases.TIMEOUT_NANOS, client.context().time());
     }

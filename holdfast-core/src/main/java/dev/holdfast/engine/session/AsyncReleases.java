@@ -26,10 +26,10 @@ public final class AsyncReleases {
   // One timer serves all releases, because a timer for each would wake its thread in every cycle.
   private static final long CHECK_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
-  private record Release(CompletableFuture<Boolean> settled, long deadlineNanos) {}
+  private record Release(CompletableFuture<Boolean> confirmedInTime, long deadlineNanos) {}
 
   private final EngineContext context;
-  private final Set<Release> unsettled = ConcurrentHashMap.newKeySet();
+  private final Set<Release> pending = ConcurrentHashMap.newKeySet();
   private final Map<ResourceId, CompletableFuture<?>> byResource = new ConcurrentHashMap<>();
   private final AtomicBoolean checkScheduled = new AtomicBoolean();
 
@@ -39,46 +39,46 @@ public final class AsyncReleases {
 
   /** Tracks a release. The result completes when it is settled, with whether it has ended. */
   public CompletableFuture<Boolean> add(ResourceId resource, CompletableFuture<?> release) {
-    CompletableFuture<Boolean> settled = new CompletableFuture<>();
-    Release tracked = new Release(settled, context.time().nanos() + TIMEOUT_NANOS);
-    unsettled.add(tracked);
-    CompletableFuture<?> all = byResource.merge(resource, settled, CompletableFuture::allOf);
+    CompletableFuture<Boolean> confirmedInTime = new CompletableFuture<>();
+    Release tracked = new Release(confirmedInTime, context.time().nanos() + TIMEOUT_NANOS);
+    pending.add(tracked);
+    CompletableFuture<?> all = byResource.merge(resource, confirmedInTime, CompletableFuture::allOf);
     var unusedRemoval = all.thenRun(() -> byResource.remove(resource, all));
-    var unusedEnd = release.thenRun(() -> settle(tracked, true));
+    var unusedEnd = release.thenRun(() -> stopAwaiting(tracked, true));
     scheduleCheck();
-    return settled;
+    return confirmedInTime;
   }
 
   /** Completes when the resource's current releases are settled; null if there are none. */
-  public @Nullable CompletableFuture<?> of(ResourceId resource) {
+  public @Nullable CompletableFuture<?> pendingFor(ResourceId resource) {
     return byResource.get(resource);
   }
 
   /** One future for each release that is not settled yet. */
-  public List<CompletableFuture<?>> all() {
-    return unsettled.stream().<CompletableFuture<?>>map(Release::settled).toList();
+  public List<CompletableFuture<?>> allPending() {
+    return pending.stream().<CompletableFuture<?>>map(Release::confirmedInTime).toList();
   }
 
-  private void settle(Release release, boolean ended) {
-    unsettled.remove(release);
-    release.settled().complete(ended);
+  private void stopAwaiting(Release release, boolean confirmed) {
+    pending.remove(release);
+    release.confirmedInTime().complete(confirmed);
   }
 
   private void scheduleCheck() {
     if (!checkScheduled.get() && checkScheduled.compareAndSet(false, true)) {
-      var unused = context.waitTimer().schedule(this::settleOverdue, CHECK_INTERVAL_NANOS);
+      var unused = context.waitTimer().schedule(this::expireOverdue, CHECK_INTERVAL_NANOS);
     }
   }
 
-  private void settleOverdue() {
+  private void expireOverdue() {
     checkScheduled.set(false);
     long nowNanos = context.time().nanos();
-    for (Release release : unsettled) {
+    for (Release release : pending) {
       if (release.deadlineNanos() - nowNanos <= 0) {
-        settle(release, false);
+        stopAwaiting(release, false);
       }
     }
-    if (!unsettled.isEmpty()) {
+    if (!pending.isEmpty()) {
       scheduleCheck();
     }
   }

@@ -54,11 +54,11 @@ public final class Callbacks {
 
   /** Submits to the executor directly, and uses one fallback executor for every kind of task. */
   public Callbacks(
-      Executor executor, Executor ownExecutors, TimeSource time, List<LockListener> listeners) {
+      Executor executor, Executor fallback, TimeSource time, List<LockListener> listeners) {
     this(
         executor,
         new CallbackExecutors(
-            ownExecutors, ownExecutors, ownExecutors, ownExecutors, Runnable::run),
+            fallback, fallback, fallback, fallback, Runnable::run),
         time,
         listeners);
   }

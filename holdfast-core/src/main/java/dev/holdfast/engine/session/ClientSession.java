@@ -48,7 +48,7 @@ import org.jspecify.annotations.Nullable;
 public final class ClientSession implements SessionListener {
 
   private static final Logger LOGGER = System.getLogger(ClientSession.class.getName());
-  private static final long STILL_DETACHED_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(5);
+  private static final long STILL_DISCONNECTED_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(5);
 
   private enum FinalState {
     LOST,
@@ -71,7 +71,7 @@ public final class ClientSession implements SessionListener {
   private final AtomicBoolean verifying = new AtomicBoolean();
   // Written by the store's event thread and read anywhere. It only decides when to retry, so a
   // stale value costs one failed attempt.
-  private volatile boolean attached = true;
+  private volatile boolean connected = true;
 
   private ClientSession(
       EngineContext context,
@@ -183,7 +183,7 @@ public final class ClientSession implements SessionListener {
   ClientStatus.Session status(long nowNanos) {
     return new ClientStatus.Session(
         store.id(),
-        attached,
+        connected,
         clock.stale(nowNanos) || clock.mayHaveBeenSuspended(),
         store.ttl(),
         Duration.ofNanos(Math.max(0, remainingNanos(nowNanos))));
@@ -216,8 +216,8 @@ public final class ClientSession implements SessionListener {
   }
 
   /** Whether the session is connected, as far as is known. */
-  public boolean attached() {
-    return attached;
+  public boolean connected() {
+    return connected;
   }
 
   /**
@@ -241,8 +241,8 @@ public final class ClientSession implements SessionListener {
   }
 
   /** Starts polling for a member that is queued in the store. */
-  public void startPolling(SessionMember member, Duration checkAgainIn) {
-    poller.add(member, checkAgainIn);
+  public void startPolling(SessionMember member, Duration pollDelay) {
+    poller.add(member, pollDelay);
   }
 
   /** Immediately polls the oldest waiter for a resource, if there is one. */
@@ -403,21 +403,21 @@ public final class ClientSession implements SessionListener {
 
   @Override
   public void onDetached() {
-    if (attached) {
-      attached = false;
-      disconnectTimer.schedule(this::notifyStillDetached, STILL_DETACHED_INTERVAL_NANOS);
+    if (connected) {
+      connected = false;
+      disconnectTimer.schedule(this::notifyStillDisconnected, STILL_DISCONNECTED_INTERVAL_NANOS);
     }
-    members.all().forEach(SessionMember::onDetached);
+    members.all().forEach(SessionMember::onDisconnected);
   }
 
   /**
    * Periodically notifies members of the ongoing disconnect, so that they can fail waits that have
    * no timeout. No calls are sent while disconnected, so no call failure would end those waits.
    */
-  private void notifyStillDetached() {
-    if (!attached) {
-      disconnectTimer.schedule(this::notifyStillDetached, STILL_DETACHED_INTERVAL_NANOS);
-      members.all().forEach(SessionMember::onStillDetached);
+  private void notifyStillDisconnected() {
+    if (!connected) {
+      disconnectTimer.schedule(this::notifyStillDisconnected, STILL_DISCONNECTED_INTERVAL_NANOS);
+      members.all().forEach(SessionMember::onStillDisconnected);
     }
   }
 
@@ -428,7 +428,7 @@ public final class ClientSession implements SessionListener {
 
   @Override
   public void onAttached(long sentNanos, boolean processChanged, Set<RequestId> missing) {
-    attached = true;
+    connected = true;
     missing.forEach(
         id -> members.notifyMember(id, member -> member.onMissing(DetectedBy.RECONNECT)));
     // The wall-clock time of sending, assuming that the clock was not stepped since.
@@ -440,7 +440,7 @@ public final class ClientSession implements SessionListener {
     List<SessionMember> oldestFirst = members.oldestFirst();
     for (Phase phase : Phase.values()) {
       for (SessionMember member : oldestFirst) {
-        member.onAttached(phase, processChanged);
+        member.onReconnected(phase, processChanged);
       }
     }
     if (!extended) {

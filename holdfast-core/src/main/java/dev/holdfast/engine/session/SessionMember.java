@@ -22,10 +22,10 @@ public interface SessionMember {
   ResourceId resource();
 
   /** The connection was lost, so notifications may have been missed. */
-  void onDetached();
+  void onDisconnected();
 
   /** Repeated every few seconds until the session reconnects. */
-  void onStillDetached();
+  void onStillDisconnected();
 
   /**
    * The session reconnected, so failed calls must be retried. Called once for each {@link Phase}.
@@ -33,7 +33,7 @@ public interface SessionMember {
    * @param processChanged whether a different server process responds now, as after a restart or
    *     failover
    */
-  void onAttached(Phase phase, boolean processChanged);
+  void onReconnected(Phase phase, boolean processChanged);
 
   void onSessionLost(LossReason reason);
 

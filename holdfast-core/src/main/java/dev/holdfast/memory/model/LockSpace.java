@@ -119,7 +119,7 @@ public final class LockSpace {
    *
    * @param highestSeenSequence the highest sequence that the calling client has seen
    */
-  public List<RequestAnswer> requestTogether(
+  public List<RequestAnswer> requestBatch(
       Moment now,
       String sessionId,
       long highestSeenSequence,

@@ -71,7 +71,7 @@ public interface EntryStore {
    *     caller then deletes the entry if it is not a holder and may not wait.
    */
   CompletableFuture<Position> enqueue(
-      ResourceId resource, EntryValue text, long condition, long deadlineNanos);
+      ResourceId resource, EntryValue value, long condition, long deadlineNanos);
 
   /** Reads the whole queue. The entry of the given request, if there is one, must be loaded. */
   CompletableFuture<QueueSnapshot> read(ResourceId resource, RequestId id, long deadlineNanos);
@@ -90,7 +90,7 @@ public interface EntryStore {
   CompletableFuture<List<QueueEntry>> missing(List<QueueEntry> entries, long deadlineNanos);
 
   /** Replaces an entry's value in place; false if the entry has changed or is gone. */
-  CompletableFuture<Boolean> update(QueueEntry entry, EntryValue text, long deadlineNanos);
+  CompletableFuture<Boolean> update(QueueEntry entry, EntryValue value, long deadlineNanos);
 
   /**
    * Deletes an entry of any session, in any version, but never a newer entry that reuses its key.

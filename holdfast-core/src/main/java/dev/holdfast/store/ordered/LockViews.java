@@ -90,13 +90,13 @@ public final class LockViews {
       Duration ttl,
       boolean holderGone,
       long nowMillis) {
-    EntryValue text = entry.text();
-    Duration lease = Duration.ofMillis(Math.max(0, text.endsMillis() - nowMillis));
-    Duration timeLeft = text.leaseTime().isPresent() && lease.compareTo(ttl) < 0 ? lease : ttl;
-    Instant since = Instant.ofEpochMilli(text.sinceMillis());
+    EntryValue value = entry.text();
+    Duration lease = Duration.ofMillis(Math.max(0, value.endsMillis() - nowMillis));
+    Duration timeLeft = value.leaseTime().isPresent() && lease.compareTo(ttl) < 0 ? lease : ttl;
+    Instant since = Instant.ofEpochMilli(value.sinceMillis());
     LockView.Holder holder =
         new LockView.Holder(
-            DisplayText.escape(text.party()),
+            DisplayText.escape(value.party()),
             since,
             timeLeft,
             Token.of(grantSequence(entry), 0),

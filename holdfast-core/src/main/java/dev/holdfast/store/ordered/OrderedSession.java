@@ -155,7 +155,7 @@ public abstract class OrderedSession implements StoreSession {
     return updateHolderValue(
             resource,
             id,
-            text -> text.leaseTime().isPresent() ? text : text.withLeaseTime(leaseTime, now))
+            value -> value.leaseTime().isPresent() ? value : value.withLeaseTime(leaseTime, now))
         .thenApply(
             entry -> {
               entry.ifPresent(own -> expiry.expireOwn(resource, own, leaseTime));
@@ -172,7 +172,7 @@ public abstract class OrderedSession implements StoreSession {
         resource.name(),
         ShrinkAnswer.NOT_HOLDING,
         () ->
-            updateHolderValue(resource, id, text -> text.withUnits(Math.min(units, text.units())))
+            updateHolderValue(resource, id, value -> value.withUnits(Math.min(units, value.units())))
                 .thenApply(
                     entry -> entry.isPresent() ? ShrinkAnswer.SHRUNK : ShrinkAnswer.NOT_HOLDING));
   }

@@ -24,7 +24,7 @@ public final class PendingRevocations {
   /** Records and delivers a stored {@link RevocationValue}. */
   public void onWritten(RequestId id, String value, long revision) {
     RevocationValue.parse(value)
-        .map(text -> text.toRevocation(id))
+        .map(parsed -> parsed.toRevocation(id))
         .ifPresent(
             revocation -> {
               notices.put(id, new Notice(revocation, revision));

@@ -161,10 +161,10 @@ class StoreRequestTest {
   }
 
   @Test
-  void leaseClaimedByClosingClient_endsBeforeTheStoreConfirms_andCountsAsReleased() {
+  void releaseClaimedByClosingClient_endsTheLeaseBeforeTheStoreConfirms() {
     EngineLease lease = acquire();
-    assertThat(queue.claim(time.nanos())).isSameAs(lease.request());
-    assertThat(queue.claim(time.nanos())).isNull();
+    assertThat(queue.claimRelease(time.nanos())).isSameAs(lease.request());
+    assertThat(queue.claimRelease(time.nanos())).isNull();
     List<Boolean> heldAtStoreCall = new ArrayList<>();
 
     var unused =
@@ -186,13 +186,13 @@ class StoreRequestTest {
   }
 
   @Test
-  void leaseClaimedByClosingClient_cannotBeReentered() {
+  void releaseClaimedByClosingClient_preventsReentry() {
     queue.addWaiter(
         Waiter.forCurrentThread(
             AcquireSpec.of(Request.ALL, Waits.NANOS_MAX, time.nanos(), LockOptions.NONE, true)));
     ThreadHold hold = queue.hold(Thread.currentThread(), LockMode.WRITE);
     assertThat(queue.reenter(hold, LockMode.WRITE)).isTrue();
-    assertThat(queue.claim(time.nanos())).isNotNull();
+    assertThat(queue.claimRelease(time.nanos())).isNotNull();
 
     assertThat(queue.reenter(hold, LockMode.WRITE)).isFalse();
     assertThat(queue.reenter(hold, LockMode.READ)).isFalse();
@@ -218,7 +218,7 @@ class StoreRequestTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"expired", "leaseTime", "released", "remoteWaiter", "localWaiter"})
-  void endedTimedOrContendedLease_cannotBeClaimedByClosingClient(String reason) {
+  void releaseOfEndedTimedOrContendedLease_cannotBeClaimedByClosingClient(String reason) {
     EngineLease lease = acquire();
     long nowNanos = time.nanos();
     switch (reason) {
@@ -229,7 +229,7 @@ class StoreRequestTest {
       default -> queue.addWaiter(Waiter.withCallback(lease.spec(), () -> {}));
     }
 
-    assertThat(queue.claim(nowNanos)).isNull();
+    assertThat(queue.claimRelease(nowNanos)).isNull();
   }
 
   @Test

@@ -53,7 +53,7 @@ class StubMember implements SessionMember {
   }
 
   @Override
-  public void onStillDetached() {
+  public void onStillDisconnected() {
     throw new AssertionError();
   }
 
@@ -63,12 +63,12 @@ class StubMember implements SessionMember {
   }
 
   @Override
-  public void onDetached() {
+  public void onDisconnected() {
     throw new AssertionError();
   }
 
   @Override
-  public void onAttached(Phase phase, boolean processChanged) {
+  public void onReconnected(Phase phase, boolean processChanged) {
     throw new AssertionError();
   }
 

@@ -79,13 +79,13 @@ public final class LockObservations {
    * Observes an asynchronous acquisition until it completes.
    *
    * @param lockName the name of the requested lock
-   * @param asked the future from {@link DistributedLock#acquireAsync}; cancelling it ends the wait
+   * @param acquisition the future from {@link DistributedLock#acquireAsync}; cancelling it ends the wait
    * @param parent the parent observation; null for the thread's current observation
-   * @return a future that completes with the result of {@code asked}, after the observation has
+   * @return a future that completes with the result of {@code acquisition}, after the observation has
    *     stopped
    */
   public CompletableFuture<Lease> observe(
-      String lockName, CompletableFuture<Lease> asked, @Nullable Observation parent) {
+      String lockName, CompletableFuture<Lease> acquisition, @Nullable Observation parent) {
     LockWaitContext context = new LockWaitContext(lockName, store);
     Observation observation =
         Observation.createNotStarted(null, convention, () -> context, registry);
@@ -95,7 +95,7 @@ public final class LockObservations {
     observation.start();
     CompletableFuture<Lease> result = new CompletableFuture<>();
     var unused =
-        asked.whenComplete(
+        acquisition.whenComplete(
             (lease, failure) -> {
               try {
                 if (failure == null) {

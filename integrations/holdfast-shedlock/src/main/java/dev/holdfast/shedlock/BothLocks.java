@@ -23,18 +23,18 @@ final class BothLocks implements SimpleLock {
   private static final Logger LOGGER = System.getLogger(BothLocks.class.getName());
 
   /** How long an old provider that hangs can keep Holdfast's lock from other instances. */
-  private static final Duration OLD_ATTEMPT_MAX = Duration.ofMinutes(1);
+  private static final Duration OLD_PROVIDER_WAIT_MAX = Duration.ofMinutes(1);
 
   private final String name;
   // Each is null once it has refused an extension.
-  private @Nullable SimpleLock holdfast;
-  private @Nullable SimpleLock old;
+  private @Nullable SimpleLock holdfastLock;
+  private @Nullable SimpleLock oldLock;
   private boolean valid = true;
 
-  private BothLocks(String name, SimpleLock holdfast, SimpleLock old) {
+  private BothLocks(String name, SimpleLock holdfastLock, SimpleLock oldLock) {
     this.name = name;
-    this.holdfast = holdfast;
-    this.old = old;
+    this.holdfastLock = holdfastLock;
+    this.oldLock = oldLock;
   }
 
   /** Adds the old provider's lock to Holdfast's. Releases the lease unless both are then held. */
@@ -46,15 +46,15 @@ final class BothLocks implements SimpleLock {
     String name = configuration.getName();
     Optional<SimpleLock> both = Optional.empty();
     try {
-      Optional<SimpleLock> old =
-          lease.closeAfter(OLD_ATTEMPT_MAX) ? oldProvider.lock(configuration) : Optional.empty();
-      if (old.isPresent()) {
+      Optional<SimpleLock> oldLock =
+          lease.closeAfter(OLD_PROVIDER_WAIT_MAX) ? oldProvider.lock(configuration) : Optional.empty();
+      if (oldLock.isPresent()) {
         // Empty if the lease has ended while the old provider waited for its database.
         both =
             JobLock.begin(configuration, lease, storeEnforcesMinimumHold)
-                .map(holdfast -> new BothLocks(name, holdfast, old.get()));
+                .map(holdfastLock -> new BothLocks(name, holdfastLock, oldLock.get()));
         if (both.isEmpty()) {
-          unlockOld(old.get(), name);
+          unlockOld(oldLock.get(), name);
         }
       }
       return both;
@@ -86,21 +86,21 @@ final class BothLocks implements SimpleLock {
   @Override
   public Optional<SimpleLock> extend(Duration lockAtMostFor, Duration lockAtLeastFor) {
     requireValid();
-    if (old == null || holdfast == null) {
+    if (oldLock == null || holdfastLock == null) {
       return Optional.empty();
     }
-    old = old.extend(lockAtMostFor, lockAtLeastFor).orElse(null);
-    holdfast = holdfast.extend(lockAtMostFor, lockAtLeastFor).orElse(null);
-    if (old == null || holdfast == null) {
-      old = old == null ? null : SurvivingLock.keepAlive(name, old, lockAtMostFor, lockAtLeastFor);
-      holdfast =
-          holdfast == null
+    oldLock = oldLock.extend(lockAtMostFor, lockAtLeastFor).orElse(null);
+    holdfastLock = holdfastLock.extend(lockAtMostFor, lockAtLeastFor).orElse(null);
+    if (oldLock == null || holdfastLock == null) {
+      oldLock = oldLock == null ? null : SurvivingLock.keepAlive(name, oldLock, lockAtMostFor, lockAtLeastFor);
+      holdfastLock =
+          holdfastLock == null
               ? null
-              : SurvivingLock.keepAlive(name, holdfast, lockAtMostFor, lockAtLeastFor);
+              : SurvivingLock.keepAlive(name, holdfastLock, lockAtMostFor, lockAtLeastFor);
       return Optional.empty();
     }
     valid = false;
-    return Optional.of(new BothLocks(name, holdfast, old));
+    return Optional.of(new BothLocks(name, holdfastLock, oldLock));
   }
 
   @Override
@@ -108,12 +108,12 @@ final class BothLocks implements SimpleLock {
     requireValid();
     valid = false;
     try {
-      if (old != null) {
-        unlockOld(old, name);
+      if (oldLock != null) {
+        unlockOld(oldLock, name);
       }
     } finally {
-      if (holdfast != null) {
-        holdfast.unlock();
+      if (holdfastLock != null) {
+        holdfastLock.unlock();
       }
     }
   }

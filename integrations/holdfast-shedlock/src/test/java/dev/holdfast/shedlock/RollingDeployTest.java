@@ -100,7 +100,7 @@ class RollingDeployTest {
   }
 
   @Test
-  void skippingTheSecondVersion_letsRunsOverlap() throws Exception {
+  void skippingTheVersionWithBothLocks_letsRunsOverlap() throws Exception {
     assertThat(
             RunLog.countOverlaps(DATABASE.jdbcUrl(), instance(Version.OLD), instance(Version.NEW)))
         .isPositive();
@@ -151,7 +151,7 @@ class RollingDeployTest {
   }
 
   @Test
-  void interruptDuringTheOldAttempt_stillReleasesHoldfast() {
+  void interruptWhileAcquiringTheOldLock_stillReleasesHoldfast() {
     LockProvider interrupted =
         configuration -> {
           Thread.currentThread().interrupt();

@@ -130,10 +130,10 @@ public final class HoldfastLockRegistry implements ExpirableLockRegistry, Renewa
   @Override
   public Lock obtain(Object lockKey) {
     dev.holdfast.DistributedLock lock = client.lock(name(lockKey));
-    OldLock old = oldRegistry == null ? null : new OldLock(oldRegistry, lockKey);
+    OldLock oldLock = oldRegistry == null ? null : new OldLock(oldRegistry, lockKey);
     return TIMED_LOCK_API_PRESENT
-        ? TimedLock.of(lock, holds, expiry, old)
-        : new RegistryLock(lock, holds, expiry, old);
+        ? TimedLock.of(lock, holds, expiry, oldLock)
+        : new RegistryLock(lock, holds, expiry, oldLock);
   }
 
   private String name(Object lockKey) {

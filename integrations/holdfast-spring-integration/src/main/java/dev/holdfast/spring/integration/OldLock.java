@@ -27,9 +27,9 @@ final class OldLock {
    * How long a lease is kept while the old lock is busy. Spring's registries let a hung thread
    * block its own process beyond the TTL; a waiter there must not keep the other processes out too.
    */
-  private static final Duration ATTEMPT_MAX = Duration.ofSeconds(1);
+  private static final Duration WAIT_PER_ATTEMPT_MAX = Duration.ofSeconds(1);
 
-  private static final int CAUSES_MAX = 20;
+  private static final int CAUSE_DEPTH_MAX = 20;
 
   /** Acquires Holdfast's lock. */
   interface LeaseSource {
@@ -50,7 +50,7 @@ final class OldLock {
     long startNanos = System.nanoTime();
     do {
       Optional<Lease> lease = source.acquire(remaining(wait, startNanos));
-      Duration attempt = Collections.min(List.of(remaining(wait, startNanos), ATTEMPT_MAX));
+      Duration attempt = Collections.min(List.of(remaining(wait, startNanos), WAIT_PER_ATTEMPT_MAX));
       if (lease.isEmpty() || lockOrRelease(lease.get(), attempt, ttl)) {
         return lease;
       }
@@ -93,7 +93,7 @@ final class OldLock {
     // Never cached here, because registries evict unused locks and then reject them.
     Lock lock = registry.obtain(key);
     try {
-      return isForwarded(ttl)
+      return canPassTtl(ttl)
           ? TimedLock.tryLockOther(lock, wait, ttl)
           : lock.tryLock(wait.toMillis(), TimeUnit.MILLISECONDS);
     } catch (RuntimeException failure) {
@@ -102,7 +102,7 @@ final class OldLock {
     }
   }
 
-  private static boolean isForwarded(Duration ttl) {
+  private static boolean canPassTtl(Duration ttl) {
     return HoldfastLockRegistry.TIMED_LOCK_API_PRESENT && !ttl.equals(Expiry.NEVER);
   }
 
@@ -110,7 +110,7 @@ final class OldLock {
   private static void throwIfCausedByInterrupt(RuntimeException failure)
       throws InterruptedException {
     Throwable cause = failure;
-    for (int depth = 0; cause != null && depth < CAUSES_MAX; depth++) {
+    for (int depth = 0; cause != null && depth < CAUSE_DEPTH_MAX; depth++) {
       if (cause instanceof InterruptedException interrupt) {
         boolean unused = Thread.interrupted();
         throw interrupt;
@@ -125,7 +125,7 @@ final class OldLock {
    * @throws CannotAcquireLockException if the lock has expired and has another owner
    */
   void reenter(Duration ttl) {
-    if (!Interrupts.retry(() -> tryLock(Duration.ZERO, ttl))) {
+    if (!Uninterruptibles.call(() -> tryLock(Duration.ZERO, ttl))) {
       throw new CannotAcquireLockException(
           "The old registry's lock '" + key + "' has expired, and now has another owner");
     }
@@ -134,12 +134,12 @@ final class OldLock {
   /** Restarts the TTL, or throws {@link IllegalStateException} if the lock was lost. */
   void renew(Duration ttl) {
     if (registry instanceof RenewableLockRegistry renewable) {
-      if (isForwarded(ttl)) {
+      if (canPassTtl(ttl)) {
         renewable.renewLock(key, ttl);
       } else {
         renewable.renewLock(key);
       }
-    } else if (Interrupts.retry(() -> tryLock(Duration.ZERO, ttl))) {
+    } else if (Uninterruptibles.call(() -> tryLock(Duration.ZERO, ttl))) {
       unlock();
     } else {
       throw new IllegalStateException("The old registry's lock '" + key + "' was lost");
@@ -149,7 +149,7 @@ final class OldLock {
   void unlock() {
     // Connection pools and Redis clients can refuse an interrupted thread.
     var unused =
-        Interrupts.retry(
+        Uninterruptibles.call(
             () -> {
               registry.obtain(key).unlock();
               return true;

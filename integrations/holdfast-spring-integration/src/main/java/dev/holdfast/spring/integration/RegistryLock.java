@@ -24,13 +24,13 @@ class RegistryLock implements Lock {
   private final DistributedLock lock;
   private final Holds holds;
   private final Expiry expiry;
-  private final @Nullable OldLock old;
+  private final @Nullable OldLock oldLock;
 
-  RegistryLock(DistributedLock lock, Holds holds, Expiry expiry, @Nullable OldLock old) {
+  RegistryLock(DistributedLock lock, Holds holds, Expiry expiry, @Nullable OldLock oldLock) {
     this.lock = lock;
     this.holds = holds;
     this.expiry = expiry;
-    this.old = old;
+    this.oldLock = oldLock;
   }
 
   @Override
@@ -95,9 +95,9 @@ class RegistryLock implements Lock {
   }
 
   private void reenterOld(Hold reentered, Duration ttl) {
-    if (old != null) {
+    if (oldLock != null) {
       try {
-        old.reenter(ttl);
+        oldLock.reenter(ttl);
       } catch (RuntimeException | Error failure) {
         reentered.unlock();
         throw failure;
@@ -114,7 +114,7 @@ class RegistryLock implements Lock {
   }
 
   private Optional<Lease> acquire(Duration wait, Duration ttl) throws InterruptedException {
-    return old == null ? acquireLease(wait) : old.acquireBoth(this::acquireLease, wait, ttl);
+    return oldLock == null ? acquireLease(wait) : oldLock.acquireBoth(this::acquireLease, wait, ttl);
   }
 
   private Optional<Lease> acquireLease(Duration wait) throws InterruptedException {
@@ -130,7 +130,7 @@ class RegistryLock implements Lock {
    * is restored on return.
    */
   private Optional<Lease> acquireUninterruptibly(Duration wait, Duration ttl) {
-    return Interrupts.retry(() -> acquire(wait, ttl));
+    return Uninterruptibles.call(() -> acquire(wait, ttl));
   }
 
   @Override
@@ -140,8 +140,8 @@ class RegistryLock implements Lock {
       holds.end(lock.name());
     }
     try {
-      if (old != null) {
-        old.unlock();
+      if (oldLock != null) {
+        oldLock.unlock();
       }
     } catch (RuntimeException | Error failure) {
       try {

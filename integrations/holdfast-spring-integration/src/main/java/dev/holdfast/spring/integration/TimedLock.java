@@ -13,8 +13,8 @@ import org.springframework.integration.support.locks.DistributedLock;
 final class TimedLock extends RegistryLock implements DistributedLock {
 
   private TimedLock(
-      dev.holdfast.DistributedLock lock, Holds holds, Expiry expiry, @Nullable OldLock old) {
-    super(lock, holds, expiry, old);
+      dev.holdfast.DistributedLock lock, Holds holds, Expiry expiry, @Nullable OldLock oldLock) {
+    super(lock, holds, expiry, oldLock);
   }
 
   /**
@@ -22,8 +22,8 @@ final class TimedLock extends RegistryLock implements DistributedLock {
    * without loading this one.
    */
   static Lock of(
-      dev.holdfast.DistributedLock lock, Holds holds, Expiry expiry, @Nullable OldLock old) {
-    return new TimedLock(lock, holds, expiry, old);
+      dev.holdfast.DistributedLock lock, Holds holds, Expiry expiry, @Nullable OldLock oldLock) {
+    return new TimedLock(lock, holds, expiry, oldLock);
   }
 
   /** Locks another registry's lock, with the TTL if that lock accepts one. */

@@ -135,7 +135,7 @@ class RollingDeployTest {
   }
 
   @Test
-  void skippingTheSecondVersion_letsRunsOverlap() throws Exception {
+  void skippingTheVersionWithBothLocks_letsRunsOverlap() throws Exception {
     assertThat(
             RunLog.countOverlaps(DATABASE.jdbcUrl(), instance(Version.OLD), instance(Version.NEW)))
         .isPositive();
@@ -189,7 +189,7 @@ class RollingDeployTest {
   }
 
   @Test
-  void waiterForTheOldLock_letsOthersHaveHoldfast() throws Exception {
+  void waiterForTheOldLock_periodicallyReleasesHoldfast() throws Exception {
     Lock oldHolder = heldBy(Version.OLD);
     FutureTask<Boolean> waiter = new FutureTask<>(lock::lock, true);
     startWaitingForTheOldLock(waiter);

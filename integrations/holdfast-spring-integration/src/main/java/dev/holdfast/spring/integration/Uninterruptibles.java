@@ -1,17 +1,17 @@
 package dev.holdfast.spring.integration;
 
 /** Makes interruptible calls on behalf of methods that must ignore interrupts. */
-final class Interrupts {
+final class Uninterruptibles {
 
   /** A call that has no effect if it is interrupted. */
   interface Call<T> {
     T run() throws InterruptedException;
   }
 
-  private Interrupts() {}
+  private Uninterruptibles() {}
 
   /** Clears the interrupt flag, repeats the call after each interrupt, and restores the flag. */
-  static <T> T retry(Call<T> call) {
+  static <T> T call(Call<T> call) {
     boolean interrupted = Thread.interrupted();
     try {
       while (true) {
