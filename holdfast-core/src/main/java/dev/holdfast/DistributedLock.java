@@ -101,9 +101,9 @@ public interface DistributedLock extends Lock {
    * round trip, and gets a higher fencing token.
    *
    * <p>To other clients a cached lock is held: their {@link #tryLock()} fails, and if this process
-   * crashes they wait for its session TTL. A client that waits causes a release at once. Fair
-   * locks, multi-locks, read locks with a note, and leases with a lease time or a minimum hold time
-   * are never cached.
+   * crashes they wait for its session TTL. The lock is released in the store as soon as another
+   * client starts to wait for it. Fair locks, multi-locks, read locks with a note, and leases with
+   * a lease time or a minimum hold time are never cached.
    *
    * @param time at most one hour; zero to release in the store every time
    * @return a view with the option set

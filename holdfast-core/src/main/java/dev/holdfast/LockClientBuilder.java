@@ -152,7 +152,7 @@ public final class LockClientBuilder {
    * a round trip. Default: no. Overrides {@code ?release=async} in the address.
    *
    * <p>They still throw {@link LockLostException} for a loss that the client knows of. A loss that
-   * only the store knew of, and a release that fails, are logged and reported to {@link
+   * the release itself discovers, and a release that fails, are logged and reported to {@link
    * LockListener}s instead. This client finds the lock free at once, but another process may find
    * it held until the release arrives. Closing the client waits for its releases.
    *

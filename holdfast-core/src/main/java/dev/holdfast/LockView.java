@@ -154,7 +154,7 @@ public record LockView(
      * How long the holder's client {@linkplain DistributedLock#cached caches} this grant after a
      * release. The store does not know whether it is in use at the moment.
      *
-     * @return the time, as the note states it; empty if the grant is never cached
+     * @return the time, parsed from the party's note; empty if the grant is never cached
      */
     public Optional<Duration> cacheTime() {
       Matcher cached = CACHED.matcher(party.note());

@@ -128,7 +128,8 @@ public final class ClientFactory {
     return timer;
   }
 
-  private static void connectStore(EngineContext context, ClientOptions options, boolean cachingEnabled) {
+  private static void connectStore(
+      EngineContext context, ClientOptions options, boolean cachingEnabled) {
     LockStore store = context.store();
     CompletableFuture<Void> connecting = store.connect().toCompletableFuture();
     RuntimeException failure =
@@ -148,7 +149,10 @@ public final class ClientFactory {
     throw failure;
   }
 
-  /** Returns null if the store is usable. */
+  /**
+   * Waits for the first connection. Returns null if the store is usable, and otherwise the failure.
+   * After a timeout, {@link LockStore#missing} decides between the two.
+   */
   private static @Nullable HoldfastException awaitConnection(
       EngineContext context, CompletableFuture<Void> connecting, Duration wait) {
     try {
@@ -160,19 +164,25 @@ public final class ClientFactory {
     }
   }
 
-  /** Returns the refusal of lock caching, or logs it if it is known only after connecting. */
+  /**
+   * Returns an exception if the store is known not to support lock caching, and otherwise null. If
+   * that becomes known only once it has connected, logs a warning instead.
+   */
   private static @Nullable IllegalArgumentException checkCaching(
       LockStore store, CompletableFuture<Void> connecting) {
     if (!store.notifiesHolders()) {
       return new IllegalArgumentException(
-          GrantCache.unsupportedMessage(store) + "; remove lockCache (in Spring Boot, holdfast.lock-cache)");
+          GrantCache.unsupportedMessage(store)
+              + "; remove lockCache (in Spring Boot, holdfast.lock-cache)");
     }
     var unused =
         connecting.thenRun(
             () -> {
               if (!store.notifiesHolders()) {
                 LOGGER.log(
-                    Level.WARNING, "{0}; lockCache has no effect", GrantCache.unsupportedMessage(store));
+                    Level.WARNING,
+                    "{0}; lockCache has no effect",
+                    GrantCache.unsupportedMessage(store));
               }
             });
     return null;

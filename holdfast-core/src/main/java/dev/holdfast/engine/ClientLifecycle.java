@@ -138,13 +138,13 @@ final class ClientLifecycle {
     long graceNanos = Waits.checkedNanos(grace);
     long deadlineNanos = time.nanos() + graceNanos;
     Drain drain = startDrain();
-    if (!poll(() -> !drain.advance(), deadlineNanos - graceNanos / 2)) {
+    if (!poll(drain::advanceAndCheckDrained, deadlineNanos - graceNanos / 2)) {
       // Half of the grace period has passed. So far, an open Lease handle admitted acquisitions
       // from any thread, since any thread may be working under it. Stop that now, or new work could
       // start just before the deadline.
       drain.admitHoldersOnly();
     }
-    boolean drainedInTime = poll(() -> !drain.advance(), deadlineNanos);
+    boolean drainedInTime = poll(drain::advanceAndCheckDrained, deadlineNanos);
     if (!drainedInTime || drain.inUse().isEmpty() || !ShutdownHook.jvmExiting()) {
       finish(drain, deadlineNanos);
       return;
@@ -156,7 +156,7 @@ final class ClientLifecycle {
     Thread drainThread =
         new Thread(
             () -> {
-              poll(() -> !drain.advance() && drain.inUse().isEmpty(), deadlineNanos);
+              poll(() -> drain.advanceAndCheckDrained() && drain.inUse().isEmpty(), deadlineNanos);
               finish(drain, deadlineNanos);
             },
             "holdfast-drain");
@@ -181,7 +181,7 @@ final class ClientLifecycle {
     queues.forEach(queue -> queue.rejectWaitersUnless(spec -> false));
     List<CompletableFuture<?>> pending = new ArrayList<>(latches.close());
     // A lease may have been granted since the last check. No more are granted from here on.
-    poll(() -> !drain.advance(), deadlineNanos);
+    poll(drain::advanceAndCheckDrained, deadlineNanos);
     long closeDeadlineNanos = time.nanos() + CLOSE_TIMEOUT_NANOS;
     awaitReleases(drain, closeDeadlineNanos);
     List<EngineLease> inUse = drain.inUse();

@@ -73,11 +73,12 @@ final class Drain {
    * Rejects the waiters that no holder needs, and releases the locks of terminated threads once the
    * program has ended.
    *
-   * @return whether a lease remains whose holder can be expected to release it
+   * @return true if no lease remains whose holder can be expected to release it
    */
-  boolean advance() {
+  boolean advanceAndCheckDrained() {
     BiPredicate<ResourceId, AcquireSpec> admission = admissionFilter();
-    queues.forEach(queue -> queue.rejectWaitersUnless(spec -> admission.test(queue.resource(), spec)));
+    queues.forEach(
+        queue -> queue.rejectWaitersUnless(spec -> admission.test(queue.resource(), spec)));
     Map<Thread, Boolean> stoppedThreads = new HashMap<>();
     boolean releaseExpected = false;
     for (EngineLease lease : inUse()) {
@@ -90,7 +91,7 @@ final class Drain {
         release(lease);
       }
     }
-    return releaseExpected;
+    return !releaseExpected;
   }
 
   private boolean hasStopped(Thread thread) {

@@ -139,7 +139,8 @@ final class HoldfastClient implements LockClient, QueueServices, LeaseServices {
   }
 
   private void requireSharedLocks(String feature) {
-    if (!context.store().sharesUnits()) {
+    boolean supportsSharedAccess = context.store().sharesUnits();
+    if (!supportsSharedAccess) {
       String alternative = context.store().elsewhere();
       throw new UnsupportedOperationException(
           "The store "

@@ -13,7 +13,8 @@ import java.util.Map;
  * so a store never sees them.
  *
  * @param async whether callers return before the store has confirmed a release
- * @param lockCache how long a released grant is kept by default; zero if it is not
+ * @param lockCache how long the client keeps a lock in the store after its release, by default;
+ *     zero disables caching
  */
 record ReleaseOptions(boolean async, Duration lockCache) {
 

@@ -99,6 +99,7 @@ final class MemoryStore implements LockStore {
     return Optional.empty();
   }
 
+  /** Supports read locks, semaphores and latches. */
   @Override
   public boolean sharesUnits() {
     return true;
@@ -109,6 +110,7 @@ final class MemoryStore implements LockStore {
     return true;
   }
 
+  /** Can acquire several locks in one call. */
   @Override
   public boolean takesTogether() {
     return true;

@@ -7,23 +7,23 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * Tells what a lock or semaphore stands for, so that an integration can offer reentrancy to owners
- * other than threads, such as coroutines. Every lock and semaphore of a {@link LockClient}
- * implements it. Thread-safe and non-blocking.
+ * Exposes the client, mode and members of a lock or semaphore, so that an integration can offer
+ * reentrancy to owners other than threads, such as coroutines. Every lock and semaphore of a {@link
+ * LockClient} implements it. Thread-safe and non-blocking.
  */
 public interface ClientHandle {
 
   /**
-   * The client that created this handle.
+   * The client that created this lock or semaphore.
    *
-   * @return the client; a multi-lock's members may have others
+   * @return the client; a multi-lock's members may belong to other clients
    */
   LockClient owner();
 
   /**
-   * The wait of acquisitions that specify none.
+   * The wait time of acquisitions that do not specify one.
    *
-   * @return the owner's default wait
+   * @return the client's default wait
    */
   Duration defaultWait();
 

@@ -132,8 +132,8 @@ public interface LockStore {
 
   /**
    * Whether a lock's holders get {@link SessionListener#onOthersWait} when another client starts to
-   * wait. Lock caching requires this. During a temporary lack of notifications, the store reports
-   * {@link Grant#othersWait} instead.
+   * wait. Lock caching requires this. While notifications are temporarily unavailable, the store
+   * sets {@link Grant#othersWait} in its grants instead.
    *
    * @return whether holders are notified; true while that is not known yet
    */

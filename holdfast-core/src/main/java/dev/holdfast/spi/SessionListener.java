@@ -91,7 +91,7 @@ public interface SessionListener {
   List<Known> known();
 
   /**
-   * The session was verified on a new connection, which counts as a renewal.
+   * The store has reconnected and verified the session, which counts as a renewal.
    *
    * @param sentNanos the monotonic time at which the verification was sent; if renewals need
    *     replica confirmation, that of the last confirmed renewal

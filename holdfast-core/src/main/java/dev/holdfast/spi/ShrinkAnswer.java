@@ -1,6 +1,6 @@
 package dev.holdfast.spi;
 
-/** The result of {@link StoreSession#shrink}. */
+/** The result of a partial release or downgrade with {@link StoreSession#shrink}. */
 public enum ShrinkAnswer {
   /** The request now holds at most the given number of units. */
   SHRUNK,

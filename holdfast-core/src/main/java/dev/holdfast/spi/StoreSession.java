@@ -95,8 +95,9 @@ public interface StoreSession {
   }
 
   /**
-   * Returns whether a call would fail without being sent. The engine checks this before a request's
-   * first call, so that it need not release a request that never left the client.
+   * Returns the exception with which a call would fail now without being sent, for example while
+   * disconnected. The engine checks this before a request's first call, so that it need not release
+   * a request that never left the client.
    *
    * @param name the resource's name, for the exception
    * @return the failure of such a call; empty if it may be sent, or if that is unknown

@@ -81,6 +81,7 @@ final class RevokeOperation {
     if (answer == null) {
       onFailure(failure);
     } else if (answer.equals(RevokeAnswer.HOLD_ENDED)) {
+      // Only a minimum hold time was keeping the lock held, and the store has removed it.
       result.complete(RevokeOutcome.RELEASED);
     } else if (answer instanceof RevokeAnswer.Noted recorded) {
       onRecorded(recorded);
@@ -106,7 +107,8 @@ final class RevokeOperation {
     if (timesRecorded == 0) {
       log();
     }
-    if (!recorded.before() || timesRecorded == 0) {
+    boolean wasAlreadyPending = recorded.before();
+    if (!wasAlreadyPending || timesRecorded == 0) {
       timesRecorded++;
     }
     if (mode == RevokeMode.FORCE) {

@@ -62,7 +62,8 @@ public final class Candidate implements LeaderElection {
   public Candidate(LeaseServices client, ResourceId resource, LockOptions options) {
     this.client = client;
     this.resource = resource;
-    this.options = options.withFair(client.context().store().keepsOrder());
+    boolean supportsFifo = client.context().store().keepsOrder();
+    this.options = options.withFair(supportsFifo);
     this.ownership = new ThreadOwnership(client, resource, LockMode.WRITE);
   }
 

@@ -27,6 +27,7 @@ final class HoldEvent extends Event {
   @Timespan(Timespan.NANOSECONDS)
   final long held;
 
+  // The field name appears in recordings, so it must not change.
   @Label("Local Handoff")
   @Description("Whether it passed to another thread of this JVM without the store")
   final boolean handedOn;

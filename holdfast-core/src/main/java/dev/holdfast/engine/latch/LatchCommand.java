@@ -93,9 +93,11 @@ public final class LatchCommand implements LatchRequestDriver.Handler {
       return Optional.empty();
     }
     return Optional.of(
-        round == UNKNOWN_ROUND
-            ? new LatchRequest.Look(driver.id(), latch)
-            : operation.request(driver.id(), latch, round));
+        round == UNKNOWN_ROUND ? readRequest() : operation.request(driver.id(), latch, round));
+  }
+
+  private LatchRequest readRequest() {
+    return new LatchRequest.Look(driver.id(), latch);
   }
 
   @Override

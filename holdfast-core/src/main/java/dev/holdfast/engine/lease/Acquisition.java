@@ -105,7 +105,7 @@ public abstract class Acquisition {
         owner == null
             ? lease.queue().release(lease)
             : lease.queue().unlock(owner, spec.mode()).release();
-    // A failed or cancelled acquisition must not keep other clients out.
+    // Do not cache the grant: a failed or cancelled acquisition must not block other clients.
     CachedGrant.evict(lease);
     report(outcome);
     return release == null ? CompletableFuture.completedFuture(true) : release;

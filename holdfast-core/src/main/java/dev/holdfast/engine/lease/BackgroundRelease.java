@@ -1,5 +1,6 @@
 package dev.holdfast.engine.lease;
 
+import dev.holdfast.LockKind;
 import dev.holdfast.LossReason;
 import dev.holdfast.ReleaseUnknownException;
 import dev.holdfast.engine.queue.EngineLease;
@@ -10,8 +11,8 @@ import java.lang.System.Logger.Level;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Reports the outcome of an asynchronous release to the log and to listeners, in place of the
- * exception that its caller would have got. Runs on store and timer threads.
+ * Reports the outcome of an asynchronous release to the log and to listeners, because its caller
+ * has already returned and cannot receive an exception. Runs on store and timer threads.
  */
 public final class BackgroundRelease {
 
@@ -39,13 +40,14 @@ public final class BackgroundRelease {
             .asyncReleases()
             .add(lease.queue().resource(), release)
             .thenCompose(
-                confirmedInTime -> {
-                  if (!confirmedInTime) {
+                completedInTime -> {
+                  if (!completedInTime) {
                     reportFailure(client, lease, LeaseRelease.unconfirmedFailure(client, lease));
                   }
                   return partial
                       ? CompletableFuture.<Void>completedFuture(null)
-                      : release.thenAccept(outcome -> report(client, lease, outcome, !confirmedInTime));
+                      : release.thenAccept(
+                          outcome -> report(client, lease, outcome, !completedInTime));
                 });
     return true;
   }
@@ -72,12 +74,11 @@ public final class BackgroundRelease {
   private static void reportFailure(
       LeaseServices client, EngineLease lease, ReleaseUnknownException failure) {
     ResourceId resource = lease.queue().resource();
+    LockKind kind = resource.kind().shown();
     LOGGER.log(Level.WARNING, "{0}", failure.getMessage());
     client
         .context()
         .callbacks()
-        .notifyListeners(
-            listener ->
-                listener.onReleaseFailed(resource.kind().shown(), resource.name(), failure));
+        .notifyListeners(listener -> listener.onReleaseFailed(kind, resource.name(), failure));
   }
 }

@@ -175,6 +175,7 @@ public final class LeaseRelease {
       case SHRUNK -> {
         // Only some of the lease's units, such as permits, were released, so it remains held.
       }
+      // The lease was valid locally, but the store had no record of it.
       case EXPIRED -> lossReason = LossReason.STORE_SAID;
       case TAKEN -> lossReason = LossReason.TAKEN;
       case UNKNOWN ->

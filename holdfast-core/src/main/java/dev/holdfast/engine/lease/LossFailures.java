@@ -60,9 +60,9 @@ public final class LossFailures {
    */
   private static boolean mayHaveNewHolder(
       LeaseServices client, EngineLease lease, LossReason knownReason) {
-    return (knownReason == LossReason.EXPIRED || knownReason == LossReason.STORE_SAID)
-        && lease.exclusive()
-        && !client.abandoned(lease);
+    boolean expiredOrMissingInStore =
+        knownReason == LossReason.EXPIRED || knownReason == LossReason.STORE_SAID;
+    return expiredOrMissingInStore && lease.exclusive() && !client.abandoned(lease);
   }
 
   private static LockLostException ofRelease(

@@ -217,10 +217,10 @@ public final class EngineLock extends AbstractLock {
 
   /**
    * For the read lock, both readers and writers count as holders. For the write lock, only writers
-   * count. This client's own cached grant does not.
+   * count. A grant that this client has released but still caches never counts.
    */
   private Stream<LockView.Holder> holders(Supplier<LockView> query) {
-    // The caching may end or begin while the query is in flight.
+    // Check the cache before and after the query, because a grant may enter or leave it meanwhile.
     LongPredicate cachedBefore = CachedGrant.tokensOf(client.queue(resource));
     LockView view = query.get();
     LongPredicate cached = cachedBefore.or(CachedGrant.tokensOf(client.queue(resource)));

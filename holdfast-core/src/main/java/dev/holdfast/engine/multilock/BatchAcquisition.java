@@ -53,7 +53,8 @@ final class BatchAcquisition {
   static List<MemberRequest> batchablePrefix(List<MemberRequest> inOrder) {
     LeaseServices client = inOrder.get(0).member().client();
     LockStore store = client.context().store();
-    if (!store.takesTogether()) {
+    boolean supportsBatches = store.takesTogether();
+    if (!supportsBatches) {
       return inOrder.subList(0, 1);
     }
     int shard = store.shardOf(inOrder.get(0).member().resource());

@@ -64,7 +64,7 @@ public record AcquireSpec(
   }
 
   /**
-   * Whether this reader may share another reader's grant. A request with any lock option but
+   * Whether this reader may share another reader's grant. A request with a lock option other than
    * caching may not, because the store records options per request. That also excludes the members
    * of a multi-lock, which carry a note even while their lease time is deferred. A caller that does
    * not wait may not share either, so that it never overtakes a writer.

@@ -7,13 +7,15 @@ import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps a request's grant after its last lease was released, so that the next acquisition is a
- * local handoff. A grant is cached only while this client has no other lease or waiter for the
- * lock, and every new waiter either reuses or releases it.
+ * Keeps a lock held in the store (its <i>grant</i>) after its last lease was released, so that this
+ * client's next acquisition is a local handoff, which needs no store call. A grant is cached only
+ * while this client has no other lease or waiter for the lock, and every new waiter either reuses
+ * or releases it.
  *
  * <pre>
  * in use --released, nobody waits--> cached --acquired with the same options--> in use
- * cached --time ends, a waiter, a disconnect, a suspect session, shutdown--> released in the store
+ * cached --cache time elapses, or any other waiter arrives--> released in the store
+ * cached --disconnect, overdue renewal or shutdown--> released in the store
  * </pre>
  *
  * <p>Guarded by the queue's mutex.
@@ -26,7 +28,8 @@ public final class CachedGrant {
   private boolean cached;
   private int handoffs;
   private long expiryNanos;
-  // Kept while the grant is in use again, so that a cycle schedules and cancels nothing.
+  // The expiry timer. It keeps running while the grant is reused, so that each lock and unlock need
+  // not cancel and reschedule it.
   private @Nullable Timer timer;
 
   CachedGrant(LocalQueue queue, StoreRequest request) {
@@ -34,22 +37,26 @@ public final class CachedGrant {
     this.request = request;
   }
 
-  /** Matches the tokens of the grant that is cached now, if there is one. Takes the mutex. */
+  /**
+   * Returns a predicate that matches the fencing tokens of the currently cached grant, if there is
+   * one. Acquires the mutex.
+   */
   public static LongPredicate tokensOf(@Nullable LocalQueue queue) {
     CachedGrant grant = queue == null ? null : queue.read(() -> queue.lockState().cachedGrant());
     return token -> grant != null && grant.request.budget().sequence() == Token.sequence(token);
   }
 
-  /** Releases the grant of a lease if it has been cached. Takes the mutex. */
+  /** Releases the grant of a lease if it has been cached. Acquires the mutex. */
   public static void evict(EngineLease lease) {
     lease.queue().transition(lease.request()::releaseIfCached);
   }
 
   /**
-   * Caches the grant of a lease that was its last user and has just been released, if that is
-   * allowed. {@link HandoffBudget} bounds how long a lost notification can delay another client.
+   * Caches a grant, if that is allowed, after the last lease on it has been released. Each reuse
+   * counts against the {@link HandoffBudget}, which bounds how long another client waits if the
+   * store's notification about it is lost.
    *
-   * @param handoffs the highest number of handoffs in any of the grant's tokens
+   * @param handoffs how often the grant has been handed off or shared so far
    */
   static boolean tryCache(EngineLease lease, int handoffs, long nowNanos) {
     StoreRequest request = lease.request();

@@ -166,7 +166,10 @@ public final class EngineLease {
     return remainingNanos(nowNanos) > 0 && !request.session().mayHaveBeenSuspended();
   }
 
-  /** Whether the clock may have stood still, so that the validity computed from it is uncertain. */
+  /**
+   * Whether the machine may have been suspended. That stops the monotonic clock, so the validity
+   * computed from it may be too long.
+   */
   public boolean sessionMayHaveBeenSuspended() {
     return request.session().mayHaveBeenSuspended();
   }
@@ -181,8 +184,9 @@ public final class EngineLease {
 
   /** A snapshot for {@link ClientStatus}. */
   ClientStatus.Held status(long nowNanos) {
+    LockKind kind = queue().resource().kind().shown();
     return new ClientStatus.Held(
-        queue().resource().kind().shown(),
+        kind,
         queue().resource().name(),
         token(),
         exclusive(),

@@ -7,8 +7,8 @@ import java.util.Objects;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * The limits of one client's lock cache. Its entries are {@link CachedGrant}s, which their locks'
- * queues keep. Thread-safe.
+ * The limits of one client's lock cache. The entries ({@link CachedGrant}) are stored in each
+ * lock's {@link LocalQueue}, not here. Thread-safe.
  */
 public final class GrantCache {
 
@@ -30,14 +30,19 @@ public final class GrantCache {
     return time;
   }
 
-  /** Why a store that does not notify holders cannot be used with the cache. */
+  /**
+   * The error message for a store that cannot notify holders of waiters, which caching requires.
+   */
   public static String unsupportedMessage(LockStore store) {
     return store.description()
         + " cannot notify holders of waiters, so its locks cannot be cached. That needs the native"
         + " layout of Redis, etcd or ZooKeeper, or PostgreSQL with notifications";
   }
 
-  /** Counts one more grant, for which {@link #remove} must be called; false if there is no room. */
+  /**
+   * Counts one more cached grant, for which {@link #remove} must be called later. Returns false if
+   * the cache is full or disabled.
+   */
   boolean tryAdd() {
     return !disabled && size.getAndUpdate(n -> Math.min(n + 1, SIZE_MAX)) < SIZE_MAX;
   }

@@ -1,6 +1,7 @@
 package dev.holdfast.engine.queue;
 
 import dev.holdfast.ClientStatus;
+import dev.holdfast.LockKind;
 import dev.holdfast.engine.request.Effects;
 import dev.holdfast.engine.session.EngineContext;
 import dev.holdfast.engine.session.OutageTracker;
@@ -39,8 +40,10 @@ import org.jspecify.annotations.Nullable;
  * Under it, only the mutexes of the session's helpers are taken, and those never take this one.
  */
 public final class LocalQueue {
-  private static final AtomicReferenceFieldUpdater<LocalQueue, @Nullable StoreRequest> CLAIMABLE_RELEASE =
-      AtomicReferenceFieldUpdater.newUpdater(LocalQueue.class, StoreRequest.class, "claimableRelease");
+  private static final AtomicReferenceFieldUpdater<LocalQueue, @Nullable StoreRequest>
+      CLAIMABLE_RELEASE =
+          AtomicReferenceFieldUpdater.newUpdater(
+              LocalQueue.class, StoreRequest.class, "claimableRelease");
 
   private final QueueServices client;
   private final ResourceId resource;
@@ -151,6 +154,7 @@ public final class LocalQueue {
     mutex.lock();
     try {
       if (releaseClaimOffered && CLAIMABLE_RELEASE.getAndSet(this, null) == null) {
+        // A closing client has claimed the release since the last transition.
         Objects.requireNonNull(lockState().exclusive().current()).releaseWithSession();
       }
       releaseClaimOffered = false;
@@ -329,8 +333,8 @@ public final class LocalQueue {
           }
           int waiters = lockState().waiterCount();
           if (waiters > 0) {
-            waiting.add(
-                new ClientStatus.Waiting(resource.kind().shown(), resource.name(), waiters));
+            LockKind kind = resource.kind().shown();
+            waiting.add(new ClientStatus.Waiting(kind, resource.name(), waiters));
           }
         });
   }

@@ -40,7 +40,10 @@ public record LockOptions(
         + (isCacheable() ? ", cached for " + DurationText.of(cacheTime) : "");
   }
 
-  /** Whether the store must enforce more than plain exclusion for this very acquisition. */
+  /**
+   * Whether an option must be enforced by the store, so that the acquisition cannot share or reuse
+   * another grant.
+   */
   boolean needsOwnGrant() {
     return fair || leaseTime.isPresent() || !atLeast.isZero();
   }
@@ -50,8 +53,8 @@ public record LockOptions(
   }
 
   /**
-   * The note for the store. Caching and reusing a grant send nothing, so the note states in advance
-   * that its holder may be idle.
+   * The note to send to the store. The store is not notified when a grant is cached or reused, so
+   * the note of a cacheable lock always says that its holder may be idle.
    */
   String storedNote() {
     if (!isCacheable()) {

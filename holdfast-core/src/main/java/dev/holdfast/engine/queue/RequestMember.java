@@ -14,8 +14,7 @@ import java.util.Optional;
  * Registers a {@link StoreRequest} with its session as a {@link SessionMember}, and handles the
  * session's events under the queue's mutex. Events that are broadcast to all of the session's
  * requests first check the request's state without the mutex, so that they cost only one volatile
- * read per held lock. "Detached" and "attached" mean that the session has lost or regained its
- * connection.
+ * read per held lock.
  */
 record RequestMember(StoreRequest request) implements SessionMember {
 
@@ -112,8 +111,7 @@ record RequestMember(StoreRequest request) implements SessionMember {
   @Override
   public void onMissing(DetectedBy source) {
     switch (source) {
-      case RECONNECT ->
-          queue().transition(effects -> request.onLost(LossReason.STORE_SAID, effects));
+      case RECONNECT -> queue().transition(request::onMissingInStore);
       case CHECK -> queue().transition(request::loseAndRelease);
     }
   }

@@ -35,6 +35,7 @@ final class RevocationHandler {
 
   /** Called under the mutex, possibly several times for one revocation. */
   void revoke(Revocation revocation, Runnable acknowledge, Effects effects) {
+    // Find the lease that the revocation applies to.
     List<EngineLease> leases = request.modeState().leasesOf(request);
     EngineLease lease =
         leases.stream()

@@ -69,7 +69,10 @@ final class SharedState extends ModeState {
     return waiter.spec().mayShareGrant() && isLockWithoutLocalWriters();
   }
 
-  /** A reader that does not wait never joins a grant that is in use, but its own may be cached. */
+  /**
+   * Whether later readers may join this reader's grant. Only such a grant can be cached, so this
+   * includes a cacheable reader that does not wait, although that reader never joins another grant.
+   */
   private boolean mayOfferGrant(AcquireSpec spec) {
     return (spec.mayShareGrant() || (spec.options().isCacheable() && spec.hasShareableOptions()))
         && isLockWithoutLocalWriters();
@@ -194,7 +197,8 @@ final class SharedState extends ModeState {
     long nowNanos = queue.client().nanos();
     expireIfDue(lease, nowNanos, effects);
     if (lease.isOpen()) {
-      // Only the joinable grant's highest token is known.
+      // Only the joinable grant can be cached: reusing a grant needs its join count, to issue a
+      // higher token, and that count is not kept for other grants.
       boolean joinable = lease.request() == joinableRequest;
       lease.release();
       remove(lease);

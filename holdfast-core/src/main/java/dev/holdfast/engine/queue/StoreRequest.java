@@ -191,8 +191,9 @@ final class StoreRequest extends RequestDriver {
   }
 
   /**
-   * A request must not be refused because it has overtaken this client's own release. One that
-   * waits for long is sent at once, because it can queue behind that release.
+   * Delays the request until this client's asynchronous releases of the resource have completed.
+   * Otherwise it could overtake such a release and find the lock busy. A request whose wait time
+   * exceeds the release timeout is sent at once, because it can queue in the store instead.
    */
   @Override
   protected CompletableFuture<ClientSession> sessionToJoin() {
@@ -415,7 +416,7 @@ final class StoreRequest extends RequestDriver {
       transition(
           effects -> {
             if (state.isActive()) {
-              onLost(LossReason.STORE_SAID, effects);
+              onMissingInStore(effects);
             }
           });
     }
@@ -498,11 +499,16 @@ final class StoreRequest extends RequestDriver {
       pendingRelease().confirmPartial(remainingUnits, effects);
     }
     if (state == RequestState.SHRINKING && answer == ShrinkAnswer.NOT_HOLDING) {
-      onLost(LossReason.STORE_SAID, effects);
+      onMissingInStore(effects);
     } else if (state == RequestState.SHRINKING && remainingUnits <= units) {
       state = RequestState.GRANTED;
     }
     advance(effects);
+  }
+
+  /** The store has reported that it has no record of the request. */
+  void onMissingInStore(Effects effects) {
+    onLost(LossReason.STORE_SAID, effects);
   }
 
   /** The store no longer has the request, and no call can recreate it. */

@@ -1,7 +1,6 @@
 package dev.holdfast.engine.request;
 
 import dev.holdfast.HoldfastException;
-import dev.holdfast.LossReason;
 import dev.holdfast.StoreRefusedException;
 import dev.holdfast.engine.flow.CallQueue;
 import dev.holdfast.engine.flow.NotSentException;
@@ -46,6 +45,7 @@ public abstract class RequestDriver {
     COMMAND(Priority.BACKGROUND),
     /** Repeats a granted request, so that the store's record of the lock does not expire. */
     REFRESH(Priority.BACKGROUND),
+    /** A partial release: returns some permits, or downgrades a write lock to a read lock. */
     SHRINK(Priority.LEASE),
     RELEASE(Priority.LEASE),
     /** Withdraws a request whose grant, if any, was never delivered to a caller. */
@@ -317,8 +317,7 @@ public abstract class RequestDriver {
 
   /** The store responded that the session has ended. */
   protected final void onSessionGone(Effects effects) {
-    ClientSession gone = session();
-    effects.add(() -> gone.lose(LossReason.STORE_SAID));
+    effects.add(session()::onGone);
   }
 
   /** Stops receiving session events, and discards the response to any call in flight. */

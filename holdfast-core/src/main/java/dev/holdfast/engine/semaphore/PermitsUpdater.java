@@ -1,7 +1,6 @@
 package dev.holdfast.engine.semaphore;
 
 import dev.holdfast.HoldfastException;
-import dev.holdfast.LossReason;
 import dev.holdfast.PermitsNotSetException;
 import dev.holdfast.StoreUnavailableException;
 import dev.holdfast.engine.session.ClientSession;
@@ -118,7 +117,7 @@ final class PermitsUpdater {
 
   private static void loseSessionIfGone(ClientSession session, @Nullable PermitsAnswer answer) {
     if (answer != null && answer.outcome() == Outcome.GONE) {
-      session.lose(LossReason.STORE_SAID);
+      session.onGone();
     }
   }
 

@@ -13,8 +13,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The releases that no caller waits for: asynchronous ones, and those of cached grants. The
  * client's later calls about the same resource wait for them instead, and so does closing the
- * client. Each is awaited until it is <i>settled</i>: confirmed, or as overdue as a blocking
- * release would be.
+ * client. A release is <i>pending</i> until it completes, or until the timeout of a blocking
+ * release has passed.
  *
  * <p>Thread-safe, and takes no engine mutex. Futures complete on a store or timer thread.
  */
@@ -23,10 +23,11 @@ public final class AsyncReleases {
   /** How long a release is awaited. */
   public static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(3);
 
-  // One timer serves all releases, because a timer for each would wake its thread in every cycle.
+  // One timer serves all releases, because scheduling one per release would wake the timer thread
+  // on every unlock.
   private static final long CHECK_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
-  private record Release(CompletableFuture<Boolean> confirmedInTime, long deadlineNanos) {}
+  private record Release(CompletableFuture<Boolean> completedInTime, long deadlineNanos) {}
 
   private final EngineContext context;
   private final Set<Release> pending = ConcurrentHashMap.newKeySet();
@@ -37,31 +38,37 @@ public final class AsyncReleases {
     this.context = context;
   }
 
-  /** Tracks a release. The result completes when it is settled, with whether it has ended. */
+  /**
+   * Tracks a release. The result completes with true when the release completes, or with false on
+   * timeout.
+   */
   public CompletableFuture<Boolean> add(ResourceId resource, CompletableFuture<?> release) {
-    CompletableFuture<Boolean> confirmedInTime = new CompletableFuture<>();
-    Release tracked = new Release(confirmedInTime, context.time().nanos() + TIMEOUT_NANOS);
+    CompletableFuture<Boolean> completedInTime = new CompletableFuture<>();
+    Release tracked = new Release(completedInTime, context.time().nanos() + TIMEOUT_NANOS);
     pending.add(tracked);
-    CompletableFuture<?> all = byResource.merge(resource, confirmedInTime, CompletableFuture::allOf);
+    CompletableFuture<?> all =
+        byResource.merge(resource, completedInTime, CompletableFuture::allOf);
     var unusedRemoval = all.thenRun(() -> byResource.remove(resource, all));
     var unusedEnd = release.thenRun(() -> stopAwaiting(tracked, true));
     scheduleCheck();
-    return confirmedInTime;
+    return completedInTime;
   }
 
-  /** Completes when the resource's current releases are settled; null if there are none. */
+  /**
+   * Completes when the resource's current releases are no longer pending; null if there are none.
+   */
   public @Nullable CompletableFuture<?> pendingFor(ResourceId resource) {
     return byResource.get(resource);
   }
 
-  /** One future for each release that is not settled yet. */
+  /** One future for each pending release. */
   public List<CompletableFuture<?>> allPending() {
-    return pending.stream().<CompletableFuture<?>>map(Release::confirmedInTime).toList();
+    return pending.stream().<CompletableFuture<?>>map(Release::completedInTime).toList();
   }
 
-  private void stopAwaiting(Release release, boolean confirmed) {
+  private void stopAwaiting(Release release, boolean completed) {
     pending.remove(release);
-    release.confirmedInTime().complete(confirmed);
+    release.completedInTime().complete(completed);
   }
 
   private void scheduleCheck() {

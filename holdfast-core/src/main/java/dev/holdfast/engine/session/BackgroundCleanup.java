@@ -89,6 +89,7 @@ final class BackgroundCleanup {
     return closeAfterReleases(store::close);
   }
 
+  /** Like {@link #close}, and also frees the given locks, which the session still holds. */
   CompletableFuture<Boolean> closeHolding(Iterable<Known> unreleased) {
     return closeAfterReleases(() -> store.closeHolding(unreleased));
   }

@@ -57,8 +57,7 @@ public final class Callbacks {
       Executor executor, Executor fallback, TimeSource time, List<LockListener> listeners) {
     this(
         executor,
-        new CallbackExecutors(
-            fallback, fallback, fallback, fallback, Runnable::run),
+        new CallbackExecutors(fallback, fallback, fallback, fallback, Runnable::run),
         time,
         listeners);
   }

@@ -101,7 +101,7 @@ public final class ClientSession implements SessionListener {
 
               @Override
               public void onGone() {
-                lose(LossReason.STORE_SAID);
+                ClientSession.this.onGone();
               }
             },
             new HeldLockSampler(members.all())::nextSample);
@@ -386,6 +386,7 @@ public final class ClientSession implements SessionListener {
     members.notifyMember(id, SessionMember::onContended);
   }
 
+  /** Polls the queued request, because only the response decides whether it is refused. */
   @Override
   public void onRefused(RequestId id) {
     members.notifyMember(id, SessionMember::poll);
@@ -401,6 +402,7 @@ public final class ClientSession implements SessionListener {
     members.notifyMember(id, member -> member.onLatchEnded(round, latchEnd));
   }
 
+  /** The connection was lost. */
   @Override
   public void onDetached() {
     if (connected) {
@@ -426,6 +428,7 @@ public final class ClientSession implements SessionListener {
     return members.trackedRequests();
   }
 
+  /** The session has reconnected. */
   @Override
   public void onAttached(long sentNanos, boolean processChanged, Set<RequestId> missing) {
     connected = true;
@@ -449,6 +452,7 @@ public final class ClientSession implements SessionListener {
     }
   }
 
+  /** The store has reported that the session no longer exists. */
   @Override
   public void onGone() {
     lose(LossReason.STORE_SAID);

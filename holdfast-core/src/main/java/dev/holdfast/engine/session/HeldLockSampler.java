@@ -31,6 +31,7 @@ final class HeldLockSampler {
     this.members = members;
   }
 
+  /** Returns the granted requests that the next renewal verifies. */
   List<Known> nextSample() {
     List<Known> held = new ArrayList<>();
     for (SessionMember member : selectMembers()) {

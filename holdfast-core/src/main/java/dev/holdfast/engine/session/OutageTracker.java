@@ -64,7 +64,8 @@ public final class OutageTracker {
   public Runnable recordFailure(
       LockStore store, ResourceId resource, long nowNanos, HoldfastException cause) {
     lastFailure = cause;
-    if (!store.isMoving(cause)) {
+    boolean migrating = store.isMoving(cause);
+    if (!migrating) {
       begin(nowNanos);
     } else if (state == State.SERVING || state == State.UNREACHABLE) {
       state = State.MIGRATING;

@@ -1,5 +1,6 @@
 package dev.holdfast.memory.model;
 
+import dev.holdfast.LockKind;
 import dev.holdfast.LockView;
 import dev.holdfast.QueueHead;
 import dev.holdfast.spi.Permits;
@@ -191,9 +192,10 @@ final class LockRecord {
   }
 
   private LockView view(Moment now, int waitersMax) {
+    LockKind kind = resource.kind().shown();
     return new LockView(
         resource.name(),
-        resource.kind().shown(),
+        kind,
         capacity(),
         holders.values().stream()
             .filter(holder -> !holder.remaining(now).isZero())

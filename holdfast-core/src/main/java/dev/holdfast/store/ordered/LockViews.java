@@ -1,5 +1,6 @@
 package dev.holdfast.store.ordered;
 
+import dev.holdfast.LockKind;
 import dev.holdfast.LockSummary;
 import dev.holdfast.LockView;
 import dev.holdfast.spi.DisplayText;
@@ -53,8 +54,8 @@ public final class LockViews {
             .filter(entry -> entry.text().minimumHold().isEmpty())
             .map(LockViews::toWaiter)
             .toList();
-    return new LockView(
-        resource.name(), resource.kind().shown(), queue.capacity(), holders, waiters);
+    LockKind kind = resource.kind().shown();
+    return new LockView(resource.name(), kind, queue.capacity(), holders, waiters);
   }
 
   /** The total and available permits, if they are set. */

@@ -172,7 +172,8 @@ public abstract class OrderedSession implements StoreSession {
         resource.name(),
         ShrinkAnswer.NOT_HOLDING,
         () ->
-            updateHolderValue(resource, id, value -> value.withUnits(Math.min(units, value.units())))
+            updateHolderValue(
+                    resource, id, value -> value.withUnits(Math.min(units, value.units())))
                 .thenApply(
                     entry -> entry.isPresent() ? ShrinkAnswer.SHRUNK : ShrinkAnswer.NOT_HOLDING));
   }

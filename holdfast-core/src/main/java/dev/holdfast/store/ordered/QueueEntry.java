@@ -13,7 +13,7 @@ import dev.holdfast.store.codec.EntryValue;
  * @param sequence the sequence number of its grant, which increases along the queue; 0 if only the
  *     key has been read
  * @param version changes with every update
- * @param text its value
+ * @param text its parsed value
  */
 public record QueueEntry(
     RequestId id, String key, long session, long sequence, long version, EntryValue text) {

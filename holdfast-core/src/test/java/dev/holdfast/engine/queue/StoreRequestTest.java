@@ -63,8 +63,9 @@ import org.junit.jupiter.params.provider.ValueSource;
 /**
  * Tests the state transitions of a lock request, against a store whose responses the test controls.
  *
- * <p>A closing client <i>claims</i> a lease in order to release it together with its session. After
- * a system suspend, leases and new grants are not valid until the session has been renewed.
+ * <p>A closing client <i>claims</i> a lease's release in order to perform it by closing the
+ * session. After a system suspend, leases and new grants are not valid until the session has been
+ * renewed.
  */
 class StoreRequestTest {
 

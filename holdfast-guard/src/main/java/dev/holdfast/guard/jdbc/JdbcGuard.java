@@ -207,8 +207,10 @@ public final class JdbcGuard {
     for (Lease singleLockLease : lease.members()) {
       check(connection, singleLockLease.name(), singleLockLease.fencingToken());
       if (singleLockLease.storeKind().equals(Optional.of("jdbc"))) {
-        // Until this table existed, a successor's fenced commits checked only the lock's own row
-        // and left no token here. If the lease is still held, every successor will find the table.
+        // With the SQL store, a fenced transaction records its token in the guard table only if
+        // that table exists; otherwise it checks only the lock's own row. A later holder may thus
+        // have committed before the table was created, and left no token here. So require the lease
+        // to be still held: then every later holder will find the table.
         singleLockLease.requireRemaining(Duration.ZERO);
       }
     }

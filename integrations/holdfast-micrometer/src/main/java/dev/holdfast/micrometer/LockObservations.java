@@ -79,10 +79,11 @@ public final class LockObservations {
    * Observes an asynchronous acquisition until it completes.
    *
    * @param lockName the name of the requested lock
-   * @param acquisition the future from {@link DistributedLock#acquireAsync}; cancelling it ends the wait
+   * @param acquisition the future from {@link DistributedLock#acquireAsync}; cancelling it ends the
+   *     wait
    * @param parent the parent observation; null for the thread's current observation
-   * @return a future that completes with the result of {@code acquisition}, after the observation has
-   *     stopped
+   * @return a future that completes with the result of {@code acquisition}, after the observation
+   *     has stopped
    */
   public CompletableFuture<Lease> observe(
       String lockName, CompletableFuture<Lease> acquisition, @Nullable Observation parent) {

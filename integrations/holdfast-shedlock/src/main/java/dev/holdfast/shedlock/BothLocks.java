@@ -12,21 +12,26 @@ import net.javacrumbs.shedlock.core.SimpleLock;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Holdfast's lock and the old provider's, for one run of a job. Used by one thread at a time.
+ * The two locks that one run of a job holds during a migration: Holdfast's lock, and the lock of
+ * the old provider that Holdfast replaces (see {@link HoldfastLockProvider#alsoLocking}). Used by
+ * one thread at a time.
  *
- * <p>Holdfast's is taken first, because its {@code lockAtLeastFor} can be undone if the other is
- * refused. Unlike an {@code AbstractSimpleLock}, this one can be unlocked after a refused
+ * <p>Holdfast's lock is acquired first, because its {@code lockAtLeastFor} can be undone if the old
+ * lock is busy. Unlike an {@code AbstractSimpleLock}, this one can be unlocked after a refused
  * extension, because one of its two locks may still be held.
  */
 final class BothLocks implements SimpleLock {
 
   private static final Logger LOGGER = System.getLogger(BothLocks.class.getName());
 
-  /** How long an old provider that hangs can keep Holdfast's lock from other instances. */
+  /**
+   * Holdfast's lock is released after this time if the call to the old provider hangs, so that it
+   * does not block other instances.
+   */
   private static final Duration OLD_PROVIDER_WAIT_MAX = Duration.ofMinutes(1);
 
   private final String name;
-  // Each is null once it has refused an extension.
+  // Each becomes null when an attempt to extend it fails.
   private @Nullable SimpleLock holdfastLock;
   private @Nullable SimpleLock oldLock;
   private boolean valid = true;
@@ -37,7 +42,10 @@ final class BothLocks implements SimpleLock {
     this.oldLock = oldLock;
   }
 
-  /** Adds the old provider's lock to Holdfast's. Releases the lease unless both are then held. */
+  /**
+   * Acquires the old provider's lock while Holdfast's lease is held. Releases the lease unless both
+   * locks are then held.
+   */
   static Optional<SimpleLock> begin(
       LockConfiguration configuration,
       Lease lease,
@@ -47,7 +55,9 @@ final class BothLocks implements SimpleLock {
     Optional<SimpleLock> both = Optional.empty();
     try {
       Optional<SimpleLock> oldLock =
-          lease.closeAfter(OLD_PROVIDER_WAIT_MAX) ? oldProvider.lock(configuration) : Optional.empty();
+          lease.closeAfter(OLD_PROVIDER_WAIT_MAX)
+              ? oldProvider.lock(configuration)
+              : Optional.empty();
       if (oldLock.isPresent()) {
         // Empty if the lease has ended while the old provider waited for its database.
         both =
@@ -65,7 +75,10 @@ final class BothLocks implements SimpleLock {
     }
   }
 
-  /** Releases the lease of a job that did not run, which must not delay the next attempt. */
+  /**
+   * Releases the lease of a job that did not run. Removes its minimum hold time first, which would
+   * otherwise delay the job's next attempt.
+   */
   private static void abandon(Lease lease, LockConfiguration configuration) {
     try (lease) {
       if (!configuration.getLockAtLeastFor().isZero()) {
@@ -92,7 +105,10 @@ final class BothLocks implements SimpleLock {
     oldLock = oldLock.extend(lockAtMostFor, lockAtLeastFor).orElse(null);
     holdfastLock = holdfastLock.extend(lockAtMostFor, lockAtLeastFor).orElse(null);
     if (oldLock == null || holdfastLock == null) {
-      oldLock = oldLock == null ? null : SurvivingLock.keepAlive(name, oldLock, lockAtMostFor, lockAtLeastFor);
+      oldLock =
+          oldLock == null
+              ? null
+              : SurvivingLock.keepAlive(name, oldLock, lockAtMostFor, lockAtLeastFor);
       holdfastLock =
           holdfastLock == null
               ? null
@@ -120,7 +136,7 @@ final class BothLocks implements SimpleLock {
 
   /** Logs a failure instead of throwing, which would mask the job's own exception. */
   private static void unlockOld(SimpleLock lock, String name) {
-    // Connection pools and Redis clients can refuse an interrupted thread.
+    // Connection pools and Redis clients can fail calls from an interrupted thread.
     boolean interrupted = Thread.interrupted();
     try {
       lock.unlock();

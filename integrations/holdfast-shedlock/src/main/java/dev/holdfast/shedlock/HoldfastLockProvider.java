@@ -79,8 +79,9 @@ public final class HoldfastLockProvider implements ExtensibleLockProvider {
    * together then have a lock in common.
    *
    * <p>It takes Holdfast's lock first and releases it last. If the old provider refuses or throws,
-   * Holdfast's lock is released at once, whatever {@code lockAtLeastFor} is. The old lock gets the
-   * name without the prefix, both durations and every extension. A failure to release it is logged.
+   * Holdfast's lock is released at once, whatever {@code lockAtLeastFor} is. The old provider
+   * receives the name without the prefix, both durations, and every call of {@code extend}. A
+   * failure to release it is logged.
    *
    * @param oldProvider the provider that the other instances use, configured as it is there
    * @return a new provider; this one is unchanged

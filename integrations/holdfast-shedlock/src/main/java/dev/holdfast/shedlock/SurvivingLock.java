@@ -10,9 +10,9 @@ import net.javacrumbs.shedlock.core.SimpleLock;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The one of a job's two locks that is left after the other has ended. A thread of its own extends
- * it until it is unlocked, because {@code KeepAliveLockProvider} stops after a refused extension
- * while the job keeps running. Thread-safe.
+ * Keeps one of a job's two locks ({@link BothLocks}) alive after the other was lost. A dedicated
+ * thread extends it until it is unlocked, because {@code KeepAliveLockProvider} stops extending
+ * after the first failure, although the job keeps running. Thread-safe.
  */
 final class SurvivingLock implements SimpleLock {
 
@@ -23,7 +23,7 @@ final class SurvivingLock implements SimpleLock {
   private final long minimumHoldEndNanos;
   private final CountDownLatch unlocked = new CountDownLatch(1);
 
-  /** Guarded by this. Null once it has ended. */
+  /** Guarded by this. Null once the lock is lost or unlocked. */
   private @Nullable SimpleLock lock;
 
   private SurvivingLock(
@@ -34,7 +34,7 @@ final class SurvivingLock implements SimpleLock {
     this.minimumHoldEndNanos = System.nanoTime() + NANOSECONDS.convert(lockAtLeastFor);
   }
 
-  /** Keeps a lock that was just extended by these durations. */
+  /** Starts extending a lock periodically. The durations are those of its latest extension. */
   static SimpleLock keepAlive(
       String name, SimpleLock lock, Duration lockAtMostFor, Duration lockAtLeastFor) {
     LOGGER.log(

@@ -6,7 +6,10 @@ import static org.awaitility.Awaitility.await;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Tag;
 
-/** Runs ShedLock's provider tests on a provider that also takes the lock of ShedLock's own. */
+/**
+ * Runs ShedLock's provider tests on a provider that also acquires the lock of ShedLock's JDBC
+ * provider.
+ */
 @Tag("slow")
 class BothProvidersTest extends ProviderContract {
 

@@ -49,7 +49,8 @@ public final class HoldfastLockRegistry implements ExpirableLockRegistry, Renewa
   private final Holds holds = new Holds();
   private final Expiry expiry;
   private final @Nullable LockRegistry oldRegistry;
-  // Set by any thread. Kept only for the old registry of a later alsoLocking call.
+  // Set by any thread. Stored only so that a later alsoLocking call can pass it to the old
+  // registry.
   private volatile @Nullable TaskScheduler renewalScheduler;
 
   /**
@@ -93,9 +94,9 @@ public final class HoldfastLockRegistry implements ExpirableLockRegistry, Renewa
    * <p>It takes Holdfast's lock first and releases it last. One timeout covers both, and a call
    * that fails leaves neither locked. The old registry's exceptions reach the caller.
    *
-   * <p><b>The old lock still expires</b>, and then no longer excludes old instances. It gets every
-   * re-entry, {@code renewLock} call and renewal scheduler, and with Spring Integration 7 every
-   * TTL. The client does not renew it.
+   * <p><b>The old lock still expires</b>, and then no longer excludes old instances. Re-entries,
+   * {@code renewLock} calls and the renewal scheduler are forwarded to the old registry, and so are
+   * TTLs with Spring Integration 7. The Holdfast client does not renew the old lock.
    *
    * @param oldRegistry the registry that the other instances use, configured as it is there; its
    *     locks must be reentrant, and the caller remains responsible for destroying it

@@ -14,18 +14,21 @@ import org.springframework.integration.support.locks.LockRegistry;
 import org.springframework.integration.support.locks.RenewableLockRegistry;
 
 /**
- * One key of the registry that a {@link HoldfastLockRegistry} replaces. It is locked and unlocked
- * as often as Holdfast's lock, by the same thread. Immutable.
+ * The lock for one key in the old registry, which a {@link HoldfastLockRegistry} replaces during a
+ * migration (see {@link HoldfastLockRegistry#alsoLocking}). Every lock and unlock of Holdfast's
+ * lock is mirrored on it, by the same thread. Immutable.
  *
- * <p>It is locked second, because it could expire during a wait for Holdfast's lock, whereas a
- * lease is renewed. A TTL of {@link Expiry#NEVER} stands for the old registry's default.
+ * <p>It is locked second, because it could expire during a wait for Holdfast's lock, whereas
+ * Holdfast's lease is renewed while the old lock is awaited. A TTL of {@link Expiry#NEVER} stands
+ * for the old registry's default.
  */
 @SuppressWarnings("rawtypes")
 final class OldLock {
 
   /**
-   * How long a lease is kept while the old lock is busy. Spring's registries let a hung thread
-   * block its own process beyond the TTL; a waiter there must not keep the other processes out too.
+   * How long one attempt waits for the old lock before it releases Holdfast's lease and starts
+   * again. In Spring's registries, a hung holder blocks the other threads of its process even after
+   * the TTL. If such a thread kept the lease while waiting, it would block all other processes too.
    */
   private static final Duration WAIT_PER_ATTEMPT_MAX = Duration.ofSeconds(1);
 
@@ -50,7 +53,8 @@ final class OldLock {
     long startNanos = System.nanoTime();
     do {
       Optional<Lease> lease = source.acquire(remaining(wait, startNanos));
-      Duration attempt = Collections.min(List.of(remaining(wait, startNanos), WAIT_PER_ATTEMPT_MAX));
+      Duration attempt =
+          Collections.min(List.of(remaining(wait, startNanos), WAIT_PER_ATTEMPT_MAX));
       if (lease.isEmpty() || lockOrRelease(lease.get(), attempt, ttl)) {
         return lease;
       }
@@ -85,12 +89,13 @@ final class OldLock {
     try {
       lease.close();
     } catch (LockLostException | ReleaseUnknownException ignored) {
-      // The lease has protected nothing, and the client repeats an unconfirmed release.
+      // No work has run under the lease, and the client retries an unconfirmed release.
     }
   }
 
   private boolean tryLock(Duration wait, Duration ttl) throws InterruptedException {
-    // Never cached here, because registries evict unused locks and then reject them.
+    // Obtain the lock on every call, because registries evict unused lock objects and then reject
+    // them.
     Lock lock = registry.obtain(key);
     try {
       return canPassTtl(ttl)
@@ -120,7 +125,7 @@ final class OldLock {
   }
 
   /**
-   * Locks again, which restarts the TTL in Spring's registries. Ignores interrupts.
+   * Re-enters the lock, which restarts the TTL in Spring's registries. Ignores interrupts.
    *
    * @throws CannotAcquireLockException if the lock has expired and has another owner
    */
@@ -147,7 +152,7 @@ final class OldLock {
   }
 
   void unlock() {
-    // Connection pools and Redis clients can refuse an interrupted thread.
+    // Connection pools and Redis clients can fail calls from an interrupted thread.
     var unused =
         Uninterruptibles.call(
             () -> {

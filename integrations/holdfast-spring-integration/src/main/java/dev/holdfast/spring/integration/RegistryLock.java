@@ -114,7 +114,9 @@ class RegistryLock implements Lock {
   }
 
   private Optional<Lease> acquire(Duration wait, Duration ttl) throws InterruptedException {
-    return oldLock == null ? acquireLease(wait) : oldLock.acquireBoth(this::acquireLease, wait, ttl);
+    return oldLock == null
+        ? acquireLease(wait)
+        : oldLock.acquireBoth(this::acquireLease, wait, ttl);
   }
 
   private Optional<Lease> acquireLease(Duration wait) throws InterruptedException {

@@ -1,6 +1,6 @@
 package dev.holdfast.spring.integration;
 
-/** Makes interruptible calls on behalf of methods that must ignore interrupts. */
+/** Runs interruptible calls for methods that must ignore interrupts. */
 final class Uninterruptibles {
 
   /** A call that has no effect if it is interrupted. */

@@ -28,7 +28,9 @@ final class Database extends MigrationDatabase<LockClient> {
         .execute(pool);
   }
 
-  /** Spring Integration's registry with its defaults, as in a process of its own. */
+  /**
+   * A new Spring Integration registry with default settings, which simulates a separate process.
+   */
   JdbcLockRegistry oldRegistry() {
     DefaultLockRepository repository = new DefaultLockRepository(pool);
     repository.setTransactionManager(new JdbcTransactionManager(pool));

@@ -31,7 +31,7 @@ import org.springframework.scheduling.concurrent.ThreadPoolTaskScheduler;
 /**
  * Migrates from Spring Integration's JDBC registry to the SQL store, in one PostgreSQL database.
  */
-// The tests lock and unlock at specific points, and 6.5 has only the raw registry types.
+// The tests lock and unlock without try/finally, and Spring Integration 6.5 has only raw types.
 @SuppressWarnings({"LockNotBeforeTry", "rawtypes"})
 @Tag("slow")
 @Timeout(120)
@@ -121,7 +121,10 @@ class RollingDeployTest {
     return thread;
   }
 
-  /** Starts a task, and returns once it holds Holdfast's lock and sleeps between old attempts. */
+  /**
+   * Starts a task, and returns once it holds Holdfast's lock and sleeps between attempts to acquire
+   * the old lock.
+   */
   private Thread startWaitingForTheOldLock(Runnable task) {
     Thread thread = start(task);
     await().until(() -> isHoldfastLocked() && thread.getState() == Thread.State.TIMED_WAITING);
@@ -184,7 +187,8 @@ class RollingDeployTest {
     assertThat(waiter.get()).isFalse();
 
     assertThat(Duration.ofNanos(System.nanoTime() - start)).isGreaterThanOrEqualTo(wait);
-    // However slow the machine is, the old lock gets at most what Holdfast's has left over.
+    // However slow the machine is, the wait for the old lock is at most the time that remains after
+    // acquiring Holdfast's lock.
     assertThat(old.waitedMillis).isLessThanOrEqualTo(500);
   }
 
