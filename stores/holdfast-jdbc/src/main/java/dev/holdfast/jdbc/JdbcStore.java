@@ -9,7 +9,7 @@ import dev.holdfast.jdbc.admin.Revoker;
 import dev.holdfast.jdbc.commit.Change;
 import dev.holdfast.jdbc.commit.Change.Mode;
 import dev.holdfast.jdbc.connection.Connector;
-import dev.holdfast.jdbc.session.Sessions;
+import dev.holdfast.jdbc.session.SessionManager;
 import dev.holdfast.jdbc.state.Draft;
 import dev.holdfast.jdbc.state.PermitRules;
 import dev.holdfast.jdbc.state.RowKey;
@@ -34,13 +34,13 @@ import java.util.function.Function;
 final class JdbcStore implements LockStore {
 
   private final Connector connector;
-  private final Sessions sessions;
+  private final SessionManager sessionManager;
   private final JdbcDoctor doctor;
 
   JdbcStore(Connector connector) {
     this.connector = connector;
-    sessions = new Sessions(connector);
-    doctor = new JdbcDoctor(connector, sessions.changes(), sessions.listener());
+    sessionManager = new SessionManager(connector);
+    doctor = new JdbcDoctor(connector, sessionManager.changeWorker(), sessionManager.listener());
   }
 
   @Override
@@ -50,12 +50,12 @@ final class JdbcStore implements LockStore {
 
   @Override
   public String address() {
-    return connector.displayed().address();
+    return connector.displayOptions().address();
   }
 
   @Override
   public String description() {
-    return connector.displayed().description();
+    return connector.displayOptions().description();
   }
 
   @Override
@@ -70,7 +70,7 @@ final class JdbcStore implements LockStore {
 
   @Override
   public boolean notifiesHolders() {
-    return sessions.listener().mayListen();
+    return sessionManager.listener().mayListen();
   }
 
   @Override
@@ -80,7 +80,7 @@ final class JdbcStore implements LockStore {
 
   @Override
   public CompletionStage<Void> connect() {
-    return sessions.connect().thenCompose(connected -> doctor.refreshWarningsIfDue());
+    return sessionManager.connect().thenCompose(connected -> doctor.refreshWarningsIfDue());
   }
 
   @Override
@@ -90,13 +90,13 @@ final class JdbcStore implements LockStore {
 
   @Override
   public CompletionStage<List<StoreFinding>> diagnose(Duration ttl) {
-    return doctor.diagnose(sessions.connect(), ttl);
+    return doctor.diagnose(sessionManager.connect(), ttl);
   }
 
   @Override
   public CompletionStage<StoreSession> openSession(
       int shard, Duration ttl, SessionListener listener) {
-    return sessions.open(ttl, listener);
+    return sessionManager.open(ttl, listener);
   }
 
   @Override
@@ -115,24 +115,26 @@ final class JdbcStore implements LockStore {
   }
 
   private <T> CompletionStage<T> read(ResourceId resource, Function<Draft, T> view) {
-    return sessions.committer().submit(new Change<>(RowKey.of(resource), null, Mode.INSPECT, view));
+    return sessionManager
+        .committer()
+        .submit(new Change<>(RowKey.of(resource), null, Mode.READ_ONLY, view));
   }
 
   @Override
   public CompletionStage<ListPage> list(NamePattern pattern, String cursor) {
-    return sessions.changes().submit(tables -> Lister.list(tables, pattern, cursor));
+    return sessionManager.changeWorker().submit(tables -> Lister.list(tables, pattern, cursor));
   }
 
   @Override
   public CompletionStage<RevokeAnswer> revoke(
       ResourceId resource, long sequence, OptionalLong token, boolean force) {
     RevocationValue revocation =
-        new RevocationValue(resource, token, force, sessions.party("", ""));
-    return Revoker.revoke(sessions.committer(), sequence, revocation);
+        new RevocationValue(resource, token, force, sessionManager.party("", ""));
+    return Revoker.revoke(sessionManager.committer(), sequence, revocation);
   }
 
   @Override
   public CompletionStage<Void> close() {
-    return sessions.close();
+    return sessionManager.close();
   }
 }

@@ -106,7 +106,10 @@ class ConcurrentWritersTest {
         database.isPostgres()
             ? "pg_locks WHERE NOT granted"
             : "information_schema.processlist WHERE info LIKE 'UPDATE%'";
-    return !database.tables().run(t -> t.sql().text("SELECT count(*) FROM " + waiters)).equals("0");
+    return !database
+        .tables()
+        .run(t -> t.sql().queryString("SELECT count(*) FROM " + waiters))
+        .equals("0");
   }
 
   @OnEachDatabase

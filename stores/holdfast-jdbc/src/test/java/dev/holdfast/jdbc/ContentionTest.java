@@ -106,7 +106,7 @@ class ContentionTest {
         () -> {
           assertThat(lease.isHeld()).isTrue();
           String count =
-              database.tables().run(t -> t.sql().text("SELECT count(*) FROM " + waiting));
+              database.tables().run(t -> t.sql().queryString("SELECT count(*) FROM " + waiting));
           assertThat(count).matches("[0-3]");
           return System.nanoTime() - end > 0;
         },

@@ -84,7 +84,7 @@ class JdbcDoctorTest {
       assertThat(diagnose(app).values()).hasSize(9).allMatch(each -> each.status() == OK);
 
       try (Connection blocker = lockRow(server, tables, "FOR KEY SHARE")) {
-        String pid = "pid " + new Sql(blocker).text("SELECT pg_backend_pid() /* s3cret */");
+        String pid = "pid " + new Sql(blocker).queryString("SELECT pg_backend_pid() /* s3cret */");
         Map<String, StoreFinding> found = diagnose(app);
         expect(found, "blockers", WARNING, pid, "user holdfast");
         expect(found, "transactions", UNKNOWN, "hidden");
@@ -99,7 +99,7 @@ class JdbcDoctorTest {
         expect(diagnose(tables.uriThrough(standby.port())), "connection", FAILED, "replica");
 
         execute(tables, "ALTER SYSTEM SET synchronous_standby_names = '*'");
-        tables.run(t -> t.sql().text("SELECT pg_reload_conf()"));
+        tables.run(t -> t.sql().queryString("SELECT pg_reload_conf()"));
         awaitFinding(app, "replication", OK, "synchronous");
         String local = app + "&options=-c%20synchronous_commit%3Dlocal";
         expect(diagnose(local), "replication", WARNING, "asynchronous");
@@ -173,7 +173,8 @@ class JdbcDoctorTest {
       assertThat(client.storeWarnings()).singleElement().asString().contains("trx_commit=2");
     }
     try (Connection blocker = lockRow(server, tables, "LOCK IN SHARE MODE")) {
-      String id = "connection " + new Sql(blocker).text("SELECT CONNECTION_ID() /* s3cret */");
+      String id =
+          "connection " + new Sql(blocker).queryString("SELECT CONNECTION_ID() /* s3cret */");
       // InnoDB caches its list of transactions for 100 ms after each read.
       awaitFinding(tables.uri(), "blockers", WARNING, "lock tables: 1", id);
       expect(diagnose(tables.uri() + "&ttl=5m"), "transactions", OK);
@@ -191,7 +192,7 @@ class JdbcDoctorTest {
     sql.update("DELETE FROM " + table);
     sql.update("INSERT INTO " + table + " VALUES ('x', 1, 1, ''), ('y', 1, 1, '')");
     connection.setAutoCommit(false);
-    sql.text("SELECT fence FROM " + table + " WHERE name = 'x' " + clause);
+    sql.queryString("SELECT fence FROM " + table + " WHERE name = 'x' " + clause);
     return connection;
   }
 

@@ -130,7 +130,7 @@ abstract class JdbcFenceContract {
 
   private int read(Connection source) throws SQLException {
     return Integer.parseInt(
-        new Sql(source).text("SELECT n FROM " + counters + " WHERE id = ?", name));
+        new Sql(source).queryString("SELECT n FROM " + counters + " WHERE id = ?", name));
   }
 
   private void increment(Connection target) throws SQLException {
@@ -338,7 +338,7 @@ abstract class JdbcFenceContract {
 
   private String expiryOf(LockClient client) throws SQLException {
     return new Sql(observer)
-        .text(
+        .queryString(
             "SELECT expires FROM " + tables.names().session() + " WHERE id = ?",
             client.status().sessions().get(0).id().getBytes(UTF_8));
   }
@@ -472,18 +472,18 @@ abstract class JdbcFenceContract {
     List<String> seen = new ArrayList<>();
     try (Lease lease = first.lock(name).acquire(WAIT)) {
       try (JdbcFence fence = JdbcFence.begin(connection, lease)) {
-        seen.add(new Sql(connection).text(query));
+        seen.add(new Sql(connection).queryString(query));
         fence.commit();
       }
       try (JdbcFence unused = JdbcFence.begin(connection, lease, Duration.ofDays(400))) {
-        seen.add(new Sql(connection).text(query));
+        seen.add(new Sql(connection).queryString(query));
       }
       JdbcFence outer = JdbcFence.begin(connection, lease);
       JdbcFence inner = JdbcFence.begin(connection, lease, Duration.ofSeconds(10));
       outer.close();
       inner.close();
     }
-    seen.add(new Sql(connection).text(query));
+    seen.add(new Sql(connection).queryString(query));
     assertThat(seen).containsExactly("30s", "50s", "50s");
   }
 

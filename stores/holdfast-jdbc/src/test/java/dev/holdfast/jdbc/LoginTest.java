@@ -196,7 +196,7 @@ class LoginTest {
           database.isPostgres()
               ? "SELECT count(*) FROM pg_listening_channels()"
               : "SELECT @@innodb_lock_wait_timeout = 1";
-      assertThat(new Sql(connection).text(changed)).isEqualTo("0");
+      assertThat(new Sql(connection).queryString(changed)).isEqualTo("0");
     }
   }
 

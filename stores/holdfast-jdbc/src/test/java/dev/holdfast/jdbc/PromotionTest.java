@@ -135,7 +135,7 @@ class PromotionTest {
     StatementInterceptor network = new StatementInterceptor(address);
     RawSession session = database.session(network.dataSource());
     stopReplication();
-    assertThat(database.connectTo(standby).sql().text("SELECT pg_promote()")).isEqualTo("t");
+    assertThat(database.connectTo(standby).sql().queryString("SELECT pg_promote()")).isEqualTo("t");
     address.setUrl(standby.jdbcUrl());
     database.terminate(network.connectionIds().get(1));
 
@@ -147,7 +147,8 @@ class PromotionTest {
             database
                 .connectTo(standby)
                 .sql()
-                .text("SELECT count(*) FROM " + database.resourceTable() + " WHERE name = 'Ljob'"))
+                .queryString(
+                    "SELECT count(*) FROM " + database.resourceTable() + " WHERE name = 'Ljob'"))
         .isEqualTo("1");
   }
 
@@ -180,23 +181,24 @@ class PromotionTest {
 
   /** The standby keeps what has been committed so far, and receives nothing more. */
   private void stopReplication() throws SQLException {
-    String position = database.direct().sql().text("SELECT pg_current_wal_flush_lsn()");
+    String position = database.direct().sql().queryString("SELECT pg_current_wal_flush_lsn()");
     Sql sql = database.connectTo(standby).sql();
     Waits.await("the standby to catch up")
         .until(
-            () -> sql.text("SELECT pg_last_wal_replay_lsn() >= ?::pg_lsn", position), "t"::equals);
+            () -> sql.queryString("SELECT pg_last_wal_replay_lsn() >= ?::pg_lsn", position),
+            "t"::equals);
     configure(sql, "primary_conninfo = ''");
     Waits.await("the end of replication").until(() -> database.count("pg_stat_replication") == 0);
   }
 
   private static void configure(Sql server, String setting) throws SQLException {
     server.update("ALTER SYSTEM SET " + setting);
-    server.text("SELECT pg_reload_conf()");
+    server.queryString("SELECT pg_reload_conf()");
   }
 
   private void promote() throws SQLException {
     primary.crash();
-    assertThat(database.connectTo(standby).sql().text("SELECT pg_promote()")).isEqualTo("t");
+    assertThat(database.connectTo(standby).sql().queryString("SELECT pg_promote()")).isEqualTo("t");
     database.useServer(standby);
   }
 }

@@ -54,7 +54,7 @@ class ReplicaTest {
     database.tables();
     if (database.isPostgres()) {
       DatabaseServer standby = database.closeLater(database.server().startStandby());
-      database.connectTo(standby).sql().text("SELECT pg_wal_replay_pause()");
+      database.connectTo(standby).sql().queryString("SELECT pg_wal_replay_pause()");
       return standby;
     }
     DatabaseServer replica = database.closeLater(DatabaseServer.start(database.program()));

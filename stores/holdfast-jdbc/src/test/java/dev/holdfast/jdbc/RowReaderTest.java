@@ -26,7 +26,7 @@ class RowReaderTest {
               + " IF nextval(''attempts'') < 3 THEN RAISE serialization_failure; END IF;"
               + " RETURN currval(''attempts''); END'");
 
-      assertThat(sql.text("SELECT pg_temp.third()")).isEqualTo("3");
+      assertThat(sql.queryString("SELECT pg_temp.third()")).isEqualTo("3");
     }
   }
 

@@ -135,7 +135,7 @@ final class StatementInterceptor {
   private Connection intercept(Connection connection) throws SQLException {
     String id =
         Dialect.of(connection) == Dialect.POSTGRESQL ? "pg_backend_pid()" : "CONNECTION_ID()";
-    connectionIds.add(Long.parseLong(new Sql(connection).text("SELECT " + id)));
+    connectionIds.add(Long.parseLong(new Sql(connection).queryString("SELECT " + id)));
     // The server's end of a connection stays open while a statement is on its way.
     AtomicBoolean inFlight = new AtomicBoolean();
     return proxy(

@@ -134,13 +134,13 @@ final class StoreFixture implements AutoCloseable {
   }
 
   long count(String table) throws SQLException {
-    return Long.parseLong(direct().sql().text("SELECT count(*) FROM " + table));
+    return Long.parseLong(direct().sql().queryString("SELECT count(*) FROM " + table));
   }
 
   /** Has the server close a connection, and waits until it has. */
   void terminate(long connectionId) throws SQLException {
     if (isPostgres()) {
-      direct().sql().text("SELECT pg_terminate_backend(" + connectionId + ")");
+      direct().sql().queryString("SELECT pg_terminate_backend(" + connectionId + ")");
     } else {
       update("KILL " + connectionId);
     }

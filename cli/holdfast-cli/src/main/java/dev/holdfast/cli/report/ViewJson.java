@@ -54,13 +54,13 @@ public final class ViewJson {
     return fields;
   }
 
-  private static Map<String, Object> processFields(LockView.Party processFields) {
+  private static Map<String, Object> processFields(LockView.Party party) {
     Map<String, Object> fields = new LinkedHashMap<>();
-    fields.put("client", processFields.client());
-    fields.put("host", processFields.host());
-    fields.put("pid", processFields.pid());
-    fields.put("thread", processFields.thread());
-    fields.put("note", processFields.note());
+    fields.put("client", party.client());
+    fields.put("host", party.host());
+    fields.put("pid", party.pid());
+    fields.put("thread", party.thread());
+    fields.put("note", party.note());
     return fields;
   }
 

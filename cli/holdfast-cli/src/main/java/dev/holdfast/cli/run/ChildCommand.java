@@ -33,12 +33,12 @@ final class ChildCommand {
   }
 
   /** Invokes the callback on a new thread when the command has exited. */
-  void onEnd(Consumer<Integer> exitCode) {
+  void onEnd(Consumer<Integer> onExit) {
     Thread thread =
         new Thread(
             () -> {
               try {
-                exitCode.accept(process.waitFor());
+                onExit.accept(process.waitFor());
               } catch (InterruptedException e) {
                 throw new IllegalStateException("Unexpected interrupt", e);
               }

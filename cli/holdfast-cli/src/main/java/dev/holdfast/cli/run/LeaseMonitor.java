@@ -54,7 +54,7 @@ final class LeaseMonitor {
 
   private enum State {
     SAFE,
-    SUSPECT,
+    SUSPEND_SUSPECTED,
     ENDING
   }
 
@@ -84,7 +84,7 @@ final class LeaseMonitor {
     }
     if (remainingNanos == 0 && lease.lossReason().isEmpty()) {
       if (state == State.SAFE) {
-        state = State.SUSPECT;
+        state = State.SUSPEND_SUSPECTED;
         suspectSinceNanos = nowNanos;
       }
       if (nowNanos - suspectSinceNanos < SUSPEND_CONFIRMATION_TIMEOUT_NANOS) {
@@ -140,7 +140,7 @@ final class LeaseMonitor {
   long nanosUntilNextCheck(long nowNanos) {
     return switch (state) {
       case SAFE -> Math.max(1, remainingNanos(nowNanos) - graceNanos);
-      case SUSPECT -> POLL_NANOS;
+      case SUSPEND_SUSPECTED -> POLL_NANOS;
       case ENDING -> {
         long untilKillNanos = Math.max(1, killNanos - nowNanos);
         yield isRevoked() ? Math.min(untilKillNanos, POLL_NANOS) : untilKillNanos;

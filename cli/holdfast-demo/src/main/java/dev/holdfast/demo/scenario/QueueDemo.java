@@ -82,7 +82,7 @@ final class QueueDemo implements Demo {
     QueueMeasurement holdfast = measurements.get(1);
     boolean passed =
         holdfast.acquisitions() == WAITERS
-            && holdfast.exclusive()
+            && holdfast.mutuallyExclusive()
             && holdfast.commands() < naive.commands();
     QueuePicture picture =
         new QueuePicture(
@@ -90,14 +90,14 @@ final class QueueDemo implements Demo {
     return new DemoResult(passed, picture.lines(), picture.svg());
   }
 
-  private static QueuePicture.Series toSeries(QueueMeasurement variant) {
+  private static QueuePicture.Series toSeries(QueueMeasurement measurement) {
     return new QueuePicture.Series(
-        variant.variant().title(),
-        variant.variant().isNaive(),
-        variant.commandsPerSecond(),
-        variant.handoffMillis(),
-        variant.medianHandoff(),
-        variant.longestHandoff());
+        measurement.variant().title(),
+        measurement.variant().isNaive(),
+        measurement.commandsPerSecond(),
+        measurement.handoffMillis(),
+        measurement.medianHandoff(),
+        measurement.longestHandoff());
   }
 
   private static QueueMeasurement runVariant(
@@ -158,11 +158,11 @@ final class QueueDemo implements Demo {
     List<Double> handoffs = new ArrayList<>();
     long freeSince = releasedMicros;
     int acquisitions = 0;
-    boolean exclusive = true;
+    boolean mutuallyExclusive = true;
     boolean held = false;
     for (Event event : events) {
       if (event.type() == ACQUIRED) {
-        exclusive &= !held;
+        mutuallyExclusive &= !held;
         held = true;
         acquisitions++;
         handoffs.add((event.micros() - freeSince) / 1e3);
@@ -171,7 +171,8 @@ final class QueueDemo implements Demo {
         freeSince = event.micros();
       }
     }
-    return new QueueMeasurement(variant, commands, seconds, handoffs, acquisitions, exclusive);
+    return new QueueMeasurement(
+        variant, commands, seconds, handoffs, acquisitions, mutuallyExclusive);
   }
 
   /** The number of commands executed so far, excluding these queries. */

@@ -11,7 +11,7 @@ import java.util.List;
  * @param seconds the length of that period
  * @param handoffMillis the time from each release to the next acquisition, in order
  * @param acquisitions how many waiters acquired the lock
- * @param exclusive whether no two holds overlapped
+ * @param mutuallyExclusive whether no two holds overlapped
  */
 record QueueMeasurement(
     Variant variant,
@@ -19,7 +19,7 @@ record QueueMeasurement(
     double seconds,
     List<Double> handoffMillis,
     int acquisitions,
-    boolean exclusive) {
+    boolean mutuallyExclusive) {
 
   QueueMeasurement {
     handoffMillis = List.copyOf(handoffMillis);

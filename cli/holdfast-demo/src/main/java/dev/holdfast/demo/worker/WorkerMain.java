@@ -60,12 +60,13 @@ public final class WorkerMain {
         lock.cleanUpAfterRestart();
       } else {
         waitForGo = args.length > 2;
-        round(Long.parseLong(args[1]));
+        incrementUntilWritten(Long.parseLong(args[1]));
       }
     }
   }
 
-  private void round(long workMillis) throws IOException, InterruptedException, SQLException {
+  private void incrementUntilWritten(long workMillis)
+      throws IOException, InterruptedException, SQLException {
     while (!tryIncrement(workMillis)) {
       // The lock was lost or the write was rejected, so acquire it again.
     }

@@ -30,7 +30,7 @@ record InnoDbDoctor(Sql sql, TableNames names) implements DoctorQueries {
 
   @Override
   public List<String> relaxedDurability() throws SQLException {
-    String flush = sql.text("SELECT @@global.innodb_flush_log_at_trx_commit");
+    String flush = sql.queryString("SELECT @@global.innodb_flush_log_at_trx_commit");
     // MariaDB's value 3 syncs more often than 1 does.
     return List.of("1", "3").contains(flush)
         ? List.of()
@@ -39,7 +39,7 @@ record InnoDbDoctor(Sql sql, TableNames names) implements DoctorQueries {
 
   @Override
   public StoreFinding replication(StoreCheck check) throws SQLException {
-    if (sql.text("SELECT @@global.log_bin + 0").equals("0")) {
+    if (sql.queryString("SELECT @@global.log_bin + 0").equals("0")) {
       return check.ok("no replica, because the binary log is off");
     }
     Map<String, String> state = replicationState();
@@ -94,8 +94,8 @@ record InnoDbDoctor(Sql sql, TableNames names) implements DoctorQueries {
 
   private String countMysqlReplicas() throws SQLException {
     // Fails without PROCESS, whereas the process list would just omit other users.
-    sql.text("SELECT COUNT(*) FROM information_schema.innodb_trx");
-    return sql.text(
+    sql.queryString("SELECT COUNT(*) FROM information_schema.innodb_trx");
+    return sql.queryString(
         "SELECT COUNT(*) FROM information_schema.processlist WHERE command LIKE 'Binlog Dump%'");
   }
 

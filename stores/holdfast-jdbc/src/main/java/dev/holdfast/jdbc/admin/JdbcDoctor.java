@@ -98,7 +98,7 @@ public final class JdbcDoctor {
     return previous.handle(
         (done, failure) -> {
           if (failure != null) {
-            findings.add(named("connection").unusable(toPublic(Futures.cause(failure))));
+            findings.add(newCheck("connection").unusable(toPublic(Futures.cause(failure))));
           }
           return List.copyOf(findings);
         });
@@ -110,7 +110,7 @@ public final class JdbcDoctor {
         : DatabaseFailure.toPublic(failure, options, "");
   }
 
-  private StoreCheck named(String name) {
+  private StoreCheck newCheck(String name) {
     return new StoreCheck(name, options.endpoints().size() == 1 ? options.hosts() : "");
   }
 
@@ -126,13 +126,13 @@ public final class JdbcDoctor {
   private StoreFinding run(Tables tables, String name, Check check) throws SQLException {
     DoctorQueries queries = DoctorQueries.of(tables);
     try {
-      return check.run(named(name), queries);
+      return check.run(newCheck(name), queries);
     } catch (SQLException error) {
       if (tables.sql().connection().isClosed()) {
         throw error;
       }
       return unknown(
-          named(name),
+          newCheck(name),
           queries,
           "the server refused the query with SQLState " + error.getSQLState());
     }
@@ -148,12 +148,12 @@ public final class JdbcDoctor {
 
   private StoreFinding version(Tables tables) throws SQLException {
     var database = tables.sql().connection().getMetaData();
-    return named("version")
+    return newCheck("version")
         .ok(database.getDatabaseProductName() + " " + database.getDatabaseProductVersion());
   }
 
   private StoreFinding notifications(Tables tables) {
-    StoreCheck check = named("notifications");
+    StoreCheck check = newCheck("notifications");
     String reason = listener.pollingReason();
     if (reason.isEmpty()) {
       return check.ok("a test message arrived");
@@ -170,8 +170,8 @@ public final class JdbcDoctor {
 
   private CompletionStage<StoreFinding> latency(Duration ttl) {
     return Probes.latency(
-        named("latency").server(),
-        () -> submit(tables -> tables.sql().text("SELECT 1")),
+        newCheck("latency").server(),
+        () -> submit(tables -> tables.sql().queryString("SELECT 1")),
         context.time(),
         ttl,
         options.timeout());
@@ -240,27 +240,27 @@ public final class JdbcDoctor {
 
   /** Reports the locks that are in two samples, since a user may not see a transaction's age. */
   private CompletionStage<List<StoreFinding>> blockers() {
-    List<String> first = new ArrayList<>();
+    List<String> firstSample = new ArrayList<>();
     return submit(
             "blockers",
             (check, queries) -> {
-              first.addAll(queries.sampleLocks());
+              firstSample.addAll(queries.sampleLocks());
               return blockers(check, queries, List.of());
             })
         .thenCompose(
-            none -> {
-              if (first.isEmpty()) {
-                return CompletableFuture.completedFuture(none);
+            noBlockers -> {
+              if (firstSample.isEmpty()) {
+                return CompletableFuture.completedFuture(noBlockers);
               }
               CompletableFuture<Void> waited = new CompletableFuture<>();
               context.scheduler().schedule(() -> waited.complete(null), BLOCKING_TIME.toNanos());
-              Check second =
+              Check secondSample =
                   (check, queries) ->
                       blockers(
                           check,
                           queries,
-                          queries.sampleLocks().stream().filter(first::contains).toList());
-              return waited.thenCompose(done -> submit("blockers", second));
+                          queries.sampleLocks().stream().filter(firstSample::contains).toList());
+              return waited.thenCompose(done -> submit("blockers", secondSample));
             });
   }
 

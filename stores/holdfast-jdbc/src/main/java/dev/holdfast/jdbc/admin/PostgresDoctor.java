@@ -49,13 +49,13 @@ record PostgresDoctor(Sql sql, TableNames names) implements DoctorQueries {
 
   @Override
   public StoreFinding replication(StoreCheck check) throws SQLException {
-    String synchronous = sql.text("SHOW synchronous_standby_names");
-    if (!synchronous.isEmpty() && !sql.text("SHOW synchronous_commit").equals("local")) {
+    String synchronous = sql.queryString("SHOW synchronous_standby_names");
+    if (!synchronous.isEmpty() && !sql.queryString("SHOW synchronous_commit").equals("local")) {
       return check.ok("synchronous; a failover keeps locks if it promotes one of " + synchronous);
     }
     // A sender that is connected to a database does logical replication.
     String standbys =
-        sql.text(
+        sql.queryString(
             "SELECT count(*) FROM pg_stat_replication JOIN pg_stat_activity USING (pid)"
                 + " WHERE datid IS NULL");
     return standbys.equals("0")
@@ -85,7 +85,8 @@ record PostgresDoctor(Sql sql, TableNames names) implements DoctorQueries {
 
   @Override
   public boolean hidesTransactions() throws SQLException {
-    return !sql.text("SELECT count(*)" + OPEN_TRANSACTIONS + " AND state IS NULL").equals("0");
+    return !sql.queryString("SELECT count(*)" + OPEN_TRANSACTIONS + " AND state IS NULL")
+        .equals("0");
   }
 
   /** Row locks are not listed, but their transaction also holds a lock on the table. */
@@ -105,7 +106,7 @@ record PostgresDoctor(Sql sql, TableNames names) implements DoctorQueries {
 
   @Override
   public String describeBlockers(List<String> locks) throws SQLException {
-    return sql.text(
+    return sql.queryString(
         ("SELECT 'the lock tables have locks of ' || coalesce(string_agg(" + BACKEND + ", '; '),")
             + """
              'a transaction that has just ended')
@@ -121,7 +122,7 @@ record PostgresDoctor(Sql sql, TableNames names) implements DoctorQueries {
   @Override
   public long freeConnections() throws SQLException {
     return Long.parseLong(
-        sql.text(
+        sql.queryString(
             """
             WITH clients AS (SELECT datname, usename FROM pg_stat_activity
               WHERE datid IS NOT NULL AND usesysid IS NOT NULL)

@@ -24,7 +24,7 @@ public final class Revoker {
         new Change<>(
             RowKey.of(revocation.resource()),
             null,
-            Mode.TIMED,
+            Mode.NEEDS_SERVER_TIME,
             draft -> LockRules.removeMinimumHold(draft, sequence));
     return committer
         .submit(findHolder)
@@ -39,7 +39,7 @@ public final class Revoker {
                   new Change<>(
                       RowKey.revocationsOf(holder.session()),
                       holder.session(),
-                      Mode.TIMED,
+                      Mode.NEEDS_SERVER_TIME,
                       draft -> RevocationRules.add(draft, holder, revocation)));
             });
   }

@@ -67,7 +67,7 @@ public final class Sweeper {
         1 + committer.takeCreatedRowCount() * SCANNED_PER_CREATED_ROW / RowReader.PAGE_SIZE;
     var unusedStart =
         committer
-            .submit(new Change<>(RowKey.SWEEP, null, Mode.INSPECT, SweepCursor::get))
+            .submit(new Change<>(RowKey.SWEEP, null, Mode.READ_ONLY, SweepCursor::get))
             .whenComplete(
                 (stored, failure) -> {
                   cursor = stored == null ? START : stored;
@@ -103,7 +103,8 @@ public final class Sweeper {
     byte[] last = cursor;
     var unused =
         committer.submit(
-            new Change<>(RowKey.SWEEP, null, Mode.TIMED, draft -> SweepCursor.set(draft, last)));
+            new Change<>(
+                RowKey.SWEEP, null, Mode.NEEDS_SERVER_TIME, draft -> SweepCursor.set(draft, last)));
     dueNanos = time.nanos() + INTERVAL_NANOS;
     running.set(false);
   }

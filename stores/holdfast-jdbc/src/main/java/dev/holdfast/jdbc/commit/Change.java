@@ -18,15 +18,15 @@ public record Change<T>(RowKey key, @Nullable String session, Mode mode, Functio
   /** What a rule needs. */
   public enum Mode {
     /** Never writes, and sees expired sessions as dead. */
-    INSPECT,
+    READ_ONLY,
     /** Needs a reading of the server's clock that was taken after the call began. */
-    TIMED,
+    NEEDS_SERVER_TIME,
     /** May be applied to the cached row, which the write then confirms. */
-    UNTIMED
+    MAY_USE_CACHE
   }
 
   /** Removes a row's ended entries, and grants what they have freed. */
   public static Change<Boolean> cleanup(RowKey key) {
-    return new Change<>(key, null, Mode.TIMED, Cleanup::apply);
+    return new Change<>(key, null, Mode.NEEDS_SERVER_TIME, Cleanup::apply);
   }
 }

@@ -1,7 +1,7 @@
 package dev.holdfast.jdbc.commit;
 
-import dev.holdfast.jdbc.connection.Database;
 import dev.holdfast.jdbc.connection.DatabaseFailure;
+import dev.holdfast.jdbc.connection.ReconnectingConnection;
 import dev.holdfast.jdbc.connection.Worker;
 import dev.holdfast.jdbc.state.RowKey;
 import dev.holdfast.jdbc.table.Tables;
@@ -27,7 +27,7 @@ import java.util.function.BooleanSupplier;
 public final class Committer {
 
   private final Worker worker;
-  private final Database database;
+  private final ReconnectingConnection connection;
   private final String clientId;
   private final TimeSource time;
   private final Duration timeout;
@@ -56,7 +56,7 @@ public final class Committer {
       Duration timeout,
       BooleanSupplier listening) {
     this.worker = worker;
-    this.database = worker.database();
+    this.connection = worker.connection();
     this.clientId = clientId;
     this.time = time;
     this.timeout = timeout;
@@ -80,7 +80,7 @@ public final class Committer {
   }
 
   private TrackedRow newRow(RowKey key) {
-    return new TrackedRow(key, new OwnRequests(sessions), database.generation(), time.nanos());
+    return new TrackedRow(key, new OwnRequests(sessions), connection.generation(), time.nanos());
   }
 
   /** Reads a row soon, if this client has requests in it. */
@@ -91,7 +91,7 @@ public final class Committer {
             queuedRefreshes.remove(key);
             TrackedRow row = schedule.find(key);
             if (row != null) {
-              row.own.resetWaiterReports();
+              row.ownRequests.resetWaiterReports();
               markOutdated(row);
             }
           });
@@ -102,7 +102,7 @@ public final class Committer {
   public void refreshAll(String serverIdentity) {
     worker.execute(
         () -> {
-          database.revalidate(serverIdentity, timeout);
+          connection.revalidate(serverIdentity, timeout);
           schedule.activeRows().forEach(this::markOutdated);
         });
   }
@@ -123,7 +123,7 @@ public final class Committer {
         () -> {
           sessions.remove(session.id());
           for (TrackedRow row : schedule.activeRows()) {
-            row.own.removeSession(session);
+            row.ownRequests.removeSession(session);
             if (row.isIdle()) {
               schedule.reschedule(row, false, time.nanos());
             }
@@ -148,7 +148,7 @@ public final class Committer {
       try {
         due.forEach(this::failExpiredCalls);
         due.stream().filter(row -> row.inDoubt).forEach(this::addCleanup);
-        createdRows.addAndGet(database.call(timeout, tables -> newCommit(tables).run(due)));
+        createdRows.addAndGet(connection.call(timeout, tables -> newCommit(tables).run(due)));
         due.stream().filter(TrackedRow::needsCleanup).forEach(this::addCleanup);
       } catch (RuntimeException | Error failure) {
         due.forEach(row -> row.failCalls(failure));
@@ -161,7 +161,7 @@ public final class Committer {
 
   private GroupCommit newCommit(Tables tables) {
     return new GroupCommit(
-        tables, clientId, database.generation(), sessions, clock, time, listening.getAsBoolean());
+        tables, clientId, connection.generation(), sessions, clock, time, listening.getAsBoolean());
   }
 
   /** Fails the calls that were queued during a connection failure, or have run out of time. */
@@ -169,7 +169,7 @@ public final class Committer {
     long nowNanos = time.nanos();
     row.calls.removeIf(
         call -> {
-          DatabaseFailure failure = database.failureSince(call.earlierFailure);
+          DatabaseFailure failure = connection.failureSince(call.earlierFailure);
           if (failure == null && call.hasBeenRetriedFor(timeout, nowNanos)) {
             failure =
                 DatabaseFailure.unavailable(

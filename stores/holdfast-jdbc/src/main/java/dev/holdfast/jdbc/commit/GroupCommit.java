@@ -47,7 +47,7 @@ final class GroupCommit {
   /** Rows whose writes send more bytes get a statement each, which bounds a statement's size. */
   private static final int GROUPED_WRITE_SIZE_MAX = 4096;
 
-  private static final int GUESSED_SESSIONS_MAX = 256;
+  private static final int PREFETCHED_SESSIONS_MAX = 256;
 
   // A turn covers the backoff, the reservation and the next attempt.
   private static final long TURN_MICROS_MIN = MILLISECONDS.toMicros(25);
@@ -56,10 +56,10 @@ final class GroupCommit {
   /**
    * A draft that needs a write.
    *
-   * @param unreadSession the session that was assumed to be alive; null if the row was read
+   * @param unverifiedSession the session that was assumed to be alive; null if the row was read
    */
   private record Attempt(
-      TrackedRow tracked, Draft draft, RowWrite write, @Nullable String unreadSession) {}
+      TrackedRow tracked, Draft draft, RowWrite write, @Nullable String unverifiedSession) {}
 
   private final Tables tables;
   private final String clientId;
@@ -70,7 +70,7 @@ final class GroupCommit {
   private final boolean listening;
   private final List<Attempt> attempts = new ArrayList<>();
   private final Map<RowKey, Set<String>> sessionsToNotify = new HashMap<>();
-  private long earliestNow = Long.MAX_VALUE;
+  private long earliestClockReading = Long.MAX_VALUE;
 
   GroupCommit(
       Tables tables,
@@ -137,7 +137,8 @@ final class GroupCommit {
     String id = session.id();
     if (!row.calls.stream()
             .allMatch(
-                call -> call.change.mode() == Mode.UNTIMED && id.equals(call.change.session()))
+                call ->
+                    call.change.mode() == Mode.MAY_USE_CACHE && id.equals(call.change.session()))
         || !row.row.entries().stream()
             .allMatch(e -> e.session().equals(id) && e.deadline() == 0 && e.holdUntil() == 0)) {
       return false;
@@ -157,14 +158,14 @@ final class GroupCommit {
             .read(
                 rows.stream().map(row -> row.key).toList(),
                 rows.stream().map(row -> cached(row).version()).toList(),
-                likelySessions(rows));
+                sessionsToPrefetch(rows));
     long now = snapshot.clock();
     clock.onReading(now, generation);
     Map<String, Long> expiries = snapshot.sessionExpiries();
     endAbsentSessions(expiries);
     List<TrackedRow> withCalls = new ArrayList<>();
     for (TrackedRow row : rows) {
-      if (adopt(row, snapshot) && !row.calls.isEmpty()) {
+      if (updateFromSnapshot(row, snapshot) && !row.calls.isEmpty()) {
         withCalls.add(row);
       }
     }
@@ -173,12 +174,12 @@ final class GroupCommit {
     Map<String, Long> unexpired = new HashMap<>(expiries);
     unexpired.replaceAll((session, expiry) -> expiry <= now ? 0 : expiry);
     for (TrackedRow row : withCalls) {
-      boolean mayWrite = row.hasWriter();
+      boolean mayWrite = row.hasCallThatMayWrite();
       Draft draft = applyCalls(row, now, mayWrite ? expiries : unexpired);
       if (mayWrite && (draft.hasChanged() || row.inDoubt)) {
         addAttempt(row, draft, now, null);
       } else {
-        row.own.onAnswered(draft);
+        row.ownRequests.onAnswered(draft);
         finish(row, draft);
       }
     }
@@ -190,14 +191,14 @@ final class GroupCommit {
   }
 
   /** The local and calling sessions, and some that the rows named when they were last seen. */
-  private Set<String> likelySessions(List<TrackedRow> rows) {
+  private Set<String> sessionsToPrefetch(List<TrackedRow> rows) {
     Set<String> ids = new HashSet<>(sessions.keySet());
     for (TrackedRow row : rows) {
       for (PendingCall<?> call : row.calls) {
         Optional.ofNullable(call.change.session()).ifPresent(ids::add);
       }
       for (Entry entry : row.calls.isEmpty() ? List.<Entry>of() : row.row.entries()) {
-        if (ids.size() < GUESSED_SESSIONS_MAX) {
+        if (ids.size() < PREFETCHED_SESSIONS_MAX) {
           ids.add(entry.session());
         }
       }
@@ -215,7 +216,7 @@ final class GroupCommit {
   }
 
   /** Updates a tracked row from a read; returns false if its format is unknown. */
-  private boolean adopt(TrackedRow row, Snapshot snapshot) {
+  private boolean updateFromSnapshot(TrackedRow row, Snapshot snapshot) {
     try {
       onCommitted(row, snapshot.row(row.key, cached(row)), snapshot.clock());
       return true;
@@ -233,7 +234,7 @@ final class GroupCommit {
             .map(Map.Entry::getKey)
             .limit(RowReader.PAGE_SIZE)
             .toList();
-    if (!expired.isEmpty() && rows.stream().anyMatch(TrackedRow::hasWriter)) {
+    if (!expired.isEmpty() && rows.stream().anyMatch(TrackedRow::hasCallThatMayWrite)) {
       tables.sessions().reap(expired);
       expiries.putAll(tables.reader().read(List.of(), List.of(), expired).sessionExpiries());
       endAbsentSessions(expiries);
@@ -243,8 +244,8 @@ final class GroupCommit {
   private Draft applyCalls(TrackedRow row, long now, Map<String, Long> expiries) {
     Draft draft = new Draft(row.row, now, expiries, clock.highestVersion());
     draft.assumeReleased(row.possiblyReleased);
-    if (row.hasWriter() && row.own.needsRepair(row.row)) {
-      row.own.repair(row.row, draft);
+    if (row.hasCallThatMayWrite() && row.ownRequests.needsRepair(row.row)) {
+      row.ownRequests.repair(row.row, draft);
     }
     long nowNanos = time.nanos();
     row.calls.forEach(call -> call.attempt(draft, nowNanos));
@@ -252,7 +253,8 @@ final class GroupCommit {
   }
 
   /** Prepares a write, unless it is another client's turn. */
-  private void addAttempt(TrackedRow row, Draft draft, long now, @Nullable String unreadSession) {
+  private void addAttempt(
+      TrackedRow row, Draft draft, long now, @Nullable String unverifiedSession) {
     List<String> turns = WriteTurns.queue(row.row, now);
     if (!turns.isEmpty() && !turns.get(0).equals(clientId)) {
       row.outdated = true;
@@ -260,8 +262,8 @@ final class GroupCommit {
       return;
     }
     WriteTurns.endTurn(draft, clientId);
-    attempts.add(new Attempt(row, draft, new RowWrite(row.row, draft.toRow()), unreadSession));
-    earliestNow = Math.min(earliestNow, now);
+    attempts.add(new Attempt(row, draft, new RowWrite(row.row, draft.toRow()), unverifiedSession));
+    earliestClockReading = Math.min(earliestClockReading, now);
   }
 
   /** Puts rows that may have to wait last, so that they do not delay the others. */
@@ -269,7 +271,7 @@ final class GroupCommit {
     boolean reportsEachRow = tables.writer().reportsEachRow();
     List<Attempt> updates = new ArrayList<>();
     List<Attempt> inserts = reportsEachRow ? updates : new ArrayList<>();
-    List<List<Attempt>> singles = new ArrayList<>();
+    List<List<Attempt>> statements = new ArrayList<>();
     attempts.sort(Comparator.comparing(attempt -> attempt.tracked.key));
     for (Attempt attempt : attempts) {
       Row before = attempt.write.before();
@@ -278,24 +280,26 @@ final class GroupCommit {
       if (attempt.tracked.blocked
           || attempt.write.size() > GROUPED_WRITE_SIZE_MAX
           || (contended && !reportsEachRow)) {
-        singles.add(List.of(attempt));
+        statements.add(List.of(attempt));
       } else {
         (before.exists() ? updates : inserts).add(attempt);
       }
     }
-    singles.addAll(0, reportsEachRow ? List.of(updates) : List.of(updates, inserts));
-    singles.removeIf(List::isEmpty);
-    return singles;
+    statements.addAll(0, reportsEachRow ? List.of(updates) : List.of(updates, inserts));
+    statements.removeIf(List::isEmpty);
+    return statements;
   }
 
   private void write(List<Attempt> statement) throws SQLException {
-    String unreadSession = null;
+    String unverifiedSession = null;
     boolean blocked = statement.get(0).tracked.blocked;
     for (Attempt attempt : statement) {
-      unreadSession = attempt.unreadSession == null ? unreadSession : attempt.unreadSession;
-      attempt.tracked.own.beforeWrite(attempt.draft, attempt.write.after());
+      unverifiedSession =
+          attempt.unverifiedSession == null ? unverifiedSession : attempt.unverifiedSession;
+      attempt.tracked.ownRequests.beforeWrite(attempt.draft, attempt.write.after());
     }
-    Condition condition = new Condition(earliestNow + WRITE_LIMIT_MICROS, unreadSession, blocked);
+    Condition condition =
+        new Condition(earliestClockReading + WRITE_LIMIT_MICROS, unverifiedSession, blocked);
     List<Outcome> outcomes;
     try {
       outcomes = tables.writer().write(statement.stream().map(Attempt::write).toList(), condition);
@@ -326,7 +330,7 @@ final class GroupCommit {
     switch (outcome) {
       case WRITTEN -> {
         row.inDoubt = false;
-        row.own.onAnswered(attempt.draft);
+        row.ownRequests.onAnswered(attempt.draft);
         onCommitted(row, attempt.write.after(), attempt.write.after().version());
         finish(row, attempt.draft);
       }
@@ -356,11 +360,12 @@ final class GroupCommit {
       row.changedNanos = time.nanos();
     }
     clock.onVersion(committed.version());
-    row.own.onCommitted(previous, committed, row.inDoubt, now, listening);
+    row.ownRequests.onCommitted(previous, committed, row.inDoubt, now, listening);
   }
 
   private void finish(TrackedRow row, Draft draft) {
-    Set<String> others = new HashSet<>(row.hasWriter() ? draft.sessionsToNotify() : Set.of());
+    Set<String> others =
+        new HashSet<>(row.hasCallThatMayWrite() ? draft.sessionsToNotify() : Set.of());
     if (row.key.isResource()) {
       // Local sessions have had their events. Revocations are delivered only after a read.
       others.removeAll(sessions.keySet());

@@ -33,7 +33,7 @@ final class OwnRequests {
   /** The sequence of a request whose answer the engine has not received. */
   private static final long UNANSWERED = -1;
 
-  private static final class Own {
+  private static final class TrackedRequest {
     final LocalSession session;
 
     /** The sequence that the engine knows; 0 if the request waits. */
@@ -50,7 +50,7 @@ final class OwnRequests {
     /** The fewest units that the grant was seen to have. */
     int units = Request.ALL;
 
-    Own(LocalSession session) {
+    TrackedRequest(LocalSession session) {
       this.session = session;
     }
 
@@ -67,7 +67,7 @@ final class OwnRequests {
     }
   }
 
-  private final Map<RequestId, Own> requests = new LinkedHashMap<>(2);
+  private final Map<RequestId, TrackedRequest> requests = new LinkedHashMap<>(2);
   private final Map<String, LocalSession> sessions;
 
   /** The argument is the committer's live map of open sessions. */
@@ -95,23 +95,27 @@ final class OwnRequests {
 
   /** Whether the row has orphans, or units whose release a failover has lost. */
   boolean needsRepair(Row row) {
-    return !orphansIn(row).isEmpty() || row.entries().stream().anyMatch(this::hasRegainedUnits);
+    return !orphansIn(row).isEmpty()
+        || row.entries().stream().anyMatch(this::hasLostPartialRelease);
   }
 
   /** Applies the releases that are missing from the row to its draft. */
   void repair(Row row, Draft draft) {
     orphansIn(row).forEach(draft::endLease);
     for (Entry entry : row.entries()) {
-      if (hasRegainedUnits(entry)) {
+      if (hasLostPartialRelease(entry)) {
         LockRules.shrink(draft, entry.id(), Objects.requireNonNull(requests.get(entry.id())).units);
       }
     }
     Cleanup.apply(draft);
   }
 
-  private boolean hasRegainedUnits(Entry entry) {
-    Own own = requests.get(entry.id());
-    return own != null && own.matches(entry) && entry.granted() && entry.units() > own.units;
+  private boolean hasLostPartialRelease(Entry entry) {
+    TrackedRequest request = requests.get(entry.id());
+    return request != null
+        && request.matches(entry)
+        && entry.granted()
+        && entry.units() > request.units;
   }
 
   private List<Entry> orphansIn(Row row) {
@@ -125,17 +129,17 @@ final class OwnRequests {
   void beforeWrite(Draft draft, Row next) {
     for (Entry entry : next.entries()) {
       LocalSession session = sessions.get(entry.session());
-      Own own = requests.get(entry.id());
+      TrackedRequest request = requests.get(entry.id());
       if (session != null
           && draft.reportedSequences().containsKey(entry.id())
-          && (own == null || !own.session.equals(session))) {
-        requests.put(entry.id(), new Own(session));
+          && (request == null || !request.session.equals(session))) {
+        requests.put(entry.id(), new TrackedRequest(session));
       }
     }
     for (RequestId id : draft.releasedRequests()) {
-      Own own = requests.get(id);
-      if (own != null) {
-        own.releasing = true;
+      TrackedRequest request = requests.get(id);
+      if (request != null) {
+        request.releasing = true;
       }
     }
   }
@@ -146,22 +150,22 @@ final class OwnRequests {
         .reportedSequences()
         .forEach(
             (id, sequence) -> {
-              Own own = requests.get(id);
-              if (own != null) {
-                own.units = own.sequence == sequence ? own.units : Request.ALL;
-                own.sequence = sequence;
-                own.releasing = draft.releasedRequests().contains(id);
+              TrackedRequest request = requests.get(id);
+              if (request != null) {
+                request.units = request.sequence == sequence ? request.units : Request.ALL;
+                request.sequence = sequence;
+                request.releasing = draft.releasedRequests().contains(id);
               }
             });
   }
 
   /** Lets the next committed row report its waiters to the holders again. */
   void resetWaiterReports() {
-    requests.values().forEach(own -> own.waitersReported = false);
+    requests.values().forEach(request -> request.waitersReported = false);
   }
 
   void removeSession(LocalSession session) {
-    requests.values().removeIf(own -> own.session.equals(session));
+    requests.values().removeIf(request -> request.session.equals(session));
   }
 
   /**
@@ -178,23 +182,25 @@ final class OwnRequests {
     Set<RequestId> absent = new LinkedHashSet<>(requests.keySet());
     Map<String, Boolean> othersWaitBySession = new HashMap<>();
     boolean minimumHoldStarted = !releasedIds(previous).containsAll(releasedIds(row));
-    Set<String> askedToRepeat = new HashSet<>();
+    Set<String> sessionsPromptedToResend = new HashSet<>();
     for (Entry entry : row.entries()) {
-      Own own = requests.get(entry.id());
-      if (own == null || !own.matches(entry)) {
+      TrackedRequest request = requests.get(entry.id());
+      if (request == null || !request.matches(entry)) {
         continue;
       }
       absent.remove(entry.id());
-      own.deadline = entry.deadline();
-      own.units = entry.granted() ? Math.min(own.units, entry.units()) : own.units;
+      request.deadline = entry.deadline();
+      request.units = entry.granted() ? Math.min(request.units, entry.units()) : request.units;
       if (row.key().isLatch()) {
-        reportLatchEnd(own, entry);
-      } else if (own.awaitsEvents() && entry.granted()) {
+        reportLatchEnd(request, entry);
+      } else if (request.awaitsEvents() && entry.granted()) {
         boolean othersWait =
             othersWaitBySession.computeIfAbsent(entry.session(), row::hasWaiterOtherThan);
-        reportGrant(own, entry, row.key(), othersWait, listening);
-      } else if (own.awaitsEvents() && minimumHoldStarted && askedToRepeat.add(entry.session())) {
-        own.session.events().onRefused(entry.id());
+        reportGrant(request, entry, row.key(), othersWait, listening);
+      } else if (request.awaitsEvents()
+          && minimumHoldStarted
+          && sessionsPromptedToResend.add(entry.session())) {
+        request.session.events().onRefused(entry.id());
       }
     }
     absent.forEach(id -> onAbsent(id, inDoubt, now));
@@ -207,38 +213,38 @@ final class OwnRequests {
         .collect(Collectors.toSet());
   }
 
-  private void reportLatchEnd(Own own, Entry entry) {
+  private void reportLatchEnd(TrackedRequest request, Entry entry) {
     LatchRules.endOf(entry)
         .ifPresent(
             end -> {
               requests.remove(entry.id());
-              own.session.events().onLatchEnded(entry.id(), LatchRules.roundOf(entry), end);
+              request.session.events().onLatchEnded(entry.id(), LatchRules.roundOf(entry), end);
             });
   }
 
   private static void reportGrant(
-      Own own, Entry entry, RowKey key, boolean othersWait, boolean listening) {
-    if (own.sequence == 0) {
-      own.sequence = entry.sequence();
+      TrackedRequest request, Entry entry, RowKey key, boolean othersWait, boolean listening) {
+    if (request.sequence == 0) {
+      request.sequence = entry.sequence();
       Grant grant = new Grant(entry.sequence(), othersWait || !listening);
-      own.session.events().onGrant(entry.id(), key.resource(), grant);
-    } else if (key.isLock() && othersWait && !own.waitersReported) {
-      own.session.events().onOthersWait(entry.id());
+      request.session.events().onGrant(entry.id(), key.resource(), grant);
+    } else if (key.isLock() && othersWait && !request.waitersReported) {
+      request.session.events().onOthersWait(entry.id());
     }
-    own.waitersReported = othersWait;
+    request.waitersReported = othersWait;
   }
 
   private void onAbsent(RequestId id, boolean inDoubt, long now) {
-    Own own = Objects.requireNonNull(requests.get(id));
-    boolean expected = !own.awaitsEvents();
-    if (expected && inDoubt) {
+    TrackedRequest request = Objects.requireNonNull(requests.get(id));
+    boolean absenceExpected = !request.awaitsEvents();
+    if (absenceExpected && inDoubt) {
       return;
     }
     requests.remove(id);
-    if (!expected && own.sequence == 0) {
-      own.session.events().onRefused(id);
-    } else if (!expected && (own.deadline == 0 || own.deadline > now)) {
-      own.session.events().onMissing(Set.of(id));
+    if (!absenceExpected && request.sequence == 0) {
+      request.session.events().onRefused(id);
+    } else if (!absenceExpected && (request.deadline == 0 || request.deadline > now)) {
+      request.session.events().onMissing(Set.of(id));
     }
   }
 }

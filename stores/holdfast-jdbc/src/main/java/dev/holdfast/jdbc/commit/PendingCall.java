@@ -26,7 +26,7 @@ final class PendingCall<T> {
   PendingCall(Change<T> change, Worker worker) {
     this.change = change;
     this.worker = worker;
-    this.earlierFailure = worker.database().lastFailure();
+    this.earlierFailure = worker.connection().lastFailure();
   }
 
   CompletableFuture<T> result() {

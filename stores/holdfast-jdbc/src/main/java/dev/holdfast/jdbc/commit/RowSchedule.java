@@ -50,7 +50,7 @@ final class RowSchedule {
   private final Map<RowKey, TrackedRow> active = new HashMap<>();
   private final Map<RowKey, TrackedRow> idle = new LinkedHashMap<>();
   private final Set<TrackedRow> ready = new LinkedHashSet<>();
-  private final NavigableSet<TrackedRow> timed = new TreeSet<>(RowSchedule::byDueTime);
+  private final NavigableSet<TrackedRow> scheduled = new TreeSet<>(RowSchedule::byDueTime);
 
   private static int byDueTime(TrackedRow a, TrackedRow b) {
     return a.dueNanos == b.dueNanos ? a.key.compareTo(b.key) : Long.signum(a.dueNanos - b.dueNanos);
@@ -61,9 +61,9 @@ final class RowSchedule {
     return active.get(key);
   }
 
-  TrackedRow track(RowKey key, Supplier<TrackedRow> untracked) {
+  TrackedRow track(RowKey key, Supplier<TrackedRow> newRow) {
     return active.computeIfAbsent(
-        key, same -> Objects.requireNonNullElseGet(idle.remove(key), untracked));
+        key, same -> Objects.requireNonNullElseGet(idle.remove(key), newRow));
   }
 
   /** Returns a copy of the rows that are in use. */
@@ -78,15 +78,15 @@ final class RowSchedule {
   /** Includes a row in the next cycle, unless it is backing off. */
   void makeReady(TrackedRow row) {
     if (row.conflicts == 0) {
-      timed.remove(row);
+      scheduled.remove(row);
       ready.add(row);
     }
   }
 
   /** Removes and returns the rows of the next cycle, sorted by key to avoid deadlocks. */
   List<TrackedRow> takeDue(long nowNanos) {
-    while (!timed.isEmpty() && timed.first().dueNanos - nowNanos <= 0) {
-      ready.add(timed.pollFirst());
+    while (!scheduled.isEmpty() && scheduled.first().dueNanos - nowNanos <= 0) {
+      ready.add(scheduled.pollFirst());
     }
     List<TrackedRow> due = new ArrayList<>();
     for (Iterator<TrackedRow> rows = ready.iterator();
@@ -102,15 +102,15 @@ final class RowSchedule {
     if (!ready.isEmpty()) {
       return 0;
     }
-    return timed.isEmpty() ? Long.MAX_VALUE : timed.first().dueNanos - nowNanos;
+    return scheduled.isEmpty() ? Long.MAX_VALUE : scheduled.first().dueNanos - nowNanos;
   }
 
   /** Decides when a row is next due, or stops tracking it. */
   void reschedule(TrackedRow row, boolean listening, long nowNanos) {
-    timed.remove(row);
+    scheduled.remove(row);
     ready.remove(row);
     if (row.isIdle()) {
-      retire(row);
+      deactivate(row);
     } else if (!row.calls.isEmpty()) {
       // A starving row waits for its turn, and must not miss it.
       long backoff = backoff(row);
@@ -118,7 +118,7 @@ final class RowSchedule {
     } else if (row.inDoubt || row.outdated) {
       schedulePoll(row, listening || row.inDoubt ? FALLBACK_POLL_NANOS : POLL_NANOS_MAX, nowNanos);
     } else {
-      int position = row.own.firstWaitingPosition(row.row);
+      int position = row.ownRequests.firstWaitingPosition(row.row);
       if (position > 0) {
         schedulePoll(row, pollInterval(row, position, listening, nowNanos), nowNanos);
       }
@@ -126,7 +126,7 @@ final class RowSchedule {
   }
 
   /** A row with entries is not kept, because their sessions will change it. */
-  private void retire(TrackedRow row) {
+  private void deactivate(TrackedRow row) {
     active.remove(row.key);
     if (row.row.entries().isEmpty() && row.row.state().length <= IDLE_ROW_BYTES_MAX) {
       idle.put(row.key, row);
@@ -150,7 +150,7 @@ final class RowSchedule {
 
   /** The head of an active queue is polled often, and a long or quiet queue rarely. */
   private long pollInterval(TrackedRow row, int position, boolean listening, long nowNanos) {
-    long scale = 1L + timed.size() / POLLED_ROWS_PER_INTERVAL;
+    long scale = 1L + scheduled.size() / POLLED_ROWS_PER_INTERVAL;
     if (listening) {
       return scale * FALLBACK_POLL_NANOS;
     }
@@ -165,6 +165,6 @@ final class RowSchedule {
 
   private void schedule(TrackedRow row, long dueNanos) {
     row.dueNanos = dueNanos;
-    timed.add(row);
+    scheduled.add(row);
   }
 }

@@ -1,6 +1,6 @@
 package dev.holdfast.jdbc.commit;
 
-import dev.holdfast.jdbc.connection.Database;
+import dev.holdfast.jdbc.connection.ReconnectingConnection;
 import dev.holdfast.jdbc.state.Row;
 import dev.holdfast.jdbc.state.RowKey;
 import dev.holdfast.spi.RequestId;
@@ -19,7 +19,7 @@ final class TrackedRow {
   private static final Duration STARVING_TIME = Duration.ofMillis(50);
 
   final RowKey key;
-  final OwnRequests own;
+  final OwnRequests ownRequests;
 
   /** In order of submission. */
   final List<PendingCall<?>> calls = new ArrayList<>();
@@ -30,7 +30,10 @@ final class TrackedRow {
   /** The last committed version that was seen. A row is assumed to be absent until it is read. */
   Row row;
 
-  /** The connection's {@linkplain Database#generation generation} in which the row was seen. */
+  /**
+   * The connection's {@linkplain ReconnectingConnection#generation generation} in which the row was
+   * seen.
+   */
   int generation;
 
   /** Whether another client is known to have changed the row since. */
@@ -53,9 +56,9 @@ final class TrackedRow {
   /** When to read or retry next. Changed only while the row is not in the schedule. */
   long dueNanos;
 
-  TrackedRow(RowKey key, OwnRequests own, int generation, long nowNanos) {
+  TrackedRow(RowKey key, OwnRequests ownRequests, int generation, long nowNanos) {
     this.key = key;
-    this.own = own;
+    this.ownRequests = ownRequests;
     this.generation = generation;
     row = Row.absent(key);
     changedNanos = nowNanos;
@@ -63,12 +66,12 @@ final class TrackedRow {
 
   /** Whether the row can be forgotten. */
   boolean isIdle() {
-    return calls.isEmpty() && own.isEmpty() && !inDoubt;
+    return calls.isEmpty() && ownRequests.isEmpty() && !inDoubt;
   }
 
   /** Whether the row is known to lack a release of this client. */
   boolean needsCleanup() {
-    return !outdated && !inDoubt && own.needsRepair(row);
+    return !outdated && !inDoubt && ownRequests.needsRepair(row);
   }
 
   /** Whether the calls have lost to other clients for so long that they need a turn. */
@@ -80,8 +83,8 @@ final class TrackedRow {
   }
 
   /** Whether any call may write. */
-  boolean hasWriter() {
-    return calls.stream().anyMatch(call -> call.change.mode() != Change.Mode.INSPECT);
+  boolean hasCallThatMayWrite() {
+    return calls.stream().anyMatch(call -> call.change.mode() != Change.Mode.READ_ONLY);
   }
 
   void failCalls(Throwable failure) {

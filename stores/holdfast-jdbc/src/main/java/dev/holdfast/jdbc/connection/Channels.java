@@ -55,7 +55,7 @@ public final class Channels {
     if (tables.dialect() == Dialect.POSTGRESQL && !channels.isEmpty()) {
       tables
           .sql()
-          .text(
+          .queryString(
               "SELECT count(pg_notify(encode(c, 'escape'), encode(k, 'hex')))"
                   + " FROM unnest(?::bytea[], ?::bytea[]) AS message (c, k)",
               channels.toArray(byte[][]::new),

@@ -41,13 +41,13 @@ public final class Connector {
   private volatile boolean verified;
 
   /** Written by connecting threads. */
-  private volatile JdbcOptions displayed;
+  private volatile JdbcOptions displayOptions;
 
   public Connector(ConnectionSource source, JdbcOptions options, StoreContext context) {
     this.source = source;
     this.options = options;
     this.context = context;
-    displayed = options;
+    displayOptions = options;
   }
 
   public JdbcOptions options() {
@@ -55,17 +55,17 @@ public final class Connector {
   }
 
   /** Names the database in messages. A {@code DataSource} is named once it has connected. */
-  public JdbcOptions displayed() {
-    return displayed;
+  public JdbcOptions displayOptions() {
+    return displayOptions;
   }
 
   /** Keeps only the URL's hosts and database. */
-  private void displayUrlOf(Connection connection) throws SQLException {
+  private void setDisplayAddressFrom(Connection connection) throws SQLException {
     try {
       String url = Objects.requireNonNullElse(connection.getMetaData().getURL(), "");
       StoreAddress address = StoreAddress.parse(url);
       if (!address.hosts().isEmpty()) {
-        displayed =
+        displayOptions =
             new JdbcOptions(
                 new StoreAddress(
                     address.scheme(),
@@ -113,8 +113,8 @@ public final class Connector {
     boolean usable = false;
     try {
       Tables tables = configure(connection);
-      if (displayed.usesDataSource()) {
-        displayUrlOf(connection);
+      if (displayOptions.usesDataSource()) {
+        setDisplayAddressFrom(connection);
       }
       Schema schema = new Schema(tables);
       schema.verifyPrimary();
@@ -152,7 +152,7 @@ public final class Connector {
     } else {
       // A backend that waits for a table lock outlives its connection, so each timeout would leak
       // one.
-      sql.text(
+      sql.queryString(
           "SELECT set_config('lock_timeout', ?, false)", options.timeout().toMillis() / 2 + "ms");
     }
     return new Tables(sql, dialect, options.names());

@@ -94,7 +94,7 @@ public final class NotificationListener {
         unsupported = true;
         firstOutcome.complete(null);
       } else if (!connector.options().listen()) {
-        poll("listen=false");
+        fallBackToPolling("listen=false");
       } else {
         pollingReason = "the notification connection is not open yet";
         connector.startThread("listen", () -> run(receiver));
@@ -116,7 +116,7 @@ public final class NotificationListener {
       } catch (SQLException | RuntimeException error) {
         failures = isListening() ? 1 : failures + 1;
         SQLException cause = error instanceof SQLException sql ? sql : new SQLException(error);
-        poll("the notification connection " + connector.failure(cause).getMessage());
+        fallBackToPolling("the notification connection " + connector.failure(cause).getMessage());
         if (failures == FAILURES_BEFORE_WARNING) {
           warn();
         }
@@ -135,11 +135,11 @@ public final class NotificationListener {
     connection.setAutoCommit(true);
     if (!PostgresDriver.isUsedBy(connection)) {
       unsupported = true;
-      poll("the JDBC driver is not PostgreSQL's own");
+      fallBackToPolling("the JDBC driver is not PostgreSQL's own");
     } else if (connector.options().listenAddress().isEmpty()
         && PostgresDriver.isBehindPooler(new Sql(connection))) {
       unsupported = true;
-      poll(
+      fallBackToPolling(
           "a pooler such as PgBouncer is in between; set listenUrl to a direct address, or listen=false");
     } else {
       return true;
@@ -174,7 +174,7 @@ public final class NotificationListener {
     }
   }
 
-  private void poll(String reason) {
+  private void fallBackToPolling(String reason) {
     pollingReason = reason;
     firstOutcome.complete(null);
   }
@@ -184,7 +184,7 @@ public final class NotificationListener {
       LOGGER.log(
           Level.WARNING,
           "Waiters poll {0}, because {1}",
-          connector.displayed().address(),
+          connector.displayOptions().address(),
           pollingReason);
     }
   }

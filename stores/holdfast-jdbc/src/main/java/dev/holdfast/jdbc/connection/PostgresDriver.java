@@ -25,7 +25,7 @@ final class PostgresDriver {
   /** A pooler such as PgBouncer announces a process id of its own when a client connects. */
   static boolean isBehindPooler(Sql sql) throws SQLException {
     int announced = sql.connection().unwrap(PGConnection.class).getBackendPID();
-    return !sql.text("SELECT pg_backend_pid()").equals(Integer.toString(announced));
+    return !sql.queryString("SELECT pg_backend_pid()").equals(Integer.toString(announced));
   }
 
   /** A pooler may send each statement to another server connection, which lacks its name. */

@@ -32,7 +32,7 @@ public final class Worker {
   private static final Logger LOGGER = System.getLogger(Worker.class.getName());
 
   private final Connector connector;
-  private final Database database;
+  private final ReconnectingConnection connection;
   private final BlockingQueue<Runnable> tasks = new LinkedBlockingQueue<>();
   private final CompletableFuture<Void> stopped = new CompletableFuture<>();
 
@@ -45,15 +45,15 @@ public final class Worker {
   /** Creates a worker, which queues tasks until it is started. */
   public Worker(Connector connector) {
     this.connector = connector;
-    this.database = new Database(connector);
+    this.connection = new ReconnectingConnection(connector);
   }
 
   public void start(String purpose, Cycle cycle) {
     connector.startThread(purpose, () -> loop(cycle));
   }
 
-  public Database database() {
-    return database;
+  public ReconnectingConnection connection() {
+    return connection;
   }
 
   /** Queues a task; returns false if the worker is closed. */
@@ -67,21 +67,21 @@ public final class Worker {
   }
 
   /**
-   * Queues statements, which must be {@linkplain Database#call safe to repeat}. The future
-   * completes on the worker's thread, or at once if it is closed.
+   * Queues statements, which must be {@linkplain ReconnectingConnection#call safe to repeat}. The
+   * future completes on the worker's thread, or at once if it is closed.
    */
   public <T> CompletableFuture<T> submit(Duration timeout, SqlFunction<Tables, T> statements) {
     CompletableFuture<T> result = new CompletableFuture<>();
-    DatabaseFailure earlierFailure = database.lastFailure();
+    DatabaseFailure earlierFailure = connection.lastFailure();
     Runnable task =
         () -> {
-          DatabaseFailure failure = database.failureSince(earlierFailure);
+          DatabaseFailure failure = connection.failureSince(earlierFailure);
           if (failure != null) {
             fail(result, failure, "");
             return;
           }
           try {
-            result.complete(database.call(timeout, statements));
+            result.complete(connection.call(timeout, statements));
           } catch (RuntimeException | Error thrown) {
             fail(result, thrown, "");
           }
@@ -94,7 +94,7 @@ public final class Worker {
 
   /** Fails a call about the named resource with a public exception. */
   public void fail(CompletableFuture<?> call, Throwable failure, String name) {
-    call.completeExceptionally(DatabaseFailure.toPublic(failure, connector.displayed(), name));
+    call.completeExceptionally(DatabaseFailure.toPublic(failure, connector.displayOptions(), name));
   }
 
   public static DatabaseFailure closedFailure() {
@@ -126,7 +126,7 @@ public final class Worker {
         waitNanos = connector.options().timeout().toNanos();
       }
     }
-    database.close();
+    connection.close();
     stopped.complete(null);
   }
 

@@ -39,7 +39,7 @@ public final class FenceSettings {
               .formatted("idle_in_transaction_session_timeout", Math.max(1, idle.toMillis())));
       return OptionalLong.empty();
     }
-    long previous = Long.parseLong(new Sql(connection).text("SELECT @@wait_timeout"));
+    long previous = Long.parseLong(new Sql(connection).queryString("SELECT @@wait_timeout"));
     if (previous <= seconds(idle)) {
       return OptionalLong.empty();
     }

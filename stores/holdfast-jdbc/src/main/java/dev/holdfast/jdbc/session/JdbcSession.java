@@ -47,14 +47,14 @@ public final class JdbcSession implements StoreSession {
   /** The most locks that closing releases one by one. The rest end with the session. */
   private static final int RELEASES_AT_CLOSE_MAX = 1024;
 
-  private final Sessions client;
+  private final SessionManager manager;
   private final LocalSession local;
   private final Renewer renewer;
   private final ConfirmedCountdowns countdowns = new ConfirmedCountdowns();
   private final Set<CompletableFuture<?>> pendingCalls = ConcurrentHashMap.newKeySet();
 
-  JdbcSession(Sessions client, LocalSession local, Renewer renewer) {
-    this.client = client;
+  JdbcSession(SessionManager manager, LocalSession local, Renewer renewer) {
+    this.manager = manager;
     this.local = local;
     this.renewer = renewer;
   }
@@ -71,7 +71,7 @@ public final class JdbcSession implements StoreSession {
 
   /** The tables that hold this session and its requests. */
   public TableNames tableNames() {
-    return client.options().names();
+    return manager.options().names();
   }
 
   @Override
@@ -81,18 +81,18 @@ public final class JdbcSession implements StoreSession {
 
   @Override
   public Optional<HoldfastException> unavailable(String name) {
-    return Optional.ofNullable(client.changes().database().outage())
-        .map(failure -> DatabaseFailure.toPublic(failure, client.displayed(), name));
+    return Optional.ofNullable(manager.changeWorker().connection().outage())
+        .map(failure -> DatabaseFailure.toPublic(failure, manager.displayOptions(), name));
   }
 
   @Override
   public CompletionStage<RequestAnswer> request(Request request) {
-    Party party = client.party(request.thread(), request.note());
+    Party party = manager.party(request.thread(), request.note());
     return ifAlive(
         request.resource(),
-        request.leaseTime().isPresent() ? Mode.TIMED : Mode.UNTIMED,
+        request.leaseTime().isPresent() ? Mode.NEEDS_SERVER_TIME : Mode.MAY_USE_CACHE,
         new RequestAnswer.Gone(),
-        draft -> LockRules.request(draft, id(), party, request, client.isListening()));
+        draft -> LockRules.request(draft, id(), party, request, manager.isListening()));
   }
 
   @Override
@@ -100,7 +100,7 @@ public final class JdbcSession implements StoreSession {
     renewer.onReleaseStarted(id);
     return this.<ReleaseAnswer>submit(
             RowKey.of(resource),
-            Mode.UNTIMED,
+            Mode.MAY_USE_CACHE,
             draft ->
                 resource.kind() == ResourceKind.LATCH
                     ? LatchRules.unsubscribe(draft, id(), id)
@@ -114,7 +114,7 @@ public final class JdbcSession implements StoreSession {
     CompletableFuture<LatchAnswer> answer =
         ifAlive(
             request.latch(),
-            Mode.TIMED,
+            Mode.NEEDS_SERVER_TIME,
             new LatchAnswer.Gone(),
             draft -> LatchRules.execute(draft, id(), request, confirmed));
     if (!(request instanceof LatchRequest.CountDown)) {
@@ -134,7 +134,7 @@ public final class JdbcSession implements StoreSession {
       ResourceId resource, RequestId id, Duration leaseTime) {
     return ifAlive(
         resource,
-        Mode.TIMED,
+        Mode.NEEDS_SERVER_TIME,
         SettleAnswer.NOT_HOLDING,
         draft -> LockRules.startLeaseTime(draft, id, leaseTime));
   }
@@ -144,7 +144,7 @@ public final class JdbcSession implements StoreSession {
       ResourceId resource, RequestId id, Duration minimum) {
     return ifAlive(
         resource,
-        Mode.TIMED,
+        Mode.NEEDS_SERVER_TIME,
         HoldAnswer.NOT_HOLDING,
         draft -> LockRules.holdAtLeast(draft, id, minimum));
   }
@@ -153,7 +153,7 @@ public final class JdbcSession implements StoreSession {
   public CompletionStage<ShrinkAnswer> shrink(ResourceId resource, RequestId id, int units) {
     return ifAlive(
         resource,
-        Mode.UNTIMED,
+        Mode.MAY_USE_CACHE,
         ShrinkAnswer.NOT_HOLDING,
         draft -> LockRules.shrink(draft, id, units));
   }
@@ -161,10 +161,10 @@ public final class JdbcSession implements StoreSession {
   @Override
   public CompletionStage<PermitsAnswer> changePermits(PermitsChange change) {
     // The change ages while it waits in the committer's queue.
-    long submittedNanos = client.time().nanos();
+    long submittedNanos = manager.time().nanos();
     return ifAlive(
         change.semaphore(),
-        Mode.TIMED,
+        Mode.NEEDS_SERVER_TIME,
         new PermitsAnswer(PermitsAnswer.Outcome.GONE, 0),
         draft ->
             PermitRules.change(
@@ -172,13 +172,15 @@ public final class JdbcSession implements StoreSession {
                 change.age().isZero()
                     ? change
                     : change.again(
-                        change.age().plusNanos(client.time().nanos() - submittedNanos))));
+                        change.age().plusNanos(manager.time().nanos() - submittedNanos))));
   }
 
   @Override
   public CompletionStage<Void> acknowledge(RequestId id) {
     return submit(
-            RowKey.revocationsOf(id()), Mode.TIMED, draft -> RevocationRules.acknowledge(draft, id))
+            RowKey.revocationsOf(id()),
+            Mode.NEEDS_SERVER_TIME,
+            draft -> RevocationRules.acknowledge(draft, id))
         .thenAccept(existed -> {});
   }
 
@@ -188,7 +190,7 @@ public final class JdbcSession implements StoreSession {
     local.events().close();
     return Futures.forEach(pendingCalls, call -> call)
         .exceptionally(failure -> null)
-        .thenCompose(done -> client.delete(local));
+        .thenCompose(done -> manager.delete(local));
   }
 
   @Override
@@ -209,7 +211,7 @@ public final class JdbcSession implements StoreSession {
 
   @SuppressWarnings("CollectionUndefinedEquality") // The set compares futures by identity.
   private <T> CompletableFuture<T> submit(RowKey key, Mode mode, Function<Draft, T> rule) {
-    CompletableFuture<T> call = client.committer().submit(new Change<>(key, id(), mode, rule));
+    CompletableFuture<T> call = manager.committer().submit(new Change<>(key, id(), mode, rule));
     pendingCalls.add(call);
     return call.whenComplete((answer, failure) -> pendingCalls.remove(call));
   }

@@ -23,7 +23,7 @@ final class Reconciler {
 
   private static final long RETRY_NANOS = SECONDS.toNanos(1);
 
-  private final Sessions client;
+  private final SessionManager manager;
   private final Scheduler scheduler;
   private final LocalSession session;
   private final BooleanSupplier superseded;
@@ -34,8 +34,11 @@ final class Reconciler {
    * @param superseded whether a later scan has started
    */
   Reconciler(
-      Sessions client, Scheduler scheduler, LocalSession session, BooleanSupplier superseded) {
-    this.client = client;
+      SessionManager manager,
+      Scheduler scheduler,
+      LocalSession session,
+      BooleanSupplier superseded) {
+    this.manager = manager;
     this.scheduler = scheduler;
     this.session = session;
     this.superseded = superseded;
@@ -47,8 +50,8 @@ final class Reconciler {
       return;
     }
     var unused =
-        client
-            .changes()
+        manager
+            .changeWorker()
             .submit(tables -> tables.reader().scan(afterName, "session=" + session.id()))
             .thenCompose(page -> cleanUp(page).thenApply(done -> page))
             .whenComplete(
@@ -70,7 +73,7 @@ final class Reconciler {
     return Futures.forEach(
         keys,
         key ->
-            client
+            manager
                 .committer()
                 .submit(Change.cleanup(key))
                 .exceptionallyCompose(

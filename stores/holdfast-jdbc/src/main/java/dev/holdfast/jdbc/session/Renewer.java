@@ -39,7 +39,7 @@ final class Renewer {
     FAILED
   }
 
-  private final Sessions client;
+  private final SessionManager manager;
   private final LocalSession session;
   private final Duration timeout;
   private final AtomicInteger attemptsInProgress = new AtomicInteger();
@@ -54,13 +54,14 @@ final class Renewer {
   private int generation;
 
   /** Called on the renewal thread. */
-  Renewer(Sessions client, LocalSession session, String server) {
-    this.client = client;
+  Renewer(SessionManager manager, LocalSession session, String server) {
+    this.manager = manager;
     this.session = session;
     this.server = server;
-    generation = client.renewals().database().generation();
+    generation = manager.renewalWorker().connection().generation();
     Duration sixth = session.ttl().dividedBy(6);
-    timeout = sixth.compareTo(client.options().timeout()) < 0 ? sixth : client.options().timeout();
+    timeout =
+        sixth.compareTo(manager.options().timeout()) < 0 ? sixth : manager.options().timeout();
   }
 
   void onReleaseStarted(RequestId id) {
@@ -85,16 +86,16 @@ final class Renewer {
 
   /** An attempt that overlaps another skips the checks, so that slow checks do not add up. */
   CompletionStage<RenewAnswer> renew(List<Known> held) {
-    boolean alone = attemptsInProgress.getAndIncrement() == 0;
-    if (alone) {
+    boolean isOnlyAttempt = attemptsInProgress.getAndIncrement() == 0;
+    if (isOnlyAttempt) {
       forgetFailedReleases(held);
     }
-    return client
-        .renewals()
+    return manager
+        .renewalWorker()
         .submit(timeout, this::extend)
         .thenCompose(
             extended ->
-                extended && alone
+                extended && isOnlyAttempt
                     ? runChecks(held)
                     : CompletableFuture.completedFuture(
                         extended ? RenewAnswer.RENEWED : RenewAnswer.GONE))
@@ -112,14 +113,14 @@ final class Renewer {
 
   /** The renewal counts even if these fail, for example while the resource table is locked. */
   private CompletionStage<RenewAnswer> runChecks(List<Known> held) {
-    return client
-        .renewals()
+    return manager
+        .renewalWorker()
         .submit(
             timeout,
             tables -> {
               detectServerChange(tables);
               verify(tables, held);
-              client.onRenewed();
+              manager.onRenewed();
               checksAreFailing.set(false);
               return RenewAnswer.RENEWED;
             })
@@ -141,13 +142,13 @@ final class Renewer {
   private void verify(Tables tables, List<Known> held) throws SQLException {
     RowKey revocations = RowKey.revocationsOf(session.id());
     Snapshot heads = tables.reader().readHeads(keysOf(held, revocations));
-    List<Known> unseen = missingFrom(heads, held);
-    if (unseen.isEmpty() && rowOrAbsent(heads, revocations).state().length == 0) {
+    List<Known> notInHeads = missingFrom(heads, held);
+    if (notInHeads.isEmpty() && rowOrAbsent(heads, revocations).state().length == 0) {
       return;
     }
-    Snapshot whole = tables.reader().read(keysOf(unseen, revocations), List.of(), List.of());
+    Snapshot whole = tables.reader().read(keysOf(notInHeads, revocations), List.of(), List.of());
     Set<RequestId> missing =
-        missingFrom(whole, unseen).stream().map(Known::id).collect(Collectors.toSet());
+        missingFrom(whole, notInHeads).stream().map(Known::id).collect(Collectors.toSet());
     if (!missing.isEmpty()) {
       session.events().onMissing(missing);
     }
@@ -186,13 +187,13 @@ final class Renewer {
    */
   private void detectServerChange(Tables tables) throws SQLException {
     String current = tables.serverIdentity();
-    int currentGeneration = client.renewals().database().generation();
+    int currentGeneration = manager.renewalWorker().connection().generation();
     boolean otherServer = !current.equals(server);
     if (otherServer || currentGeneration != generation) {
-      client.committer().refreshAll(current);
+      manager.committer().refreshAll(current);
     }
     if (otherServer) {
-      client.reconcile(session);
+      manager.reconcile(session);
     }
     server = current;
     generation = currentGeneration;

@@ -20,7 +20,7 @@ final class RevocationPoller {
 
   private static final long INTERVAL_NANOS = MILLISECONDS.toNanos(500);
 
-  private final Sessions client;
+  private final SessionManager manager;
   private final Scheduler scheduler;
   private final LocalSession session;
   private final AtomicBoolean readQueued = new AtomicBoolean();
@@ -28,8 +28,8 @@ final class RevocationPoller {
   /** The revocations of the last read. Confined to the committer's thread. */
   private Set<Entry> delivered = Set.of();
 
-  RevocationPoller(Sessions client, Scheduler scheduler, LocalSession session) {
-    this.client = client;
+  RevocationPoller(SessionManager manager, Scheduler scheduler, LocalSession session) {
+    this.manager = manager;
     this.scheduler = scheduler;
     this.session = session;
   }
@@ -46,10 +46,10 @@ final class RevocationPoller {
 
   private void tick() {
     if (session.events().hasEnded()) {
-      client.onEnded(session);
+      manager.onEnded(session);
       return;
     }
-    if (!client.isListening() && client.committer().hasRequests()) {
+    if (!manager.isListening() && manager.committer().hasRequests()) {
       read();
     }
     start();
@@ -62,8 +62,8 @@ final class RevocationPoller {
     }
     RowKey key = RowKey.revocationsOf(session.id());
     var unused =
-        client
-            .changes()
+        manager
+            .changeWorker()
             .submit(
                 tables -> {
                   readQueued.set(false);

@@ -137,7 +137,7 @@ public final class Draft {
   }
 
   /** Returns the time at which a duration from now ends, rounded up. */
-  long after(Duration duration) {
+  long timeAfter(Duration duration) {
     return now + Math.min(DURATION_MICROS_MAX, MICROSECONDS.convert(duration)) + 1;
   }
 
@@ -154,10 +154,10 @@ public final class Draft {
   /** How long a lease lasts if its session is not renewed. */
   Duration leaseRemaining(Entry entry) {
     long end = entry.released() ? 0 : expiryOf(entry.session());
-    return until(entry.deadline() == 0 ? end : Math.min(end, entry.deadline()));
+    return timeUntil(entry.deadline() == 0 ? end : Math.min(end, entry.deadline()));
   }
 
-  Duration until(long time) {
+  Duration timeUntil(long time) {
     return Duration.of(Math.max(0, time - now), ChronoUnit.MICROS);
   }
 
@@ -180,7 +180,7 @@ public final class Draft {
    * @throws RefusedChangeException if the row is full
    */
   void append(Entry entry) {
-    reserve(entry.fields());
+    reserveSpace(entry.fields());
     put(entry);
   }
 
@@ -230,7 +230,7 @@ public final class Draft {
    */
   void recordApplied(RequestId id) {
     Fields line = Fields.NONE.with("done", id.value()).with("at", now);
-    reserve(line);
+    reserveSpace(line);
     history.add(line);
     changed = true;
   }
@@ -255,7 +255,7 @@ public final class Draft {
     changed = true;
   }
 
-  private void reserve(Fields line) {
+  private void reserveSpace(Fields line) {
     if (size + line.text().length() > SIZE_MAX) {
       throw new RefusedChangeException(
           "its row is full (1 MB, about 5,000 holders and waiters); use Redis for such a load");

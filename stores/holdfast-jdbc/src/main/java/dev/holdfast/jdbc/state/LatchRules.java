@@ -140,7 +140,7 @@ public final class LatchRules {
   private static void setCount(Draft draft, long count) {
     draft.setHeader(draft.header().with("count", count));
     if (count == 0) {
-      draft.setHeader(draft.header().with("expires", draft.after(RETENTION)));
+      draft.setHeader(draft.header().with("expires", draft.timeAfter(RETENTION)));
       endRound(draft, LatchEnd.COUNTED_DOWN);
     }
   }

@@ -58,7 +58,9 @@ public final class LockRules {
       draft.append(entry);
       if (fits) {
         entry =
-            grant(draft, entry.with("deadline", request.leaseTime().map(draft::after).orElse(0L)));
+            grant(
+                draft,
+                entry.with("deadline", request.leaseTime().map(draft::timeAfter).orElse(0L)));
       }
     }
     draft.reportedSequences().put(entry.id(), entry.sequence());
@@ -88,7 +90,7 @@ public final class LockRules {
     Duration shortest = null;
     for (Entry holder : holders(draft)) {
       Duration lease = draft.leaseRemaining(holder);
-      Duration hold = draft.until(holder.holdUntil());
+      Duration hold = draft.timeUntil(holder.holdUntil());
       Duration remaining = lease.compareTo(hold) > 0 ? lease : hold;
       shortest = shortest == null || remaining.compareTo(shortest) < 0 ? remaining : shortest;
       if (draft.key().isLock()
@@ -124,7 +126,7 @@ public final class LockRules {
       return SettleAnswer.NOT_HOLDING;
     }
     if (holder.deadline() == 0) {
-      draft.put(holder.with("deadline", draft.after(leaseTime)));
+      draft.put(holder.with("deadline", draft.timeAfter(leaseTime)));
     }
     return SettleAnswer.SETTLED;
   }
@@ -134,7 +136,7 @@ public final class LockRules {
     if (holder == null) {
       return HoldAnswer.NOT_HOLDING;
     }
-    draft.put(holder.with("hold", minimum.isZero() ? 0 : draft.after(minimum)));
+    draft.put(holder.with("hold", minimum.isZero() ? 0 : draft.timeAfter(minimum)));
     return HoldAnswer.STORED;
   }
 

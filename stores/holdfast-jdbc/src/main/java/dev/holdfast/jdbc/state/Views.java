@@ -55,7 +55,7 @@ public final class Views {
             draft.leaseRemaining(entry),
             Token.of(entry.sequence(), 0),
             entry.units());
-    Duration minimumHold = draft.until(entry.holdUntil());
+    Duration minimumHold = draft.timeUntil(entry.holdUntil());
     Instant now = Instant.EPOCH.plus(draft.now(), ChronoUnit.MICROS);
     return minimumHold.isZero()
         ? holder

@@ -59,7 +59,7 @@ final class InnoDbWriter extends RowWriter {
         ("INSERT IGNORE INTO " + names.resource() + " (name, version, fence, state)")
             + " SELECT * FROM (SELECT ? n, ? v, ? f, ? s"
             + " UNION ALL SELECT ?, ?, ?, ?".repeat(writes.size() - 1)
-            + (") w WHERE " + text(condition)),
+            + (") w WHERE " + conditionSql(condition)),
         values,
         parameters(condition));
   }
@@ -72,7 +72,7 @@ final class InnoDbWriter extends RowWriter {
             + (" SET version = " + number + ", fence = " + number)
             + (", state = " + caseByName(writes, dialect.splice("?", "?", "?")))
             + (" WHERE name IN " + Sql.placeholders(keys) + " AND version = " + number)
-            + (" AND " + text(condition)),
+            + (" AND " + conditionSql(condition)),
         byName(writes, write -> List.of(write.after().version())),
         byName(writes, write -> List.of(write.after().fence())),
         byName(writes, write -> List.of(write.headLength(), write.middle(), write.tailStart())),

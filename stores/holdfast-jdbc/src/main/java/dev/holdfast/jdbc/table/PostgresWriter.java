@@ -49,7 +49,9 @@ final class PostgresWriter extends RowWriter {
     return outcomeOf(
         sql.update(
             ("INSERT INTO " + names.resource() + " (name, version, fence, state)")
-                + (" SELECT ?, ?, ?, ? WHERE " + text(condition) + " ON CONFLICT DO NOTHING"),
+                + (" SELECT ?, ?, ?, ? WHERE "
+                    + conditionSql(condition)
+                    + " ON CONFLICT DO NOTHING"),
             write.name(),
             write.after().version(),
             write.after().fence(),
@@ -62,7 +64,7 @@ final class PostgresWriter extends RowWriter {
         sql.query(
             WRITE_MANY.formatted(
                 names.resource(),
-                text(condition),
+                conditionSql(condition),
                 dialect.splice("w.head::int", "w.middle", "w.tail::int")),
             row -> row.getInt(1),
             writes.stream().map(RowWrite::name).toArray(byte[][]::new),

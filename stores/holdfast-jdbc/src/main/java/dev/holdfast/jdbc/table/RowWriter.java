@@ -103,7 +103,7 @@ public abstract sealed class RowWriter permits PostgresWriter, InnoDbWriter {
         sql.update(
             ("UPDATE " + names.resource() + " SET version = ?, fence = ?, state = ")
                 + dialect.splice("?", "?", "?")
-                + (" WHERE name = ? AND version = ? AND " + text(condition)),
+                + (" WHERE name = ? AND version = ? AND " + conditionSql(condition)),
             write.after().version(),
             write.after().fence(),
             write.headLength(),
@@ -118,7 +118,7 @@ public abstract sealed class RowWriter permits PostgresWriter, InnoDbWriter {
     return List.of(updateCount == 1 ? Outcome.WRITTEN : Outcome.CONFLICT);
   }
 
-  final String text(Condition condition) {
+  final String conditionSql(Condition condition) {
     String common = dialect.writeSettings(condition.blocked()) + " AND " + dialect.clock + " < ?";
     return condition.session() == null
         ? common

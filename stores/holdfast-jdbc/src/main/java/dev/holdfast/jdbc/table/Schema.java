@@ -62,7 +62,7 @@ public final class Schema {
 
   private boolean exists(String table) throws SQLException {
     if (tables.dialect() == Dialect.POSTGRESQL) {
-      return sql.text("SELECT (to_regclass(?) IS NOT NULL)::int", table).equals("1");
+      return sql.queryString("SELECT (to_regclass(?) IS NOT NULL)::int", table).equals("1");
     }
     return !mysqlCatalog("engine", "tables", "TRUE", table).isEmpty();
   }
@@ -148,7 +148,7 @@ public final class Schema {
       throws SQLException {
     int dot = table.indexOf('.');
     require(
-        dot >= 0 || sql.text("SELECT DATABASE() IS NULL").equals("0"),
+        dot >= 0 || sql.queryString("SELECT DATABASE() IS NULL").equals("0"),
         "no database is selected; name one after the host, as in /shop");
     return sql.query(
         "SELECT %s FROM information_schema.%s WHERE table_schema = %s AND table_name = ? AND %s"

@@ -71,7 +71,7 @@ public final class Sql {
   }
 
   /** Returns the first column of a query that has exactly one row. */
-  public String text(String text, Object... parameters) throws SQLException {
+  public String queryString(String text, Object... parameters) throws SQLException {
     return query(text, row -> String.valueOf(row.getString(1)), parameters).get(0);
   }
 

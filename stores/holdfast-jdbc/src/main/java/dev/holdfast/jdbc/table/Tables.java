@@ -19,13 +19,13 @@ public record Tables(Sql sql, Dialect dialect, TableNames names) {
 
   /** Throws {@link UnusableDatabaseException} if a replica responds. */
   public void requireWritable() throws SQLException {
-    if (!sql.text("SELECT " + dialect.isReplica).equals("0")) {
+    if (!sql.queryString("SELECT " + dialect.isReplica).equals("0")) {
       throw UnusableDatabaseException.replica();
     }
   }
 
   /** Returns a text that changes when another server process responds. */
   public String serverIdentity() throws SQLException {
-    return sql.text("SELECT " + dialect.serverIdentity);
+    return sql.queryString("SELECT " + dialect.serverIdentity);
   }
 }

@@ -100,7 +100,7 @@ public final class ShardConnection implements ScriptRunner {
   }
 
   /** Returns the session id and epoch that the session's script calls carry on this connection. */
-  public SessionIdentity caller(String session) {
+  public SessionIdentity sessionIdentity(String session) {
     return new SessionIdentity(session, epochText);
   }
 

@@ -46,8 +46,8 @@ public final class LatchOperations {
   private LatchAnswer observeRound(LatchAnswer answer) {
     if (answer instanceof LatchAnswer.Applied applied) {
       sequenceObserver.accept(applied.state().round());
-    } else if (answer instanceof LatchAnswer.Other other) {
-      sequenceObserver.accept(other.state().round());
+    } else if (answer instanceof LatchAnswer.Other roundMismatch) {
+      sequenceObserver.accept(roundMismatch.state().round());
     }
     return answer;
   }

@@ -61,7 +61,7 @@ final class FailoverRecovery {
    * @return the requests that the client holds but the server has lost
    */
   CompletionStage<Set<RequestId>> moveToNewSession(List<String> oldIds, String newId) {
-    SessionIdentity caller = connection.caller(newId);
+    SessionIdentity caller = connection.sessionIdentity(newId);
     return SessionOpener.open(shard, connection, newId, ttl)
         .thenCompose(opened -> events.trackedRequestsInOrder())
         .thenCompose(requests -> moveRequests(caller, oldIds, requests, 0))
@@ -72,7 +72,10 @@ final class FailoverRecovery {
   private CompletionStage<Void> closeOldSessions(List<String> oldIds, String newId) {
     return CompletableFuture.allOf(
         oldIds.stream()
-            .map(id -> SessionScripts.close(connection, shard.keys, connection.caller(id), newId))
+            .map(
+                id ->
+                    SessionScripts.close(
+                        connection, shard.keys, connection.sessionIdentity(id), newId))
             .map(CompletionStage::toCompletableFuture)
             .toArray(CompletableFuture<?>[]::new));
   }

@@ -57,7 +57,7 @@ public final class SessionReattachment {
         .subscribe(connection, attaching.id())
         .thenCompose(
             subscribed ->
-                SessionScripts.renew(connection, shard.keys, attaching.caller(), List.of()))
+                SessionScripts.renew(connection, shard.keys, attaching.identity(), List.of()))
         .whenComplete(
             (reply, failure) -> {
               if (failure != null) {
@@ -159,7 +159,7 @@ public final class SessionReattachment {
     if (!session.state().isEnded()) {
       return;
     }
-    SessionScripts.close(connection, shard.keys, connection.caller(newId), "")
+    SessionScripts.close(connection, shard.keys, connection.sessionIdentity(newId), "")
         .whenComplete(
             (reply, failure) -> {
               if (failure != null) {

@@ -83,7 +83,7 @@ final class RedissonRequest {
                       if (result instanceof RequestAnswer.Granted) {
                         // Applies the lease time. If that fails, the engine's own timer still ends
                         // the lease.
-                        leaseTime.ifPresent(this::settle);
+                        leaseTime.ifPresent(this::startLeaseTime);
                       } else if (!(result instanceof RequestAnswer.Queued)) {
                         cancel();
                         unregister();
@@ -113,12 +113,12 @@ final class RedissonRequest {
           return granted || cancelled || state.events.hasEnded()
               ? completedFuture(true)
               : attempt()
-                  .whenComplete((result, failure) -> report(result))
+                  .whenComplete((result, failure) -> reportRetryResult(result))
                   .thenApply(result -> true);
         });
   }
 
-  private void report(@Nullable RequestAnswer result) {
+  private void reportRetryResult(@Nullable RequestAnswer result) {
     if (cancelled || result instanceof RequestAnswer.Queued) {
       return;
     }
@@ -152,16 +152,17 @@ final class RedissonRequest {
         .onDispatcher(nativeSession.request(request))
         .thenCompose(
             result -> {
-              if (!(result instanceof RequestAnswer.Granted first)) {
+              if (!(result instanceof RequestAnswer.Granted nativeGrant)) {
                 dropHash();
                 return completedFuture(result);
               }
-              if (hash != null && hash.sequence() == first.grant().sequence()) {
+              if (hash != null && hash.sequence() == nativeGrant.grant().sequence()) {
                 return toRequestAnswer(hash, disconnectsAtStart);
               }
               dropHash();
               HashLease newHash =
-                  new HashLease(state, request, first.grant().sequence(), nativeSession.ttl());
+                  new HashLease(
+                      state, request, nativeGrant.grant().sequence(), nativeSession.ttl());
               hash = newHash;
               return acquire(newHash)
                   .thenCompose(done -> toRequestAnswer(newHash, disconnectsAtStart));
@@ -204,7 +205,7 @@ final class RedissonRequest {
     }
     return request.mayWait()
         ? completedFuture(new RequestAnswer.Queued(1, nativeSession.ttl()))
-        : releaseNative().thenApply(toReleaseAnswer -> new RequestAnswer.Refused());
+        : releaseNative().thenApply(released -> new RequestAnswer.Refused());
   }
 
   /**
@@ -299,7 +300,7 @@ final class RedissonRequest {
     state.events.deliverNow(listener -> listener.onMissing(Set.of(request.id())));
   }
 
-  CompletionStage<SettleAnswer> settle(Duration leaseTime) {
+  CompletionStage<SettleAnswer> startLeaseTime(Duration leaseTime) {
     if (hash == null || !granted) {
       return completedFuture(SettleAnswer.NOT_HOLDING);
     }
@@ -327,13 +328,13 @@ final class RedissonRequest {
     return enqueue(
         () -> {
           // A hash that was never granted is left to expire if its release fails.
-          CompletionStage<ExpireReply> first =
+          CompletionStage<ExpireReply> hashRelease =
               granted ? releaseHash() : releaseHash().exceptionally(failure -> ExpireReply.NONE);
-          return first
+          return hashRelease
               .handle((result, failure) -> result == ExpireReply.NOTIFIED)
               .thenCompose(notified -> notified ? yieldToRedisson() : completedFuture(true))
               .thenCompose(ready -> releaseNative())
-              .thenCombine(first, this::toReleaseAnswer);
+              .thenCombine(hashRelease, this::toReleaseAnswer);
         });
   }
 

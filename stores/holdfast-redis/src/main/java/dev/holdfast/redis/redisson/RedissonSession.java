@@ -134,7 +134,7 @@ public final class RedissonSession implements ExclusiveOnlySession {
           RedissonRequest trackedRequest = state.requests.get(id);
           return trackedRequest == null
               ? completedFuture(SettleAnswer.NOT_HOLDING)
-              : trackedRequest.settle(leaseTime);
+              : trackedRequest.startLeaseTime(leaseTime);
         });
   }
 

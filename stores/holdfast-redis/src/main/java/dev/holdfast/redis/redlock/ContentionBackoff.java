@@ -75,7 +75,7 @@ final class ContentionBackoff {
     }
     splitVotes = 0;
     long untilExpiry = remainingNanos + redlock.jittered(EXPIRY_MARGIN_NANOS);
-    return result.published()
+    return result.publishesRelease()
         ? untilExpiry
         : Math.min(untilExpiry, redlock.jittered(pollInterval(remainingNanos)));
   }

@@ -91,7 +91,7 @@ final class CounterScan {
   private CompletionStage<ListPage> inspect(List<String> counters, Optional<String> next) {
     List<CompletableFuture<LockView>> views =
         counters.stream()
-            .filter(key -> !key.startsWith(redlock.holdStateKey("")))
+            .filter(key -> !key.startsWith(redlock.minimumHoldKey("")))
             .map(key -> key.substring(prefix.length()))
             .filter(pattern::matches)
             .map(name -> new QuorumInspect(redlock, name).view())

@@ -68,14 +68,14 @@ record KeyCommands(
         ? PlainLockScripts.extend(
             connection, key, redlock.counterKey(key), value, millis, sequence, restore)
         : PlainLockScripts.extendWithMinimumHold(
-            connection, redlock.target(key, value, sequence), minimumHold(), millis, restore);
+            connection, redlock.leaseTarget(key, value, sequence), minimumHold(), millis, restore);
   }
 
   CompletionStage<ReleaseReply> release(ShardConnection connection) {
     return minimumHoldVersion == 0
         ? PlainLockScripts.release(connection, key, value)
         : PlainLockScripts.releaseWithMinimumHold(
-            connection, redlock.target(key, value, sequence), minimumHold());
+            connection, redlock.leaseTarget(key, value, sequence), minimumHold());
   }
 
   private PlainLockScripts.MinimumHold minimumHold() {

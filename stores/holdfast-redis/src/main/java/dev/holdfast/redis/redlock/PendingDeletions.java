@@ -29,7 +29,7 @@ final class PendingDeletions {
 
   /** Deletes the key on a node if it still has the value that the given round set. */
   CompletionStage<ReleaseReply> delete(
-      RedlockNode node, QuorumAcquire round, RedlockNode.Release release) {
+      RedlockNode node, QuorumAcquire round, RedlockNode.ReleaseCommand release) {
     inFlight++;
     CompletionStage<ReleaseReply> deleted = deleteAfterAcquire(node, round, release);
     deleted.whenComplete((reply, failure) -> serial.run(this::onReply));
@@ -42,7 +42,7 @@ final class PendingDeletions {
    * ahead of those that other threads have queued.
    */
   private CompletionStage<ReleaseReply> deleteAfterAcquire(
-      RedlockNode node, QuorumAcquire round, RedlockNode.Release release) {
+      RedlockNode node, QuorumAcquire round, RedlockNode.ReleaseCommand release) {
     String value = round.value();
     CompletionStage<AcquireReply> acquireInFlight = round.inFlight(node);
     CompletionStage<ReleaseReply> firstDeletion = node.release(release, value);

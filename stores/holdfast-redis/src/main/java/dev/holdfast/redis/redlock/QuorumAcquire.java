@@ -35,10 +35,10 @@ final class QuorumAcquire extends QuorumCall {
      * Other clients hold the lock or are competing for it.
      *
      * @param millisLeft the time until enough of their keys have expired
-     * @param published whether those clients publish their releases
+     * @param publishesRelease whether those clients publish their releases
      * @param split whether no client was seen on a quorum, so that the vote may be split
      */
-    record Contended(long millisLeft, boolean published, boolean split) implements Result {}
+    record Contended(long millisLeft, boolean publishesRelease, boolean split) implements Result {}
 
     /**
      * Too few nodes replied.
@@ -248,9 +248,10 @@ final class QuorumAcquire extends QuorumCall {
             .toList();
     int needed = Math.max(1, redlock.quorum() - votes.grants());
     long waitMillis = expiries.isEmpty() ? 0 : expiries.get(Math.min(needed, expiries.size()) - 1);
-    long published = refusals.stream().filter(PlainLockScripts.Held::publishesRelease).count();
+    long publishingHolders =
+        refusals.stream().filter(PlainLockScripts.Held::publishesRelease).count();
     return new Result.Contended(
-        waitMillis, 2 * published > refusals.size(), !otherHolderHasQuorum());
+        waitMillis, 2 * publishingHolders > refusals.size(), !otherHolderHasQuorum());
   }
 
   private boolean otherHolderHasQuorum() {

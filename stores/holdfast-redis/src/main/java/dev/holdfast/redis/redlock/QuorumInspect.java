@@ -68,7 +68,7 @@ final class QuorumInspect extends QuorumCall {
                 node.connectionWithCapacity(),
                 key,
                 redlock.counterKey(key),
-                redlock.holdStateKey(key))),
+                redlock.minimumHoldKey(key))),
         (found, failure) -> {
           if (failure == null) {
             onReply(Objects.requireNonNull(found));

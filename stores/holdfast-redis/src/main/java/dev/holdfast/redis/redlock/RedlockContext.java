@@ -162,13 +162,13 @@ final class RedlockContext {
    * release. It has the counter prefix twice, which cannot collide with a lock's counter because
    * lock keys may not start with that prefix.
    */
-  String holdStateKey(String key) {
+  String minimumHoldKey(String key) {
     return counterKey(counterKey(key));
   }
 
-  PlainLockScripts.LeaseTarget target(String key, String value, long sequence) {
+  PlainLockScripts.LeaseTarget leaseTarget(String key, String value, long sequence) {
     return new PlainLockScripts.LeaseTarget(
-        key, counterKey(key), holdStateKey(key), value, sequence);
+        key, counterKey(key), minimumHoldKey(key), value, sequence);
   }
 
   // ---- errors ----------------------------------------------------------------------------------

@@ -51,7 +51,7 @@ final class RedlockNode implements ShardReconnector.Listener {
    * A command that deletes a lock's key if it has one lease's value. Idempotent; may be sent by any
    * thread.
    */
-  interface Release {
+  interface ReleaseCommand {
     CompletionStage<ReleaseReply> send(ShardConnection connection);
   }
 
@@ -63,7 +63,7 @@ final class RedlockNode implements ShardReconnector.Listener {
   private final CallLimiter releaseRetries = new CallLimiter(RETRIES_IN_FLIGHT_MAX);
 
   /** Releases to retry after a reconnect, by the key value that may still be set on this node. */
-  private final Map<String, Release> deferredReleases = new ConcurrentHashMap<>();
+  private final Map<String, ReleaseCommand> deferredReleases = new ConcurrentHashMap<>();
 
   /** Releases that await their reply. */
   private final Set<CompletionStage<ReleaseReply>> releasesInFlight = ConcurrentHashMap.newKeySet();
@@ -235,7 +235,7 @@ final class RedlockNode implements ShardReconnector.Listener {
   /**
    * Deletes a lock's key if it has this value. If the node is down, retries after the reconnect.
    */
-  CompletionStage<ReleaseReply> release(Release release, String value) {
+  CompletionStage<ReleaseReply> release(ReleaseCommand release, String value) {
     ShardConnection connection;
     try {
       connection = connection();
@@ -247,7 +247,7 @@ final class RedlockNode implements ShardReconnector.Listener {
   }
 
   private CompletionStage<ReleaseReply> release(
-      ShardConnection connection, Release release, String value) {
+      ShardConnection connection, ReleaseCommand release, String value) {
     CompletionStage<ReleaseReply> released =
         track(release.send(connection))
             .whenComplete(
@@ -272,7 +272,7 @@ final class RedlockNode implements ShardReconnector.Listener {
   }
 
   private void deferRelease(
-      Release release, String value, @Nullable ShardConnection failedConnection) {
+      ReleaseCommand release, String value, @Nullable ShardConnection failedConnection) {
     if (deferredReleases.size() >= DEFERRED_RELEASES_MAX) {
       return;
     }
@@ -288,7 +288,7 @@ final class RedlockNode implements ShardReconnector.Listener {
   }
 
   private CompletionStage<?> retryRelease(String value) {
-    Release release = deferredReleases.remove(value);
+    ReleaseCommand release = deferredReleases.remove(value);
     return release == null ? CompletableFuture.completedFuture(true) : release(release, value);
   }
 

@@ -240,14 +240,14 @@ final class RedlockRequest {
           .leaseTime()
           .ifPresent(time -> validity.setLeaseTime(finishedRound.startNanos(), time));
     }
-    settle();
+    grantOnceExtended();
   }
 
   /**
    * Grants the lease. If a session renewal was sent after the winning round started, the keys are
    * extended first, because that renewal is assumed to have extended every lease.
    */
-  private void settle() {
+  private void grantOnceExtended() {
     if (validity.wasWrittenSince(session.renewalSentNanos()) || validity.coversLeaseTime()) {
       markHeld();
       return;
@@ -260,7 +260,7 @@ final class RedlockRequest {
                 return;
               }
               if (result instanceof QuorumExtend.Result.Extended) {
-                settle();
+                grantOnceExtended();
               } else {
                 keys().releaseInBackground();
                 onContended(GRANT_EXPIRED);
@@ -361,7 +361,7 @@ final class RedlockRequest {
   }
 
   /** Applies the lease time of a request that had to wait, and stores it as the keys' expiry. */
-  CompletableFuture<SettleAnswer> settle(Duration leaseTime) {
+  CompletableFuture<SettleAnswer> startLeaseTime(Duration leaseTime) {
     CompletableFuture<RenewResult> stored = new CompletableFuture<>();
     serial.run(
         () -> {

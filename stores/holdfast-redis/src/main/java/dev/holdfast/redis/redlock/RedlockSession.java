@@ -186,7 +186,7 @@ final class RedlockSession implements ExclusiveOnlySession {
     if (trackedRequest == null || hasEnded()) {
       return CompletableFuture.completedFuture(SettleAnswer.NOT_HOLDING);
     }
-    return trackedRequest.settle(leaseTime);
+    return trackedRequest.startLeaseTime(leaseTime);
   }
 
   @Override

@@ -143,8 +143,7 @@ final class RedlockStore implements LockStore {
     for (RedlockNode node : redlock.nodes()) {
       node.connect()
           .whenComplete(
-              (connectedNodes, failure) ->
-                  serial.run(() -> initialConnect.onAttemptFinished(node, failure)));
+              (done, failure) -> serial.run(() -> initialConnect.onAttemptFinished(node, failure)));
     }
     return connected.copy();
   }
@@ -250,7 +249,7 @@ final class RedlockStore implements LockStore {
   public CompletionStage<RevokeAnswer> revoke(
       ResourceId resource, long sequence, OptionalLong token, boolean force) {
     return resource.kind() == ResourceKind.LOCK
-        ? new HoldRevocation(redlock, resource.name()).run(sequence, force)
+        ? new MinimumHoldRevocation(redlock, resource.name()).run(sequence, force)
         : CompletableFuture.completedFuture(new RevokeAnswer.NotHeld());
   }
 

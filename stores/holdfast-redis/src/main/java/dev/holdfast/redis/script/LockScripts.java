@@ -197,7 +197,7 @@ public final class LockScripts {
   }
 
   /** Starts the lease time of a granted request, which the SPI calls settling the request. */
-  public static CompletionStage<ScriptResult<SettleAnswer>> settle(
+  public static CompletionStage<ScriptResult<SettleAnswer>> startLeaseTime(
       ScriptRunner runner, LockKeys keys, SessionIdentity caller, RequestId id, long millis) {
     var parser = enumParser(SettleAnswer.class);
     return run(runner, caller, Script.SETTLE_LOCK, parser, keys.forHolders(), id.value(), millis);

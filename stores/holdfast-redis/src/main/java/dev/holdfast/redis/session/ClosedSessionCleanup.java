@@ -67,7 +67,7 @@ public final class ClosedSessionCleanup {
     if (!locks.hasNext()) {
       return CompletableFuture.completedFuture(null);
     }
-    SessionIdentity caller = connection.caller(shard.sessionIds.next());
+    SessionIdentity caller = connection.sessionIdentity(shard.sessionIds.next());
     ChunkedRelease chunkedRelease = new ChunkedRelease(shard, connection, caller, deadlineNanos);
     return SessionOpener.open(shard, connection, caller.session(), Duration.ofSeconds(30))
         .thenCompose(opened -> chunkedRelease.releaseInChunks(locks))

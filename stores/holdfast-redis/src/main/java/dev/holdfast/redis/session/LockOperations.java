@@ -47,7 +47,8 @@ final class LockOperations {
         request.resource().name(),
         new RequestAnswer.Gone(),
         current ->
-            LockScripts.request(current.connection(), keys, current.caller(), request, leaseMillis)
+            LockScripts.request(
+                    current.connection(), keys, current.identity(), request, leaseMillis)
                 .thenCompose(
                     result ->
                         result.mustRepeat()
@@ -87,7 +88,7 @@ final class LockOperations {
         resource.name(),
         sessionGone,
         current ->
-            LockScripts.release(current.connection(), keys, current.caller(), id)
+            LockScripts.release(current.connection(), keys, current.identity(), id)
                 .thenCompose(
                     result -> {
                       ReleaseAnswer answer =
@@ -115,13 +116,14 @@ final class LockOperations {
         .thenApply(head -> new ReleaseAnswer(Outcome.GONE, !head.view().holders().isEmpty()));
   }
 
-  CompletionStage<SettleAnswer> settle(ResourceId resource, RequestId id, Duration leaseTime) {
+  CompletionStage<SettleAnswer> startLeaseTime(
+      ResourceId resource, RequestId id, Duration leaseTime) {
     LockKeys keys = shard.keys.lock(resource);
     long millis = LeaseMillis.of(leaseTime);
     return session.runScript(
         resource.name(),
         SettleAnswer.NOT_HOLDING,
-        (runner, caller) -> LockScripts.settle(runner, keys, caller, id, millis));
+        (runner, caller) -> LockScripts.startLeaseTime(runner, keys, caller, id, millis));
   }
 
   CompletionStage<HoldAnswer> holdAtLeast(ResourceId resource, RequestId id, Duration minimumHold) {
@@ -131,7 +133,7 @@ final class LockOperations {
         resource.name(),
         HoldAnswer.NOT_HOLDING,
         current ->
-            LockScripts.holdAtLeast(current.connection(), keys, current.caller(), id, millis)
+            LockScripts.holdAtLeast(current.connection(), keys, current.identity(), id, millis)
                 .thenApply(
                     result ->
                         session.resolve(current, resource.name(), HoldAnswer.NOT_HOLDING, result))

@@ -62,7 +62,7 @@ final class MultiLockAcquire {
           sessionGone,
           state ->
               LockScripts.requestMany(
-                      state.connection(), shard.keys, state.caller(), pending, allOrNone)
+                      state.connection(), shard.keys, state.identity(), pending, allOrNone)
                   .thenCompose(
                       result ->
                           session.resolve(

@@ -46,7 +46,7 @@ final class PermitOperations {
         name,
         sessionGone,
         state ->
-            LockScripts.changePermits(state.connection(), keys, state.caller(), change, ageMillis)
+            LockScripts.changePermits(state.connection(), keys, state.identity(), change, ageMillis)
                 .thenCompose(
                     result ->
                         result.mustRepeat()

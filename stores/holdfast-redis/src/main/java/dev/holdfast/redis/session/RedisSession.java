@@ -147,7 +147,7 @@ public final class RedisSession implements StoreSession, SessionScriptRunner {
   @Override
   public CompletionStage<SettleAnswer> settle(
       ResourceId resource, RequestId id, Duration leaseTime) {
-    return lockOperations.settle(resource, id, leaseTime);
+    return lockOperations.startLeaseTime(resource, id, leaseTime);
   }
 
   @Override
@@ -196,7 +196,7 @@ public final class RedisSession implements StoreSession, SessionScriptRunner {
     return translateFailure(
         before,
         "",
-        SessionScripts.close(connection, shard.keys, before.caller(), "")
+        SessionScripts.close(connection, shard.keys, before.identity(), "")
             .thenApply(result -> resolve(before, "", false, result))
             .thenCompose(closed -> connection.subscriptions().awaitPendingMessages())
             .whenComplete(
@@ -227,7 +227,7 @@ public final class RedisSession implements StoreSession, SessionScriptRunner {
         ifEnded,
         current ->
             script
-                .apply(current.connection(), current.caller())
+                .apply(current.connection(), current.identity())
                 .thenCompose(
                     result ->
                         result.mustRepeat()

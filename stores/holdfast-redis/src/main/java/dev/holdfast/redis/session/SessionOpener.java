@@ -21,7 +21,7 @@ public final class SessionOpener {
     return SessionScripts.open(
             connection,
             shard.keys,
-            connection.caller(id),
+            connection.sessionIdentity(id),
             shard.highestSequence(),
             ttl.toMillis(),
             shard.clientDescription())

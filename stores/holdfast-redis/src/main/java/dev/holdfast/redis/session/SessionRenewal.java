@@ -44,7 +44,7 @@ final class SessionRenewal {
           long sentNanos = shard.storeContext.time().nanos();
           connection.subscriptions().checkMessageChannel();
           CompletableFuture<ScriptResult<Renewed>> reply =
-              SessionScripts.renew(connection, shard.keys, state.caller(), held)
+              SessionScripts.renew(connection, shard.keys, state.identity(), held)
                   .toCompletableFuture();
           failConnectionIfSilent(connection, reply);
           return reply

@@ -51,8 +51,8 @@ public record SessionState(
     ENDED
   }
 
-  public SessionIdentity caller() {
-    return connection.caller(id);
+  public SessionIdentity identity() {
+    return connection.sessionIdentity(id);
   }
 
   /** Returns all session ids that its requests may be stored under. */

@@ -340,7 +340,8 @@ public final class SessionCalls {
   }
 
   /** Creates an ephemeral sequential node; empty if its parent is missing. */
-  public CompletableFuture<Optional<Node>> append(String prefix, String text, long deadlineNanos) {
+  public CompletableFuture<Optional<Node>> createSequential(
+      String prefix, String text, long deadlineNanos) {
     byte[] data = text.getBytes(UTF_8);
     return send(
         prefix,

@@ -90,12 +90,13 @@ public final class LatchWaiters implements Watcher {
                 marker.filter(node -> node.version() == 0).isPresent()
                     ? calls
                         .get(registration.path(), deadlineNanos)
-                        .thenCompose(node -> claim(registration, node, deadlineNanos))
+                        .thenCompose(
+                            node -> createOrTakeOverNode(registration, node, deadlineNanos))
                     : completedFuture(false));
   }
 
   /** Creates the waiter's node or takes it over, unless the watch has already fired. */
-  private CompletableFuture<Boolean> claim(
+  private CompletableFuture<Boolean> createOrTakeOverNode(
       Registration registration, Optional<Node> existing, long deadlineNanos) {
     if (isOwn(existing)) {
       return completedFuture(true);

@@ -46,7 +46,7 @@ final class EnqueueOperation {
   private final QueueHistory history;
   private final ResourceId resource;
   private final RequestId id;
-  private final EntryValue text;
+  private final EntryValue value;
   private final String data;
   private final String parent;
   private final String prefix;
@@ -59,7 +59,7 @@ final class EnqueueOperation {
       QueueHistory history,
       ResourceId resource,
       RequestId id,
-      EntryValue text,
+      EntryValue value,
       boolean needsListing,
       long deadlineNanos) {
     this.calls = calls;
@@ -67,10 +67,10 @@ final class EnqueueOperation {
     this.history = history;
     this.resource = resource;
     this.id = id;
-    this.text = text;
-    this.data = text.format();
+    this.value = value;
+    this.data = value.format();
     this.parent = calls.paths().of(resource);
-    this.prefix = parent + "/" + EntryName.prefix(calls.session(), text.units(), id);
+    this.prefix = parent + "/" + EntryName.prefix(calls.session(), value.units(), id);
     // Curator's layout needs the listing to detect an overflow of the sequence counter.
     this.needsListing = needsListing || calls.paths().curator();
     this.deadlineNanos = deadlineNanos;
@@ -102,15 +102,15 @@ final class EnqueueOperation {
   }
 
   /** Continues with an existing node of the request. */
-  CompletableFuture<Position> adopt(String path) {
+  CompletableFuture<Position> resume(String path) {
     return calls
         .get(path, deadlineNanos)
-        .thenCompose(node -> node.isPresent() ? locate(node.get()) : create());
+        .thenCompose(node -> node.isPresent() ? findPosition(node.get()) : create());
   }
 
-  private CompletableFuture<Position> locate(Node ownNode) {
+  private CompletableFuture<Position> findPosition(Node ownNode) {
     return needsListing
-        ? locate(ownNode, reader().list())
+        ? findPosition(ownNode, reader().list())
         : calls
             .countChildren(parent, deadlineNanos)
             .thenCombine(
@@ -125,7 +125,7 @@ final class EnqueueOperation {
   }
 
   private QueueEntry entry(Node ownNode) {
-    return new QueueEntry(id, ownNode.path(), calls.session(), ownNode.stat().getCzxid(), 0, text);
+    return new QueueEntry(id, ownNode.path(), calls.session(), ownNode.stat().getCzxid(), 0, value);
   }
 
   /**
@@ -145,7 +145,7 @@ final class EnqueueOperation {
                     node, previousNode != null && previousNode.isFollowedBy(node));
               }
               return needsListing
-                  ? locate(node)
+                  ? findPosition(node)
                   : reader()
                       .capacity()
                       .thenApply(queue -> positionWithoutListing(node, children, queue));
@@ -159,7 +159,7 @@ final class EnqueueOperation {
    */
   private CompletableFuture<Position> createWithoutTransaction(OnlyChild previousNode) {
     return calls
-        .append(prefix, data, deadlineNanos)
+        .createSequential(prefix, data, deadlineNanos)
         .thenCompose(
             created -> {
               if (created.isEmpty()) {
@@ -167,7 +167,9 @@ final class EnqueueOperation {
               }
               Node node = created.get();
               checkLimits(node, 1);
-              return previousNode.isFollowedBy(node) ? grantAsOnlyChild(node, true) : locate(node);
+              return previousNode.isFollowedBy(node)
+                  ? grantAsOnlyChild(node, true)
+                  : findPosition(node);
             });
   }
 
@@ -180,15 +182,15 @@ final class EnqueueOperation {
   }
 
   private CompletableFuture<Position> createAndList() {
-    CompletableFuture<Optional<Node>> created = calls.append(prefix, data, deadlineNanos);
+    CompletableFuture<Optional<Node>> created = calls.createSequential(prefix, data, deadlineNanos);
     CompletableFuture<QueueListing> listing = reader().list();
     return created.thenCompose(
         node ->
             node.isPresent()
-                ? locate(node.get(), listing)
+                ? findPosition(node.get(), listing)
                 : calls
                     .multiWithParents(List.of(createOp()), deadlineNanos)
-                    .thenCompose(result -> adopt(createdPath(result))));
+                    .thenCompose(result -> resume(createdPath(result))));
   }
 
   /**
@@ -203,7 +205,7 @@ final class EnqueueOperation {
     Function<WriteResult, CompletableFuture<Position>> position;
     if (needsListing) {
       CompletableFuture<QueueListing> listing = reader().list();
-      position = result -> locate(createdNode(result), listing);
+      position = result -> findPosition(createdNode(result), listing);
     } else {
       CompletableFuture<QueueSnapshot> capacity = reader().capacity();
       position =
@@ -222,7 +224,8 @@ final class EnqueueOperation {
                         Optional.empty(), QueueSnapshot.unread(resource, Optional.empty()))));
   }
 
-  private CompletableFuture<Position> locate(Node ownNode, CompletableFuture<QueueListing> listed) {
+  private CompletableFuture<Position> findPosition(
+      Node ownNode, CompletableFuture<QueueListing> listed) {
     return listed
         .thenCompose(
             listing -> {

@@ -112,9 +112,9 @@ final class QueueWatch {
 
   /** Removes a waiter, and returns whether it was the last one. */
   boolean remove(QueueEntry waiter) {
-    QueueEntry known = waiters.remove(waiter.id());
-    if (known != null) {
-      bySequence.remove(known.sequence());
+    QueueEntry removed = waiters.remove(waiter.id());
+    if (removed != null) {
+      bySequence.remove(removed.sequence());
     }
     if (signal != null && signal.waiter().id().equals(waiter.id())) {
       cancelSignal();
@@ -301,12 +301,12 @@ final class QueueWatch {
       return;
     }
     readInFlight = true;
-    Map<String, Node> known = new HashMap<>();
+    Map<String, Node> loadedNodes = new HashMap<>();
     watchedReads.forEach(
         (path, read) ->
             read.exceptionally(failure -> Optional.empty())
                 .getNow(Optional.empty())
-                .ifPresent(node -> known.put(path, node)));
+                .ifPresent(node -> loadedNodes.put(path, node)));
     // If a lock has only one waiter in this session, a single listing is faster than repeated
     // probes.
     boolean readsRepeatedly = waiters.size() > 1 || resource.kind() == ResourceKind.SEMAPHORE;
@@ -314,13 +314,13 @@ final class QueueWatch {
         && !mustRelist
         && readsRepeatedly
         && cache.covers(bySequence.firstEntry().getValue())) {
-      probe(cache, known);
+      probe(cache, loadedNodes);
     } else {
-      list(known);
+      list(loadedNodes);
     }
   }
 
-  private void probe(CachedListing cached, Map<String, Node> known) {
+  private void probe(CachedListing cached, Map<String, Node> loadedNodes) {
     CachedListing.Probe probe =
         cached.nextProbe(watchedReads::containsKey, calls.options().maxBuffer() / 4);
     Optional<String> permits =
@@ -331,14 +331,14 @@ final class QueueWatch {
         calls
             .background(deadlineNanos -> calls.findExisting(probe.nodes(), permits, deadlineNanos))
             .whenComplete(
-                (found, failure) -> serial.run(() -> onProbed(cached, probe, found, known)));
+                (found, failure) -> serial.run(() -> onProbed(cached, probe, found, loadedNodes)));
   }
 
   private void onProbed(
       CachedListing cached,
       CachedListing.Probe probe,
       SessionCalls.@Nullable Children found,
-      Map<String, Node> known) {
+      Map<String, Node> loadedNodes) {
     readInFlight = false;
     if (found == null) {
       probe.entries().forEach(cached::markPossiblyDeleted);
@@ -348,7 +348,7 @@ final class QueueWatch {
     } else if (!ended) {
       boolean needsUpdate = updateRequested || cached.needsAnotherProbe();
       if (cached.covers(bySequence.firstEntry().getValue())) {
-        reportAndWatch(cached.snapshot(known, this::isOwn), false, true);
+        reportAndWatch(cached.snapshot(loadedNodes, this::isOwn), false, true);
       } else {
         needsUpdate = true;
       }
@@ -358,7 +358,7 @@ final class QueueWatch {
     }
   }
 
-  private void list(Map<String, Node> known) {
+  private void list(Map<String, Node> loadedNodes) {
     mustRelist = false;
     cache = null;
     List<QueueEntry> expected = List.copyOf(bySequence.values());
@@ -366,8 +366,8 @@ final class QueueWatch {
     long extraTimeoutNanos = calls.handle().sessionTimeout().toNanos();
     CompletableFuture<Optional<ListingResult>> read =
         isLong
-            ? longListings.submit(() -> read(known, calls.deadline() + extraTimeoutNanos))
-            : calls.background(deadlineNanos -> read(known, deadlineNanos));
+            ? longListings.submit(() -> read(loadedNodes, calls.deadline() + extraTimeoutNanos))
+            : calls.background(deadlineNanos -> read(loadedNodes, deadlineNanos));
     var unused =
         read.exceptionally(failure -> Optional.empty())
             .thenAccept(result -> serial.run(() -> onListed(result, expected)));
@@ -375,7 +375,7 @@ final class QueueWatch {
 
   /** Runs on any thread. */
   private CompletableFuture<Optional<ListingResult>> read(
-      Map<String, Node> known, long deadlineNanos) {
+      Map<String, Node> loadedNodes, long deadlineNanos) {
     if (ended) {
       return completedFuture(Optional.empty());
     }
@@ -385,7 +385,7 @@ final class QueueWatch {
         .thenCompose(
             names ->
                 reader
-                    .resolve(names, known, null)
+                    .resolve(names, loadedNodes, null)
                     .thenApply(queue -> Optional.of(new ListingResult(names, queue))));
   }
 

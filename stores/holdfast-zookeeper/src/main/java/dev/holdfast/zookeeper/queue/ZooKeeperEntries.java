@@ -77,7 +77,7 @@ public final class ZooKeeperEntries implements EntryStore {
             calls, budget, history, resource, id, text, needsListing, deadlineNanos);
     CompletableFuture<Position> position =
         findOwnNode(id, deadlineNanos)
-            .thenCompose(path -> path.map(enqueue::adopt).orElseGet(enqueue::create));
+            .thenCompose(path -> path.map(enqueue::resume).orElseGet(enqueue::create));
     // A refused request must leave no node in the store.
     return position
         .thenApply(found -> recordContention(resource, id, found))

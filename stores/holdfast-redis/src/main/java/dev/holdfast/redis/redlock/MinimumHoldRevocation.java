@@ -14,12 +14,12 @@ import java.util.concurrent.CompletionStage;
  * revoked only by force. The {@code sequence}, the counter value behind the fencing token,
  * identifies the lease.
  */
-final class HoldRevocation {
+final class MinimumHoldRevocation {
 
   private final RedlockContext redlock;
   private final String lockName;
 
-  HoldRevocation(RedlockContext redlock, String lockName) {
+  MinimumHoldRevocation(RedlockContext redlock, String lockName) {
     this.redlock = redlock;
     this.lockName = lockName;
   }
@@ -44,8 +44,8 @@ final class HoldRevocation {
           redlock.options().toString());
     }
     PlainLockScripts.LeaseTarget target =
-        redlock.target(redlock.key(lockName), found.value(), sequence);
-    RedlockNode.Release release =
+        redlock.leaseTarget(redlock.key(lockName), found.value(), sequence);
+    RedlockNode.ReleaseCommand release =
         connection ->
             PlainLockScripts.releaseWithMinimumHold(
                 connection, target, PlainLockScripts.MinimumHold.REVOKED);

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * One connection, which is opened on demand and replaced after a failure. Confined to the thread of
  * its {@link Worker}, except where noted.
  */
-public final class Database {
+public final class ReconnectingConnection {
 
   private static final long BACKOFF_NANOS_MIN = MILLISECONDS.toNanos(25);
   private static final long BACKOFF_NANOS_MAX = MILLISECONDS.toNanos(1000);
@@ -39,7 +39,7 @@ public final class Database {
   private volatile @Nullable DatabaseFailure lastFailure;
   private volatile boolean down;
 
-  Database(Connector connector) {
+  ReconnectingConnection(Connector connector) {
     this.connector = connector;
     time = connector.context().time();
     retryNanos = time.nanos();

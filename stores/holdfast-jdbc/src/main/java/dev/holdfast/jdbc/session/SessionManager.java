@@ -26,13 +26,13 @@ import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
 
 /** Opens a client's sessions, and owns the threads and connections that they share. Thread-safe. */
-public final class Sessions {
+public final class SessionManager {
 
   private final Connector connector;
   private final StoreContext context;
   private final String clientId = Channels.newClientId();
-  private final Worker changes;
-  private final Worker renewals;
+  private final Worker changeWorker;
+  private final Worker renewalWorker;
   private final NotificationListener listener;
   private final Committer committer;
   private final Sweeper sweeper;
@@ -41,29 +41,30 @@ public final class Sessions {
   private final Map<String, RevocationPoller> revocationPollers = new ConcurrentHashMap<>();
 
   /** Starts the threads, which connect on demand. */
-  public Sessions(Connector connector) {
+  public SessionManager(Connector connector) {
     this.connector = connector;
     context = connector.context();
-    changes = new Worker(connector);
-    renewals = new Worker(connector);
-    listener = new NotificationListener(connector, changes, clientId);
+    changeWorker = new Worker(connector);
+    renewalWorker = new Worker(connector);
+    listener = new NotificationListener(connector, changeWorker, clientId);
     committer =
         new Committer(
-            changes, clientId, context.time(), options().timeout(), listener::isListening);
-    sweeper = new Sweeper(changes, committer, context.time());
-    changes.start("changes", () -> Math.min(committer.runCycle(), changes.database().reconnect()));
-    renewals.start("renewals", () -> Long.MAX_VALUE);
+            changeWorker, clientId, context.time(), options().timeout(), listener::isListening);
+    sweeper = new Sweeper(changeWorker, committer, context.time());
+    changeWorker.start(
+        "changes", () -> Math.min(committer.runCycle(), changeWorker.connection().reconnect()));
+    renewalWorker.start("renewals", () -> Long.MAX_VALUE);
   }
 
   /** Opens all connections, so that a server that fills up later cannot deny one. */
   public CompletableFuture<Void> connect() {
     Duration timeout = options().connectTimeout();
-    return changes
+    return changeWorker
         .submit(timeout, Tables::dialect)
         .thenCompose(
             dialect ->
                 CompletableFuture.allOf(
-                    startListening(dialect), renewals.submit(timeout, Tables::dialect)));
+                    startListening(dialect), renewalWorker.submit(timeout, Tables::dialect)));
   }
 
   /** Completes when it is known whether notifications arrive, or after the timeout. */
@@ -86,7 +87,7 @@ public final class Sessions {
   }
 
   public CompletableFuture<StoreSession> open(Duration ttl, SessionListener events) {
-    return renewals.submit(
+    return renewalWorker.submit(
         tables -> {
           // A repetition takes a new id, because the first insert may have been applied.
           String id = Channels.sessionId(clientId, sessionsOpened.incrementAndGet());
@@ -106,7 +107,7 @@ public final class Sessions {
 
   CompletableFuture<Void> delete(LocalSession session) {
     onEnded(session);
-    return changes
+    return changeWorker
         .submit(tables -> tables.sessions().delete(session.id()))
         .thenAccept(existed -> {});
   }
@@ -129,8 +130,8 @@ public final class Sessions {
   }
 
   /** The worker for everything except sessions' renewals. */
-  public Worker changes() {
-    return changes;
+  public Worker changeWorker() {
+    return changeWorker;
   }
 
   public Committer committer() {
@@ -146,16 +147,16 @@ public final class Sessions {
     return new Party(context.clientName(), context.host(), context.pid(), thread, note);
   }
 
-  Worker renewals() {
-    return renewals;
+  Worker renewalWorker() {
+    return renewalWorker;
   }
 
   JdbcOptions options() {
     return connector.options();
   }
 
-  JdbcOptions displayed() {
-    return connector.displayed();
+  JdbcOptions displayOptions() {
+    return connector.displayOptions();
   }
 
   TimeSource time() {
@@ -171,6 +172,6 @@ public final class Sessions {
     listener.close();
     revocationPollers.values().forEach(RevocationPoller::stop);
     return CompletableFuture.allOf(
-        changes.close().thenRun(committer::failPendingCalls), renewals.close());
+        changeWorker.close().thenRun(committer::failPendingCalls), renewalWorker.close());
   }
 }
