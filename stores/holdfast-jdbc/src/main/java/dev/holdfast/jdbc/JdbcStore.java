@@ -73,6 +73,7 @@ final class JdbcStore implements LockStore {
     return sessionManager.listener().mayListen();
   }
 
+  /** Read locks, semaphores and latches are supported. */
   @Override
   public boolean sharesUnits() {
     return true;

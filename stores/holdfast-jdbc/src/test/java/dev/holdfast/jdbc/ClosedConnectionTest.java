@@ -64,7 +64,7 @@ class ClosedConnectionTest {
   }
 
   @OnEachDatabase
-  void grantWhoseResponseIsLost_isFoundByTheRepetition(StoreFixture database) throws Exception {
+  void grantWhoseResponseIsLost_isFoundByTheRetry(StoreFixture database) throws Exception {
     StatementInterceptor network = new StatementInterceptor(database.dataSource());
     RawSession session = database.session(network.dataSource());
     session.release(session.acquire("job"));
@@ -77,7 +77,7 @@ class ClosedConnectionTest {
     assertThat(database.row("job").entries()).extracting(Entry::sequence).containsExactly(sequence);
   }
 
-  /** A repetition would answer that the request was not held, which reports a loss. */
+  /** A transparent retry would find the request gone, and the lease would be reported as lost. */
   @OnEachDatabase
   void releaseWhoseResponseIsLost_fails(StoreFixture database) throws Exception {
     StatementInterceptor network = new StatementInterceptor(database.dataSource());
@@ -95,9 +95,9 @@ class ClosedConnectionTest {
     assertThat(session.log().events()).isEmpty();
   }
 
-  /** A full server would not grant another connection. */
+  /** A server at its connection limit would refuse a replacement. */
   @OnEachDatabase
-  void newRenewalConnection_keepsTheOneForChanges_andScansNothing(StoreFixture database)
+  void newRenewalConnection_keepsTheConnectionForLockCalls_andStartsNoScan(StoreFixture database)
       throws Exception {
     database.awaitStableIdentity();
     StatementInterceptor network = new StatementInterceptor(database.dataSource());
@@ -107,7 +107,7 @@ class ClosedConnectionTest {
     database.terminate(network.connectionIds().get(1));
 
     assertThat(session.renew()).isEqualTo(RenewAnswer.RENEWED);
-    // This follows whatever the renewal has queued.
+    // This call runs after any task that the renewal has queued.
     session.acquire("job");
 
     assertThat(network.connectionIds()).hasSize(3);

@@ -40,7 +40,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Of the clients that write one version of a row, one wins and the others retry. */
+/** When several clients write the same version of a row, one wins and the others retry. */
 class ConcurrentWritersTest {
 
   private static final List<String> ISOLATION_LEVELS =
@@ -165,7 +165,7 @@ class ConcurrentWritersTest {
 
   /** On InnoDB, a statement reports only how many of its rows it wrote. */
   @OnEachDatabase
-  void groupedWrite_ofWhichSomeRowsConflict_answersEachCall(StoreFixture database)
+  void groupedWrite_ofWhichSomeRowsConflict_completesEachCall(StoreFixture database)
       throws Exception {
     StatementInterceptor network = new StatementInterceptor(database.dataSource());
     RawSession session = database.session(network.dataSource());
@@ -196,11 +196,11 @@ class ConcurrentWritersTest {
     }
   }
 
-  /** Neither the count nor the rows then show which of the two writes was applied. */
+  /** Neither the update count nor the rows then show which of the two writes was applied. */
   @ParameterizedTest
   @EnumSource(names = {"MARIADB", "MYSQL"})
   @Tag("slow")
-  void groupedWrite_whoseRowsChangeBeforeTheyAreReadBack_answersEachCall(DatabaseProgram program)
+  void groupedWrite_whoseRowsChangeBeforeTheyAreReadBack_completesEachCall(DatabaseProgram program)
       throws Exception {
     try (StoreFixture database = new StoreFixture(program)) {
       StatementInterceptor network = new StatementInterceptor(database.dataSource());

@@ -86,7 +86,7 @@ class ContentionTest {
 
   @OnEachDatabase
   @Tag("slow")
-  void lockOnTheResourceTable_costsNoLease_andLeavesNoWaitingConnections(StoreFixture database)
+  void lockOnTheResourceTable_losesNoLease_andLeavesNoWaitingConnections(StoreFixture database)
       throws Exception {
     // With this option of the test's URL, the driver would wait for the table lock when it
     // reconnects.

@@ -276,7 +276,7 @@ abstract class JdbcFenceContract {
     try (holder;
         JdbcFence fence = beginAndIncrement(holder.lock(name).acquire(WAIT));
         Connection granting = connect()) {
-      // The write of a grant, held open: the fence moves on, and the holder's entry is gone.
+      // The write of a grant, held open: the fence column changes, and the holder's entry is gone.
       new Sql(granting)
           .update(
               "UPDATE %s SET version = version + 1, fence = fence + 1024, state = '' WHERE name = ?"

@@ -226,7 +226,7 @@ class LoginTest {
     return login;
   }
 
-  /** Connection settings, of which a test spoils one. */
+  /** Valid connection settings; each test makes one of them invalid. */
   private static final class Login {
     final StoreFixture database;
     final String user;

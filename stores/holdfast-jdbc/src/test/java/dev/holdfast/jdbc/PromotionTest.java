@@ -129,7 +129,7 @@ class PromotionTest {
   }
 
   @Test
-  void renewalThatReachesTheNewPrimary_movesChangesThere_althoughTheOldOneResponds()
+  void renewalThatReachesTheNewPrimary_movesLockCallsThere_althoughTheOldOneResponds()
       throws Exception {
     PGSimpleDataSource address = (PGSimpleDataSource) database.dataSource();
     StatementInterceptor network = new StatementInterceptor(address);

@@ -25,8 +25,8 @@ import java.util.Optional;
 import java.util.UUID;
 
 /**
- * A store with one session and no engine, so nothing is renewed, retried or released by itself. Its
- * TTL outlasts the test. Thread-safe.
+ * A store with one session, used without a lock client, so nothing is renewed, retried or released
+ * by itself. Its TTL outlasts the test. Thread-safe.
  */
 final class RawSession implements AutoCloseable {
 

@@ -78,7 +78,7 @@ class RenewalCheckTest {
   }
 
   @OnEachDatabase
-  void failedRelease_excusesItsRequest_untilARenewalNoLongerNamesIt(StoreFixture database)
+  void failedRelease_isNotReportedAsMissing_untilARenewalOmitsItsRequest(StoreFixture database)
       throws Exception {
     StatementInterceptor network = new StatementInterceptor(database.dataSource());
     RawSession holder = database.session(network.dataSource());

@@ -18,7 +18,9 @@ import java.sql.SQLException;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** A live session can be absent from a replica, so the store must never believe one. */
+/**
+ * A live session can be absent from a replica, so the store must never use a read from a replica.
+ */
 @Tag("slow")
 class ReplicaTest {
 

@@ -22,7 +22,7 @@ class SessionExpiryTest {
     RawSession rival = database.session();
     Request held = holder.acquire("job");
     expire(database, holder);
-    // What others see of a renewal that passed its check in time and is slow to commit.
+    // Imitates a renewal that ran before the expiry but is slow to commit.
     Tables renewal = database.beginTransaction();
     setExpiry(renewal, holder, database.clock() + MINUTES.toMicros(5));
 

@@ -101,7 +101,7 @@ final class StatementInterceptor {
     replica = other;
   }
 
-  /** The server's ids of the connections so far. A client opens the one for changes first. */
+  /** The server's ids of the connections so far. A client opens the one for lock calls first. */
   List<Long> connectionIds() {
     return List.copyOf(connectionIds);
   }

@@ -151,7 +151,7 @@ final class StoreFixture implements AutoCloseable {
     Waits.await("the end of the connection").until(() -> count(process + connectionId) == 0);
   }
 
-  /** In the second of its start, MariaDB counts as another server at each renewal. */
+  /** During the second in which MariaDB starts, each renewal would report a server change. */
   void awaitStableIdentity() {
     Waits.await("a stable identity")
         .until(() -> direct().serverIdentity().equals(direct().serverIdentity()));
@@ -231,7 +231,7 @@ final class StoreFixture implements AutoCloseable {
     return closeLater(new RawSession(new JdbcStoreProvider(dataSource), address));
   }
 
-  /** Options for a client with two connections: first for changes, then for renewals. */
+  /** Options for a client with two connections: first for lock calls, then for renewals. */
   Map<String, String> pollingOptions() {
     Map<String, String> options = options();
     options.put("listen", "false");

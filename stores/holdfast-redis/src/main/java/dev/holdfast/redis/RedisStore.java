@@ -139,6 +139,7 @@ final class RedisStore implements LockStore {
     return Optional.of(LEGACY_RECORD_TTL);
   }
 
+  /** Whether a call failed only because its Cluster slot is migrating. */
   @Override
   public boolean isMoving(HoldfastException failure) {
     return RedisErrors.isSlotMigrating(failure);
@@ -164,20 +165,24 @@ final class RedisStore implements LockStore {
     return redissonCommands == null;
   }
 
+  /** Whether read locks, semaphores and latches are supported. */
   @Override
   public boolean sharesUnits() {
     return redissonCommands == null;
   }
 
+  /** Returns the advice for the error about an unsupported read lock, semaphore or latch. */
   @Override
   public String elsewhere() {
     return "a client without layout=redisson has them, but does not share them with Redisson";
   }
 
+  /**
+   * Whether several locks can be acquired in one call. With {@code minReplicas} they cannot,
+   * because each grant must be confirmed by replicas, or released, individually.
+   */
   @Override
   public boolean takesTogether() {
-    // Acquiring several locks in one call is unsupported with minReplicas, because each grant must
-    // then be confirmed by replicas, or released, individually.
     return options.minReplicas() == 0 && redissonCommands == null;
   }
 

@@ -113,6 +113,7 @@ public final class ReleaseTask implements AdminCommand.Task {
   private static ExitCode code(RevokeOutcome outcome) {
     return switch (outcome) {
       case RELEASED -> ExitCode.OK;
+      // HANDED_ON: that lease has ended, and another thread of its process now holds the lock.
       case NOT_HELD, HANDED_ON -> ExitCode.NO_MATCH;
       case PENDING -> ExitCode.BUSY;
     };

@@ -11,8 +11,8 @@ import java.util.concurrent.TimeUnit;
  *
  * <pre>
  *   SAFE --lost, or only the grace period remains--> ENDING --deadline--> KILL is due
- *   SAFE --the clocks indicate a system suspend--> SUSPECT --store confirms--> SAFE
- *   SUSPECT --lost, or no confirmation within a second--> ENDING
+ *   SAFE --the clocks indicate a system suspend--> SUSPEND_SUSPECTED --store confirms--> SAFE
+ *   SUSPEND_SUSPECTED --lost, or no confirmation within a second--> ENDING
  * </pre>
  *
  * <p>The grace period is {@code --kill-after}, capped at a third of the session TTL or of a shorter

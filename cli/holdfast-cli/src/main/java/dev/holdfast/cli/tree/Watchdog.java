@@ -82,6 +82,7 @@ public final class Watchdog implements AutoCloseable {
     environment.put("JAVA", System.getProperty("java.home") + "/bin/java");
     environment.put("CLASSPATH", System.getProperty("java.class.path"));
     environment.put("REAPER", Reaper.class.getName());
+    // The script's name for the keep-alive pipe.
     environment.put("PRESENCE", keepAlivePipe.map(Path::toString).orElse(""));
     return builder.redirectError(Redirect.DISCARD);
   }

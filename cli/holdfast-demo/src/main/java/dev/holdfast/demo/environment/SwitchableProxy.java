@@ -83,14 +83,8 @@ public final class SwitchableProxy implements Closeable {
         throw new IOException("the target changed while connecting");
       }
     } catch (IOException e) {
-      sockets.forEach(socket -> closeIfSame(socket, client));
+      closeQuietly(client);
       throw e;
-    }
-  }
-
-  private static void closeIfSame(Socket socket, Socket wanted) {
-    if (socket == wanted) {
-      closeQuietly(socket);
     }
   }
 

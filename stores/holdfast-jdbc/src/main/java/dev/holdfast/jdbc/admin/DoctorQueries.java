@@ -14,7 +14,7 @@ import java.util.List;
  */
 interface DoctorQueries {
 
-  /** The most transactions that a finding names. */
+  /** The maximum number of transactions that a finding lists. */
   int NAMED_MAX = 5;
 
   static DoctorQueries of(Tables tables) {
@@ -34,7 +34,7 @@ interface DoctorQueries {
   /** Describes the oldest transactions above the given age. */
   List<String> oldTransactions(Duration age) throws SQLException;
 
-  /** Whether there are open transactions whose age this user may not see. */
+  /** Whether there are open transactions whose age this user lacks the privilege to see. */
   boolean hidesTransactions() throws SQLException;
 
   /** Identifies the current locks on the lock tables, so that two samples can be compared. */

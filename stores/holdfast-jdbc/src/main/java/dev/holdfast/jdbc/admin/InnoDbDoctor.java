@@ -14,10 +14,16 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 
-/** The checks of MariaDB and MySQL. Transactions, and MySQL's replicas, need PROCESS. */
+/**
+ * The checks of MariaDB and MySQL. Listing transactions, and MySQL's replicas, needs the PROCESS
+ * privilege.
+ */
 record InnoDbDoctor(Sql sql, TableNames names) implements DoctorQueries {
 
-  /** Bounds the rows of each table that the search for row locks itself locks briefly. */
+  /**
+   * The maximum number of rows per table that {@link #sampleLocks} probes. Probing locks each row
+   * briefly.
+   */
   private static final int PROBED_ROWS_MAX = 5000;
 
   /** With a shorter timeout, an outage of the replica makes replication asynchronous. */
@@ -93,7 +99,8 @@ record InnoDbDoctor(Sql sql, TableNames names) implements DoctorQueries {
   }
 
   private String countMysqlReplicas() throws SQLException {
-    // Fails without PROCESS, whereas the process list would just omit other users.
+    // Only checks for the PROCESS privilege: without it, the process list would silently omit other
+    // users.
     sql.queryString("SELECT COUNT(*) FROM information_schema.innodb_trx");
     return sql.queryString(
         "SELECT COUNT(*) FROM information_schema.processlist WHERE command LIKE 'Binlog Dump%'");

@@ -27,7 +27,7 @@ import java.util.function.Supplier;
 
 /**
  * Checks the database for {@code LockClient.diagnose()} and {@code storeWarnings()}. Each check is
- * a task of its own on the client's connection, so that lock calls run in between. Thread-safe.
+ * a separate task on the client's connection, so that lock calls can run between them. Thread-safe.
  */
 public final class JdbcDoctor {
 
@@ -114,7 +114,10 @@ public final class JdbcDoctor {
     return new StoreCheck(name, options.endpoints().size() == 1 ? options.hosts() : "");
   }
 
-  /** System views can be slower than lock calls, and a timeout would drop the connection. */
+  /**
+   * Uses the longer connect timeout, because system views can be slow and a timeout would drop the
+   * connection.
+   */
   private <T> CompletableFuture<T> submit(SqlFunction<Tables, T> statements) {
     return worker.submit(options.connectTimeout(), statements);
   }
@@ -238,7 +241,10 @@ public final class JdbcDoctor {
         : check.ok("none is older than " + DurationText.of(age));
   }
 
-  /** Reports the locks that are in two samples, since a user may not see a transaction's age. */
+  /**
+   * Reports transactions that keep the lock tables locked. Takes two samples and reports the locks
+   * that are in both, because the database user may lack the privilege to see a transaction's age.
+   */
   private CompletionStage<List<StoreFinding>> blockers() {
     List<String> firstSample = new ArrayList<>();
     return submit(

@@ -53,7 +53,7 @@ record PostgresDoctor(Sql sql, TableNames names) implements DoctorQueries {
     if (!synchronous.isEmpty() && !sql.queryString("SHOW synchronous_commit").equals("local")) {
       return check.ok("synchronous; a failover keeps locks if it promotes one of " + synchronous);
     }
-    // A sender that is connected to a database does logical replication.
+    // Excludes WAL senders that are connected to a database: they do logical replication.
     String standbys =
         sql.queryString(
             "SELECT count(*) FROM pg_stat_replication JOIN pg_stat_activity USING (pid)"
@@ -89,7 +89,10 @@ record PostgresDoctor(Sql sql, TableNames names) implements DoctorQueries {
         .equals("0");
   }
 
-  /** Row locks are not listed, but their transaction also holds a lock on the table. */
+  /**
+   * pg_locks does not list row locks, so this lists the table locks that their transactions also
+   * hold.
+   */
   @Override
   public List<String> sampleLocks() throws SQLException {
     return sql.query(

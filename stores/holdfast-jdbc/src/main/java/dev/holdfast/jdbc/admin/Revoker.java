@@ -13,7 +13,10 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
-/** Revokes a lease in two changes: one of the resource's row, then one of its holder's session. */
+/**
+ * Revokes a lease in two steps. The first finds the holder in the resource's row and removes its
+ * minimum hold. The second records the revocation in a row of the holder's session.
+ */
 public final class Revoker {
 
   private Revoker() {}

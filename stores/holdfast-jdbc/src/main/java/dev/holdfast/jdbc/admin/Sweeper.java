@@ -23,14 +23,18 @@ import java.util.concurrent.atomic.AtomicInteger;
 
 /**
  * Deletes unused rows and expired sessions. Once a minute, it scans the next pages of the resource
- * table: as many as it takes to outpace the rows that this client has created, and more while most
- * of a page is deleted. Thread-safe; the cursor is confined to the one running sweep.
+ * table: enough to cover more rows than this client has created since the last sweep, and further
+ * pages as long as most rows of each are deleted. Thread-safe; the cursor is confined to the one
+ * running sweep.
  */
 public final class Sweeper {
 
   private static final long INTERVAL_NANOS = MINUTES.toNanos(1);
 
-  /** Far above the limit of a delayed write, which could otherwise recreate a deleted row. */
+  /**
+   * The minimum age of a row to delete. It far exceeds the time for which a delayed write can still
+   * be applied, because such a write could recreate a deleted row.
+   */
   private static final long AGE_MICROS_MIN = MINUTES.toMicros(10);
 
   private static final int SCANNED_PER_CREATED_ROW = 4;
@@ -39,7 +43,7 @@ public final class Sweeper {
   /**
    * A scanned page.
    *
-   * @param oldInUse the old rows that still have a state
+   * @param oldInUse the old rows whose state is not empty
    */
   private record Page(int size, int deleted, List<RowKey> oldInUse) {}
 
@@ -83,7 +87,7 @@ public final class Sweeper {
     return expired.size();
   }
 
-  /** Each page is a task of its own, so that lock calls run in between. */
+  /** Each page is a separate task, so that lock calls can run between pages. */
   private void sweep(long pagesLeft) {
     var unused =
         worker

@@ -7,25 +7,27 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A rule to apply to one row.
+ * A read-modify-write operation on one row, which the {@link Committer} executes.
  *
  * @param session the session whose liveness the rule may check; null for none
- * @param rule computes the answer and edits the draft. It runs on the committer's thread, once per
- *     attempt, and must have no other effect.
+ * @param rule computes the result and edits the {@link Draft}, a mutable copy of the row. It runs
+ *     on the committer's thread, once per attempt, and must have no other side effect.
  */
 public record Change<T>(RowKey key, @Nullable String session, Mode mode, Function<Draft, T> rule) {
 
-  /** What a rule needs. */
+  /** Whether a change may write, and whether the row must be read first. */
   public enum Mode {
-    /** Never writes, and sees expired sessions as dead. */
+    /** Never writes. Treats expired sessions as ended, even if their rows still exist. */
     READ_ONLY,
-    /** Needs a reading of the server's clock that was taken after the call began. */
+    /** Reads the row first, because it needs the server's time from after the call began. */
     NEEDS_SERVER_TIME,
-    /** May be applied to the cached row, which the write then confirms. */
+    /**
+     * May skip the read and use the cached row. The write's version check then validates the cache.
+     */
     MAY_USE_CACHE
   }
 
-  /** Removes a row's ended entries, and grants what they have freed. */
+  /** Removes a row's expired holders and waiters, and grants the waiters that can then proceed. */
   public static Change<Boolean> cleanup(RowKey key) {
     return new Change<>(key, null, Mode.NEEDS_SERVER_TIME, Cleanup::apply);
   }

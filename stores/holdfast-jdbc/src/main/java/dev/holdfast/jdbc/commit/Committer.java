@@ -18,9 +18,9 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 
 /**
- * Applies all of a client's changes, on one thread and connection. Each cycle takes the calls that
- * have gathered and never waits for more, so concurrent callers share a {@link GroupCommit}. The
- * same cycles poll the rows that the client waits for.
+ * Applies all of a client's changes, on one thread and connection. Each cycle executes all pending
+ * calls as one {@link GroupCommit}, without waiting for more to arrive. The same cycles poll the
+ * rows that the client waits for.
  *
  * <p>Public methods are thread-safe. All other state is confined to the worker's thread.
  */
@@ -98,7 +98,10 @@ public final class Committer {
     }
   }
 
-  /** Distrusts all cached rows, and reads those with own requests from the given server. */
+  /**
+   * Invalidates all cached rows, and rereads those in which this client has requests. Reconnects
+   * first if the connection does not lead to the given server.
+   */
   public void refreshAll(String serverIdentity) {
     worker.execute(
         () -> {
@@ -112,7 +115,7 @@ public final class Committer {
     schedule.makeReady(row);
   }
 
-  /** Starts raising the events of a session. */
+  /** Starts delivering the events of a session. */
   public void addSession(LocalSession session) {
     worker.execute(() -> sessions.put(session.id(), session));
   }
@@ -188,7 +191,10 @@ public final class Committer {
     }
   }
 
-  /** A doubt is resolved, and an orphan removed, even if the engine makes no further call. */
+  /**
+   * Queues a cleanup if the row has no other call. It resolves a write with an unknown outcome, and
+   * removes the entries that no request owns, even if the lock is never used again.
+   */
   private void addCleanup(TrackedRow row) {
     if (row.calls.isEmpty()) {
       row.calls.add(new PendingCall<>(Change.cleanup(row.key), worker));

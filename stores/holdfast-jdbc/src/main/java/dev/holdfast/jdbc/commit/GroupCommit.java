@@ -34,22 +34,27 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One attempt at the calls of several rows: read them, apply the rules, and write the changed ones
- * together. A write succeeds only on the version that its rules saw, so the changes of a row are
- * serial. A row that is not written keeps its calls for the next attempt. Confined to the
- * committer.
+ * One attempt to execute the pending calls of several rows. It reads the rows, applies each call's
+ * {@link Change} to a {@link Draft} (a mutable copy of its row), and writes the changed rows
+ * together. Each write is a compare-and-set on the row's version, so the changes of a row are
+ * serialized. After a conflict, a row's calls stay pending for the next attempt.
+ *
+ * <p>A client that keeps losing the compare-and-set reserves a <i>turn</i>, during which other
+ * clients do not write the row: see {@link WriteTurns}.
+ *
+ * <p>Confined to the {@link Committer}'s thread.
  */
 final class GroupCommit {
 
   /** How long after the clock reading a delayed write may still be applied. */
   private static final long WRITE_LIMIT_MICROS = SECONDS.toMicros(5);
 
-  /** Rows whose writes send more bytes get a statement each, which bounds a statement's size. */
+  /** A write of more bytes than this gets its own statement, which bounds a statement's size. */
   private static final int GROUPED_WRITE_SIZE_MAX = 4096;
 
   private static final int PREFETCHED_SESSIONS_MAX = 256;
 
-  // A turn covers the backoff, the reservation and the next attempt.
+  // A reserved turn must last through the backoff, the reservation itself and the next attempt.
   private static final long TURN_MICROS_MIN = MILLISECONDS.toMicros(25);
   private static final int ATTEMPTS_PER_TURN = 6;
 
@@ -121,8 +126,8 @@ final class GroupCommit {
 
   /**
    * Skips the read if the cached row involves no other session and no deadline. The write then
-   * confirms both the row and the session. An answer never comes from the cache alone, so a draft
-   * without a change is discarded.
+   * verifies the row's version and that the session is alive. A result must never rely on the cache
+   * alone, so this returns false, and the row is read, if there is nothing to write.
    */
   private boolean draftFromCache(TrackedRow row) {
     if (sessions.size() != 1
@@ -190,7 +195,10 @@ final class GroupCommit {
     return row.generation == generation ? row.row : Row.absent(row.key);
   }
 
-  /** The local and calling sessions, and some that the rows named when they were last seen. */
+  /**
+   * The sessions to read in the same statement as the rows: this client's, those of the calls, and
+   * some that the rows referred to when they were last read.
+   */
   private Set<String> sessionsToPrefetch(List<TrackedRow> rows) {
     Set<String> ids = new HashSet<>(sessions.keySet());
     for (TrackedRow row : rows) {
@@ -206,7 +214,10 @@ final class GroupCommit {
     return ids;
   }
 
-  /** Precedes the rows' events, so that an ended session receives none. */
+  /**
+   * Reports the local sessions whose rows are gone. Must precede the rows' events, so that an ended
+   * session receives none.
+   */
   private void endAbsentSessions(Map<String, Long> expiries) {
     for (LocalSession session : sessions.values()) {
       if (Objects.equals(expiries.get(session.id()), 0L)) {
@@ -266,7 +277,10 @@ final class GroupCommit {
     earliestClockReading = Math.min(earliestClockReading, now);
   }
 
-  /** Puts rows that may have to wait last, so that they do not delay the others. */
+  /**
+   * Groups the writes into statements. Those that may wait for a row lock come last, so that they
+   * do not delay the others.
+   */
   private List<List<Attempt>> groupIntoStatements() {
     boolean reportsEachRow = tables.writer().reportsEachRow();
     List<Attempt> updates = new ArrayList<>();
@@ -309,8 +323,8 @@ final class GroupCommit {
       for (Attempt attempt : statement) {
         attempt.tracked.inDoubt = true;
         attempt.tracked.blocked = true;
-        // The other calls are repeated on a new connection. The engine repeats a release itself,
-        // because it must know that the request may be absent for that reason.
+        // Idempotent calls are retried on a new connection. A release fails instead, and its caller
+        // retries it: the caller must know that the first attempt may have removed the request.
         if (closed
             && !(attempt.draft.isRepeatable() && attempt.draft.releasedRequests().isEmpty())) {
           attempt.tracked.failCalls(
@@ -367,7 +381,8 @@ final class GroupCommit {
     Set<String> others =
         new HashSet<>(row.hasCallThatMayWrite() ? draft.sessionsToNotify() : Set.of());
     if (row.key.isResource()) {
-      // Local sessions have had their events. Revocations are delivered only after a read.
+      // Local sessions have already received their events. Revocations are delivered only after a
+      // read.
       others.removeAll(sessions.keySet());
     }
     sessionsToNotify.put(row.key, others);

@@ -6,6 +6,6 @@ import java.time.Duration;
 /**
  * A session of this client.
  *
- * @param events delivers the session's events to the engine
+ * @param events delivers the session's events to its listener
  */
 public record LocalSession(String id, Duration ttl, SessionEventDispatcher events) {}

@@ -21,8 +21,10 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * This client's requests in one row, and their state as the engine knows it. Events are the
- * differences between that and a committed row. Confined to the committer.
+ * Tracks this client's requests in one row, and what has been reported about each to the
+ * <i>engine</i>, the store-independent part of the client. Comparing that with a newly committed
+ * row yields the events to deliver, such as a grant or a loss. Confined to the {@link Committer}'s
+ * thread.
  *
  * <p>A request is recorded before the write that creates it is sent. An entry of a local session
  * that is not recorded is therefore an <i>orphan</i>, which nobody will release: a failover has
@@ -30,13 +32,13 @@ import java.util.stream.Collectors;
  */
 final class OwnRequests {
 
-  /** The sequence of a request whose answer the engine has not received. */
+  /** The value of {@code sequence} until the engine has received the result of the request. */
   private static final long UNANSWERED = -1;
 
   private static final class TrackedRequest {
     final LocalSession session;
 
-    /** The sequence that the engine knows; 0 if the request waits. */
+    /** The grant's sequence number, as reported to the engine; 0 if the request waits. */
     long sequence = UNANSWERED;
 
     /** The end of the lease time, which the engine detects by itself; 0 for none. */
@@ -47,21 +49,26 @@ final class OwnRequests {
 
     boolean waitersReported;
 
-    /** The fewest units that the grant was seen to have. */
+    /** The lowest number of units (permits or lock shares) that the grant was seen to hold. */
     int units = Request.ALL;
 
     TrackedRequest(LocalSession session) {
       this.session = session;
     }
 
-    /** Whether the entry is still this request's, and has the grant that the engine knows. */
+    /**
+     * Whether the entry is still this request's, and has the grant that was reported to the engine.
+     */
     boolean matches(Entry entry) {
       return entry.session().equals(session.id())
           && !entry.released()
           && (sequence <= 0 || sequence == entry.sequence());
     }
 
-    /** Whether the engine expects events, instead of the answer to a call. */
+    /**
+     * Whether changes must be reported as events, because no call is pending that would report
+     * them.
+     */
     boolean awaitsEvents() {
       return !releasing && sequence != UNANSWERED;
     }
@@ -79,7 +86,10 @@ final class OwnRequests {
     return requests.isEmpty();
   }
 
-  /** The position of the first own waiter, from 1, or an awaited latch's count; 0 for neither. */
+  /**
+   * Returns the queue position, from 1, of this client's first waiter; for a latch, its remaining
+   * count. Returns 0 if this client has no waiter in the row.
+   */
   int firstWaitingPosition(Row row) {
     int position = 0;
     for (Entry entry : row.entries()) {
@@ -93,7 +103,7 @@ final class OwnRequests {
     return 0;
   }
 
-  /** Whether the row has orphans, or units whose release a failover has lost. */
+  /** Whether the row has orphans, or a failover has undone a partial release of permits. */
   boolean needsRepair(Row row) {
     return !orphansIn(row).isEmpty()
         || row.entries().stream().anyMatch(this::hasLostPartialRelease);
@@ -144,7 +154,7 @@ final class OwnRequests {
     }
   }
 
-  /** Called when a draft's answers have become valid. */
+  /** Records the results of a draft's calls, once it is written or needs no write. */
   void onAnswered(Draft draft) {
     draft
         .reportedSequences()
@@ -169,7 +179,7 @@ final class OwnRequests {
   }
 
   /**
-   * Raises the events of a committed row, in queue order.
+   * Delivers the events of a committed row, in queue order.
    *
    * @param inDoubt whether an earlier write may still be applied
    * @param now the server's time
@@ -200,6 +210,7 @@ final class OwnRequests {
       } else if (request.awaitsEvents()
           && minimumHoldStarted
           && sessionsPromptedToResend.add(entry.session())) {
+        // Makes the engine resend the request, whose result says when the minimum hold ends.
         request.session.events().onRefused(entry.id());
       }
     }
@@ -242,6 +253,7 @@ final class OwnRequests {
     }
     requests.remove(id);
     if (!absenceExpected && request.sequence == 0) {
+      // The waiter was removed. This event makes the engine resend its request.
       request.session.events().onRefused(id);
     } else if (!absenceExpected && (request.deadline == 0 || request.deadline > now)) {
       request.session.events().onMissing(Set.of(id));

@@ -8,7 +8,10 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** A submitted change, with the answer of its latest attempt. Confined to the committer. */
+/**
+ * A submitted change, with the result of its latest attempt. Confined to the {@link Committer}'s
+ * thread.
+ */
 final class PendingCall<T> {
 
   final Change<T> change;
@@ -33,7 +36,7 @@ final class PendingCall<T> {
     return result;
   }
 
-  /** Applies the rule, and keeps its answer until the draft is confirmed. */
+  /** Applies the change to a draft of its row. The result is withheld until {@link #complete}. */
   void attempt(Draft draft, long nowNanos) {
     if (!attempted) {
       attempted = true;

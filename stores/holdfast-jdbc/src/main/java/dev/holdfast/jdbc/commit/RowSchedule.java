@@ -22,11 +22,12 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The rows that this client tracks, and when each is next read or written. Confined to the
- * committer.
+ * The rows that this client tracks, and when each is next read or written. Confined to the {@link
+ * Committer}'s thread.
  *
- * <p>A row is tracked while it has calls or own requests, or is in doubt. A few unused rows stay
- * cached, so that their next acquisition needs no read.
+ * <p>A row is active while it has pending calls or requests of this client, or is <i>in doubt</i>:
+ * the outcome of its last write is unknown. A few unused rows stay cached, so that their next
+ * acquisition needs no read.
  */
 final class RowSchedule {
 
@@ -41,10 +42,13 @@ final class RowSchedule {
   private static final long POLL_NANOS_PER_POSITION = MILLISECONDS.toNanos(2);
   private static final long POLL_NANOS_MAX = MILLISECONDS.toNanos(100);
 
-  /** The interval of polls that only guard against a lost notification or resolve a doubt. */
+  /**
+   * The interval of polls that only guard against a lost notification or resolve a write that is in
+   * doubt.
+   */
   private static final long FALLBACK_POLL_NANOS = SECONDS.toNanos(1);
 
-  /** The number of polled rows for which the longest interval is extended by its own length. */
+  /** The longest poll interval grows by its base value for every this many polled rows. */
   private static final int POLLED_ROWS_PER_INTERVAL = 512;
 
   private final Map<RowKey, TrackedRow> active = new HashMap<>();
@@ -56,7 +60,7 @@ final class RowSchedule {
     return a.dueNanos == b.dueNanos ? a.key.compareTo(b.key) : Long.signum(a.dueNanos - b.dueNanos);
   }
 
-  /** Returns the row if it has calls or own requests, or is in doubt. */
+  /** Returns the row if it is active. */
   @Nullable TrackedRow find(RowKey key) {
     return active.get(key);
   }
@@ -112,7 +116,8 @@ final class RowSchedule {
     if (row.isIdle()) {
       deactivate(row);
     } else if (!row.calls.isEmpty()) {
-      // A starving row waits for its turn, and must not miss it.
+      // A starving row has reserved a short turn (see WriteTurns), so it retries sooner to not miss
+      // it.
       long backoff = backoff(row);
       schedule(row, nowNanos + (row.isStarving(nowNanos) ? backoff / 8 : backoff));
     } else if (row.inDoubt || row.outdated) {
@@ -125,7 +130,7 @@ final class RowSchedule {
     }
   }
 
-  /** A row with entries is not kept, because their sessions will change it. */
+  /** Caches an unused row, unless it has entries: their sessions will change it. */
   private void deactivate(TrackedRow row) {
     active.remove(row.key);
     if (row.row.entries().isEmpty() && row.row.state().length <= IDLE_ROW_BYTES_MAX) {
@@ -148,7 +153,9 @@ final class RowSchedule {
     return ThreadLocalRandom.current().nextLong(bound);
   }
 
-  /** The head of an active queue is polled often, and a long or quiet queue rarely. */
+  /**
+   * Polls often near the head of a queue that changes, and rarely far back or if nothing changes.
+   */
   private long pollInterval(TrackedRow row, int position, boolean listening, long nowNanos) {
     long scale = 1L + scheduled.size() / POLLED_ROWS_PER_INTERVAL;
     if (listening) {

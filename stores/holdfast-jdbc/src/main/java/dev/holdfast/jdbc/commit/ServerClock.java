@@ -5,7 +5,10 @@ import static java.util.concurrent.TimeUnit.NANOSECONDS;
 
 import dev.holdfast.spi.TimeSource;
 
-/** An estimate of the server's time, and the highest version seen. Confined to the committer. */
+/**
+ * An estimate of the server's time, and the highest row version seen. Confined to the {@link
+ * Committer}'s thread.
+ */
 final class ServerClock {
 
   /** The age at which a reading is no longer used, because the clocks may have drifted apart. */
@@ -32,7 +35,10 @@ final class ServerClock {
         && time.nanos() - arrivalNanos < READING_AGE_NANOS_MAX;
   }
 
-  /** Lags behind the server by the time that the reading took to arrive. */
+  /**
+   * Returns the server's time in microseconds. It lags by the time that the last reading took to
+   * arrive.
+   */
   long estimate() {
     return readingMicros + NANOSECONDS.toMicros(time.nanos() - arrivalNanos);
   }

@@ -11,7 +11,8 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * What this client knows about a row, and the calls that wait for it. Confined to the committer.
+ * This client's cached copy of a row, and the pending calls on it. Confined to the {@link
+ * Committer}'s thread.
  */
 final class TrackedRow {
 
@@ -69,12 +70,15 @@ final class TrackedRow {
     return calls.isEmpty() && ownRequests.isEmpty() && !inDoubt;
   }
 
-  /** Whether the row is known to lack a release of this client. */
+  /** Whether the row still has an entry, or permits, that this client has released. */
   boolean needsCleanup() {
     return !outdated && !inDoubt && ownRequests.needsRepair(row);
   }
 
-  /** Whether the calls have lost to other clients for so long that they need a turn. */
+  /**
+   * Whether the calls have lost the compare-and-set to other clients for so long that they should
+   * reserve a {@linkplain dev.holdfast.jdbc.state.WriteTurns turn}.
+   */
   boolean isStarving(long nowNanos) {
     return conflicts >= STARVING_CONFLICTS
         && !blocked
@@ -82,7 +86,6 @@ final class TrackedRow {
         && calls.get(0).hasBeenRetriedFor(STARVING_TIME, nowNanos);
   }
 
-  /** Whether any call may write. */
   boolean hasCallThatMayWrite() {
     return calls.stream().anyMatch(call -> call.change.mode() != Change.Mode.READ_ONLY);
   }

@@ -1,4 +1,4 @@
-/** Applies changes to rows with compare-and-set, and raises events from committed rows. */
+/** Applies changes to rows with compare-and-set, and derives session events from committed rows. */
 @NullMarked
 package dev.holdfast.jdbc.commit;
 

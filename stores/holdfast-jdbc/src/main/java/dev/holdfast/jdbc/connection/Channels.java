@@ -38,8 +38,8 @@ public final class Channels {
   }
 
   /**
-   * Tells the clients of sessions to read rows. This is a statement of its own, because a notifying
-   * transaction holds a server-wide lock until it has committed.
+   * Notifies the clients of the given sessions that rows have changed. This is a separate
+   * statement, because a notifying transaction holds a server-wide lock until it has committed.
    */
   public static void notify(Tables tables, Map<RowKey, Set<String>> sessionsByRow)
       throws SQLException {

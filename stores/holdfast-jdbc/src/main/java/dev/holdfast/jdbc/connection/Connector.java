@@ -54,12 +54,15 @@ public final class Connector {
     return options;
   }
 
-  /** Names the database in messages. A {@code DataSource} is named once it has connected. */
+  /**
+   * Returns the address that messages show. For a {@code DataSource}, the hosts and database are
+   * known only after the first connection.
+   */
   public JdbcOptions displayOptions() {
     return displayOptions;
   }
 
-  /** Keeps only the URL's hosts and database. */
+  /** Uses only the hosts and database of the connection's URL, which may contain secrets. */
   private void setDisplayAddressFrom(Connection connection) throws SQLException {
     try {
       String url = Objects.requireNonNullElse(connection.getMetaData().getURL(), "");

@@ -66,7 +66,7 @@ public final class DatabaseFailure extends RuntimeException {
    * Classifies an error of the driver.
    *
    * @param wasUsable whether this client has used the database before. A read-only server is then
-   *     taken for a failover in progress.
+   *     treated as a failover in progress.
    */
   static DatabaseFailure of(SQLException error, boolean wasUsable) {
     String state = String.valueOf(error.getSQLState());

@@ -116,7 +116,7 @@ public final class DriverSource implements ConnectionSource {
 
   private void setDefaults(Vendor vendor, JdbcOptions options, String clientName) {
     long millis = options.connectTimeout().toMillis();
-    // Each host gets a share, so that an unresponsive one does not hide the next.
+    // Each host gets a share of the timeout, so that an unresponsive one leaves time for the next.
     long millisPerHost = Math.max(1, millis / options.endpoints().size());
     properties.put("tcpKeepAlive", "true");
     if (vendor == Vendor.POSTGRESQL) {
@@ -177,7 +177,7 @@ public final class DriverSource implements ConnectionSource {
         Connection connection = connectPreferringTls(url, all);
         return urls.size() == 1 ? connection : requirePrimary(connection);
       } catch (SQLException error) {
-        // A refused login says more than a replica or an unreachable host.
+        // A refused login is a more useful error than a replica or an unreachable host.
         failure =
             failure != null && String.valueOf(failure.getSQLState()).startsWith("28")
                 ? failure

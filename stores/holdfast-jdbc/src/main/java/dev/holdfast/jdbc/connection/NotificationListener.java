@@ -127,8 +127,8 @@ public final class NotificationListener {
   }
 
   /**
-   * Behind a pooler, LISTEN would subscribe a server connection that the application shares, and
-   * its driver would collect the messages without limit.
+   * Returns false for another driver, or behind a pooler. There, LISTEN would subscribe a server
+   * connection that the application shares, whose driver would buffer the messages without limit.
    */
   private boolean canListen(Connection connection) throws SQLException {
     Connector.setTimeout(connection, connector.options().connectTimeout());

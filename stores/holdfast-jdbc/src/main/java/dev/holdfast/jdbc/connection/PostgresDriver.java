@@ -28,7 +28,10 @@ final class PostgresDriver {
     return !sql.queryString("SELECT pg_backend_pid()").equals(Integer.toString(announced));
   }
 
-  /** A pooler may send each statement to another server connection, which lacks its name. */
+  /**
+   * Needed behind a pooler, which may send a statement to a server connection that has not prepared
+   * it.
+   */
   static void disableNamedStatements(Connection connection) throws SQLException {
     connection.unwrap(PGConnection.class).setPrepareThreshold(0);
   }

@@ -84,7 +84,8 @@ public final class ReconnectingConnection {
 
   /**
    * Starts a new {@linkplain #generation generation}, and drops the connection unless it leads to
-   * the given server. A healthy connection is kept, because a full server would not grant another.
+   * the given server. A healthy connection is kept, because a server at its connection limit would
+   * refuse a new one.
    */
   public void revalidate(String serverIdentity, Duration timeout) {
     generation++;
@@ -97,7 +98,7 @@ public final class ReconnectingConnection {
     }
   }
 
-  /** An attempt that outlasts this call's timeout continues, and a later call adopts it. */
+  /** An attempt that outlasts this call's timeout continues, and a later call uses its result. */
   private Tables connect(Duration timeout) {
     if (lastFailure != null && time.nanos() - retryNanos < 0) {
       throw lastFailure;
@@ -134,7 +135,7 @@ public final class ReconnectingConnection {
   }
 
   /**
-   * Replaces a failed connection without waiting, and without a call that needs it.
+   * Replaces a failed connection in the background, even if no call needs it. Does not block.
    *
    * @return the nanoseconds until this should be called again
    */
@@ -186,7 +187,10 @@ public final class ReconnectingConnection {
     return lastFailure == earlier ? null : lastFailure;
   }
 
-  /** Increases with each connection. What was read in an earlier generation may have been lost. */
+  /**
+   * Returns a number that increases with each new or revalidated connection. Data that was read in
+   * an earlier generation may have been lost in a failover.
+   */
   public int generation() {
     return generation;
   }

@@ -17,8 +17,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * A thread that owns one connection and runs tasks in FIFO order. Thread-safe.
  *
- * <p>The queue has no capacity of its own: the engine bounds its calls, and the store coalesces the
- * tasks that it starts by itself.
+ * <p>The queue needs no capacity limit: the lock client bounds its calls in flight, and the store
+ * coalesces the tasks that it starts by itself.
  */
 public final class Worker {
 

@@ -43,7 +43,10 @@ public final class LeaseFence {
   /** What a row shows of the lease's grant. */
   public enum Grant {
     VALID,
-    /** The request is still there, but its fence has moved on, as after a downgrade. */
+    /**
+     * The row still has the request, but its {@code fence} column has changed, as after a
+     * downgrade.
+     */
     SUPERSEDED,
     /** The lease has ended, or this is another database or an older state of the right one. */
     ABSENT

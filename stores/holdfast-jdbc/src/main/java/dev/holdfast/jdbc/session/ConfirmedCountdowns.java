@@ -6,8 +6,9 @@ import java.util.Map;
 import java.util.function.Predicate;
 
 /**
- * A session's recent countdowns that the engine will not resend, whose ids a large latch can
- * therefore drop. Thread-safe; the fields are guarded by this.
+ * A session's recent latch countdowns that were confirmed to the caller, and so will not be
+ * retried. A latch's row stores countdown ids to detect retries, and can drop these to stay small.
+ * Thread-safe; the fields are guarded by this.
  */
 final class ConfirmedCountdowns {
 
@@ -26,8 +27,8 @@ final class ConfirmedCountdowns {
   }
 
   /**
-   * Excludes later confirmations. The engine may have lost the session before it received those,
-   * and then resends them in a new session.
+   * Matches only the countdowns confirmed before this call. The caller may lose the session before
+   * it receives a later confirmation, and would then retry that countdown in a new session.
    */
   synchronized Predicate<RequestId> confirmedSoFar() {
     long limit = count;

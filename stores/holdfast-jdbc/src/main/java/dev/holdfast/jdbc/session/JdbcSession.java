@@ -41,10 +41,16 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import java.util.function.Predicate;
 
-/** A session: a row of the session table, which the rows of its requests name. Thread-safe. */
+/**
+ * A session, stored as a row of the session table. Each of its requests refers to it by id.
+ * Thread-safe.
+ */
 public final class JdbcSession implements StoreSession {
 
-  /** The most locks that closing releases one by one. The rest end with the session. */
+  /**
+   * The maximum number of locks that {@link #closeHolding} releases individually. The rest end with
+   * the session.
+   */
   private static final int RELEASES_AT_CLOSE_MAX = 1024;
 
   private final SessionManager manager;
@@ -79,6 +85,7 @@ public final class JdbcSession implements StoreSession {
     return renewer.renew(held);
   }
 
+  /** Returns the error with which a call would fail without being sent; empty if it can be sent. */
   @Override
   public Optional<HoldfastException> unavailable(String name) {
     return Optional.ofNullable(manager.changeWorker().connection().outage())
@@ -160,7 +167,7 @@ public final class JdbcSession implements StoreSession {
 
   @Override
   public CompletionStage<PermitsAnswer> changePermits(PermitsChange change) {
-    // The change ages while it waits in the committer's queue.
+    // A retry carries its age, the time since its first attempt, which grows while it is queued.
     long submittedNanos = manager.time().nanos();
     return ifAlive(
         change.semaphore(),
@@ -193,6 +200,7 @@ public final class JdbcSession implements StoreSession {
         .thenCompose(done -> manager.delete(local));
   }
 
+  /** Releases the locks that the session still holds, and closes it. */
   @Override
   public CompletionStage<Void> closeHolding(Iterable<Known> unreleased) {
     Iterator<Known> held = unreleased.iterator();

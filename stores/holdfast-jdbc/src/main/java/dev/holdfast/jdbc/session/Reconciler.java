@@ -15,9 +15,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 
 /**
- * Finds the rows that name a session, after a failover or crash that may have lost writes. A lost
- * release would otherwise hold its lock for as long as the session lives. The cleanup of each such
- * row removes the entries that this client no longer has. Has no mutable state.
+ * Repeats the releases that a failover or crash may have lost, whose locks would otherwise stay
+ * held for as long as the session lives. Scans the table for rows that refer to the session, and
+ * removes the entries of requests that this client no longer has. Has no mutable state.
  */
 final class Reconciler {
 

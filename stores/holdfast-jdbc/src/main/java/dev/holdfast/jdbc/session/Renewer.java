@@ -73,8 +73,8 @@ final class Renewer {
   }
 
   /**
-   * The engine may never repeat a failed release. It matters only to a check that was asked for its
-   * request, and the engine does not ask again once it has begun to release.
+   * Forgets the failed releases, which the caller may never retry, except those of requests that
+   * this renewal verifies. No later renewal verifies a request whose release has begun.
    */
   private void forgetFailedReleases(List<Known> held) {
     for (RequestId id : List.copyOf(releasing.keySet())) {
@@ -111,7 +111,10 @@ final class Renewer {
     return extended;
   }
 
-  /** The renewal counts even if these fail, for example while the resource table is locked. */
+  /**
+   * Verifies held locks and reads revocations. The renewal succeeds even if this fails, for example
+   * while the resource table is locked.
+   */
   private CompletionStage<RenewAnswer> runChecks(List<Known> held) {
     return manager
         .renewalWorker()
@@ -138,7 +141,10 @@ final class Renewer {
     return RenewAnswer.RENEWED;
   }
 
-  /** A row can have a megabyte of waiters, so it is read whole only if its head does not decide. */
+  /**
+   * Reports missing locks and pending revocations. A row can have a megabyte of waiters, so it is
+   * read in full only if the holder is not in its first lines (its head).
+   */
   private void verify(Tables tables, List<Known> held) throws SQLException {
     RowKey revocations = RowKey.revocationsOf(session.id());
     Snapshot heads = tables.reader().readHeads(keysOf(held, revocations));
@@ -172,7 +178,7 @@ final class Renewer {
         .anyMatch(entry -> entry.granted() && entry.id().equals(request.id()));
   }
 
-  /** An unreadable row must not cost the session. */
+  /** Treats an unreadable row as absent, so that it cannot make the renewal fail. */
   private static Row rowOrAbsent(Snapshot snapshot, RowKey key) {
     try {
       return snapshot.row(key);
@@ -182,8 +188,9 @@ final class Renewer {
   }
 
   /**
-   * A new connection suggests that the one for changes is broken too, and that notifications were
-   * missed. Only another server process can have lost committed writes, which takes a scan to find.
+   * Refreshes the cached rows after a reconnect, because the connection for lock calls is then
+   * probably broken too, and notifications may have been missed. If the server process has changed,
+   * committed writes may be lost, so this also starts a {@link Reconciler}.
    */
   private void detectServerChange(Tables tables) throws SQLException {
     String current = tables.serverIdentity();

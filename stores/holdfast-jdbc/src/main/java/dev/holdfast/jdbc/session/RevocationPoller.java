@@ -34,12 +34,12 @@ final class RevocationPoller {
     this.session = session;
   }
 
-  /** Polls until the session ends, and then has the client forget it. */
+  /** Polls until the session ends, and then unregisters the session. */
   void start() {
     var unused = scheduler.schedule(this::tick, INTERVAL_NANOS);
   }
 
-  /** Ends the session's events, and with them this poller and any reconciliation. */
+  /** Closes the session's event dispatcher, which stops this poller and any {@link Reconciler}. */
   void stop() {
     session.events().close();
   }

@@ -56,7 +56,10 @@ public final class SessionManager {
     renewalWorker.start("renewals", () -> Long.MAX_VALUE);
   }
 
-  /** Opens all connections, so that a server that fills up later cannot deny one. */
+  /**
+   * Opens all connections, so that none is refused if the server later reaches its connection
+   * limit.
+   */
   public CompletableFuture<Void> connect() {
     Duration timeout = options().connectTimeout();
     return changeWorker
@@ -89,7 +92,7 @@ public final class SessionManager {
   public CompletableFuture<StoreSession> open(Duration ttl, SessionListener events) {
     return renewalWorker.submit(
         tables -> {
-          // A repetition takes a new id, because the first insert may have been applied.
+          // A retry uses a new id, because the first insert may have been applied.
           String id = Channels.sessionId(clientId, sessionsOpened.incrementAndGet());
           LocalSession local = new LocalSession(id, ttl, new SessionEventDispatcher(events));
           // The first connection attempt of a lazy client may have failed.

@@ -1,12 +1,15 @@
 package dev.holdfast.jdbc.state;
 
-/** The rule of a change that has no command of its own. */
+/**
+ * Brings a row up to date without executing a command. The {@link Draft} has already dropped its
+ * expired entries.
+ */
 public final class Cleanup {
 
   private Cleanup() {}
 
   /**
-   * Grants the units that ended entries have freed, or removes a latch's expired round.
+   * Grants the waiters that can now proceed, or removes a latch that ended long ago.
    *
    * @return whether the row has changed
    */

@@ -18,8 +18,9 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A mutable copy of a row, to which the rules are applied at one instant of the server's clock.
- * Nothing in it is valid until the row is written. Times are in microseconds. Not thread-safe.
+ * A mutable copy of a {@link Row}, which rules such as {@link LockRules} edit as of one instant on
+ * the server's clock. No edit or result is valid until the row is written. Times are in
+ * microseconds. Not thread-safe.
  */
 public final class Draft {
 
@@ -86,7 +87,7 @@ public final class Draft {
     return sessionsToNotify;
   }
 
-  /** The sequence number that each answer reports for its request; 0 if the request waits. */
+  /** By request, the grant's sequence number that its call returns; 0 if the request waits. */
   public Map<RequestId, Long> reportedSequences() {
     return reportedSequences;
   }
@@ -97,8 +98,8 @@ public final class Draft {
   }
 
   /**
-   * Whether the rules can be applied again if it is unknown whether this draft was written. That
-   * holds for changes of entries, which the rules find by their ids.
+   * Whether the edits are idempotent, so that they can be retried after a write with an unknown
+   * outcome. That is true if only holders and waiters were changed, because they are found by id.
    */
   public boolean isRepeatable() {
     return key().hasQueue()
@@ -246,7 +247,7 @@ public final class Draft {
     return removed;
   }
 
-  /** Adds a history line, which alone is no reason to write the row. */
+  /** Adds a history line, without marking the row as changed. */
   void addLine(Fields line) {
     history.add(line);
   }

@@ -16,8 +16,8 @@ public final class Fence {
   }
 
   /**
-   * A new row starts at its first reader's token. That rejects the readers of a swept row of the
-   * same name, whose later writers are no longer recorded.
+   * A new row starts at its first reader's token. That rejects readers from an earlier, deleted row
+   * of the same name, because a writer may have followed them without leaving a record.
    */
   static long afterSharedGrant(long fence, long sequence) {
     return (fence == 0 ? Token.of(sequence, 0) : fence) | 1;

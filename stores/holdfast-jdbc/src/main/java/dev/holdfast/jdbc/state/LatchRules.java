@@ -13,8 +13,9 @@ import java.util.Optional;
 import java.util.function.Predicate;
 
 /**
- * The rules of a latch. The header has its latest round and count, the entries are subscriptions,
- * and the history has the ids of the round's countdowns.
+ * Applies latch operations to a row. A <i>round</i> is one use of the latch, from setting its count
+ * until it reaches zero. The row's header has the latest round and its count, the entries are
+ * subscriptions (waiters), and the history has the ids of the round's countdowns.
  *
  * <p>When a round ends, its subscriptions are marked with the outcome, and stay until their clients
  * have read it. A client that reads late therefore still sees that the count reached zero, even if
@@ -42,13 +43,13 @@ public final class LatchRules {
     if (request instanceof LatchRequest.SetCount set) {
       if (!draft.header().get("by").equals(set.id().value())) {
         if (state.round() != set.round() || state.count() > 0) {
-          return new LatchAnswer.Other(state);
+          return roundMismatch(state);
         }
         startRound(draft, state, set);
       }
     } else if (request instanceof LatchRequest.CountDown countDown) {
       if (state.round() != countDown.round()) {
-        return new LatchAnswer.Other(state);
+        return roundMismatch(state);
       }
       if (state.count() > 0 && !draft.wasApplied(countDown.id())) {
         recordCountdown(draft, countDown.id(), confirmed);
@@ -56,7 +57,7 @@ public final class LatchRules {
       }
     } else if (request instanceof LatchRequest.Delete delete) {
       if (state.round() != delete.round()) {
-        return new LatchAnswer.Other(state);
+        return roundMismatch(state);
       }
       endRound(draft, LatchEnd.DELETED);
       removeRound(draft);
@@ -64,6 +65,10 @@ public final class LatchRules {
       subscribe(draft, Entry.of(request.id(), session).with("round", state.round()));
     }
     return new LatchAnswer.Applied(state(draft));
+  }
+
+  private static LatchAnswer roundMismatch(LatchState state) {
+    return new LatchAnswer.Other(state);
   }
 
   /** Cancels a subscription. */
@@ -119,6 +124,8 @@ public final class LatchRules {
   }
 
   private static void startRound(Draft draft, LatchState previous, LatchRequest.SetCount set) {
+    // "from" is the first round since the latch was last deleted; "by" is the request that set the
+    // count, which identifies its retry.
     long round = draft.nextSequence();
     draft.setHeader(
         draft

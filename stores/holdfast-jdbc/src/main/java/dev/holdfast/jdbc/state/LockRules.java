@@ -18,15 +18,16 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The grant rule of locks and semaphores, for all databases: requests are granted in FIFO order
- * while enough units are free. The caller has checked that its session is alive.
+ * Applies lock and semaphore operations to a row, for all databases. Requests are granted in FIFO
+ * order while enough <i>units</i> are free: a semaphore has one unit per permit, a reader needs one
+ * unit of a lock, and a writer needs all. The caller has checked that its session is alive.
  */
 public final class LockRules {
 
   private LockRules() {}
 
   /**
-   * Submits or repeats a request.
+   * Submits a request, or returns its current state if the row already has it.
    *
    * @param notifiedOfWaiters whether the client will be notified of later waiters; if not, a grant
    *     must assume that there are some
@@ -74,7 +75,10 @@ public final class LockRules {
     return new RequestAnswer.Granted(new Grant(entry.sequence(), othersWait), entry.units());
   }
 
-  /** Also notifies each holder for which this is the first waiter of another session. */
+  /**
+   * Returns a waiter's position and the time until a holder may expire. Also notifies each holder
+   * for which this is the first waiter of another session.
+   */
   private static RequestAnswer queued(Draft draft, Entry waiter) {
     Set<String> sessionsAhead = new HashSet<>();
     int position = 1;
@@ -102,7 +106,10 @@ public final class LockRules {
     return new RequestAnswer.Queued(position, shortest == null ? Duration.ZERO : shortest);
   }
 
-  /** Releases or cancels a request. Only reports if the session has ended. */
+  /**
+   * Releases or cancels a request. If the session has ended, this changes nothing and only reports
+   * whether another request holds the resource.
+   */
   public static ReleaseAnswer release(Draft draft, String session, RequestId id) {
     Outcome outcome = Outcome.GONE;
     if (draft.isAlive(session)) {
@@ -131,6 +138,10 @@ public final class LockRules {
     return SettleAnswer.SETTLED;
   }
 
+  /**
+   * Sets a holder's minimum hold: the time for which the lock stays unavailable even after a
+   * release.
+   */
   public static HoldAnswer holdAtLeast(Draft draft, RequestId id, Duration minimum) {
     Entry holder = holder(draft, id);
     if (holder == null) {
@@ -140,6 +151,7 @@ public final class LockRules {
     return HoldAnswer.STORED;
   }
 
+  /** Releases all but the given number of a holder's units, which also downgrades a write lock. */
   public static ShrinkAnswer shrink(Draft draft, RequestId id, int units) {
     Entry holder = holder(draft, id);
     if (holder == null) {

@@ -16,7 +16,7 @@ public final class Row {
 
   private static final Fields FORMAT = new Fields("v=1");
 
-  // The numbers that the rules read later.
+  // The numeric fields, which are validated when a row is parsed.
   private static final List<String> HEADER_NUMBERS = List.of("round", "from", "count", "expires");
   private static final List<String> ENTRY_NUMBERS = List.of("since", "pid", "round");
   private static final List<String> HISTORY_NUMBERS = List.of("at", "for");
@@ -46,7 +46,7 @@ public final class Row {
     this.history = List.copyOf(history);
   }
 
-  /** The header of a row that has no other fields in it. */
+  /** Returns the header line with only the format number. */
   public static byte[] emptyHeader() {
     return (FORMAT.text() + "\n").getBytes(UTF_8);
   }

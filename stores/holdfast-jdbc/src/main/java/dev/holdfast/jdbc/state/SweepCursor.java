@@ -2,7 +2,10 @@ package dev.holdfast.jdbc.state;
 
 import java.util.HexFormat;
 
-/** Where the next sweep starts. It is stored, so that short-lived clients continue each other's. */
+/**
+ * The key at which the next scan for unused rows (the sweep) starts. It is stored in the database,
+ * so that short-lived clients together cover the whole table.
+ */
 public final class SweepCursor {
 
   private static final String AFTER = "after";

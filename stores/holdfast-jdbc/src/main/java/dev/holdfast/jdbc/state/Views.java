@@ -13,7 +13,7 @@ import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Optional;
 
-/** Describes a row for operators. */
+/** Converts a row to the result of an inspection: its holders and waiters. */
 public final class Views {
 
   private Views() {}
@@ -22,7 +22,7 @@ public final class Views {
     return of(draft, Integer.MAX_VALUE);
   }
 
-  /** Describes only the first waiters, because every timeout asks for this. */
+  /** Includes only the first waiters, because this is called after every acquire that times out. */
   public static QueueHead head(Draft draft) {
     QueueHead head = QueueHead.of(of(draft, QueueHead.LISTED_MAX));
     int omitted = draft.entries().size() - head.holders() - head.waiters();

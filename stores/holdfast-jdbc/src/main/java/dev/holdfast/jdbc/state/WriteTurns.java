@@ -5,9 +5,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import java.util.List;
 
 /**
- * Keeps a slow client from losing every compare-and-set to faster ones. It appends a reservation to
- * the row without comparing the version, and the others do not write before it. Reservations are
- * served in FIFO order and expire within a second. They affect only liveness.
+ * Keeps a slow client from losing every compare-and-set to faster ones. The slow client reserves a
+ * <i>turn</i>, a short period in which only it writes the row, by appending a line without a
+ * version check. Reservations are served in FIFO order and expire within a second. They affect only
+ * liveness.
  */
 public final class WriteTurns {
 
@@ -42,7 +43,10 @@ public final class WriteTurns {
     }
   }
 
-  /** Has the row written if only expired reservations are left, so that it can become empty. */
+  /**
+   * Removes the reservations if all have expired, and marks the row as changed so that it can
+   * become empty.
+   */
   static void removeExpired(Draft draft) {
     List<Fields> lines = draft.removeLines(CLIENT);
     if (!lines.isEmpty() && unexpired(lines, draft.now()).isEmpty()) {
@@ -52,7 +56,10 @@ public final class WriteTurns {
     }
   }
 
-  /** The turns count from the latest reservation, since each one invalidates earlier reads. */
+  /**
+   * Turns are timed from the latest reservation, because appending one changes the row's version
+   * and so makes the other clients read it again.
+   */
   private static List<Fields> unexpired(List<Fields> history, long now) {
     // The absolute value also ends the turns after the clock has stepped back.
     List<Fields> lines =

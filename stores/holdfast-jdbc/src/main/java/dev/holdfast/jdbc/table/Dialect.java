@@ -87,8 +87,9 @@ public enum Dialect {
   }
 
   /**
-   * A true condition that every write includes. On PostgreSQL, it bounds the wait for row locks and
-   * makes the commit durable. Session settings would leak to other clients of a pooler.
+   * Returns a SQL condition that is always true, and that every write includes for its side
+   * effects. On PostgreSQL, it bounds the wait for row locks and makes the commit durable, for this
+   * statement only: session settings would leak to other clients of a pooler.
    *
    * @param blocked whether the row was locked at the previous attempt
    */

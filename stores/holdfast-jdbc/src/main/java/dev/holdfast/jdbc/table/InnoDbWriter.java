@@ -43,7 +43,10 @@ final class InnoDbWriter extends RowWriter {
     return readBack(writes, count);
   }
 
-  /** InnoDB's shortest lock timeout is a second, for which one row would delay all others. */
+  /**
+   * Checks without waiting whether a row is unlocked. InnoDB's shortest lock timeout is a second,
+   * so waiting for one locked row would delay all others for that long.
+   */
   private boolean canLock(RowWrite write) throws SQLException {
     String probe = "SELECT 1 FROM " + names.resource() + " WHERE name = ? FOR UPDATE SKIP LOCKED";
     return !sql.query(probe, row -> true, write.name()).isEmpty();
@@ -97,7 +100,7 @@ final class InnoDbWriter extends RowWriter {
 
   /**
    * Finds out which rows were written. A row that another client has changed, before or after the
-   * statement, stays unknown unless the count decides it.
+   * statement, has an unknown outcome, unless that follows from the statement's update count.
    */
   private List<Outcome> readBack(List<RowWrite> writes, int count) {
     Map<RowKey, StoredRow> rows;

@@ -56,8 +56,8 @@ public final class RowReader {
   /**
    * Reads rows and sessions in one statement.
    *
-   * @param cachedVersions for each key in order, a version whose state the caller has and which is
-   *     therefore not sent; empty if it has none
+   * @param cachedVersions for each key in order, the version that the caller has cached; the state
+   *     of a row that still has this version is not sent. Empty if nothing is cached
    * @throws UnusableDatabaseException if a replica responds, on which a live session may be absent
    */
   public Snapshot read(

@@ -27,7 +27,8 @@ public abstract sealed class RowWriter permits PostgresWriter, InnoDbWriter {
    * What must hold for a statement to write anything.
    *
    * @param notAfter the server time after which a delayed statement has no effect. This keeps it
-   *     from recreating a swept row, and keeps sequence numbers close to the clock.
+   *     from recreating a row that was deleted as unused, and keeps sequence numbers close to the
+   *     clock.
    * @param session a session that must be unexpired, because it was not read; or null
    * @param blocked whether the row may be locked, so that the statement should not wait for it
    */

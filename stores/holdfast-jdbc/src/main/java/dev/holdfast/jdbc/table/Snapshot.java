@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record Snapshot(Map<RowKey, StoredRow> rows, Map<String, Long> sessionExpiries, long clock) {
 
-  /** An unparsed row. Its state is null if the reader claimed to have this version. */
+  /** An unparsed row. Its state is null if the caller has this version cached. */
   @SuppressWarnings("ArrayRecordComponent") // Never compared or modified.
   public record StoredRow(long version, long fence, byte @Nullable [] state) {
 

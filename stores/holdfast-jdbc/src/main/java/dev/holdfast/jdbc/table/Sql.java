@@ -25,7 +25,10 @@ public final class Sql {
 
   private static final String SERIALIZATION_FAILURE = "40001";
 
-  /** MySQL's driver gives this error the same state. Each repetition would wait for a second. */
+  /**
+   * MySQL's driver reports this error as a serialization failure too. It is not retried, because
+   * each attempt would wait for a second.
+   */
   private static final int LOCK_WAIT_TIMEOUT = 1205;
 
   private static final int ATTEMPTS_MAX = 10;
@@ -80,7 +83,10 @@ public final class Sql {
     return execute(text, parameters, PreparedStatement::executeUpdate);
   }
 
-  /** If the database defaults to SERIALIZABLE, even a read can be rolled back; it is repeated. */
+  /**
+   * If the database defaults to SERIALIZABLE, even a read can be rolled back, so serialization
+   * failures are retried.
+   */
   private <T> T execute(
       String text, Object[] parameters, SqlFunction<PreparedStatement, T> execution)
       throws SQLException {

@@ -91,6 +91,10 @@ final class RevokeOperation {
             });
   }
 
+  private static RevokeAnswer recorded(String request, boolean alreadyPending) {
+    return new RevokeAnswer.Noted(new RequestId(request), alreadyPending);
+  }
+
   private static boolean isExclusiveHolder(Row row) {
     return row.request().isEmpty();
   }
@@ -110,8 +114,8 @@ final class RevokeOperation {
         .thenApply(
             answer ->
                 switch (answer) {
-                  case NOTED -> new RevokeAnswer.Noted(new RequestId(request), false);
-                  case PENDING -> new RevokeAnswer.Noted(new RequestId(request), true);
+                  case NOTED -> recorded(request, /* alreadyPending= */ false);
+                  case PENDING -> recorded(request, /* alreadyPending= */ true);
                   case GONE -> new RevokeAnswer.NotHeld();
                   case FULL ->
                       throw shard.errors.refused(

@@ -121,6 +121,7 @@ public final class ConnectionManager {
 
   private CompletionStage<ShardConnection> verifyShard(
       ShardConnection connection, String layoutKey, String layoutVersion) {
+    // Only sessions need the server's clock, and Redlock and plain locks have no stored sessions.
     CompletionStage<Void> timePermissionCheck =
         options.topology() == RedisOptions.Topology.INDEPENDENT
             ? CompletableFuture.completedFuture(null)

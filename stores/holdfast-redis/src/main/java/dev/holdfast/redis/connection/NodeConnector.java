@@ -208,6 +208,7 @@ final class NodeConnector {
 
   private CompletionStage<NodeConnection> loadScripts(NodeConnection node) {
     List<CompletableFuture<String>> loads = new ArrayList<>();
+    // Redlock and the -plain schemes store each lock as one key, and have their own scripts.
     boolean singleKeyLayout = options.topology() == RedisOptions.Topology.INDEPENDENT;
     for (Script script : singleKeyLayout ? Script.PLAIN : Script.NATIVE) {
       loads.add(node.loadScript(script.variant(node.usesShardedPubSub())));

@@ -31,10 +31,14 @@ import java.util.function.Consumer;
  */
 public final class LettucePubSub {
 
+  /** Whether this version of Lettuce supports sharded pub/sub itself. */
   private static final boolean BUILT_IN =
       Arrays.stream(CommandType.values()).anyMatch(it -> it.name().equals("SSUBSCRIBE"));
 
-  /** Lettuce recognizes commands by their {@code name()}, and knows none of these. */
+  /**
+   * The subscription commands, under names that Lettuce does not know. It recognizes a command by
+   * its {@code name()}, so it applies none of its own pub/sub handling to these.
+   */
   private enum Keyword implements ProtocolKeyword {
     ADD("SUBSCRIBE"),
     ADD_SHARDED("SSUBSCRIBE"),

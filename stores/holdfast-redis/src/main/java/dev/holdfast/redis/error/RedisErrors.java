@@ -297,6 +297,7 @@ public final class RedisErrors {
       if (t instanceof NotSslRecordException) {
         return Optional.of("the server does not use TLS");
       }
+      // A closed connection ("Closed" or "closed") or a timeout is an outage, not a TLS error.
       if (t instanceof SSLException
           && !joinMessages(t).contains("losed")
           && !joinMessages(t).contains("timed")) {

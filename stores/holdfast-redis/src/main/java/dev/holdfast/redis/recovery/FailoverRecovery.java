@@ -27,8 +27,9 @@ import java.util.concurrent.ConcurrentHashMap;
  * Restores a client's held and waiting requests after a failover or server restart.
  *
  * <p>Even if the session survived, its latest grants and releases may have been lost. The requests
- * that the client tracks (each a {@link Known}) are therefore moved to a new session. The old
- * session is then closed, which invalidates every stored holder and waiter that still refers to it.
+ * that the client holds or waits for (each a {@link Known}) are therefore moved to a new session.
+ * The old session is then closed, which invalidates every stored holder and waiter that still
+ * refers to it.
  *
  * <p>If the recovery is interrupted, the next attempt opens another session and moves the requests
  * from all earlier sessions. A delayed call from an earlier attempt cannot move a request back,

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * (native) lock. {@code sequence} is the number of that grant. Each grant gets a new instance, so
  * that delayed commands and replies for an earlier grant cannot affect it.
  *
- * <p>Confined to the session's dispatcher.
+ * <p>Confined to the session's event dispatcher, a serial executor.
  */
 final class HashLease {
 

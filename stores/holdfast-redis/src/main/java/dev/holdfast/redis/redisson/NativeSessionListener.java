@@ -10,8 +10,8 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * Forwards the events of the native session (the wrapped session in Holdfast's own layout) on the
- * dispatcher. Grants and reconnects are adapted, because each lock also needs the Redis hash of
- * Redisson's {@code RLock}, which the native session is unaware of.
+ * event dispatcher, a serial executor. Grants and reconnects are adapted, because each lock also
+ * needs the Redis hash of Redisson's {@code RLock}, which the native session is unaware of.
  */
 final class NativeSessionListener extends ForwardingSessionListener {
 
@@ -50,7 +50,8 @@ final class NativeSessionListener extends ForwardingSessionListener {
 
   /**
    * A reconnect does not extend the hashes, so it is reported with an old timestamp that does not
-   * count as a renewal. The engine then renews the session.
+   * count as a renewal. The engine (the store-independent part of the client) then renews the
+   * session.
    */
   @Override
   public void onAttached(long sentNanos, boolean processChanged, Set<RequestId> missing) {

@@ -24,8 +24,10 @@ import org.jspecify.annotations.Nullable;
  * Holdfast's own layout), then for the Redis hash of Redisson's {@code RLock}, and is granted once
  * it has both.
  *
- * <p>Confined to the session's dispatcher. Attempts and releases run sequentially, so a release
- * never overtakes an attempt that a notification has started.
+ * <p>The caller is the <i>engine</i>, the store-independent part of the client.
+ *
+ * <p>Confined to the session's event dispatcher, a serial executor. Attempts and releases run
+ * sequentially, so a release never overtakes an attempt that a notification has started.
  */
 final class RedissonRequest {
 
@@ -126,7 +128,8 @@ final class RedissonRequest {
       state.events.deliverNow(
           listener -> listener.onGrant(request.id(), request.resource(), grantedResult.grant()));
     } else {
-      // Makes the engine resend the request, and then retry or report the failure.
+      // Despite its name, this event only makes the engine resend the request. The engine then
+      // retries or reports the failure.
       state.events.deliverNow(listener -> listener.onRefused(request.id()));
     }
   }
@@ -201,7 +204,8 @@ final class RedissonRequest {
       watch.schedule(this::watchForcedUnlock, WATCH_DELAY);
       // Redisson's waiters cannot be observed, so always report contention. That limits how often
       // this client hands the lock off between its own threads.
-      return completedFuture(new RequestAnswer.Granted(new Grant(current.sequence(), true)));
+      return completedFuture(
+          new RequestAnswer.Granted(new Grant(current.sequence(), /* othersWait= */ true)));
     }
     return request.mayWait()
         ? completedFuture(new RequestAnswer.Queued(1, nativeSession.ttl()))

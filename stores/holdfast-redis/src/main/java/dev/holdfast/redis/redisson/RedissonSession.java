@@ -126,6 +126,7 @@ public final class RedissonSession implements ExclusiveOnlySession {
         });
   }
 
+  /** Starts the lease time of a request that was granted after a wait. */
   @Override
   public CompletionStage<SettleAnswer> settle(
       ResourceId resource, RequestId id, Duration leaseTime) {
@@ -161,6 +162,7 @@ public final class RedissonSession implements ExclusiveOnlySession {
         });
   }
 
+  /** Acknowledges the revocation of a request. */
   @Override
   public CompletionStage<Void> acknowledge(RequestId id) {
     return nativeSession.acknowledge(id);

@@ -44,8 +44,8 @@ final class RedissonSessionState {
   }
 
   /**
-   * Like {@link #callOnDispatcher}, for work that the lock engine did not request. The number of
-   * such calls in flight is limited.
+   * Like {@link #callOnDispatcher}, for work that the store starts by itself. The number of such
+   * calls in flight is limited.
    */
   <T> void runInBackground(Object key, Supplier<CompletionStage<T>> call) {
     backgroundTasks.submit(key, () -> callOnDispatcher(call));

@@ -83,7 +83,7 @@ public final class RedissonViews {
   }
 
   /**
-   * Lists Redisson's locks before the native ones, because the engine keeps only the first result
+   * Lists Redisson's locks before the native ones, because the caller keeps only the first result
    * for each lock name.
    */
   public CompletionStage<ListPage> list(

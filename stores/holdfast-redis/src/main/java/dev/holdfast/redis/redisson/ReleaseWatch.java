@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Wakes a lock request when Redisson may have released the lock by deleting its Redis hash.
- * Confined to the session's dispatcher.
+ * Confined to the session's event dispatcher, a serial executor.
  */
 final class ReleaseWatch {
 

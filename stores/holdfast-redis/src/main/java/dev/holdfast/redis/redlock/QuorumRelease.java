@@ -93,7 +93,7 @@ final class QuorumRelease extends QuorumCall {
     int missingReplies =
         redlock.quorum() - (redlock.nodes().size() - releasesSent + confirmedAbsent());
     if (missingReplies > 0 && redlock.countResponsive(pending.stream()) >= missingReplies) {
-      // The nodes are busy but responsive, so keep waiting. On failure the engine would resend the
+      // The nodes are busy but responsive, so keep waiting. On failure the caller would resend the
       // release, which only lengthens their backlog.
       restartTimeout();
       return;

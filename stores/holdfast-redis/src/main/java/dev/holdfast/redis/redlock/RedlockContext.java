@@ -90,8 +90,8 @@ final class RedlockContext {
   }
 
   /**
-   * Limits the concurrent retries that waiting requests start on their own. The engine limits its
-   * own calls separately.
+   * Limits the concurrent retries that waiting requests start on their own. Calls from the lock
+   * client have their own limit.
    */
   CallLimiter retries() {
     return retries;

@@ -209,7 +209,10 @@ final class RedlockNode implements ShardReconnector.Listener {
       // start times; a new process cannot have started before the last reply of the old one.
       boolean sameProcess = previousProcess.identity().equals(connection.serverIdentity());
       long observedBound = sameProcess ? previousProcess.startedNanos() : lastReplyNanos;
-      started = sameProcess == observedBound - started < 0 ? observedBound : started;
+      boolean observedIsEarlier = observedBound - started < 0;
+      if (sameProcess ? observedIsEarlier : !observedIsEarlier) {
+        started = observedBound;
+      }
     }
     server = new ServerProcess(connection.serverIdentity(), connection.runId(), started);
     if (!connection.runId().isEmpty()) {

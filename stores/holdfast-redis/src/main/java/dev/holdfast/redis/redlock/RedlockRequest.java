@@ -20,7 +20,8 @@ import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One lock request of a session, from its first round to its release.
+ * One lock request of a session, from its first <i>round</i> (an attempt to acquire the lock on all
+ * nodes) to its release.
  *
  * <pre>
  * IDLE --acquire--&gt; ACQUIRING --won--&gt; HELD --release--&gt; RELEASING --confirmed--&gt; ENDED
@@ -37,7 +38,8 @@ import org.jspecify.annotations.Nullable;
  * or a timer. Releasing an IDLE or WAITING request ends it directly, as does contention if it may
  * not wait.
  *
- * <p>The engine retries outages; this class retries contention.
+ * <p>This class retries while other clients hold the lock. After an outage, the caller retries:
+ * that is the <i>engine</i>, the store-independent part of the client.
  *
  * <p>Confined to its serial executor, except where noted.
  */
@@ -77,8 +79,7 @@ final class RedlockRequest {
   private final List<CompletableFuture<RequestAnswer>> pendingCalls = new ArrayList<>();
   private Phase phase = Phase.IDLE;
   private @Nullable QuorumAcquire round;
-  // Replaced with each round (one acquisition attempt on all nodes), so that a lease time from an
-  // earlier round never applies to new keys.
+  // Replaced with each round, so that a lease time from an earlier round never applies to new keys.
   private LeaseValidity validity;
   // The keys of the last finished round.
   private @Nullable LeaseKeys keys;
@@ -126,7 +127,7 @@ final class RedlockRequest {
 
   private RequestAnswer grantedAnswer() {
     // Waiters are not stored on the nodes, so always report contention.
-    return new RequestAnswer.Granted(new Grant(keys().sequence(), true));
+    return new RequestAnswer.Granted(new Grant(keys().sequence(), /* othersWait= */ true));
   }
 
   /**
@@ -276,7 +277,7 @@ final class RedlockRequest {
     keys().scheduleRepair();
     retryScheduler.stop();
     if (pendingCalls.isEmpty()) {
-      session.notifyGranted(request, new Grant(keys().sequence(), true));
+      session.notifyGranted(request, new Grant(keys().sequence(), /* othersWait= */ true));
     } else {
       completeCalls(grantedAnswer());
     }

@@ -179,6 +179,7 @@ final class RedlockSession implements ExclusiveOnlySession {
             (found, failure) -> new ReleaseAnswer(outcome, failure == null && found.isPresent()));
   }
 
+  /** Starts the lease time of a request that was granted after a wait. */
   @Override
   public CompletionStage<SettleAnswer> settle(
       ResourceId resource, RequestId request, Duration leaseTime) {
@@ -200,6 +201,7 @@ final class RedlockSession implements ExclusiveOnlySession {
     return trackedRequest.holdAtLeast(minimum);
   }
 
+  /** Does nothing, because the nodes store no revocations that would need acknowledging. */
   @Override
   public CompletionStage<Void> acknowledge(RequestId request) {
     return CompletableFuture.completedFuture(null);
@@ -219,6 +221,7 @@ final class RedlockSession implements ExclusiveOnlySession {
     events.onGrant(request.id(), request.resource(), grant);
   }
 
+  /** Makes the lock client resend a request. Despite its name, the event refuses nothing. */
   void requestRetry(RequestId request) {
     events.onRefused(request);
   }

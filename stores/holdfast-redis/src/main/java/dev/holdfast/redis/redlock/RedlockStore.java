@@ -121,16 +121,19 @@ final class RedlockStore implements LockStore {
         () -> new RedlockDoctor(redlock, new RedisDoctor(connectionManager)).cleanUp(testLock));
   }
 
+  /** Read locks, semaphores and latches are not supported. */
   @Override
   public boolean sharesUnits() {
     return false;
   }
 
+  /** Fair (FIFO) locks are not supported, because the nodes store no queue. */
   @Override
   public boolean keepsOrder() {
     return false;
   }
 
+  /** Returns the advice for the error about an unsupported feature. */
   @Override
   public String elsewhere() {
     return "use a redis:// address";

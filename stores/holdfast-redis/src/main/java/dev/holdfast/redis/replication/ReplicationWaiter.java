@@ -315,7 +315,8 @@ public final class ReplicationWaiter {
     if (enough) {
       checkReplicasFirst = false;
     }
-    if (enough == warned) {
+    boolean changedSinceLastLog = enough ? warned : !warned;
+    if (changedSinceLastLog) {
       warned = !enough;
       LOGGER.log(
           enough ? Level.INFO : Level.WARNING,

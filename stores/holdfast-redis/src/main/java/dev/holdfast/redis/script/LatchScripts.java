@@ -42,7 +42,8 @@ public final class LatchScripts {
   }
 
   private static LatchAnswer parseAnswer(ScriptReply reply) {
-    return reply.prefix().equals("other ")
+    boolean roundMismatch = reply.prefix().equals("other ");
+    return roundMismatch
         ? new LatchAnswer.Other(parseState(reply, "other "))
         : new LatchAnswer.Applied(parseState(reply, "applied "));
   }

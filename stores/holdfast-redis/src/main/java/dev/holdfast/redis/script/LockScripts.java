@@ -71,7 +71,7 @@ public final class LockScripts {
       SessionIdentity caller,
       Request request,
       long leaseMillis) {
-    boolean mayWait = request.mayWait() && request.units() != Request.WHAT_IS_FREE;
+    boolean mayWait = request.mayWait() && !drainsPermits(request);
     String waitMode = !mayWait ? "once" : request.fair() ? "fair" : WAIT;
     String units = formatUnits(request);
     Object[] arguments = {
@@ -89,8 +89,13 @@ public final class LockScripts {
         Arrays.copyOf(arguments, count));
   }
 
+  /** Whether a request is for all the permits that are available now. */
+  private static boolean drainsPermits(Request request) {
+    return request.units() == Request.WHAT_IS_FREE;
+  }
+
   private static String formatUnits(Request request) {
-    if (request.units() == Request.WHAT_IS_FREE) {
+    if (drainsPermits(request)) {
       return "free";
     }
     boolean exclusive =
@@ -196,7 +201,7 @@ public final class LockScripts {
     return run(runner, caller, Script.SHRINK_LOCK, parser, keys.forRequests(), id.value(), kept);
   }
 
-  /** Starts the lease time of a granted request, which the SPI calls settling the request. */
+  /** Starts the lease time of a request that was granted from the queue. */
   public static CompletionStage<ScriptResult<SettleAnswer>> startLeaseTime(
       ScriptRunner runner, LockKeys keys, SessionIdentity caller, RequestId id, long millis) {
     var parser = enumParser(SettleAnswer.class);

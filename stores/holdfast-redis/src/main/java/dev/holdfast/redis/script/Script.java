@@ -17,6 +17,9 @@ import java.util.stream.Stream;
  */
 public final class Script {
 
+  // Each constant is named after its file. TAKE, FREE and LOOK mean acquire, release and inspect.
+  // RAISE increases a fencing counter, HOLD sets a minimum hold time, SETTLE starts a lease time,
+  // SHRINK releases some permits, and REBASE moves a request to a new session after a failover.
   static final Script ACKNOWLEDGE_REVOCATION = new Script("acknowledge-revocation-1.lua");
   static final Script ACQUIRE_HASH = new Script("acquire-hash-1.lua");
   static final Script AWAIT_LATCH = new Script("await-latch-4.lua");

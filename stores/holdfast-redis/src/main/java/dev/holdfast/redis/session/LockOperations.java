@@ -18,9 +18,8 @@ import java.util.concurrent.CompletionStage;
 
 /**
  * Acquires and releases a session's locks and permits. Also sets the lease time of a request
- * granted from the queue ({@code settle}), and a grant's minimum hold: the time for which the lock
- * stays unavailable even after a release ({@code holdAtLeast}). Has no mutable state; runs on any
- * thread.
+ * granted from the queue, and a grant's minimum hold: the time for which the lock stays unavailable
+ * even after a release ({@code holdAtLeast}). Has no mutable state; runs on any thread.
  */
 final class LockOperations {
 

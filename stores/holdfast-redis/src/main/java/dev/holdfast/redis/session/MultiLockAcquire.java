@@ -86,7 +86,8 @@ final class MultiLockAcquire {
       for (long sequence : sequences) {
         shard.observeSequence(sequence);
         results.set(
-            pendingIndexes.remove(0), new RequestAnswer.Granted(new Grant(sequence, false)));
+            pendingIndexes.remove(0),
+            new RequestAnswer.Granted(new Grant(sequence, /* othersWait= */ false)));
       }
     }
 

@@ -111,6 +111,7 @@ public final class RedisSession implements StoreSession, SessionScriptRunner {
     return renewal.renew(held);
   }
 
+  /** Returns the error with which a call would fail without being sent; empty if it can be sent. */
   @Override
   public Optional<HoldfastException> unavailable(String name) {
     Phase phase = state().phase();
@@ -181,6 +182,9 @@ public final class RedisSession implements StoreSession, SessionScriptRunner {
     return closeHolding(List.of());
   }
 
+  /**
+   * Closes the session, which releases the locks that it still holds, and then deletes their keys.
+   */
   @Override
   public CompletionStage<Void> closeHolding(Iterable<Known> unreleased) {
     events.close();

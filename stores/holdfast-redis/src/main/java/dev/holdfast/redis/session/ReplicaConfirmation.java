@@ -216,6 +216,7 @@ public final class ReplicaConfirmation {
                   && session.state().isAttachedToSameConnection(stateAtSend)) {
                 Throwable cause = Futures.cause(failure);
                 tracked.refusal = cause instanceof StoreRefusedException ? cause : null;
+                // Makes the engine resend the request, and so receive the refusal or retry.
                 session.events().onRefused(request.id());
               }
             });

@@ -51,6 +51,7 @@ public record SessionState(
     ENDED
   }
 
+  /** Returns the session id and connection epoch that script calls carry. */
   public SessionIdentity identity() {
     return connection.sessionIdentity(id);
   }

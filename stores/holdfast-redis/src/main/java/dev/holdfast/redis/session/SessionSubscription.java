@@ -46,7 +46,7 @@ public final class SessionSubscription {
     }
     if (answer instanceof RequestAnswer.Granted granted) {
       return new RequestAnswer.Granted(
-          new Grant(granted.grant().sequence(), true), granted.units());
+          new Grant(granted.grant().sequence(), /* othersWait= */ true), granted.units());
     }
     if (answer instanceof RequestAnswer.Queued queued
         && queued.checkAgainIn().compareTo(POLL_INTERVAL) > 0) {

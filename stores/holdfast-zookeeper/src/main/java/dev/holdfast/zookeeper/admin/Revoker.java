@@ -59,6 +59,7 @@ public final class Revoker {
                       ? addNotice(holder, session.get())
                       : revokeWithoutSessionNode(holder));
     }
+    // Without an owner, the holder is gone and only its minimum hold is left to delete.
     return holder.owner() == 0
         ? calls
             .delete(holder.key(), SessionCalls.ANY_VERSION, deadlineNanos)
@@ -85,11 +86,11 @@ public final class Revoker {
                 Op.check(holder.key(), (int) holder.version()),
                 SessionCalls.set(session.path(), text, session.version())),
             deadlineNanos)
-        .thenCompose(
-            result ->
-                result.ok()
-                    ? completedFuture(new RevokeAnswer.Noted(holder.id(), repeated))
-                    : run());
+        .thenCompose(result -> result.ok() ? recorded(holder, repeated) : run());
+  }
+
+  private static CompletableFuture<RevokeAnswer> recorded(QueueEntry holder, boolean repeated) {
+    return completedFuture(new RevokeAnswer.Noted(holder.id(), repeated));
   }
 
   private CompletableFuture<RevokeAnswer> revokeWithoutSessionNode(QueueEntry holder) {
@@ -104,7 +105,7 @@ public final class Revoker {
 
   private CompletableFuture<RevokeAnswer> forceOrRefuse(QueueEntry holder, String reason) {
     return revocation.force()
-        ? completedFuture(new RevokeAnswer.Noted(holder.id(), false))
+        ? recorded(holder, /* repeated= */ false)
         : failedFuture(
             CallException.refused(
                 "the holder "

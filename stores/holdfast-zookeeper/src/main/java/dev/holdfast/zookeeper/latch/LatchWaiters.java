@@ -27,7 +27,7 @@ import org.apache.zookeeper.Watcher.Event.EventType;
  * Notifies a session's latch waiters when their round, the current count-down to zero, ends.
  * Waiters watch the round's marker node, which is written when the count reaches zero and deleted
  * with the round. Each waiter has an ephemeral node, which a later session of the client can take
- * over. If a notification fails, the lock engine's polling detects the end of the round.
+ * over. If a notification fails, the lock client's polling detects the end of the round.
  * Thread-safe.
  */
 public final class LatchWaiters implements Watcher {

@@ -240,6 +240,7 @@ final class QueueWatch {
   private void scheduleMinimumHoldExpiry(QueueSnapshot queue) {
     long end = Long.MAX_VALUE;
     for (QueueEntry holder : queue.holders()) {
+      // An entry without an owner is a minimum hold that has outlived its holder.
       if (holder.owner() == 0) {
         end = Math.min(end, MinimumHolds.endMillis(holder.text()));
       }

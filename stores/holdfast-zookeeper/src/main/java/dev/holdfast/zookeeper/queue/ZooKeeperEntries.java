@@ -71,7 +71,8 @@ public final class ZooKeeperEntries implements EntryStore {
     if (budget.path(id).isEmpty()) {
       signalOnRelease.add(id);
     }
-    boolean needsListing = condition != ALWAYS || !watches.isLong(resource);
+    boolean mayWait = condition == ALWAYS;
+    boolean needsListing = !mayWait || !watches.isLong(resource);
     EnqueueOperation enqueue =
         new EnqueueOperation(
             calls, budget, history, resource, id, text, needsListing, deadlineNanos);

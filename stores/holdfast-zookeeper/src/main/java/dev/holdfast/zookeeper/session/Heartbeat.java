@@ -65,6 +65,7 @@ final class Heartbeat {
     connectedNanos = time.nanos();
   }
 
+  /** The latest time at which the leader is known to have restarted the session's timeout. */
   long provenNanos() {
     return proof.provenNanos();
   }

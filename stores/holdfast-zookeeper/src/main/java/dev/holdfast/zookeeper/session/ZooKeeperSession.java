@@ -158,6 +158,7 @@ public final class ZooKeeperSession extends OrderedSession {
     return standalone ? super.renewalInterval() : ttl.dividedBy(ENSEMBLE_RENEWALS_PER_TTL);
   }
 
+  /** Counts the TTL from the last renewal that the leader is known to have seen. */
   @Override
   public long renewedFrom(long sentNanos) {
     return sentNanos + Math.min(0, heartbeat.provenNanos() - sentNanos);
