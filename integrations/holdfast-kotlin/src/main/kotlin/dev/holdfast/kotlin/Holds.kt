@@ -84,7 +84,7 @@ internal class Holds(private val all: List<Hold>) :
         suspend fun <T> emitAll(section: Section, work: Flow<T>, collector: FlowCollector<T>) {
             val job = currentCoroutineContext().job
             work.map { it to of(currentCoroutineContext()) }
-                .flowOn(section.holds())
+                .flowOn(section.context())
                 .collect { (value, holds) ->
                     emissions[job] = Emission(section, holds)
                     try {

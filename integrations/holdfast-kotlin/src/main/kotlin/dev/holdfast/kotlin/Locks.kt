@@ -33,7 +33,7 @@ public suspend fun <T> DistributedLock.withLock(
     block: suspend CoroutineScope.(lease: Lease) -> T,
 ): T {
     val section = Section(LockRequest(this, checked(wait)), Holds.of(currentCoroutineContext()))
-    return section.execute { withContext(section.holds()) { block(section.lease(name())) } }
+    return section.execute { withContext(section.context()) { block(section.lease(name())) } }
 }
 
 /** Runs [block] under the lock with this [name], as [DistributedLock.withLock] does. */
@@ -66,7 +66,7 @@ public suspend fun <T> DistributedSemaphore.withPermit(
     require(permits >= 1) { "The number of permits must be positive: $permits" }
     val request = PermitsRequest(this, permits, checked(wait))
     val section = Section(request, Holds.of(currentCoroutineContext()))
-    return section.execute { withContext(section.holds(), block) }
+    return section.execute { withContext(section.context(), block) }
 }
 
 private fun checked(wait: Duration?): java.time.Duration? {

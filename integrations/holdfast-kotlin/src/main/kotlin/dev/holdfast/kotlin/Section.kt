@@ -7,6 +7,8 @@ import dev.holdfast.ReentrantWaitException
 import dev.holdfast.ReleaseUnknownException
 import dev.holdfast.spi.DurationText
 import kotlinx.coroutines.CancellationException
+import kotlinx.coroutines.CoroutineScope
+import kotlinx.coroutines.Dispatchers
 import kotlinx.coroutines.DisposableHandle
 import kotlinx.coroutines.NonCancellable
 import kotlinx.coroutines.cancel
@@ -15,9 +17,11 @@ import kotlinx.coroutines.currentCoroutineContext
 import kotlinx.coroutines.ensureActive
 import kotlinx.coroutines.future.await
 import kotlinx.coroutines.isActive
+import kotlinx.coroutines.launch
 import kotlinx.coroutines.withContext
 import kotlinx.coroutines.withTimeoutOrNull
 import java.lang.System.Logger.Level
+import kotlin.coroutines.CoroutineContext
 import kotlin.time.TimeMark
 import kotlin.time.TimeSource
 import kotlin.time.toKotlinDuration
@@ -28,19 +32,29 @@ private val LOGGER = System.getLogger(Section::class.java.name)
  * One execution of a block under locks or permits.
  *
  * For each claim, a section either reenters the hold of an enclosing section or asks the store. It
- * gives everything back when its block and all sections that have reentered it have ended. Those
- * can end later than the block if they run in a coroutine that is not its child.
+ * releases everything when its block, the block's cancelled writes and all sections that have
+ * reentered it have ended. Those can end later than the block if they run in a coroutine that is not
+ * its child.
  *
- * The coroutine that calls [execute] writes the lists and the acquisition. The coroutine that ends
- * last reads them, after it has synchronized on the section.
+ * The coroutine that calls [execute] writes the lists, the acquisition and the work. The coroutine
+ * that ends last reads them, after it has synchronized on the section.
+ *
+ * @param isStream whether the block may be endless, so that a client's disconnect must cancel it
  */
-internal class Section(private val request: Request, private val enclosing: List<Hold>) {
+internal class Section(
+    private val request: Request,
+    private val enclosing: List<Hold>,
+    private val isStream: Boolean = false,
+) {
     private val own = mutableListOf<Hold>()
     private val reentered = mutableListOf<Hold>()
     private val turns = mutableListOf<Hold>()
     private var acquisition: Acquisition<*>? = null
 
-    /** The block and the sections that have reentered this one. Guarded by this. */
+    var work = Work.UNTRACKED
+        private set
+
+    /** The block, its cancelled writes, and reentering sections. Guarded by this. */
     private var users = 1
 
     /** Whether nested calls may still reenter. Written under the lock of this. */
@@ -52,8 +66,8 @@ internal class Section(private val request: Request, private val enclosing: List
     var began = false
         private set
 
-    /** The context element for the block. */
-    fun holds(): Holds = Holds(enclosing + own)
+    /** The context elements for the block. */
+    fun context(): CoroutineContext = Holds(enclosing + own) + work.context
 
     /** The lease for the block, which is called [name] if it combines several. */
     fun lease(name: String): Lease = acquisition?.lease?.takeIf { reentered.isEmpty() }
@@ -65,6 +79,7 @@ internal class Section(private val request: Request, private val enclosing: List
             enter()
             runUntilLost(block)
         }
+        awaitWrites(result.exceptionOrNull())
         val problem = withContext(NonCancellable) { runCatching { end() } }.exceptionOrNull()
         val failure = result.exceptionOrNull()
         when {
@@ -158,6 +173,10 @@ internal class Section(private val request: Request, private val enclosing: List
                         }
                     }
                 }
+                work = Work.of(coroutineContext)
+                if (!isStream) {
+                    work.deferDisconnect().await()
+                }
                 ensureActive()
                 acquisition?.begin()
                 began = true
@@ -165,6 +184,24 @@ internal class Section(private val request: Request, private val enclosing: List
             }
         } finally {
             watches.forEach { it.dispose() }
+        }
+    }
+
+    /**
+     * Keeps the claims until the block's cancelled writes have ended. After a cancellation, that
+     * happens in the background, so that a timeout still takes effect at once.
+     */
+    private suspend fun awaitWrites(failure: Throwable?) {
+        val writes = work.end(completed = failure == null)
+        if (failure !is CancellationException) {
+            // Awaits a copy, since a cancellation of the caller cancels the future.
+            runCatching { writes.copy().await() }
+        }
+        if (!writes.isDone && tryAddUser()) {
+            CoroutineScope(Dispatchers.Default).launch {
+                writes.await()
+                runCatching { removeUser() }.onFailure { LOGGER.log(Level.WARNING, it.message) }
+            }
         }
     }
 
@@ -193,7 +230,7 @@ internal class Section(private val request: Request, private val enclosing: List
         return isOpen
     }
 
-    /** Returns whether that was the last user, who gives everything back. */
+    /** Returns whether that was the last user, who releases everything. */
     private suspend fun removeUser(): Boolean {
         if (synchronized(this) { --users } > 0) {
             return false

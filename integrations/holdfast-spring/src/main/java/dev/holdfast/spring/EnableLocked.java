@@ -14,5 +14,5 @@ import org.springframework.context.annotation.Import;
 @Documented
 @Retention(RetentionPolicy.RUNTIME)
 @Target(ElementType.TYPE)
-@Import({AutoProxyRegistrar.class, LockedConfiguration.class})
+@Import({AutoProxyRegistrar.class, LockedConfiguration.class, ReactiveSupport.class})
 public @interface EnableLocked {}

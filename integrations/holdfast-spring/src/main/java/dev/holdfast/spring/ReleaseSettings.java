@@ -1,28 +1,44 @@
 package dev.holdfast.spring;
 
 import dev.holdfast.spring.Locked.Release;
+import java.time.Duration;
 import java.util.Objects;
 
 /**
- * The default of {@link Locked#release}. Without Spring Boot, declare a bean of this type to change
- * it.
+ * When locks are released. Without Spring Boot, declare a bean of this type to change that.
  *
  * @param defaultRelease when methods release their locks unless they declare it. {@link
  *     Release#AFTER_TRANSACTION} applies to synchronous methods that do not suspend their caller's
  *     transaction
+ * @param cancellationTimeout how long the disconnect of a WebFlux client waits for work under a
+ *     lock, and how long a release waits for a cancelled R2DBC statement; zero disables both
  */
-public record ReleaseSettings(Release defaultRelease) {
+public record ReleaseSettings(Release defaultRelease, Duration cancellationTimeout) {
 
   /**
    * Checks the settings.
    *
    * @param defaultRelease any value but {@link Release#DEFAULT}
+   * @param cancellationTimeout not negative
    */
   public ReleaseSettings {
     if (Objects.requireNonNull(defaultRelease, "defaultRelease") == Release.DEFAULT) {
       throw new IllegalArgumentException(
           "The default release must be AFTER_METHOD or AFTER_TRANSACTION");
     }
+    if (cancellationTimeout.isNegative()) {
+      throw new IllegalArgumentException(
+          "The cancellation timeout is negative: " + cancellationTimeout);
+    }
+  }
+
+  /**
+   * Creates settings with a cancellation timeout of one minute.
+   *
+   * @param defaultRelease any value but {@link Release#DEFAULT}
+   */
+  public ReleaseSettings(Release defaultRelease) {
+    this(defaultRelease, Duration.ofMinutes(1));
   }
 
   /**

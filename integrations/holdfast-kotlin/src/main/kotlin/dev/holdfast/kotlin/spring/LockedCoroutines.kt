@@ -18,7 +18,8 @@ internal class LockedCoroutines : CoroutineSupport {
 
     override fun lockedFlow(call: CoroutineCall): Flow<Any?> = flow {
         val enclosing = Holds.of(currentCoroutineContext())
-        val section = Section(LockedRequest(call, enclosing.isNotEmpty(), null), enclosing)
+        val request = LockedRequest(call, enclosing.isNotEmpty(), null)
+        val section = Section(request, enclosing, isStream = true)
         try {
             section.execute {
                 val work = asFlow(call.proceed(call.arguments(), section.leaseFor(call)))

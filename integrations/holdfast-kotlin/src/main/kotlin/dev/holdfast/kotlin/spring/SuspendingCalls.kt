@@ -55,12 +55,12 @@ private suspend fun proceed(call: CoroutineCall, section: Section): Any? {
     val function = FunctionJob()
     val arguments = call.arguments()
     // Spring takes only the context from the continuation, and never resumes it.
-    arguments[arguments.lastIndex] = Continuation<Any?>(context + section.holds() + function) {}
+    arguments[arguments.lastIndex] = Continuation<Any?>(context + section.context() + function) {}
     val result = call.proceed(arguments, section.leaseFor(call))
     val cancellation = Job(context[Job])
     cancellation.invokeOnCompletion { cause -> cause?.let(function::cancel) }
     try {
-        return withContext(NonCancellable) { await(result) }
+        return withContext(NonCancellable + section.work.context) { await(result) }
     } finally {
         cancellation.complete()
     }

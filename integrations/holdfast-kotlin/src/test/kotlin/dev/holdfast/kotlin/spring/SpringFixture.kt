@@ -50,7 +50,7 @@ fun warningsDuring(block: () -> Unit): List<String> {
 
         override fun close() {}
     }
-    val logger = Logger.getLogger("dev.holdfast.spring.intercept").apply { addHandler(handler) }
+    val logger = Logger.getLogger("dev.holdfast.spring").apply { addHandler(handler) }
     try {
         block()
     } finally {

@@ -90,7 +90,8 @@ public class HoldfastAutoConfiguration {
         switch (properties.defaultRelease()) {
           case AFTER_METHOD -> Release.AFTER_METHOD;
           case AFTER_TRANSACTION -> Release.AFTER_TRANSACTION;
-        });
+        },
+        requireNonNegative("cancellation-timeout", properties.cancellationTimeout()));
   }
 
   @Bean

@@ -14,12 +14,15 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  *     default is sync.
  * @param lockCache How long the client keeps a released lock for reuse; 0 disables caching.
  *     Overrides the option in the address, whose default is 0.
+ * @param cancellationTimeout How long the disconnect of a WebFlux client waits for work under a
+ *     lock, and how long a release waits for a cancelled R2DBC statement; 0 disables both.
  */
 @ConfigurationProperties("holdfast")
 public record HoldfastReleaseProperties(
     @DefaultValue("after-method") DefaultRelease defaultRelease,
     @Nullable Mode release,
-    @Nullable Duration lockCache) {
+    @Nullable Duration lockCache,
+    @DefaultValue("1m") Duration cancellationTimeout) {
 
   /** Whether a release waits for the store. */
   public enum Mode {

@@ -27,6 +27,7 @@ final class PropertyNames {
           "lock-cache",
           "max-backlog",
           "shutdown-timeout",
+          "cancellation-timeout",
           "session.ttl",
           "redis.layout",
           "redis.eviction",

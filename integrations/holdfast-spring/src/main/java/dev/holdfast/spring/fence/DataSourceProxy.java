@@ -1,10 +1,7 @@
 package dev.holdfast.spring.fence;
 
-import java.lang.reflect.Modifier;
-import java.lang.reflect.Proxy;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.util.Arrays;
 import javax.sql.DataSource;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.aopalliance.intercept.MethodInvocation;
@@ -16,7 +13,6 @@ import org.springframework.jdbc.datasource.DelegatingDataSource;
 import org.springframework.jdbc.datasource.LazyConnectionDataSourceProxy;
 import org.springframework.jdbc.datasource.TransactionAwareDataSourceProxy;
 import org.springframework.jdbc.datasource.lookup.AbstractRoutingDataSource;
-import org.springframework.util.ClassUtils;
 
 /**
  * Makes a data source return {@linkplain FencedConnection fenced connections}, which check the
@@ -36,9 +32,7 @@ final class DataSourceProxy implements MethodInterceptor {
 
   /** Returns a proxy of the same class, or the bean itself if that is impossible or unnecessary. */
   static DataSource forBean(DataSource bean) {
-    return needsProxy(bean) && (canSubclass(bean) || isUsableOnlyThroughInterfaces(bean))
-        ? create(bean, true)
-        : bean;
+    return needsProxy(bean) && ClassProxies.canReplace(bean) ? create(bean, true) : bean;
   }
 
   /** Returns a proxy for a single consumer of the data source. */
@@ -78,41 +72,12 @@ final class DataSourceProxy implements MethodInterceptor {
             && isRoutingDataSource(wrapper.getTargetDataSource()));
   }
 
-  /**
-   * Whether a class-based proxy is possible. Final methods rule it out, because they would run on
-   * the proxy's uninitialized fields.
-   */
-  private static boolean canSubclass(DataSource source) {
-    Class<?> type = ClassUtils.getUserClass(source);
-    return !Modifier.isFinal(type.getModifiers())
-        && !Modifier.isPrivate(type.getModifiers())
-        && Arrays.stream(type.getDeclaredConstructors())
-            .anyMatch(it -> !Modifier.isPrivate(it.getModifiers()))
-        && Arrays.stream(type.getMethods())
-            .noneMatch(
-                it ->
-                    Modifier.isFinal(it.getModifiers()) && it.getDeclaringClass() != Object.class);
-  }
-
-  private static boolean isUsableOnlyThroughInterfaces(DataSource source) {
-    Class<?> type = source.getClass();
-    return Proxy.isProxyClass(type)
-        || (Modifier.isPrivate(type.getModifiers()) && type.getSuperclass() == Object.class);
-  }
-
   private static DataSource create(DataSource target, boolean replacesBean) {
     ProxyFactory factory = new ProxyFactory(target);
-    factory.setProxyTargetClass(canSubclass(target));
+    factory.setProxyTargetClass(ClassProxies.canSubclass(target));
     factory.addInterface(FencedDataSource.class);
     factory.addAdvice(new DataSourceProxy(target, replacesBean));
-    // With Spring Boot Devtools, the application's classes are in a child of Holdfast's class
-    // loader.
-    ClassLoader loader = target.getClass().getClassLoader();
-    return (DataSource)
-        factory.getProxy(
-            loader != null && ClassUtils.isVisible(FencedDataSource.class, loader)
-                ? loader
-                : FencedDataSource.class.getClassLoader());
+    return (DataSource) factory.getProxy(ClassProxies.loaderFor(target));
   }
 
   @Override

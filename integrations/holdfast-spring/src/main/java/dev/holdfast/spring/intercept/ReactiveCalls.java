@@ -2,6 +2,7 @@ package dev.holdfast.spring.intercept;
 
 import dev.holdfast.Lease;
 import dev.holdfast.LockNotAcquiredException;
+import dev.holdfast.spring.reactive.LockedWork;
 import java.lang.reflect.Method;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -14,10 +15,12 @@ import org.springframework.aop.ProxyMethodInvocation;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Schedulers;
+import reactor.util.context.ContextView;
 
 /**
  * Runs {@code @Locked} methods that return a publisher. Every subscription acquires the lock
- * without blocking a thread, and holds it until the subscription terminates or is cancelled.
+ * without blocking a thread, and holds it until the subscription terminates or is cancelled, and
+ * its {@linkplain LockedWork writes have ended}.
  */
 final class ReactiveCalls {
 
@@ -55,12 +58,14 @@ final class ReactiveCalls {
   private static final class LeaseRequest {
 
     private final CompletableFuture<Lease> lease;
+    private final LockedWork work;
     // Set by run() or end(), whichever comes first. If end() wins, the method is never invoked.
     private final AtomicBoolean runOrEndCalled = new AtomicBoolean();
     private final CompletableFuture<@Nullable Void> methodReturned = new CompletableFuture<>();
 
-    LeaseRequest(CompletableFuture<Lease> lease) {
+    LeaseRequest(CompletableFuture<Lease> lease, LockedWork work) {
       this.lease = lease;
+      this.work = work;
     }
 
     Mono<Lease> granted(LockAcquirer acquirer, LockedCall call) {
@@ -86,8 +91,8 @@ final class ReactiveCalls {
       }
     }
 
-    /** Cancels the request, or releases the granted lease once the method has returned. */
-    Mono<Void> end(Function<Lease, Mono<Void>> release) {
+    /** Cancels the request, or releases the granted lease once the work has ended. */
+    Mono<Void> end(boolean completed, Function<Lease, Mono<Void>> release) {
       if (lease.cancel(true) || lease.isCompletedExceptionally()) {
         return Mono.empty();
       }
@@ -95,46 +100,58 @@ final class ReactiveCalls {
         methodReturned.complete(null);
       }
       return Mono.fromFuture(methodReturned, true)
+          .then(Mono.fromFuture(() -> work.end(completed), true))
           .then(Mono.defer(() -> release.apply(lease.join())));
     }
   }
 
   static Mono<?> mono(LockedInterceptor interceptor, LockedCall call) {
     return Mono.deferContextual(
-        context ->
-            lockedMono(interceptor, context.hasKey(UNDER_LOCK_KEY) ? call.asNested() : call));
+        context -> lockedMono(interceptor, inContext(call, context), new LockedWork(context)));
   }
 
   static Flux<?> flux(LockedInterceptor interceptor, LockedCall call) {
     return Flux.deferContextual(
-        context ->
-            lockedFlux(interceptor, context.hasKey(UNDER_LOCK_KEY) ? call.asNested() : call));
+        context -> lockedFlux(interceptor, inContext(call, context), new LockedWork(context)));
   }
 
-  private static Mono<Object> lockedMono(LockedInterceptor interceptor, LockedCall call) {
+  private static LockedCall inContext(LockedCall call, ContextView context) {
+    return context.hasKey(UNDER_LOCK_KEY) ? call.asNested() : call;
+  }
+
+  private static Mono<Object> lockedMono(
+      LockedInterceptor interceptor, LockedCall call, LockedWork work) {
+    Function<Lease, Mono<Void>> release = lease -> release(interceptor, call, lease);
     return Mono.usingWhen(
-            requestLease(interceptor, call),
+            requestLease(interceptor, call, work),
             request ->
                 request
                     .granted(interceptor.acquirer(), call)
+                    .flatMap(lease -> Mono.fromFuture(work.deferDisconnect()).thenReturn(lease))
                     .flatMap(
                         lease ->
                             Mono.from(request.run(() -> invokeMethod(interceptor, call, lease)))),
-            request -> request.end(lease -> release(interceptor, call, lease)))
-        .contextWrite(context -> context.put(UNDER_LOCK_KEY, true))
+            request -> request.end(true, release),
+            (request, failure) -> request.end(false, release),
+            request -> request.end(false, release))
+        .contextWrite(context -> work.addTo(context).put(UNDER_LOCK_KEY, true))
         .onErrorResume(LockBusyException.class, busy -> Mono.from(handleBusy(call, busy)));
   }
 
-  private static Flux<Object> lockedFlux(LockedInterceptor interceptor, LockedCall call) {
+  private static Flux<Object> lockedFlux(
+      LockedInterceptor interceptor, LockedCall call, LockedWork work) {
+    Function<Lease, Mono<Void>> release = lease -> release(interceptor, call, lease);
     return Flux.usingWhen(
-            requestLease(interceptor, call),
+            requestLease(interceptor, call, work),
             request ->
                 request
                     .granted(interceptor.acquirer(), call)
                     .flatMapMany(
                         lease -> request.run(() -> invokeMethod(interceptor, call, lease))),
-            request -> request.end(lease -> release(interceptor, call, lease)))
-        .contextWrite(context -> context.put(UNDER_LOCK_KEY, true))
+            request -> request.end(true, release),
+            (request, failure) -> request.end(false, release),
+            request -> request.end(false, release))
+        .contextWrite(context -> work.addTo(context).put(UNDER_LOCK_KEY, true))
         .onErrorResume(LockBusyException.class, busy -> handleBusy(call, busy));
   }
 
@@ -142,11 +159,12 @@ final class ReactiveCalls {
    * Starts a request for each subscription. A callable is used so that a cancellation cannot occur
    * between starting the request and registering its cleanup.
    */
-  private static Mono<LeaseRequest> requestLease(LockedInterceptor interceptor, LockedCall call) {
+  private static Mono<LeaseRequest> requestLease(
+      LockedInterceptor interceptor, LockedCall call, LockedWork work) {
     return Mono.fromCallable(
         () -> {
           interceptor.refuseIfStopping(call);
-          return new LeaseRequest(interceptor.acquireAsync(call));
+          return new LeaseRequest(interceptor.acquireAsync(call), work);
         });
   }
 

@@ -185,6 +185,9 @@ public final class RedissonSession implements ExclusiveOnlySession {
 
   @Override
   public StoreRefusedException unsupported(String feature, String lockName) {
-    return state.hashes.errors().refused("layout=redisson supports only exclusive locks", "", null);
+    return state
+        .hashes
+        .errors()
+        .refused("layout=redisson supports only exclusive locks", lockName, null);
   }
 }

@@ -1,0 +1,62 @@
+package dev.holdfast.spring;
+
+import dev.holdfast.spring.reactive.ConnectionFactoryPostProcessor;
+import dev.holdfast.spring.reactive.DisconnectFilter;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.beans.factory.config.BeanDefinition;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.ImportSelector;
+import org.springframework.context.annotation.Role;
+import org.springframework.core.type.AnnotationMetadata;
+import org.springframework.util.ClassUtils;
+
+/** Adds the beans for WebFlux and R2DBC, if the application has those libraries. */
+final class ReactiveSupport implements ImportSelector {
+
+  @Override
+  public String[] selectImports(AnnotationMetadata importing) {
+    if (!isPresent("reactor.core.publisher.Mono")) {
+      return new String[0];
+    }
+    List<String> imports = new ArrayList<>();
+    if (isPresent("org.springframework.web.reactive.DispatcherHandler")) {
+      imports.add(WebFlux.class.getName());
+    }
+    if (isPresent("io.r2dbc.spi.ConnectionFactory")) {
+      imports.add(R2dbc.class.getName());
+    }
+    return imports.toArray(String[]::new);
+  }
+
+  private static boolean isPresent(String className) {
+    return ClassUtils.isPresent(className, ReactiveSupport.class.getClassLoader());
+  }
+
+  static Duration timeout(ObjectProvider<ReleaseSettings> settings) {
+    return settings.getIfAvailable(ReleaseSettings::defaults).cancellationTimeout();
+  }
+
+  @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+  static final class WebFlux {
+
+    @Bean
+    @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+    DisconnectFilter holdfastDisconnectFilter(ObjectProvider<ReleaseSettings> settings) {
+      return new DisconnectFilter(timeout(settings));
+    }
+  }
+
+  @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+  static final class R2dbc {
+
+    @Bean
+    @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+    static ConnectionFactoryPostProcessor holdfastConnectionFactoryPostProcessor(
+        ObjectProvider<ReleaseSettings> settings) {
+      return new ConnectionFactoryPostProcessor(() -> timeout(settings));
+    }
+  }
+}

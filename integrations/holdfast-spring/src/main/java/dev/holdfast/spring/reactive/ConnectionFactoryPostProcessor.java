@@ -1,0 +1,102 @@
+package dev.holdfast.spring.reactive;
+
+import dev.holdfast.spring.fence.ClassProxies;
+import io.r2dbc.spi.Connection;
+import io.r2dbc.spi.ConnectionFactory;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.time.Duration;
+import java.util.function.Supplier;
+import org.aopalliance.intercept.MethodInterceptor;
+import org.aopalliance.intercept.MethodInvocation;
+import org.jspecify.annotations.Nullable;
+import org.reactivestreams.Publisher;
+import org.springframework.aop.RawTargetAccess;
+import org.springframework.aop.framework.ProxyFactory;
+import org.springframework.aop.scope.ScopedObject;
+import org.springframework.beans.factory.config.BeanPostProcessor;
+import org.springframework.core.InfrastructureProxy;
+import reactor.core.publisher.Mono;
+
+/**
+ * Proxies R2DBC connection factories, so that connections which are opened under a lock are
+ * {@linkplain TrackedConnection tracked}. All others are returned as they are. Thread-safe.
+ */
+public final class ConnectionFactoryPostProcessor implements BeanPostProcessor {
+
+  private static final Logger LOGGER =
+      System.getLogger(ConnectionFactoryPostProcessor.class.getName());
+
+  /** Makes transactions treat the proxy and the original as one resource. */
+  public interface FactoryProxy extends InfrastructureProxy, RawTargetAccess {
+
+    /** Declared again, because Spring would otherwise replace the result with the proxy. */
+    @Override
+    Object getWrappedObject();
+  }
+
+  private final Supplier<Duration> timeout;
+
+  /**
+   * Creates the post-processor.
+   *
+   * @param timeout the longest wait for a cancelled statement; zero disables the proxies
+   */
+  public ConnectionFactoryPostProcessor(Supplier<Duration> timeout) {
+    this.timeout = timeout;
+  }
+
+  @Override
+  public Object postProcessAfterInitialization(Object bean, String name) {
+    if (!(bean instanceof ConnectionFactory) || bean instanceof ScopedObject) {
+      return bean;
+    }
+    Duration limit = timeout.get();
+    if (limit.isZero()) {
+      return bean;
+    }
+    if (!ClassProxies.canReplace(bean)) {
+      LOGGER.log(
+          Level.WARNING,
+          "The R2DBC connection factory ''{0}'' ({1}) cannot be proxied, so a lock is released"
+              + " without waiting for its cancelled statements. Wrap it in a ConnectionPool, and"
+              + " use only that",
+          name,
+          bean.getClass().getName());
+      return bean;
+    }
+    ProxyFactory factory = new ProxyFactory(bean);
+    factory.setProxyTargetClass(ClassProxies.canSubclass(bean));
+    factory.addInterface(FactoryProxy.class);
+    factory.addAdvice((MethodInterceptor) invocation -> invoke(invocation, bean, limit));
+    return factory.getProxy(ClassProxies.loaderFor(bean));
+  }
+
+  private static @Nullable Object invoke(MethodInvocation invocation, Object bean, Duration limit)
+      throws Throwable {
+    String method = invocation.getMethod().getName();
+    if (method.equals("getWrappedObject")) {
+      return bean instanceof InfrastructureProxy proxy ? proxy.getWrappedObject() : bean;
+    }
+    Object result = invocation.proceed();
+    return method.equals("create")
+            && result instanceof Publisher<?> connections
+            && invocation.getMethod().getReturnType().isAssignableFrom(Mono.class)
+        ? trackUnderLock(Mono.fromDirect(connections), limit)
+        : result;
+  }
+
+  private static Mono<?> trackUnderLock(Mono<?> connections, Duration limit) {
+    return Mono.deferContextual(
+        context -> {
+          LockedWork work = LockedWork.of(context);
+          if (work == null) {
+            return connections;
+          }
+          return connections
+              // The physical connections that a pool opens meanwhile do not belong to the work.
+              .contextWrite(inner -> inner.delete(LockedWork.class))
+              .map(it -> TrackedConnection.track((Connection) it, work, limit));
+        });
+  }
+}

@@ -1,0 +1,102 @@
+package dev.holdfast.spring.reactive;
+
+import dev.holdfast.spi.DurationText;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+import reactor.core.Disposable;
+import reactor.core.Disposables;
+import reactor.core.publisher.Mono;
+
+/**
+ * Cancels a web request after its client has disconnected, as soon as none of its work is running
+ * under a lock. Thread-safe: the server's thread reports the disconnect, and work ends on any
+ * thread.
+ */
+final class RequestCancellation {
+
+  private static final Logger LOGGER = System.getLogger(RequestCancellation.class.getName());
+
+  private enum State {
+    CONNECTED,
+    DISCONNECTED,
+    CANCELLED
+  }
+
+  private final Disposable handling;
+  private final Duration timeout;
+  private final Disposable.Swap timer = Disposables.swap();
+
+  /** Completes when the cancellation has reached all of the request's subscriptions. */
+  private final CompletableFuture<@Nullable Void> propagated = new CompletableFuture<>();
+
+  // Guarded by this.
+  private State state = State.CONNECTED;
+  // Guarded by this.
+  private int runningUnderLock;
+
+  RequestCancellation(Disposable handling, Duration timeout) {
+    this.handling = handling;
+    this.timeout = timeout;
+  }
+
+  /**
+   * Defers the cancellation until {@code workEnded} completes. If it is too late for that, the
+   * returned future makes the work wait for the cancellation, which must not hit its first write.
+   */
+  CompletableFuture<?> deferUntil(CompletableFuture<?> workEnded) {
+    synchronized (this) {
+      if (state == State.CANCELLED) {
+        return propagated.copy();
+      }
+      runningUnderLock++;
+    }
+    var unused = workEnded.thenRun(this::onWorkEnded);
+    return CompletableFuture.completedFuture(null);
+  }
+
+  private void onWorkEnded() {
+    synchronized (this) {
+      runningUnderLock--;
+    }
+    tryCancel(false);
+  }
+
+  void onDisconnect() {
+    synchronized (this) {
+      state = State.DISCONNECTED;
+    }
+    if (!tryCancel(false)) {
+      timer.update(Mono.delay(timeout).subscribe(unused -> onTimeout()));
+    }
+  }
+
+  private void onTimeout() {
+    if (tryCancel(true)) {
+      LOGGER.log(
+          Level.WARNING,
+          "Cancelled a request that still held a lock {0} after its client had disconnected. A"
+              + " write in flight may take effect after the release; see"
+              + " holdfast.cancellation-timeout",
+          DurationText.of(timeout));
+    }
+  }
+
+  private boolean tryCancel(boolean force) {
+    synchronized (this) {
+      if (state != State.DISCONNECTED || (runningUnderLock > 0 && !force)) {
+        return false;
+      }
+      state = State.CANCELLED;
+    }
+    try {
+      handling.dispose();
+    } finally {
+      propagated.complete(null);
+      timer.dispose();
+    }
+    return true;
+  }
+}

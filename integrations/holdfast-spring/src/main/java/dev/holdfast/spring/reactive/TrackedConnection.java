@@ -1,0 +1,176 @@
+package dev.holdfast.spring.reactive;
+
+import dev.holdfast.spi.DurationText;
+import io.r2dbc.spi.Batch;
+import io.r2dbc.spi.Connection;
+import io.r2dbc.spi.Result;
+import io.r2dbc.spi.Statement;
+import io.r2dbc.spi.ValidationDepth;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.lang.reflect.Method;
+import java.lang.reflect.Modifier;
+import java.lang.reflect.Proxy;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeoutException;
+import org.jspecify.annotations.Nullable;
+import org.reactivestreams.Publisher;
+import org.reactivestreams.Subscriber;
+import org.springframework.aop.support.AopUtils;
+import org.springframework.util.ClassUtils;
+import org.springframework.util.ReflectionUtils;
+import reactor.core.publisher.Flux;
+import reactor.core.publisher.Mono;
+import reactor.core.publisher.SignalType;
+
+/**
+ * An R2DBC connection that was opened under a lock.
+ *
+ * <p>A driver reports neither the end nor the outcome of a cancelled statement. But a connection
+ * executes its statements in order, so the reply to a later validation query proves that the
+ * cancelled one has ended. That query is sent only after a cancellation. Thread-safe.
+ */
+final class TrackedConnection implements LockedWork.OpenConnection {
+
+  private static final Logger LOGGER = System.getLogger(TrackedConnection.class.getName());
+
+  /** How long the owner of a connection gets to close it, before it is checked while open. */
+  private static final Duration CLOSE_WAIT = Duration.ofSeconds(1);
+
+  private final Connection target;
+  private final LockedWork work;
+  private final Duration timeout;
+  private final CompletableFuture<@Nullable Void> drained = new CompletableFuture<>();
+
+  /** Set by the thread that cancels a statement. */
+  private volatile boolean anyCancelled;
+
+  /** Completes when the driver has queued all statements so far. Guarded by this. */
+  private CompletableFuture<?> queued = CompletableFuture.completedFuture(null);
+
+  private TrackedConnection(Connection target, LockedWork work, Duration timeout) {
+    this.target = target;
+    this.work = work;
+    this.timeout = timeout;
+  }
+
+  /** Returns a proxy with the public interfaces of {@code target}. */
+  static Object track(Connection target, LockedWork work, Duration timeout) {
+    TrackedConnection connection = new TrackedConnection(target, work, timeout);
+    work.add(connection);
+    return connection.proxy(target);
+  }
+
+  @Override
+  public CompletableFuture<?> drain(boolean completed) {
+    if (completed && !anyCancelled) {
+      return CompletableFuture.completedFuture(null);
+    }
+    // Closing comes after a rollback or other cleanup, and costs less than a query. A connection
+    // that is leaked or meant to stay open must not keep the lock.
+    return Mono.fromFuture(drained, true).timeout(CLOSE_WAIT, awaitStatements()).toFuture();
+  }
+
+  private Mono<Void> close() {
+    return Mono.defer(() -> anyCancelled ? awaitStatements() : Mono.<Void>empty())
+        .then(Mono.defer(this::closeTarget))
+        // The connection must reach its pool even if the caller of close() is cancelled.
+        .cache();
+  }
+
+  private Mono<Void> closeTarget() {
+    work.remove(this);
+    drained.complete(null);
+    return Mono.from(target.close());
+  }
+
+  /** Completes when the statements sent so far have ended, or nothing more can be learned. */
+  private Mono<Void> awaitStatements() {
+    return Mono.fromFuture(this::queued, true)
+        .then(Mono.defer(() -> Mono.from(target.validate(ValidationDepth.REMOTE))))
+        .timeout(timeout)
+        .doOnError(TimeoutException.class, unused -> warnOfTimeout())
+        .onErrorComplete()
+        .then();
+  }
+
+  private void warnOfTimeout() {
+    LOGGER.log(
+        Level.WARNING,
+        "A cancelled R2DBC statement has not ended after {0}. Its lock is released, and the"
+            + " statement may still take effect; see holdfast.cancellation-timeout",
+        DurationText.of(timeout));
+  }
+
+  private synchronized CompletableFuture<?> queued() {
+    return queued;
+  }
+
+  private Object proxy(Object object) {
+    Class<?>[] interfaces =
+        ClassUtils.getAllInterfacesAsSet(object).stream()
+            .filter(it -> Modifier.isPublic(it.getModifiers()))
+            .toArray(Class<?>[]::new);
+    return Proxy.newProxyInstance(
+        object.getClass().getClassLoader(),
+        interfaces,
+        (proxy, method, arguments) -> invoke(proxy, object, method, arguments));
+  }
+
+  @SuppressWarnings("ReferenceEquality") // A proxy is equal only to itself.
+  private @Nullable Object invoke(
+      Object proxy, Object object, Method method, @Nullable Object @Nullable [] arguments)
+      throws Throwable {
+    if (ReflectionUtils.isEqualsMethod(method)) {
+      return arguments != null && arguments[0] == proxy;
+    }
+    if (object == target && method.getName().equals("close")) {
+      return close();
+    }
+    Object result = AopUtils.invokeJoinpointUsingReflection(object, method, arguments);
+    Class<?> type = method.getReturnType();
+    if (result == null || type == Object.class) {
+      return result;
+    }
+    if (result instanceof Publisher<?> operation) {
+      return track(operation, type);
+    }
+    return result == object ? proxy : type.isInterface() ? proxyIfExecutable(result) : result;
+  }
+
+  /** A driver may send a statement only when its {@link Result} is consumed. */
+  private Object proxyIfExecutable(Object value) {
+    return value instanceof Statement || value instanceof Batch || value instanceof Result
+        ? proxy(value)
+        : value;
+  }
+
+  private Object track(Publisher<?> operation, Class<?> declaredType) {
+    Publisher<Object> queuing = subscriber -> subscribe(operation, subscriber);
+    Flux<Object> tracked =
+        Flux.from(queuing)
+            .map(this::proxyIfExecutable)
+            .doFinally(
+                signal -> {
+                  if (signal == SignalType.CANCEL) {
+                    anyCancelled = true;
+                  }
+                });
+    Object result = operation instanceof Mono ? Mono.fromDirect(tracked) : tracked;
+    return declaredType.isInstance(result) ? result : operation;
+  }
+
+  /** A cancellation can arrive before the driver has queued the statement that it then sends. */
+  private void subscribe(Publisher<?> operation, Subscriber<Object> subscriber) {
+    CompletableFuture<@Nullable Void> subscribed = new CompletableFuture<>();
+    synchronized (this) {
+      queued = CompletableFuture.allOf(queued, subscribed);
+    }
+    try {
+      operation.subscribe(subscriber);
+    } finally {
+      subscribed.complete(null);
+    }
+  }
+}
