@@ -75,8 +75,9 @@ class RejectedWritesTest {
                 return true;
               });
       int failed = 0;
-      while (!restart.future().isDone()) {
-        failed += assertFailsOrAcquires(client.lock("k")) ? 1 : 0;
+      // A new name each time, because a reentrant call would not reach the server.
+      for (int call = 0; !restart.future().isDone(); call++) {
+        failed += assertFailsOrAcquires(client.lock("k" + call)) ? 1 : 0;
       }
       assertThat(restart.result()).isTrue();
 
@@ -92,7 +93,7 @@ class RejectedWritesTest {
 
   /**
    * Asserts that {@code tryLock} on a free lock throws or succeeds, because false would wrongly
-   * imply another holder. Always returns true.
+   * imply another holder. Returns whether it threw.
    */
   private static boolean assertFailsOrAcquires(DistributedLock lock) {
     boolean acquired;
@@ -102,6 +103,6 @@ class RejectedWritesTest {
       return true;
     }
     assertThat(acquired).as("tryLock on a free lock").isTrue();
-    return true;
+    return false;
   }
 }
