@@ -28,8 +28,8 @@ final class CodeReferences {
   private static final Pattern GRADLE_COORDINATES =
       Pattern.compile("dev\\.holdfast:([\\w-]+):([\\w.-]+)");
 
-  private final Set<String> javaFiles =
-      new TreeSet<>(Repository.files(name -> name.endsWith(".java")));
+  private final Set<String> sourceFiles =
+      new TreeSet<>(Repository.files(name -> name.endsWith(".java") || name.endsWith(".kt")));
 
   /** Reports the test classes and project methods that a page mentions but that do not exist. */
   List<String> problems(MarkdownPage page) {
@@ -56,7 +56,7 @@ final class CodeReferences {
   }
 
   private List<String> filesOf(String className) {
-    return javaFiles.stream().filter(name -> name.endsWith("/" + className + ".java")).toList();
+    return sourceFiles.stream().filter(name -> name.contains("/" + className + ".")).toList();
   }
 
   private static boolean anyMentions(List<String> files, String name) {
