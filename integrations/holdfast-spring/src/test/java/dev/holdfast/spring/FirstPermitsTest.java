@@ -17,7 +17,7 @@ import org.springframework.aop.framework.ProxyFactory;
 import org.springframework.context.annotation.AnnotationConfigApplicationContext;
 import reactor.core.publisher.Mono;
 
-/** Tests a burst of non-blocking calls that arrives before their semaphore's total is set. */
+/** Tests the calls that arrive before their semaphore's total is set. */
 class FirstPermitsTest {
 
   private static final int CALLS = 50;
@@ -28,6 +28,9 @@ class FirstPermitsTest {
     public Mono<String> run() {
       return Mono.just("done");
     }
+
+    @Locked(name = "#{#name}", permits = "2", waitFor = "0")
+    public void named(String name) {}
   }
 
   private final LockClient client = LockClient.connect("memory://" + UUID.randomUUID());
@@ -83,6 +86,24 @@ class FirstPermitsTest {
     List<CompletableFuture<String>> calls = Stream.generate(call::toFuture).limit(CALLS).toList();
     storeAnswers.complete(answered);
     return calls.stream().map(it -> it.orTimeout(2, MINUTES).join()).toList();
+  }
+
+  @Test
+  void totalInUse_isRemembered_whileManyOtherNamesPass() {
+    storeAnswers.complete(true);
+    Exports exports = context.getBean(Exports.class);
+    int others = 10_001;
+
+    for (int i = 0; i < others; i++) {
+      exports.named("frequent");
+      exports.named("other" + i);
+    }
+    exports.named("frequent");
+    exports.named("other" + (others - 2));
+    assertThat(attempts).hasValue(others + 1);
+
+    exports.named("other0");
+    assertThat(attempts).as("the oldest was evicted").hasValue(others + 2);
   }
 
   @Test

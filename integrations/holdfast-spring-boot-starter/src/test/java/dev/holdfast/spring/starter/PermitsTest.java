@@ -47,6 +47,11 @@ class PermitsTest {
       return work;
     }
 
+    @Locked(name = "#{#name}", permits = "${limit}", waitFor = "0")
+    public Mono<String> reactiveWithoutWaiting(String name) {
+      return Mono.just("done");
+    }
+
     @Locked(name = "#{#name}", permits = "7")
     public void withAnotherTotal(String name) {}
 
@@ -136,6 +141,39 @@ class PermitsTest {
       }
       assertThat(totals).extracting(CompletableFuture::join).containsOnly(3L);
     }
+  }
+
+  @Test
+  void totalThatAnotherInstanceIsChanging_isAwaitedOnlyWithinWaitFor() throws Exception {
+    Exports exports = exports(0);
+    LockClient resizer = second.bean(LockClient.class);
+    semaphore("lower").trySetPermits(1);
+    semaphore("higher").trySetPermits(50);
+    CompletableFuture<Long> patient;
+    CompletableFuture<String> patientReactive;
+
+    try (var unused = resizer.lock("lower:permits").acquire();
+        var unusedToo = resizer.lock("higher:permits").acquire()) {
+      patientReactive =
+          exports.reactive("higher", Mono.fromSupplier(() -> "of " + total("higher"))).toFuture();
+      patient = inNewThread(() -> exports.run("higher", () -> total("higher")));
+
+      // A lower total is within the declared limit, so it can be used meanwhile.
+      exports.withoutWaiting("lower");
+      assertThat(exports.reactiveWithoutWaiting("lower").block()).isEqualTo("done");
+      assertThatThrownBy(() -> exports.withoutWaiting("higher"))
+          .hasMessageStartingWith("No permit of semaphore 'higher'");
+      assertThatThrownBy(exports.reactiveWithoutWaiting("higher")::block)
+          .hasMessageStartingWith("No permit of semaphore 'higher'");
+    }
+
+    assertThat(patient.join()).isEqualTo(3);
+    assertThat(patientReactive.join()).isEqualTo("of 3");
+    assertThat(exports.run("lower", () -> total("lower"))).isEqualTo(3);
+  }
+
+  private static long total(String name) {
+    return semaphore(name).inspect().capacity();
   }
 
   @Test

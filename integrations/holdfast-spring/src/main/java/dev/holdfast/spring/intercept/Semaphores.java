@@ -10,6 +10,9 @@ import dev.holdfast.spring.LockedDeclarationException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -34,12 +37,23 @@ final class Semaphores {
   private static final Logger LOGGER = System.getLogger(Semaphores.class.getName());
   private static final int MAX_REMEMBERED = 10_000;
   private static final int MAX_QUEUED = 10_000;
-  private static final Duration RESIZE_WAIT = Duration.ofSeconds(10);
+  private static final Duration RESIZE_POLL = Duration.ofMillis(100);
 
   private record Key(LockClient client, String name) {}
 
-  /** The totals that this process has set or verified. Emptied when it is full. */
-  private final Map<Key, Integer> totals = new ConcurrentHashMap<>();
+  /** A call and the time at which its wait began. Setting the total counts toward that wait. */
+  private record Wait(LockedCall call, long startNanos) {
+
+    Duration remaining() {
+      Duration remaining = call.waitFor().minusNanos(System.nanoTime() - startNanos);
+      return remaining.isNegative() ? Duration.ZERO : remaining;
+    }
+  }
+
+  /**
+   * The totals that this process has set or verified, least recently used first. Guarded by itself.
+   */
+  private final Map<Key, Integer> totals = new LinkedHashMap<>(16, 0.75f, true);
 
   /**
    * The unfinished attempts to set a total, which concurrent non-blocking calls share. Otherwise
@@ -75,6 +89,7 @@ final class Semaphores {
   }
 
   private Optional<Permits> tryAcquire(LockedCall call) throws InterruptedException {
+    Wait wait = new Wait(call, System.nanoTime());
     if (isInitialized(call)) {
       try {
         return semaphore(call).tryAcquire(1, call.waitFor());
@@ -82,23 +97,27 @@ final class Semaphores {
         LOGGER.log(Level.DEBUG, "The total has disappeared from the store", deleted);
       }
     }
-    initialize(call);
-    return semaphore(call).tryAcquire(1, call.waitFor());
+    return initialize(call, wait.remaining())
+        ? semaphore(call).tryAcquire(1, wait.remaining())
+        : Optional.empty();
   }
 
   /** Requests a permit without blocking. Cancelling the future withdraws the request. */
   CompletableFuture<Lease> acquireAsync(LockedCall call) {
     CompletableFuture<Lease> result = new CompletableFuture<>();
+    Wait wait = new Wait(call, System.nanoTime());
     if (isInitialized(call)) {
-      request(call, result, true);
+      request(wait, result, true);
     } else {
-      initializeAndRequest(call, result);
+      initializeAndRequest(wait, result);
     }
     return result;
   }
 
-  private void request(LockedCall call, CompletableFuture<Lease> result, boolean mayInitialize) {
-    CompletableFuture<Permits> request = semaphore(call).acquireAsync(1, call.waitFor());
+  private void request(Wait wait, CompletableFuture<Lease> result, boolean isFirstRequest) {
+    LockedCall call = wait.call();
+    CompletableFuture<Permits> request =
+        semaphore(call).acquireAsync(1, isFirstRequest ? call.waitFor() : wait.remaining());
     var unusedWithdrawal = result.whenComplete((lease, failure) -> request.cancel(true));
     var unused =
         request.whenComplete(
@@ -107,15 +126,16 @@ final class Semaphores {
                 if (!result.complete(new PermitLease(permit))) {
                   var unusedRelease = permit.closeAsync();
                 }
-              } else if (mayInitialize && failure instanceof PermitsNotSetException) {
-                initializeAndRequest(call, result);
+              } else if (isFirstRequest && failure instanceof PermitsNotSetException) {
+                initializeAndRequest(wait, result);
               } else {
                 result.completeExceptionally(failure);
               }
             });
   }
 
-  private void initializeAndRequest(LockedCall call, CompletableFuture<Lease> result) {
+  private void initializeAndRequest(Wait wait, CompletableFuture<Lease> result) {
+    LockedCall call = wait.call();
     Key key = new Key(call.client(), call.name());
     FutureTask<Boolean> attempt = attempts.computeIfAbsent(key, absent -> newAttempt(key, call));
     try {
@@ -124,10 +144,12 @@ final class Semaphores {
             try {
               // Only the first of these runs has an effect.
               attempt.run();
-              attempt.get();
-              requireSameTotal(call, totals.get(key));
-              if (!result.isDone()) {
-                request(call, result, false);
+              boolean usable = attempt.get();
+              requireSameTotal(call, knownTotal(call));
+              if (!usable) {
+                retryLater(wait, result);
+              } else if (!result.isDone()) {
+                request(wait, result, false);
               }
             } catch (ExecutionException failed) {
               result.completeExceptionally(Objects.requireNonNullElse(failed.getCause(), failed));
@@ -147,12 +169,23 @@ final class Semaphores {
     }
   }
 
+  /** Polls, because a wait for the resizing instance would block a thread that all names share. */
+  private void retryLater(Wait wait, CompletableFuture<Lease> result) {
+    Duration remaining = wait.remaining();
+    if (remaining.isZero()) {
+      result.completeExceptionally(BusyLocks.notAcquired(wait.call()));
+    } else if (!result.isDone()) {
+      long pause = Collections.min(List.of(remaining, RESIZE_POLL)).toNanos();
+      CompletableFuture.delayedExecutor(pause, TimeUnit.NANOSECONDS, Runnable::run)
+          .execute(() -> initializeAndRequest(wait, result));
+    }
+  }
+
   private FutureTask<Boolean> newAttempt(Key key, LockedCall call) {
     return new FutureTask<>(
         () -> {
           try {
-            initialize(call);
-            return true;
+            return initialize(call, Duration.ZERO);
           } finally {
             attempts.remove(key);
           }
@@ -160,7 +193,7 @@ final class Semaphores {
   }
 
   private boolean isInitialized(LockedCall call) {
-    Integer total = totals.get(new Key(call.client(), call.name()));
+    Integer total = knownTotal(call);
     requireSameTotal(call, total);
     return total != null;
   }
@@ -173,30 +206,56 @@ final class Semaphores {
     }
   }
 
-  private void initialize(LockedCall call) throws InterruptedException {
+  /**
+   * Sets the declared total. Returns false if the stored total is still higher, because another
+   * caller has been changing it for the whole wait.
+   */
+  private boolean initialize(LockedCall call, Duration wait) throws InterruptedException {
     DistributedSemaphore semaphore = semaphore(call);
     int declared = call.method().permits();
     if (!semaphore.trySetPermits(declared) && total(semaphore) != declared) {
       // The store can only add to a total, so two instances must not both add the difference.
-      try (Lease resizing = call.client().lock(call.name() + ":permits").acquire(RESIZE_WAIT)) {
-        int stored = total(semaphore);
-        if (stored != declared) {
-          resizing.requireRemaining(Duration.ZERO);
-          semaphore.addPermits(declared - stored);
-          LOGGER.log(
-              Level.INFO,
-              "{0} has changed the total of semaphore ''{1}'' from {2} to {3}",
-              call.method().methodName(),
-              call.name(),
-              stored,
-              declared);
-        }
+      Optional<Lease> resizing = call.client().lock(call.name() + ":permits").tryAcquire(wait);
+      if (resizing.isEmpty()) {
+        return total(semaphore) <= declared;
+      }
+      try (Lease lease = resizing.get()) {
+        resize(call, semaphore, lease);
       }
     }
-    if (totals.size() >= MAX_REMEMBERED) {
-      totals.clear();
+    rememberTotal(call);
+    return true;
+  }
+
+  private static void resize(LockedCall call, DistributedSemaphore semaphore, Lease resizing) {
+    int declared = call.method().permits();
+    int stored = total(semaphore);
+    if (stored != declared) {
+      resizing.requireRemaining(Duration.ZERO);
+      semaphore.addPermits(declared - stored);
+      LOGGER.log(
+          Level.INFO,
+          "{0} has changed the total of semaphore ''{1}'' from {2} to {3}",
+          call.method().methodName(),
+          call.name(),
+          stored,
+          declared);
     }
-    totals.put(new Key(call.client(), call.name()), declared);
+  }
+
+  private @Nullable Integer knownTotal(LockedCall call) {
+    synchronized (totals) {
+      return totals.get(new Key(call.client(), call.name()));
+    }
+  }
+
+  private void rememberTotal(LockedCall call) {
+    synchronized (totals) {
+      totals.put(new Key(call.client(), call.name()), call.method().permits());
+      if (totals.size() > MAX_REMEMBERED) {
+        totals.remove(totals.keySet().iterator().next());
+      }
+    }
   }
 
   private static int total(DistributedSemaphore semaphore) {
