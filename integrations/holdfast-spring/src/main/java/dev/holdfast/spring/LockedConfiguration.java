@@ -9,6 +9,7 @@ import dev.holdfast.spring.intercept.LockedChecks;
 import dev.holdfast.spring.intercept.LockedInterceptor;
 import dev.holdfast.spring.intercept.LockedMethods;
 import dev.holdfast.spring.intercept.RetryOrder;
+import dev.holdfast.spring.intercept.TransactionManagerPostProcessor;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.config.BeanDefinition;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
@@ -39,6 +40,12 @@ public class LockedConfiguration {
   static DataSourcePostProcessor holdfastDataSourcePostProcessor(
       ConfigurableListableBeanFactory factory) {
     return new DataSourcePostProcessor(() -> LockedChecks.findFenced(factory).isPresent());
+  }
+
+  @Bean
+  @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+  static TransactionManagerPostProcessor holdfastTransactionManagerPostProcessor() {
+    return new TransactionManagerPostProcessor();
   }
 
   @Bean

@@ -42,6 +42,20 @@ public final class Snapshots {
     }
   }
 
+  /** Whether a statement on one of the thread's connections would need a commit. */
+  public static boolean isAutoCommitOff() {
+    try {
+      for (Connection connection : boundConnections()) {
+        if (!connection.getAutoCommit()) {
+          return true;
+        }
+      }
+      return false;
+    } catch (SQLException broken) {
+      return false;
+    }
+  }
+
   private static List<Connection> boundConnections() {
     return List.copyOf(TransactionSynchronizationManager.getResourceMap().values()).stream()
         .filter(it -> it instanceof ConnectionHolder && !(it instanceof BoundConnection))

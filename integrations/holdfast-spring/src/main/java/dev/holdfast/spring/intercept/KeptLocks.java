@@ -39,14 +39,28 @@ final class KeptLocks {
 
   private KeptLocks() {}
 
-  /** Those of the thread's current transaction, which must be open. */
+  /** Creates an empty set, which the thread's calls find until {@link #end}. */
+  static KeptLocks open() {
+    KeptLocks locks = new KeptLocks();
+    List<KeptLocks> open = new ArrayList<>(all());
+    open.add(locks);
+    OPEN.set(open);
+    return locks;
+  }
+
+  /** Those of the thread's current transaction, which must be open or running its callbacks. */
   static KeptLocks ofCurrentTransaction() {
-    return Completion.findOrRegister();
+    CompletingTransaction completing = OpenTransactions.completing();
+    // This also defers the release of the locks that the transaction already keeps.
+    KeptLocks ofCallbacks = completing == null ? null : completing.locks();
+    return ofCallbacks == null || OpenTransactions.isOpen()
+        ? Completion.findOrRegister()
+        : ofCallbacks;
   }
 
   /** The outermost of the thread's transactions that keeps one of these locks. */
   static @Nullable KeptLocks keeperOf(List<LockId> keys) {
-    for (KeptLocks transaction : open()) {
+    for (KeptLocks transaction : all()) {
       if (keys.stream().anyMatch(transaction.grants::containsKey)) {
         return transaction;
       }
@@ -60,10 +74,10 @@ final class KeptLocks {
   }
 
   static boolean isAnyKept() {
-    return !open().isEmpty();
+    return !all().isEmpty();
   }
 
-  private static List<KeptLocks> open() {
+  private static List<KeptLocks> all() {
     List<KeptLocks> open = OPEN.get();
     if (open == null) {
       return List.of();
@@ -89,9 +103,10 @@ final class KeptLocks {
     releases.push(release);
   }
 
-  private void end(boolean rolledBack) {
+  void end(boolean rolledBack) {
     ended = true;
-    List<KeptLocks> unused = open();
+    // Removes this set from the thread.
+    List<KeptLocks> unused = all();
     for (Runnable release : releases) {
       try {
         release.run();
@@ -110,7 +125,10 @@ final class KeptLocks {
   /** Spring calls afterCompletion whatever the commit or other synchronizations have thrown. */
   private static final class Completion implements TransactionSynchronization {
 
-    private final KeptLocks locks = new KeptLocks();
+    private final KeptLocks locks = open();
+
+    /** False if a commit callback has registered this object. */
+    private boolean precedesCommit;
 
     static KeptLocks findOrRegister() {
       for (var synchronization : TransactionSynchronizationManager.getSynchronizations()) {
@@ -120,9 +138,6 @@ final class KeptLocks {
       }
       Completion completion = new Completion();
       TransactionSynchronizationManager.registerSynchronization(completion);
-      List<KeptLocks> open = new ArrayList<>(open());
-      open.add(completion.locks);
-      OPEN.set(open);
       return completion.locks;
     }
 
@@ -138,8 +153,21 @@ final class KeptLocks {
     }
 
     @Override
+    public void beforeCompletion() {
+      precedesCommit = true;
+    }
+
+    @Override
     public void afterCompletion(int status) {
-      locks.end(status == STATUS_ROLLED_BACK);
+      Runnable end = () -> locks.end(status == STATUS_ROLLED_BACK);
+      CompletingTransaction completing = OpenTransactions.completing();
+      if (completing != null && completing.deferIfLocksAreKept(end)) {
+        return;
+      }
+      end.run();
+      if (completing == null && !precedesCommit) {
+        OpenTransactions.SHARED.checkReleaseInCallback();
+      }
     }
   }
 }

@@ -31,13 +31,21 @@ final class OpenTransactions {
   private static final Logger LOGGER = System.getLogger(OpenTransactions.class.getName());
   private static final boolean SPRING_TX_PRESENT =
       isPresent("org.springframework.transaction.support.TransactionSynchronizationManager");
-  private static final boolean SPRING_JDBC_PRESENT =
+  static final boolean SPRING_JDBC_PRESENT =
       isPresent("org.springframework.jdbc.datasource.ConnectionHolder");
 
   /** A bound, because an application can give each of its transactions another name. */
   private static final int MAX_REMEMBERED = 10_000;
 
+  /** For warnings that belong to no {@code @Locked} method. */
+  static final OpenTransactions SHARED = new OpenTransactions();
+
+  private static final String CALLBACK_ADVICE =
+      "This transaction manager cannot keep a lock that a completion callback acquires. If the"
+          + " locked method writes, give it @Transactional(propagation = REQUIRES_NEW)";
+
   private enum Topic {
+    RELEASE_IN_CALLBACK,
     EARLY_RELEASE,
     DEFAULT_IGNORED,
     DEFAULT_ISOLATION,
@@ -55,6 +63,11 @@ final class OpenTransactions {
     return SPRING_TX_PRESENT
         && TransactionSynchronizationManager.isActualTransactionActive()
         && TransactionSynchronizationManager.isSynchronizationActive();
+  }
+
+  /** The JDBC transaction whose completion callback is running on this thread, if any. */
+  static @Nullable CompletingTransaction completing() {
+    return SPRING_JDBC_PRESENT ? CompletingTransaction.current() : null;
   }
 
   /** The open transaction's name, for messages; usually the method that began it. */
@@ -77,7 +90,8 @@ final class OpenTransactions {
   /** Whether a synchronous call's locks are to be held until the thread's transaction ends. */
   static boolean keepsLocks(LockedCall call, Release defaultRelease) {
     LockedMethod method = call.method();
-    if (!isOpen()) {
+    // A fenced method commits the writes of a callback itself.
+    if (!isOpen() && (method.fenced() != null || completing() == null)) {
       return false;
     }
     return method.release() == Release.AFTER_TRANSACTION
@@ -98,7 +112,7 @@ final class OpenTransactions {
         checkSnapshot(method.methodName());
       }
     } else if (method.release() != Release.AFTER_METHOD
-        && TransactionSynchronizationManager.isActualTransactionActive()
+        && (TransactionSynchronizationManager.isActualTransactionActive() || completing() != null)
         && !TransactionSynchronizationManager.isCurrentTransactionReadOnly()
         && isFirst(Topic.EARLY_RELEASE, method.methodName())) {
       LOGGER.log(
@@ -111,14 +125,26 @@ final class OpenTransactions {
   }
 
   private static String adviceOnEarlyRelease(LockedMethod method) {
-    if (!isOpen()) {
-      return "A transaction cannot keep a lock that its completion callback acquires. If the method"
-          + " writes, give it @Transactional(propagation = REQUIRES_NEW)";
+    if (!isOpen() && completing() == null) {
+      return CALLBACK_ADVICE;
     }
     return method.result() == ResultKind.VALUE
         ? "Declare release = AFTER_TRANSACTION, or acquire the lock outside the transaction."
             + " Avoid REQUIRES_NEW: waiters can leave the holder no second connection"
         : "Acquire the lock outside the transaction";
+  }
+
+  /** Warns if a commit callback's lock has been released while its writes may be uncommitted. */
+  void checkReleaseInCallback() {
+    if (SPRING_JDBC_PRESENT
+        && Snapshots.isAutoCommitOff()
+        && isFirst(Topic.RELEASE_IN_CALLBACK, currentName())) {
+      LOGGER.log(
+          Level.WARNING,
+          "{0} has a commit callback whose lock is released before its writes are committed. {1}",
+          currentName(),
+          CALLBACK_ADVICE);
+    }
   }
 
   /** Checks a method whose work continues after it has returned. */

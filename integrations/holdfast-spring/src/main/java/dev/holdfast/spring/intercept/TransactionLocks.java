@@ -13,8 +13,6 @@ import java.util.Objects;
 /** Implements the methods of {@link Locks} that hand a lock to the current transaction. */
 public final class TransactionLocks {
 
-  private static final OpenTransactions TRANSACTIONS = new OpenTransactions();
-
   private TransactionLocks() {}
 
   /** See {@link Locks#acquireForTransaction}. */
@@ -32,7 +30,7 @@ public final class TransactionLocks {
       Lease acquired = lock.acquire(wait);
       kept.releaseAtEnd(acquired::close);
       grant = new Grant(acquired, true);
-      TRANSACTIONS.checkSnapshot(OpenTransactions.currentName());
+      OpenTransactions.SHARED.checkSnapshot(OpenTransactions.currentName());
     }
     if (HeldLocks.canBeKept(key)) {
       kept.keep(key, grant);
@@ -75,7 +73,7 @@ public final class TransactionLocks {
     KeptLocks kept = KeptLocks.ofCurrentTransaction();
     kept.releaseAtEnd(release);
     kept.requireAtCommit(lease);
-    TRANSACTIONS.checkSnapshot(OpenTransactions.currentName());
+    OpenTransactions.SHARED.checkSnapshot(OpenTransactions.currentName());
   }
 
   private static IllegalStateException noTransaction(String name, String outcome) {

@@ -201,7 +201,7 @@ class FencingStartupTest {
                       context
                           .getBean(DataSourceTransactionManager.class)
                           .getTransactionExecutionListeners())
-                  .isEmpty();
+                  .noneMatch(it -> it.getClass().getPackageName().endsWith(".fence"));
             });
     assertThat(tables(jdbc)).isEmpty();
     runner(Unfenced.class)

@@ -24,6 +24,9 @@ final class SpyDataSource extends DriverManagerDataSource {
 
   volatile Listener listener = NONE;
 
+  /** Runs before auto-commit is enabled, which commits the connection's open transaction. */
+  volatile Runnable beforeAutoCommit = () -> {};
+
   SpyDataSource(String url) {
     super(url);
   }
@@ -49,6 +52,8 @@ final class SpyDataSource extends DriverManagerDataSource {
             return proxy == args[0];
           } else if (method.getName().equals("commit")) {
             listener.before("commit", real);
+          } else if (method.getName().equals("setAutoCommit") && (boolean) args[0]) {
+            beforeAutoCommit.run();
           } else if (method.getName().startsWith("execute")) {
             listener.before(sql, real);
           }
