@@ -3,7 +3,6 @@ package dev.holdfast.spring.fence;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
-import java.util.Set;
 import java.util.function.Predicate;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
@@ -33,7 +32,7 @@ interface CommitCheck {
   /**
    * How a call is fenced on a connection.
    *
-   * @param lockRows the locks whose own rows are in the connection's database, in locking order
+   * @param lockRows the locks whose own rows are in the connection's database
    */
   record Plan(Access access, List<LockRow> lockRows, boolean usesGuardTable) {
 
@@ -67,11 +66,15 @@ interface CommitCheck {
    * What earlier calls in the same transaction have established. It need not be done again, which
    * would make a loop over many locks quadratic.
    *
-   * @param inGuardTable the calls whose tokens the guard table has
-   * @param visible the locks whose own rows have shown their grants
+   * @param calls how many calls, from the start of the chain, {@code plan} was made for
    */
-  record Recorded(Set<Fence> inGuardTable, Set<LockRow> visible) {
-    static final Recorded NOTHING = new Recorded(Set.of(), Set.of());
+  record Recorded(int calls, Plan plan) {
+    static final Recorded NOTHING = new Recorded(0, Plan.guardTableOnly(Access.WRITABLE));
+
+    /** How many calls, from the start of the chain, have their tokens in the guard table. */
+    int callsInGuardTable() {
+      return plan.usesGuardTable() ? calls : 0;
+    }
   }
 
   /** Called before a lazy data source chooses the database for a read-only transaction. */
@@ -85,7 +88,8 @@ interface CommitCheck {
 
   /**
    * Like {@link #recordTokens}, but inside an open transaction that the call has joined, or that
-   * has switched to another schema.
+   * has switched to another schema. The result replaces the plan of {@code earlier}, and may reuse
+   * its list of rows.
    */
   Plan recordTokensInTransaction(Fence fence, Connection connection, Recorded earlier)
       throws SQLException;

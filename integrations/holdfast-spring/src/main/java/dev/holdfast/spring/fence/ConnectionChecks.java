@@ -9,7 +9,6 @@ import java.lang.System.Logger.Level;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
-import java.util.Set;
 import java.util.function.Predicate;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
@@ -108,7 +107,7 @@ final class ConnectionChecks {
       plan = Plan.guardTableOnly(Access.READ_ONLY);
     } else if (!defersToLockedGuardRow(fence, isWrite)) {
       CommitCheck check = fence.setup.check();
-      Recorded earlier = joined ? recorded() : Recorded.NOTHING;
+      Recorded earlier = joined ? recordedBefore(fence) : Recorded.NOTHING;
       plan = Fence.callUnfenced(() -> check.recordTokensInTransaction(fence, connection, earlier));
       schemaSwitched = false;
       uncommittedCall = joined && plan.usesGuardTable() ? fence : null;
@@ -116,13 +115,10 @@ final class ConnectionChecks {
     recordedCall = fence;
   }
 
-  private Recorded recorded() {
-    if (recordedCall == null || plan.access() != Access.WRITABLE) {
-      return Recorded.NOTHING;
-    }
-    return new Recorded(
-        plan.usesGuardTable() ? Set.copyOf(recordedCall.callChain) : Set.of(),
-        Set.copyOf(plan.lockRows()));
+  private Recorded recordedBefore(Fence fence) {
+    return recordedCall != null && isWritable() && fence.callChain.includes(recordedCall)
+        ? new Recorded(recordedCall.callChain.size(), plan)
+        : Recorded.NOTHING;
   }
 
   /**

@@ -47,7 +47,7 @@ final class ConnectionFence {
   /** The call that fences this connection's next statement, if any. */
   @Nullable Fence call() {
     Fence current = Fence.current();
-    return joinedCall != null && (current == null || joinedCall.callChain.contains(current))
+    return joinedCall != null && (current == null || joinedCall.callChain.includes(current))
         ? joinedCall
         : current;
   }
@@ -112,7 +112,7 @@ final class ConnectionFence {
   void ensureFenced(SqlKind kind) throws SQLException {
     Fence fence = call();
     if (fence != null) {
-      fence.requireLeases();
+      fence.requireActiveLeases();
       fence.connections.add(this);
       trackingCall = fence.callChain.get(0);
     }
@@ -126,7 +126,7 @@ final class ConnectionFence {
     } else if (fence != null && checks.needsTokens(fence, kind.writes())) {
       recordTokens(fence, kind.writes());
       // A lease may have expired while waiting for the guard row or a replica.
-      fence.requireLeases();
+      fence.requireActiveLeases();
     }
   }
 

@@ -54,7 +54,7 @@ final class Fence {
    * This call and the fenced calls that enclose it or have joined the same transaction, oldest
    * first. Guard rows are locked in this order.
    */
-  final List<Fence> callChain;
+  final CallChain callChain;
 
   /** The open connections that the outermost call has used. Another thread may close one. */
   final Set<ConnectionFence> connections;
@@ -69,6 +69,15 @@ final class Fence {
 
   /** Whether this call has seen a writable database in which it needs no guard table. */
   boolean lockRowsSuffice;
+
+  /** Whether this call has joined its caller's transaction, and has since returned or thrown. */
+  boolean returned;
+
+  /** This call, and those in {@link #callChain} that were still running when it began. */
+  private final List<Fence> activeCalls;
+
+  /** Whether a call whose chain starts with this one has been rejected. */
+  private boolean hasRejection;
 
   private final String methodName;
   private final String store;
@@ -97,8 +106,10 @@ final class Fence {
     Fence related = outer == null ? JoinedTransaction.lastCall() : outer;
     this.connections = related == null ? ConcurrentHashMap.newKeySet() : related.connections;
     this.openTransactions = outer == null ? new ArrayDeque<>() : outer.openTransactions;
-    this.callChain = new ArrayList<>(outer == null ? List.of() : outer.callChain);
-    callChain.add(this);
+    this.callChain = (outer == null ? new CallChain() : outer.callChain).append(this);
+    this.activeCalls = new ArrayList<>(outer == null ? List.of() : outer.activeCalls);
+    activeCalls.removeIf(call -> call.returned);
+    activeCalls.add(this);
   }
 
   /** The calling thread's innermost fenced call. */
@@ -131,20 +142,21 @@ final class Fence {
 
   /** Whether a call in {@link #callChain} holds this lease. */
   boolean covers(Lease held) {
-    return callChain.stream().anyMatch(it -> it.lease == held);
+    return covers(held, false);
   }
 
   /** Whether a call in {@link #callChain} fences this lease, in a mode that is strong enough. */
   boolean covers(Lease held, boolean exclusively) {
-    return callChain.stream().anyMatch(it -> it.lease == held && (it.exclusive || !exclusively));
+    return callChain.find(held, exclusively) != null;
   }
 
   /** The rows of those locks in {@link #callChain} that are in a SQL store, in locking order. */
   List<LockRow> lockRows() {
-    return callChain.stream()
-        .flatMap(fence -> Stream.ofNullable(fence.lockRow()))
-        .sorted()
-        .toList();
+    return lockRowsOf(callChain);
+  }
+
+  static List<LockRow> lockRowsOf(List<Fence> calls) {
+    return calls.stream().flatMap(fence -> Stream.ofNullable(fence.lockRow())).sorted().toList();
   }
 
   private @Nullable LockRow lockRow() {
@@ -168,23 +180,33 @@ final class Fence {
     callChain.forEach(fence -> fence.reachedCommit = true);
   }
 
-  /**
-   * Throws unless this call and all enclosing fenced calls still hold their locks and have not been
-   * rejected.
-   */
+  /** Throws unless all calls in {@link #callChain} hold their locks and none has been rejected. */
   void requireLeases() {
-    for (Fence fence : callChain) {
-      fence.throwIfRejected();
-      try {
-        fence.lease.requireRemaining(Duration.ZERO);
-      } catch (LockLostException lost) {
-        throw fence.reject(lost);
-      }
+    callChain.forEach(Fence::requireOwnLease);
+  }
+
+  /**
+   * Like {@link #requireLeases}, but leaves the leases of earlier joined calls to the commit.
+   * Checking those before each statement would make a loop over many locks quadratic.
+   */
+  void requireActiveLeases() {
+    throwIfCallChainRejected();
+    activeCalls.forEach(Fence::requireOwnLease);
+  }
+
+  void requireOwnLease() {
+    throwIfRejected();
+    try {
+      lease.requireRemaining(Duration.ZERO);
+    } catch (LockLostException lost) {
+      throw reject(lost);
     }
   }
 
   void throwIfCallChainRejected() {
-    callChain.forEach(Fence::throwIfRejected);
+    if (callChain.get(0).hasRejection) {
+      callChain.forEach(Fence::throwIfRejected);
+    }
   }
 
   private void throwIfRejected() {
@@ -201,6 +223,7 @@ final class Fence {
   RuntimeException reject(RuntimeException cause) {
     if (rejection == null) {
       rejection = cause;
+      callChain.get(0).hasRejection = true;
     }
     return toCallerException(rejection);
   }
@@ -252,7 +275,7 @@ final class Fence {
     if (!reachedCommit && !mayHaveCommitted) {
       // No commit has checked the leases, so check now that the method did not run without its
       // lock.
-      requireLeases();
+      requireActiveLeases();
     }
   }
 

@@ -143,25 +143,37 @@ public final class FencedMethod {
       Lease lease, String store, boolean exclusive, Duration waitFor, Body body) throws Throwable {
     JoinedTransaction joined = JoinedTransaction.current();
     Fence outer = joined == null ? Fence.current() : joined.fence();
-    if (outer != null && outer.covers(lease, exclusive)) {
-      return run(outer, () -> runWhileHeld(outer, body));
+    Fence earlier = outer == null ? null : outer.callChain.find(lease, exclusive);
+    if (outer != null && earlier != null) {
+      return run(outer, () -> runWhileHeld(outer, earlier, body));
     }
     JoinedTransaction transaction =
         JoinedTransaction.requireJoinable(fencing.setup(methodName), methodName);
     Fence fence = newFence(lease, store, exclusive, waitFor, outer);
-    return run(
-        fence,
-        () -> {
-          transaction.join(fence);
-          return runWhileHeld(fence, body);
-        });
+    try {
+      return run(
+          fence,
+          () -> {
+            transaction.join(fence);
+            return runWhileHeld(fence, fence, body);
+          });
+    } finally {
+      fence.returned = true;
+    }
   }
 
-  /** Reports a loss as early as possible, because the caller's commit would fail anyway. */
-  private static @Nullable Object runWhileHeld(Fence fence, Body body) throws Throwable {
-    fence.requireLeases();
+  /**
+   * Reports a loss as early as possible, because the caller's commit would fail anyway.
+   *
+   * @param holder the call in the chain of {@code fence} that has the method's lease
+   */
+  private static @Nullable Object runWhileHeld(Fence fence, Fence holder, Body body)
+      throws Throwable {
+    fence.requireActiveLeases();
+    holder.requireOwnLease();
     Object result = body.run();
-    fence.requireLeases();
+    fence.requireActiveLeases();
+    holder.requireOwnLease();
     return result;
   }
 

@@ -258,8 +258,7 @@ final class GuardTable implements CommitCheck {
   @Override
   public Plan recordTokensInTransaction(Fence innermost, Connection connection, Recorded earlier)
       throws SQLException {
-    List<Fence> calls =
-        innermost.callChain.stream().filter(it -> !earlier.inGuardTable().contains(it)).toList();
+    List<Fence> calls = innermost.callChain.skip(earlier.callsInGuardTable());
     checkAll(innermost, calls, connection, fence -> true);
     return Plan.guardTableOnly(Access.WRITABLE);
   }

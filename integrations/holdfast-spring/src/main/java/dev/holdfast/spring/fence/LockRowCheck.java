@@ -9,7 +9,6 @@ import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
-import java.util.Set;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import javax.sql.DataSource;
@@ -68,7 +67,7 @@ final class LockRowCheck implements CommitCheck {
     SqlDialect dialect = SqlDialect.of(connection);
     if (dialect != null && dialect.supportsSqlStore()) {
       try (var unused = GuardTable.withAutoCommit(connection, true)) {
-        if (suffice(fence, inspect(fence, dialect, connection))) {
+        if (lockRowsSuffice(fence, inspect(fence, dialect, connection))) {
           fence.lockRowsSuffice = true;
           return;
         }
@@ -93,7 +92,7 @@ final class LockRowCheck implements CommitCheck {
       if (mayBeReplica && mayLag && !found.hasGuardTable() && fence.recordedRow == null) {
         found = awaitGrants(fence, dialect, connection);
       }
-      if (suffice(fence, found)) {
+      if (lockRowsSuffice(fence, found)) {
         fence.lockRowsSuffice |= !mayBeReplica;
         Access access =
             found.readOnlyServer()
@@ -164,16 +163,27 @@ final class LockRowCheck implements CommitCheck {
   public Plan recordTokensInTransaction(Fence fence, Connection connection, Recorded earlier)
       throws SQLException {
     SqlDialect dialect = SqlDialect.of(connection);
-    if (dialect == null || !dialect.supportsSqlStore() || fence.lockRows().isEmpty()) {
+    if (dialect == null || !dialect.supportsSqlStore()) {
+      return guardTable.recordTokensInTransaction(fence, connection, earlier);
+    }
+    List<LockRow> newRows = Fence.lockRowsOf(fence.callChain.skip(earlier.calls()));
+    List<LockRow> earlierRows = earlier.plan().lockRows();
+    if (newRows.isEmpty() && earlierRows.isEmpty()) {
       return guardTable.recordTokensInTransaction(fence, connection, earlier);
     }
     // The transaction has no snapshot that is older than the grants.
-    Findings found = inspect(fence, dialect, connection, earlier.visible());
-    boolean usesGuardTable = !suffice(fence, found);
+    Findings found = inspect(newRows, dialect, connection);
+    boolean usesGuardTable =
+        !lockRowsSuffice(fence, found.hasGuardTable(), earlierRows.size() + found.visible().size());
     if (usesGuardTable) {
       guardTable.recordTokensInTransaction(fence, connection, earlier);
     }
-    return new Plan(Access.WRITABLE, found.visible(), usesGuardTable);
+    if (earlierRows.isEmpty()) {
+      return new Plan(Access.WRITABLE, found.visible(), usesGuardTable);
+    }
+    // Extended in place, because a copy for each lock would take quadratic time.
+    earlierRows.addAll(found.visible());
+    return new Plan(Access.WRITABLE, earlierRows, usesGuardTable);
   }
 
   @Override
@@ -188,7 +198,7 @@ final class LockRowCheck implements CommitCheck {
       return;
     }
     SqlDialect dialect = Objects.requireNonNull(SqlDialect.of(connection));
-    for (LockRow row : plan.lockRows()) {
+    for (LockRow row : plan.lockRows().stream().sorted().toList()) {
       row.lock(connection, dialect);
     }
     if (!plan.usesGuardTable()) {
@@ -219,21 +229,21 @@ final class LockRowCheck implements CommitCheck {
   }
 
   /** Whether the locks' own rows are all that has to be checked. */
-  private boolean suffice(Fence fence, Findings found) {
-    return !guardTableRequired
-        && !found.hasGuardTable()
-        && found.visible().size() == fence.callChain.size();
+  private boolean lockRowsSuffice(Fence fence, Findings found) {
+    return lockRowsSuffice(fence, found.hasGuardTable(), found.visible().size());
+  }
+
+  private boolean lockRowsSuffice(Fence fence, boolean hasGuardTable, int visibleRows) {
+    return !guardTableRequired && !hasGuardTable && visibleRows == fence.callChain.size();
   }
 
   private Findings inspect(Fence fence, SqlDialect dialect, Connection connection)
       throws SQLException {
-    return inspect(fence, dialect, connection, Set.of());
+    return inspect(fence.lockRows(), dialect, connection);
   }
 
-  private Findings inspect(
-      Fence fence, SqlDialect dialect, Connection connection, Set<LockRow> seen)
+  private Findings inspect(List<LockRow> rows, SqlDialect dialect, Connection connection)
       throws SQLException {
-    List<LockRow> rows = fence.lockRows();
     List<String> names = new ArrayList<>(List.of(guardTable.name()));
     rows.stream().map(LockRow::table).distinct().forEach(names::add);
     SqlDialect.Tables tables = dialect.findTables(connection, names);
@@ -242,7 +252,7 @@ final class LockRowCheck implements CommitCheck {
     for (LockRow row : rows) {
       try {
         if (tables.exists(row.table())) {
-          (seen.contains(row) || row.isVisible(connection) ? visible : unseen).add(row);
+          (row.isVisible(connection) ? visible : unseen).add(row);
         }
       } catch (SQLException error) {
         throw row.translateSetupError(dialect, error);

@@ -35,6 +35,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.jdbc.core.JdbcTemplate;
@@ -100,6 +102,7 @@ abstract class CallersTransactionContract {
   @AfterEach
   void assertNothingLeaks() {
     bank.spy.listener = SpyDataSource.NONE;
+    bank.spy.beforeAutoCommit = () -> {};
     bank.assertNothingLeaks();
     assertThat(client.status().held()).isEmpty();
   }
@@ -268,6 +271,30 @@ abstract class CallersTransactionContract {
                       bank.recordHigherToken(id);
                     }))
         .isInstanceOf(FencedRollbackException.class);
+    assertBalances(0, 0);
+  }
+
+  @Test
+  void lossOfAnEarlierCallsLock_failsItsReentry_andTheCommit() {
+    assumeTrue(store == Store.MEMORY);
+    Runnable loseFirstLock =
+        () -> {
+          calls.fenced(id, this::deposit);
+          calls.fenced(other, () -> bank.deposit(other, 1));
+          loseLock();
+        };
+    Runnable reenter =
+        () -> {
+          loseFirstLock.run();
+          assertThatThrownBy(() -> calls.fenced(id, () -> {}))
+              .isInstanceOf(FencedRollbackException.class);
+        };
+
+    for (Runnable work : List.of(loseFirstLock, reenter)) {
+      assertThatThrownBy(() -> transaction(Isolation.READ_COMMITTED, work))
+          .isInstanceOf(FencedRollbackException.class);
+    }
+
     assertBalances(0, 0);
   }
 
@@ -456,6 +483,51 @@ abstract class CallersTransactionContract {
           assertThat(Bank.acceptedToken(bank.jdbc, id)).isEqualTo(lease.fencingToken());
         });
     assertBalances(1, 1);
+  }
+
+  /** JDBC commits a callback's writes only when Spring resets the connection. */
+  @ParameterizedTest
+  @CsvSource({"afterCommit,false", "afterCommit,true", "listener,false", "listener,true"})
+  void callFromACommitCallback_holdsItsLockUntilItsWritesAreCommitted(
+      String phase, boolean alreadyKept) {
+    AtomicInteger written = new AtomicInteger();
+    List<Integer> uncommittedAtRelease = new ArrayList<>();
+    Runnable nextHolder =
+        () -> {
+          if (written.get() > 0 && !lease.isHeld()) {
+            uncommittedAtRelease.add(written.get() - bank.committedBalance(id));
+          }
+        };
+    Runnable write =
+        () -> {
+          lease = Bank.lease();
+          bank.add(id, 1);
+          written.incrementAndGet();
+        };
+    Runnable callback =
+        () -> {
+          calls.unfenced(id, write);
+          nextHolder.run();
+          bank.transaction(() -> calls.unfenced(id, write));
+          nextHolder.run();
+        };
+    bank.spy.beforeAutoCommit = nextHolder;
+
+    bank.transaction(
+        () -> {
+          if (phase.equals("afterCommit")) {
+            Bank.afterCommit(callback);
+          } else {
+            Bank.afterCompletion(callback);
+          }
+          if (alreadyKept) {
+            calls.unfenced(id, () -> {});
+          }
+        });
+    nextHolder.run();
+
+    assertThat(uncommittedAtRelease).containsOnly(0);
+    assertBalances(2, 0);
   }
 
   @Test

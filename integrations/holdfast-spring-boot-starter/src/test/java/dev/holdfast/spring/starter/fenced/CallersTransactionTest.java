@@ -3,11 +3,22 @@ package dev.holdfast.spring.starter.fenced;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.holdfast.Lease;
+import dev.holdfast.spring.intercept.LockAcquirer;
 import dev.holdfast.spring.starter.fenced.Bank.Access;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.aopalliance.intercept.MethodInterceptor;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.springframework.aop.framework.ProxyFactory;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
+import org.springframework.jdbc.support.JdbcTransactionManager;
 import org.springframework.transaction.CannotCreateTransactionException;
+import org.springframework.transaction.support.TransactionTemplate;
 
 class CallersTransactionTest {
 
@@ -39,6 +50,65 @@ class CallersTransactionTest {
       JoiningCalls calls = bank.context.getBean(JoiningCalls.class);
       assertThatThrownBy(() -> bank.transaction(() -> calls.fenced("a", () -> {})))
           .hasMessageContaining("has no proxy");
+    }
+  }
+
+  @Test
+  @Tag("slow")
+  @ExtendWith(OutputCaptureExtension.class)
+  void commitCallbackOfAManagerThatIsNoBean_causesAWarning(CapturedOutput output) {
+    try (Bank bank = new Bank.Setup(Database.H2.create(), Access.JDBC).start()) {
+      JoiningCalls calls = bank.context.getBean(JoiningCalls.class);
+      String id = bank.openAccount();
+      Runnable work = () -> Bank.afterCommit(() -> calls.unfenced(id, () -> bank.add(id, 1)));
+      String warning = "released before its writes are committed";
+
+      bank.transaction(work);
+      assertThat(output).doesNotContain(warning);
+      new TransactionTemplate(new JdbcTransactionManager(bank.jdbc.getDataSource()))
+          .executeWithoutResult(status -> work.run());
+
+      assertThat(output).containsOnlyOnce(warning);
+      assertThat(bank.committedBalance(id)).isEqualTo(2);
+    }
+  }
+
+  @Test
+  @Tag("slow")
+  void loopOverManyLocks_checksEachLeaseABoundedNumberOfTimes() {
+    int locks = 500;
+    AtomicInteger checks = new AtomicInteger();
+    MethodInterceptor count =
+        call -> {
+          if (call.getMethod().getName().equals("requireRemaining")) {
+            checks.incrementAndGet();
+          }
+          return call.proceed();
+        };
+    LockAcquirer counting =
+        (client, lock, wait) -> {
+          ProxyFactory lease = new ProxyFactory(Lease.class, count);
+          lease.setTarget(lock.acquire(wait));
+          return Optional.of((Lease) lease.getProxy());
+        };
+    try (Bank bank =
+        new Bank.Setup(Database.H2.create(), Access.JDBC)
+            .with("holdfast.observations.enabled=false")
+            .beans(counting)
+            .start()) {
+      JoiningCalls calls = bank.context.getBean(JoiningCalls.class);
+      String id = bank.openAccount();
+
+      bank.transaction(
+          () -> {
+            for (int i = 0; i < locks; i++) {
+              String item = "item" + i;
+              calls.fenced(id, () -> calls.fenced(item, () -> bank.add(id, 1)));
+            }
+          });
+
+      assertThat(bank.committedBalance(id)).isEqualTo(locks);
+      assertThat(checks).hasValueBetween(locks, 40 * locks);
     }
   }
 

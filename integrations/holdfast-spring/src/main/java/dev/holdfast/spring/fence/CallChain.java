@@ -1,0 +1,87 @@
+package dev.holdfast.spring.fence;
+
+import dev.holdfast.Lease;
+import java.util.AbstractList;
+import java.util.ArrayList;
+import java.util.IdentityHashMap;
+import java.util.List;
+import java.util.Objects;
+import java.util.RandomAccess;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * An unmodifiable list of fenced calls, oldest first. It shares its storage with the chain that it
+ * extends, so that appending and searching take constant time even if thousands of calls join one
+ * transaction. Confined to the calls' thread.
+ */
+final class CallChain extends AbstractList<Fence> implements RandomAccess {
+
+  /** Append-only. The first {@link #size} elements belong to this chain. */
+  private final List<Fence> calls;
+
+  // The index in calls of the first call with each lease, and of the first exclusive one.
+  private final IdentityHashMap<Lease, Integer> first;
+  private final IdentityHashMap<Lease, Integer> firstExclusive;
+
+  private final int size;
+
+  /** Creates an empty chain. */
+  CallChain() {
+    calls = new ArrayList<>();
+    first = new IdentityHashMap<>(2);
+    firstExclusive = new IdentityHashMap<>(2);
+    size = 0;
+  }
+
+  private CallChain(CallChain prefix, Fence last) {
+    calls = prefix.calls;
+    first = prefix.first;
+    firstExclusive = prefix.firstExclusive;
+    size = prefix.size + 1;
+    calls.add(last);
+    first.putIfAbsent(last.lease, prefix.size);
+    if (last.exclusive) {
+      firstExclusive.putIfAbsent(last.lease, prefix.size);
+    }
+  }
+
+  /** Returns this chain followed by the call. */
+  CallChain append(Fence call) {
+    CallChain prefix = this;
+    if (calls.size() > size) {
+      // Another call has already extended the shared storage.
+      prefix = new CallChain();
+      for (Fence earlier : this) {
+        prefix = new CallChain(prefix, earlier);
+      }
+    }
+    return new CallChain(prefix, call);
+  }
+
+  /** Whether the call is in this chain, and with it the call's own chain as a prefix. */
+  boolean includes(Fence call) {
+    int index = call.callChain.size - 1;
+    return index < size && calls.get(index) == call;
+  }
+
+  /** The first call that fences this lease in a mode that is strong enough. */
+  @Nullable Fence find(Lease lease, boolean exclusive) {
+    Integer index = (exclusive ? firstExclusive : first).get(lease);
+    return index != null && index < size ? calls.get(index) : null;
+  }
+
+  /** The calls after the first {@code count}. */
+  List<Fence> skip(int count) {
+    return subList(count, size);
+  }
+
+  @Override
+  public Fence get(int index) {
+    return calls.get(Objects.checkIndex(index, size));
+  }
+
+  @Override
+  public int size() {
+    return size;
+  }
+}
