@@ -20,11 +20,16 @@ class RuntimeHintsTest {
 
   record Order(String id) {}
 
+  record Transfer(String from, String to) {}
+
   static class Orders {
     @Locked(name = "order:#{#order.id}", fallback = "busy")
     public String pay(Order order) {
       return order.id();
     }
+
+    @Locked(names = {"account:#{#transfer.from}", "account:#{#transfer.to}"})
+    public void move(Transfer transfer) {}
 
     String busy(Order order) {
       return "busy: " + order.id();
@@ -51,6 +56,7 @@ class RuntimeHintsTest {
     assertThat(generation.getRuntimeHints())
         .matches(reflection().onMethod(Orders.class, "busy").invoke())
         .matches(reflection().onMethod(Order.class, "id").invoke())
+        .matches(reflection().onMethod(Transfer.class, "from").invoke())
         .matches(resource().forResource(SCRIPT));
     assertThat(getClass().getResource("/" + SCRIPT)).isNotNull();
   }

@@ -57,7 +57,7 @@ public class RedisDetailsAutoConfiguration {
       bundle = bundleOf(details);
     } else if (properties.getSsl().isEnabled()) {
       String name = properties.getSsl().getBundle();
-      bundle = name == null ? JVM_DEFAULTS : bundles.getObject().getBundle(name);
+      bundle = name == null || name.isEmpty() ? JVM_DEFAULTS : bundles.getObject().getBundle(name);
     }
     // The details ignore the URL's scheme.
     return bundle == null && String.valueOf(properties.getUrl()).startsWith("rediss:")

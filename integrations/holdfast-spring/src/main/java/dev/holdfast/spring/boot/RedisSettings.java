@@ -77,12 +77,13 @@ final class RedisSettings {
 
   private @Nullable SslBundle ssl() {
     String bundle = stringProperty("ssl.bundle");
-    if (bundle != null) {
-      return bundles.getObject().getBundle(bundle);
+    // As in Spring Boot, a bundle enables TLS only if the switch is unset.
+    if (!bind("ssl.enabled", Boolean.class).orElse(bundle != null)) {
+      return null;
     }
-    return bind("ssl.enabled", Boolean.class).orElse(false)
+    return bundle == null || bundle.isEmpty()
         ? SslBundle.of(SslStoreBundle.NONE)
-        : null;
+        : bundles.getObject().getBundle(bundle);
   }
 
   private @Nullable String stringProperty(String name) {

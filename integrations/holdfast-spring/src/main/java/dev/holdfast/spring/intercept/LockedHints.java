@@ -1,5 +1,6 @@
 package dev.holdfast.spring.intercept;
 
+import java.util.stream.Stream;
 import dev.holdfast.spring.Locked;
 import java.lang.reflect.Method;
 import org.jspecify.annotations.Nullable;
@@ -50,8 +51,8 @@ final class LockedHints implements RuntimeHintsRegistrar, BeanRegistrationAotPro
     if (fallback != null) {
       hints.registerMethod(fallback, ExecutableMode.INVOKE);
     }
-    if (locked.name().contains("#{")) {
-      // The lock name may use a property of a parameter.
+    if (locked.name().contains("#{") || Stream.of(locked.names()).anyMatch(it -> it.contains("#{"))) {
+      // A lock name may use a property of a parameter.
       new BindingReflectionHintsRegistrar()
           .registerReflectionHints(hints, method.getParameterTypes());
     }

@@ -152,6 +152,21 @@ class StoreChoiceTest {
         .run(context -> assertThat(store(context)).isEqualTo(new Store("rediss://h:7", bundle)));
   }
 
+  /** Spring Boot reads these properties in the same way for the application's own connections. */
+  @Test
+  void sslBundleOfTheApplicationsRedis_canBeDisabledOrEmpty() {
+    ApplicationContextRunner redis =
+        OFFLINE
+            .withBean(SslBundles.class, () -> new DefaultSslBundleRegistry("mine", SslBundle.systemDefault()))
+            .withPropertyValues("holdfast.url=", "spring.data.redis.host=h");
+    redis
+        .withPropertyValues("spring.data.redis.ssl.bundle=mine", "spring.data.redis.ssl.enabled=false")
+        .run(context -> assertThat(store(context)).isEqualTo(new Store("redis://h:6379", null)));
+    redis
+        .withPropertyValues("spring.data.redis.ssl.bundle=", "spring.data.redis.ssl.enabled=true")
+        .run(context -> assertThat(store(context).url()).isEqualTo("rediss://h:6379"));
+  }
+
   @Test
   void passwordProperty_isUrlEncoded_andConflictsWithAPasswordInTheUrl() {
     OFFLINE
