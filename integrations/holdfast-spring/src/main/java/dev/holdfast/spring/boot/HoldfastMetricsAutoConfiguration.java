@@ -87,7 +87,7 @@ public class HoldfastMetricsAutoConfiguration {
 
     @Bean
     @ConditionalOnMissingBean
-    LockAcquirer holdfastLockTaker(
+    LockAcquirer holdfastLockAcquirer(
         ObservationRegistry registry, ObjectProvider<LockWaitConvention> convention) {
       return new ObservedAcquirer(
           registry, convention.getIfAvailable(() -> LockWaitConvention.DEFAULT));

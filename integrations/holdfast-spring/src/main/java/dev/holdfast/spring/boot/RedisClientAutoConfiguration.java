@@ -88,7 +88,7 @@ class RedisClientAutoConfiguration {
       if (environment.containsProperty(CLIENT_TYPE) || !bootCreatesTheFactory()) {
         return;
       }
-      Optional<String> lettuce = signOfLettuce();
+      Optional<String> lettuce = reasonToUseLettuce();
       if (lettuce.isEmpty()) {
         environment
             .getPropertySources()
@@ -99,7 +99,7 @@ class RedisClientAutoConfiguration {
           "Jedis and Lettuce are both on the class path, and Holdfast cannot tell whether Lettuce"
               + " is there only for its locks. Spring Data Redis will use "
               + lettuce
-                  .map(sign -> "Lettuce, because " + sign)
+                  .map(reason -> "Lettuce, because " + reason)
                   .orElse("Jedis, because nothing in the application refers to Lettuce")
               + ". Set "
               + CLIENT_TYPE
@@ -113,7 +113,7 @@ class RedisClientAutoConfiguration {
               it -> ClassUtils.isPresent(it, beans.getBeanClassLoader()) && !excluded.contains(it));
     }
 
-    private Optional<String> signOfLettuce() {
+    private Optional<String> reasonToUseLettuce() {
       for (String name : beans.getBeanDefinitionNames()) {
         if (refersToLettuce(name)) {
           return Optional.of("the bean '" + name + "' needs it");

@@ -26,14 +26,14 @@ final class RedissonCheck implements SmartInitializingSingleton {
    * Where a lock client keeps its locks.
    *
    * @param store its store
-   * @param hasOptions false if the address may have options that are not known here
+   * @param optionsKnown false if the address may have options that are not known here
    * @param redissonLayout whether it shares locks with Redisson on that store
    */
-  private record Target(Store store, boolean hasOptions, boolean redissonLayout) {
+  private record Target(Store store, boolean optionsKnown, boolean redissonLayout) {
 
     boolean isAt(Optional<RedissonServer> server) {
       return store.hasRedisLayouts()
-          && server.map(it -> it.isAt(StoreChoice.parse(store.url()), hasOptions)).orElse(true);
+          && server.map(it -> it.isAt(StoreChoice.parse(store.url()), optionsKnown)).orElse(true);
     }
 
     String describe() {
@@ -75,7 +75,7 @@ final class RedissonCheck implements SmartInitializingSingleton {
     }
     Target target = targets.stream().filter(it -> it.isAt(server)).findAny().orElse(targets.get(0));
     String layout =
-        target.hasOptions()
+        target.optionsKnown()
             ? "set holdfast.redis.layout=redisson"
             : "add layout=redisson to the address of your LockClient";
     LOGGER.log(

@@ -57,7 +57,7 @@ record RedissonServer(List<Endpoint> nodes, String master, int database) {
   }
 
   /** Whether the Redis address has one of these nodes, and the same master name and database. */
-  boolean isAt(StoreAddress address, boolean hasOptions) {
+  boolean isAt(StoreAddress address, boolean optionsKnown) {
     boolean sentinel = address.scheme().endsWith("-sentinel");
     List<String> others =
         address.endpoints(sentinel ? 26379 : 6379).stream().map(RedissonServer::key).toList();
@@ -66,7 +66,7 @@ record RedissonServer(List<Endpoint> nodes, String master, int database) {
         address.options().getOrDefault("db", address.options().getOrDefault("database", inPath));
     return nodes.stream().map(RedissonServer::key).anyMatch(others::contains)
         && master.equals(sentinel ? address.path() : "")
-        && (index.matches("0*" + database) || (sentinel && !hasOptions));
+        && (index.matches("0*" + database) || (sentinel && !optionsKnown));
   }
 
   private static Endpoint endpoint(String url) {

@@ -32,7 +32,7 @@ final class StoreProperty {
   static boolean isJdbc(Environment environment) {
     List<ConfigurationPropertySource> sources = new ArrayList<>();
     ConfigurationPropertySources.get(environment).forEach(sources::add);
-    sources.removeIf(StoreProperty::hasAddressOfEnclosingRun);
+    sources.removeIf(StoreProperty::isSetByHoldfastRun);
     Binder binder = new Binder(sources, new PropertySourcesPlaceholdersResolver(environment));
     String value = String.valueOf(binder.bind(NAME.toString(), String.class).orElse("")).strip();
     if (!value.isEmpty() && !value.equalsIgnoreCase("jdbc")) {
@@ -44,7 +44,7 @@ final class StoreProperty {
     return !value.isEmpty();
   }
 
-  private static boolean hasAddressOfEnclosingRun(ConfigurationPropertySource source) {
+  private static boolean isSetByHoldfastRun(ConfigurationPropertySource source) {
     ConfigurationProperty property = source.getConfigurationProperty(NAME);
     return property != null
         && source.getUnderlyingSource() instanceof SystemEnvironmentPropertySource

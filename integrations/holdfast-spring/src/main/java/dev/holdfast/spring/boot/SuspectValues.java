@@ -65,15 +65,15 @@ final class SuspectValues {
   }
 
   private static void checkKeyPrefix(String value) {
-    String stray;
+    String problem;
     if (value.matches("(?s).*[\\xC2-\\xF4][\\x80-\\xBF].*")) {
-      stray = "contains UTF-8 text that was read as ISO 8859-1, as in a .properties file";
+      problem = "contains UTF-8 text that was read as ISO 8859-1, as in a .properties file";
     } else if (value.matches("(?s)" + INVISIBLE + ".*|.*" + INVISIBLE)) {
-      stray = "begins or ends with a space or an invisible character";
+      problem = "begins or ends with a space or an invisible character";
     } else if (value.matches("(?s)[\"'‘“„].*")) {
-      stray = "begins with a quotation mark";
+      problem = "begins with a quotation mark";
     } else if (value.matches("(?s).*\\s#.*")) {
-      stray = "contains a comment";
+      problem = "contains a comment";
     } else {
       return;
     }
@@ -81,6 +81,6 @@ final class SuspectValues {
         Level.WARNING,
         "holdfast.key-prefix {0}. That is part of every lock name. Instances with different"
             + " prefixes do not exclude each other, so stop all of them before you change it.",
-        stray);
+        problem);
   }
 }

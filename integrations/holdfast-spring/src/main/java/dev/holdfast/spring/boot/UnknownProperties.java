@@ -83,7 +83,7 @@ final class UnknownProperties {
             + name
             + (property.getOrigin() == null ? "" : " (" + property.getOrigin() + ")")
             + " is unknown";
-    if (match.name().equals(LAYOUT) && match.isClose() && asksForRedissonInVain(name)) {
+    if (match.name().equals(LAYOUT) && match.isClose() && requestsIgnoredRedissonLayout(name)) {
       throw new HoldfastConfigurationException(
           unknown + ", so Holdfast and Redisson could hold the same lock at once.",
           "Replace it with\n\n    holdfast.redis.layout=redisson");
@@ -125,7 +125,7 @@ final class UnknownProperties {
         .findFirst();
   }
 
-  private boolean asksForRedissonInVain(ConfigurationPropertyName name) {
+  private boolean requestsIgnoredRedissonLayout(ConfigurationPropertyName name) {
     return valueOf(name).strip().equalsIgnoreCase("redisson")
         && valueOf(nameOf(LAYOUT)).isBlank()
         && !valueOf(nameOf("url")).matches("(?is).*[?&]layout=.*");

@@ -71,9 +71,9 @@ final class JoinedTransaction implements TransactionSynchronization {
     try {
       JoinedTransaction joined = current();
       JoinedTransaction transaction = joined == null ? find(setup, methodName) : joined;
-      String obstacle = transaction.findObstacle();
-      if (obstacle != null) {
-        throw FencedMethod.unfenceableError(methodName, obstacle);
+      String refusal = transaction.reasonNotToJoin();
+      if (refusal != null) {
+        throw FencedMethod.unfenceableError(methodName, refusal);
       }
       return transaction;
     } catch (SQLException error) {
@@ -103,7 +103,7 @@ final class JoinedTransaction implements TransactionSynchronization {
     return new JoinedTransaction(manager, connection);
   }
 
-  private @Nullable String findObstacle() throws SQLException {
+  private @Nullable String reasonNotToJoin() throws SQLException {
     if (!connection.fence().hasRunStatements()) {
       return null;
     }

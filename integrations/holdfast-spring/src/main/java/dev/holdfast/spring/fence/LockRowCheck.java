@@ -30,11 +30,11 @@ final class LockRowCheck implements CommitCheck {
    * What a connection shows.
    *
    * @param visible the rows that show their grants
-   * @param unseen the rows of held locks whose table exists but does not show the grant: it belongs
+   * @param notVisible the rows of held locks whose table exists but does not show the grant: it belongs
    *     to another database, or to a replica that lags
    */
   private record Findings(
-      List<LockRow> visible, List<LockRow> unseen, boolean hasGuardTable, boolean readOnlyServer) {}
+      List<LockRow> visible, List<LockRow> notVisible, boolean hasGuardTable, boolean readOnlyServer) {}
 
   private final GuardTable guardTable;
   private final boolean guardTableRequired;
@@ -88,7 +88,7 @@ final class LockRowCheck implements CommitCheck {
       Findings found = inspect(fence, dialect, connection);
       boolean mayBeReplica =
           found.readOnlyServer() || use.isRouted() || GuardTable.isReadOnlyPool(use);
-      boolean mayLag = !found.unseen().isEmpty() || (use.isRouted() && fence.lockRowsSuffice);
+      boolean mayLag = !found.notVisible().isEmpty() || (use.isRouted() && fence.lockRowsSuffice);
       if (mayBeReplica && mayLag && !found.hasGuardTable() && fence.recordedRow == null) {
         found = awaitGrants(fence, dialect, connection);
       }
@@ -101,7 +101,7 @@ final class LockRowCheck implements CommitCheck {
         return new Plan(access, found.visible(), false);
       }
       Access access = recordInGuardTable(fence, use, found);
-      if (access == Access.UNGUARDED && !found.unseen().isEmpty()) {
+      if (access == Access.UNGUARDED && !found.notVisible().isEmpty()) {
         // This may be a replica that accepts writes, as those of MariaDB and MySQL do by default.
         awaitGrants(fence, dialect, connection);
       }
@@ -248,18 +248,18 @@ final class LockRowCheck implements CommitCheck {
     rows.stream().map(LockRow::table).distinct().forEach(names::add);
     SqlDialect.Tables tables = dialect.findTables(connection, names);
     List<LockRow> visible = new ArrayList<>();
-    List<LockRow> unseen = new ArrayList<>();
+    List<LockRow> notVisible = new ArrayList<>();
     for (LockRow row : rows) {
       try {
         if (tables.exists(row.table())) {
-          (row.isVisible(connection) ? visible : unseen).add(row);
+          (row.isVisible(connection) ? visible : notVisible).add(row);
         }
       } catch (SQLException error) {
         throw row.translateSetupError(dialect, error);
       }
     }
     // Otherwise the lock's own database could pass for another one after the lease was lost.
-    unseen.forEach(LockRow::requireHeldInStore);
-    return new Findings(visible, unseen, tables.exists(guardTable.name()), tables.readOnlyServer());
+    notVisible.forEach(LockRow::requireHeldInStore);
+    return new Findings(visible, notVisible, tables.exists(guardTable.name()), tables.readOnlyServer());
   }
 }

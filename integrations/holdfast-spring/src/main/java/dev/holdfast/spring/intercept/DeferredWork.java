@@ -70,7 +70,7 @@ final class DeferredWork {
           "kotlin.jvm.functions.Function0");
 
   /** Types that only carry the value of their type argument. */
-  private static final Set<String> CARRIERS =
+  private static final Set<String> WRAPPERS =
       Set.of(
           "java.util.Optional",
           "org.springframework.http.HttpEntity",
@@ -90,18 +90,18 @@ final class DeferredWork {
   private DeferredWork() {}
 
   /** The type of the value itself, without the responses and optionals around it. */
-  static Class<?> content(ResolvableType type) {
+  static Class<?> unwrap(ResolvableType type) {
     Class<?> raw = type.toClass();
-    return CARRIERS.contains(raw.getName()) ? content(type.getGeneric(0)) : raw;
+    return WRAPPERS.contains(raw.getName()) ? unwrap(type.getGeneric(0)) : raw;
   }
 
-  static boolean isCertain(Class<?> type) {
+  static boolean isAsynchronous(Class<?> type) {
     return IS_ASYNCHRONOUS.get(type)
         || type.getName().equals(CALLABLE)
         || ReactiveAdapterRegistry.getSharedInstance().getAdapter(type) != null;
   }
 
-  static void warnIfPossible(Class<?> type, String methodName) {
+  static void warnIfPossiblyLazy(Class<?> type, String methodName) {
     if (POSSIBLY_LAZY.contains(type.getName())) {
       LOGGER.log(
           Level.WARNING,

@@ -114,7 +114,7 @@ final class OpenTransactions {
     } else if (method.release() != Release.AFTER_METHOD
         && (TransactionSynchronizationManager.isActualTransactionActive() || completing() != null)
         && !TransactionSynchronizationManager.isCurrentTransactionReadOnly()
-        && isFirst(Topic.EARLY_RELEASE, method.methodName())) {
+        && isFirstOccurrence(Topic.EARLY_RELEASE, method.methodName())) {
       LOGGER.log(
           Level.WARNING,
           "{0} is called within a transaction, and its lock is released before that is committed:"
@@ -138,7 +138,7 @@ final class OpenTransactions {
   void checkReleaseInCallback() {
     if (SPRING_JDBC_PRESENT
         && Snapshots.isAutoCommitOff()
-        && isFirst(Topic.RELEASE_IN_CALLBACK, currentName())) {
+        && isFirstOccurrence(Topic.RELEASE_IN_CALLBACK, currentName())) {
       LOGGER.log(
           Level.WARNING,
           "{0} has a commit callback whose lock is released before its writes are committed. {1}",
@@ -151,7 +151,7 @@ final class OpenTransactions {
   void checkAsynchronous(LockedMethod method, Release defaultRelease) {
     if (defaultRelease == Release.AFTER_TRANSACTION
         && method.release() == Release.DEFAULT
-        && isFirst(Topic.DEFAULT_IGNORED, method.methodName())) {
+        && isFirstOccurrence(Topic.DEFAULT_IGNORED, method.methodName())) {
       LOGGER.log(
           Level.WARNING,
           "{0} is asynchronous, so its lock is released when its work ends, and not after its"
@@ -174,8 +174,8 @@ final class OpenTransactions {
     }
     boolean keepsSnapshot =
         declared != null
-            || (isFirst(Topic.DEFAULT_ISOLATION, caller) && Snapshots.isolationKeepsSnapshot());
-    if (keepsSnapshot && isFirst(Topic.SNAPSHOT, caller)) {
+            || (isFirstOccurrence(Topic.DEFAULT_ISOLATION, caller) && Snapshots.isolationKeepsSnapshot());
+    if (keepsSnapshot && isFirstOccurrence(Topic.SNAPSHOT, caller)) {
       LOGGER.log(
           Level.WARNING,
           "{0} acquires a lock inside a transaction at REPEATABLE READ or SERIALIZABLE. If that"
@@ -186,7 +186,7 @@ final class OpenTransactions {
     }
   }
 
-  private boolean isFirst(Topic topic, String caller) {
+  private boolean isFirstOccurrence(Topic topic, String caller) {
     return seen.size() < MAX_REMEMBERED && seen.add(Map.entry(topic, caller));
   }
 

@@ -61,13 +61,13 @@ enum ResultKind {
           // Their elements are consumed while the lock is held.
           case FLUX, FLOW -> ResolvableType.NONE;
         };
-    Class<?> content = DeferredWork.content(delivered);
-    if (DeferredWork.isCertain(content)) {
+    Class<?> content = DeferredWork.unwrap(delivered);
+    if (DeferredWork.isAsynchronous(content)) {
       throw new LockedDeclarationException(
           "%s: the work behind its %s would run after the lock is released; %s"
               .formatted(methodName, content.getName(), kind.advice()));
     }
-    DeferredWork.warnIfPossible(content, methodName);
+    DeferredWork.warnIfPossiblyLazy(content, methodName);
     if (kind == SUSPEND || kind == FLOW) {
       Coroutines.requireLibraries(method, methodName);
     }

@@ -45,12 +45,12 @@ public final class TransactionLocks {
 
   /** See {@link Locks#releaseAfterTransaction}. */
   public static void release(Lease lease) {
-    handOver(lease, lease::close);
+    releaseAfterTransaction(lease, lease::close);
   }
 
   /** See {@link Locks#unlockAfterTransaction}. */
   public static void unlock(DistributedLock lock) {
-    handOver(
+    releaseAfterTransaction(
         lock.currentLease()
             .orElseThrow(
                 () ->
@@ -60,7 +60,7 @@ public final class TransactionLocks {
         lock::unlock);
   }
 
-  private static void handOver(Lease lease, Runnable release) {
+  private static void releaseAfterTransaction(Lease lease, Runnable release) {
     if (!OpenTransactions.isOpen()) {
       IllegalStateException refusal = noTransaction(lease.name(), "was released");
       try {

@@ -141,7 +141,7 @@ class LockRowTest {
 
   @ParameterizedTest
   @EnumSource(names = {"SQL", "SQL_WITH_GUARD_TABLE"})
-  void sessionReapedBeforeTheFirstStatement_isALostLock_notAnotherDatabase(Store store) {
+  void sessionDeletedBeforeTheFirstStatement_isALostLock_notAnotherDatabase(Store store) {
     String url = Database.POSTGRESQL.create();
     try (StoreNetwork network = StoreNetwork.to(url);
         Bank bank = setup(url, Access.JDBC).store(store).store(network.storeUrl()).start()) {
