@@ -54,7 +54,7 @@ class RedisTopologiesTest {
         .bannerMode(Banner.Mode.OFF)
         .properties(
             "spring.ssl.bundle.pem.redis.truststore.certificate=" + certificates.caCertificate())
-        // No renewal within a test, since its reply could stand in for a missed notification.
+        // No renewal within a test, since its reply could mask a missed notification.
         .properties("holdfast.session.ttl=10m")
         .properties(properties)
         .run();
@@ -64,7 +64,7 @@ class RedisTopologiesTest {
     return servers.stream().map(it -> it.host() + ":" + it.port()).collect(joining(","));
   }
 
-  /** The application waits for another client's lock, which takes a notification to end. */
+  /** The application waits for another client's lock, and only a notification can end that wait. */
   private static void assertHandoff(ConfigurableApplicationContext application, String address)
       throws Exception {
     try (LockClient other =

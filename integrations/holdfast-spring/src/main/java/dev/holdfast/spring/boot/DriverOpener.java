@@ -62,7 +62,7 @@ final class DriverOpener implements UnpooledDataSource.Opener {
     }
     String hosts = parsed ? start.group(2) : null;
     int hostCount = hosts == null ? 1 : 1 + StringUtils.countOccurrencesOf(hosts, ",");
-    // Each host gets a share, so that an unresponsive one does not hide the next.
+    // Divide the timeout among the hosts, so that the next is tried if one does not respond.
     long millis = Math.max(1, connectTimeout.toMillis() / hostCount);
     if (subprotocols.contains("postgresql")) {
       setTimeouts((millis + 999) / 1000);

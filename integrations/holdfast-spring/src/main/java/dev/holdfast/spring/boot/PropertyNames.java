@@ -83,7 +83,10 @@ final class PropertyNames {
     return name.toLowerCase(Locale.ROOT).replaceAll("[^a-z0-9]", "");
   }
 
-  /** Leading words may be missing or surplus, at a small cost, as in a misplaced property. */
+  /**
+   * The normalized edit distance. Missing or extra leading words, as in a misplaced property, add
+   * only a small penalty.
+   */
   private static double distance(String actual, String valid) {
     double best = Double.MAX_VALUE;
     String[] actualParts = actual.split("\\.", -1);

@@ -113,7 +113,10 @@ final class RedissonCheck implements SmartInitializingSingleton {
     return targets;
   }
 
-  /** A client does not show its options, but Redisson's layout has no read-write locks. */
+  /**
+   * Detects Redisson's layout by its lack of read-write locks, because a client does not expose its
+   * options.
+   */
   private static boolean isExclusiveOnly(LockClient client) {
     try {
       var unused = client.readWriteLock("probe");

@@ -34,8 +34,8 @@ final class SqlStore {
   private static final String INITIALIZE_SCHEMA = "holdfast.jdbc.initialize-schema";
 
   /**
-   * A lazy bean that depends on Flyway, Liquibase and SQL scripts. The client itself must not: with
-   * another store, a migration may use locks.
+   * A lazy bean that depends on Flyway, Liquibase and SQL scripts. The client bean must not depend
+   * on them directly: with another store, a migration may use locks.
    */
   static final class Migrations {}
 

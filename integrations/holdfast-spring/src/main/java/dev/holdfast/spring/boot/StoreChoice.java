@@ -60,7 +60,10 @@ final class StoreChoice {
       return parse(url).scheme().matches("rediss?(-sentinel|-cluster)?");
     }
 
-    /** Returns the name of the layout. A SQL address passes such an option to its driver. */
+    /**
+     * Returns the name of the layout. In a SQL address, a {@code layout} option belongs to the
+     * driver.
+     */
     String layout() {
       String layout = isSql() ? null : parse(url).options().get("layout");
       return layout == null ? "native" : layout.toLowerCase(Locale.ROOT);

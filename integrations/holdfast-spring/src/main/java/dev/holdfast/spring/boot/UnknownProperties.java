@@ -45,7 +45,7 @@ final class UnknownProperties {
   /**
    * Logs a warning for each unknown property.
    *
-   * @throws HoldfastConfigurationException if one of them asks for Redisson's layout in vain
+   * @throws HoldfastConfigurationException if one of them was meant to select Redisson's layout
    */
   static void report(Environment environment) {
     UnknownProperties check = new UnknownProperties(environment);
@@ -66,7 +66,7 @@ final class UnknownProperties {
     }
     String actual = text.substring(PREFIX.length());
     Match match = PropertyNames.nearest(actual);
-    // Other programs share the environment, so only a near miss is a mistake there.
+    // Other programs share the environment, so only a likely typo is reported there.
     if (isEnvironment(source) && (!match.isClose() || actual.matches(OTHER_VARIABLES))) {
       return;
     }

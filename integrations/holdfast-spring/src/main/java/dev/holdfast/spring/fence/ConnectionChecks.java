@@ -50,7 +50,7 @@ final class ConnectionChecks {
    */
   private @Nullable Fence uncommittedCall;
 
-  /** Whether {@code plan} relies on a guard row that another transaction has locked. */
+  /** Whether no token was recorded, because a suspended transaction has locked the guard row. */
   private boolean defersToOtherTransaction;
 
   private SqlDialect.@Nullable Reset idleTimeoutReset;

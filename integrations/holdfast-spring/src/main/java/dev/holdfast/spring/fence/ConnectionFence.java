@@ -298,7 +298,10 @@ final class ConnectionFence {
     checks.transactionEnded();
   }
 
-  /** Unlike a transaction that is only restarted to record tokens, this one is over for Spring. */
+  /**
+   * Like {@link #transactionEnded}, which also runs when a transaction is restarted to record
+   * tokens, but for the end of the Spring transaction.
+   */
   private void transactionCompleted() {
     transactionEnded();
     if (joinedCall != null) {

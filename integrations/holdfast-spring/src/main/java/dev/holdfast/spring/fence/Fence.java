@@ -245,7 +245,7 @@ final class Fence {
     return reject(new LockNotAcquiredException(message, lease.name(), store, null));
   }
 
-  /** Rejects the call for a reason that a retry will not meet. */
+  /** Rejects the call for a transient reason, so that its caller can retry. */
   RuntimeException rejectAsRetryable(String reason) {
     String message = "%s could not use lock '%s': %s".formatted(methodName, lease.name(), reason);
     return reject(new LockNotAcquiredException(message, lease.name(), store, null));

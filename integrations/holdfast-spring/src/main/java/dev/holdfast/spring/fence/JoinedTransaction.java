@@ -10,15 +10,15 @@ import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
- * A caller's transaction that fenced calls have joined, and that keeps their locks until it ends.
- * Its remaining statements and its commit are fenced after those calls have returned. Confined to
- * the transaction's thread.
+ * A caller's transaction that calls of {@code @Locked(fenced = true)} methods have joined, and that
+ * keeps their locks until it ends. Its remaining statements and its commit are fenced after those
+ * calls have returned. Confined to the transaction's thread.
  */
 final class JoinedTransaction implements TransactionSynchronization {
 
   private static final ThreadLocal<@Nullable JoinedTransaction> INNERMOST = new ThreadLocal<>();
 
-  /** Marks a transaction whose commit has begun, which Spring does not tell its callbacks. */
+  /** Marks a transaction whose commit has begun. Spring offers no way to query that. */
   private static final TransactionSynchronization COMMITTING = new TransactionSynchronization() {};
 
   final FencedManager manager;

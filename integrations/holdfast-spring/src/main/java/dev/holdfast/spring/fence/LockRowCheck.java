@@ -27,14 +27,17 @@ final class LockRowCheck implements CommitCheck {
   private static final Pattern SQL_STORE = Pattern.compile("(jdbc|postgres(ql)?|mariadb|mysql):");
 
   /**
-   * What a connection shows.
+   * The lock rows and tables that were found through a connection.
    *
    * @param visible the rows that show their grants
-   * @param notVisible the rows of held locks whose table exists but does not show the grant: it belongs
-   *     to another database, or to a replica that lags
+   * @param notVisible the rows of held locks whose table exists but does not show the grant: it
+   *     belongs to another database, or to a replica that lags
    */
   private record Findings(
-      List<LockRow> visible, List<LockRow> notVisible, boolean hasGuardTable, boolean readOnlyServer) {}
+      List<LockRow> visible,
+      List<LockRow> notVisible,
+      boolean hasGuardTable,
+      boolean readOnlyServer) {}
 
   private final GuardTable guardTable;
   private final boolean guardTableRequired;
@@ -122,7 +125,10 @@ final class LockRowCheck implements CommitCheck {
     }
   }
 
-  /** A lock that is still granted has no successor in its store, so a retry would fail too. */
+  /**
+   * Warns if the lock is still held. The higher token then comes from another store, so a retry
+   * would fail too.
+   */
   private void warnIfTokenIsForeign(LockRow row, StaleTokenException stale, Connection connection)
       throws SQLException {
     if (row.call.lease.name().equals(stale.lockName()) && row.isVisible(connection)) {
@@ -206,7 +212,10 @@ final class LockRowCheck implements CommitCheck {
     }
   }
 
-  /** Its users could write while this transaction is open, unaware of this call's token. */
+  /**
+   * Rejects the call if a guard table has been created meanwhile. Writers that check only that
+   * table could commit during this transaction, because it lacks this call's token.
+   */
   private void requireNoGuardTable(Fence fence, SqlDialect dialect, Connection connection)
       throws SQLException {
     String guard = guardTable.name();
@@ -258,8 +267,9 @@ final class LockRowCheck implements CommitCheck {
         throw row.translateSetupError(dialect, error);
       }
     }
-    // Otherwise the lock's own database could pass for another one after the lease was lost.
+    // A lost lease also shows no grant, and must not be mistaken for an unrelated database.
     notVisible.forEach(LockRow::requireHeldInStore);
-    return new Findings(visible, notVisible, tables.exists(guardTable.name()), tables.readOnlyServer());
+    return new Findings(
+        visible, notVisible, tables.exists(guardTable.name()), tables.readOnlyServer());
   }
 }

@@ -99,7 +99,8 @@ final class Coroutines {
 
   /**
    * Adapts a call that does not suspend to the coroutine that makes it, if any. It cannot reenter
-   * that coroutine's locks, because it has no way to take turns with the coroutine's siblings.
+   * that coroutine's locks, because it cannot suspend to wait for sibling coroutines that share
+   * them.
    *
    * @param blocks whether the call waits for its lock on the calling thread
    * @throws ReentrantWaitException if it would block the coroutine that it waits for

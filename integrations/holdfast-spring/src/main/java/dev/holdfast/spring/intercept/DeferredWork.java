@@ -18,7 +18,7 @@ final class DeferredWork {
 
   private static final Logger LOGGER = System.getLogger(DeferredWork.class.getName());
 
-  /** These types and their subtypes stand for work that has not ended. */
+  /** These types and their subtypes represent unfinished work. */
   private static final Set<String> ASYNCHRONOUS =
       Set.of(
           "java.util.concurrent.CompletionStage",
@@ -51,7 +51,7 @@ final class DeferredWork {
           "org.springframework.web.servlet.mvc.method.annotation.ResponseBodyEmitter",
           "org.springframework.web.servlet.mvc.method.annotation.StreamingResponseBody");
 
-  /** Counts as asynchronous only as such: a class that implements it may be a task's data. */
+  /** Only this exact type counts as asynchronous: a class that implements it may be plain data. */
   private static final String CALLABLE = "java.util.concurrent.Callable";
 
   /** These types are often lazy, but can also be views of finished work. */
@@ -69,7 +69,7 @@ final class DeferredWork {
           "kotlin.Lazy",
           "kotlin.jvm.functions.Function0");
 
-  /** Types that only carry the value of their type argument. */
+  /** Types that only wrap a value of their type argument. */
   private static final Set<String> WRAPPERS =
       Set.of(
           "java.util.Optional",
@@ -112,7 +112,10 @@ final class DeferredWork {
     }
   }
 
-  /** Warns once about a result that its declared type, such as {@code Object}, has hidden. */
+  /**
+   * Warns once about an asynchronous result of a method whose return type, such as {@code Object},
+   * does not show that.
+   */
   static void warnIfAsynchronous(@Nullable Object result, String methodName) {
     if (result != null && IS_ASYNCHRONOUS.get(result.getClass()) && WARNED.add(methodName)) {
       LOGGER.log(

@@ -29,7 +29,7 @@ final class KeptLocks {
 
   private static final Logger LOGGER = System.getLogger(KeptLocks.class.getName());
 
-  /** Those of the thread's current and suspended transactions, outermost first. */
+  /** The locks of the thread's current and suspended transactions, outermost first. */
   private static final ThreadLocal<@Nullable List<KeptLocks>> OPEN = new ThreadLocal<>();
 
   private final Map<LockId, Grant> grants = new HashMap<>();
@@ -48,7 +48,7 @@ final class KeptLocks {
     return locks;
   }
 
-  /** Those of the thread's current transaction, which must be open or running its callbacks. */
+  /** The locks of the thread's current transaction, which must be open or running its callbacks. */
   static KeptLocks ofCurrentTransaction() {
     CompletingTransaction completing = OpenTransactions.completing();
     // This also defers the release of the locks that the transaction already keeps.

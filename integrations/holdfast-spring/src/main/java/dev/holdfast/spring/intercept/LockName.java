@@ -58,7 +58,7 @@ final class LockName {
    * values, which name the same lock only if all callers pass them in the same form.
    */
   enum Use {
-    /** In {@code name}: both are logged. */
+    /** In {@code name}: collections and ambiguous values cause a warning. */
     SINGLE,
     /** In the {@code name} of a fenced method: ambiguous values are rejected. */
     SINGLE_FENCED,

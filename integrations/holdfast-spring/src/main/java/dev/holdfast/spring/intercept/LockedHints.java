@@ -1,8 +1,8 @@
 package dev.holdfast.spring.intercept;
 
-import java.util.stream.Stream;
 import dev.holdfast.spring.Locked;
 import java.lang.reflect.Method;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.aot.hint.BindingReflectionHintsRegistrar;
 import org.springframework.aot.hint.ExecutableMode;
@@ -51,7 +51,8 @@ final class LockedHints implements RuntimeHintsRegistrar, BeanRegistrationAotPro
     if (fallback != null) {
       hints.registerMethod(fallback, ExecutableMode.INVOKE);
     }
-    if (locked.name().contains("#{") || Stream.of(locked.names()).anyMatch(it -> it.contains("#{"))) {
+    if (locked.name().contains("#{")
+        || Stream.of(locked.names()).anyMatch(it -> it.contains("#{"))) {
       // A lock name may use a property of a parameter.
       new BindingReflectionHintsRegistrar()
           .registerReflectionHints(hints, method.getParameterTypes());

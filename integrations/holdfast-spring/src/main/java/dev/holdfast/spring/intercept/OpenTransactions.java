@@ -34,7 +34,9 @@ final class OpenTransactions {
   static final boolean SPRING_JDBC_PRESENT =
       isPresent("org.springframework.jdbc.datasource.ConnectionHolder");
 
-  /** A bound, because an application can give each of its transactions another name. */
+  /**
+   * Limits {@link #seen}, because an application can give each of its transactions another name.
+   */
   private static final int MAX_REMEMBERED = 10_000;
 
   /** For warnings that belong to no {@code @Locked} method. */
@@ -107,7 +109,7 @@ final class OpenTransactions {
       return;
     }
     if (call.keepsLocks()) {
-      // Permits do not order their holders' writes anyway.
+      // Holders of permits write concurrently anyway, so an old snapshot is no new risk.
       if (!method.usesPermits()) {
         checkSnapshot(method.methodName());
       }
@@ -174,7 +176,8 @@ final class OpenTransactions {
     }
     boolean keepsSnapshot =
         declared != null
-            || (isFirstOccurrence(Topic.DEFAULT_ISOLATION, caller) && Snapshots.isolationKeepsSnapshot());
+            || (isFirstOccurrence(Topic.DEFAULT_ISOLATION, caller)
+                && Snapshots.isolationKeepsSnapshot());
     if (keepsSnapshot && isFirstOccurrence(Topic.SNAPSHOT, caller)) {
       LOGGER.log(
           Level.WARNING,

@@ -52,7 +52,7 @@ enum ResultKind {
   static ResultKind of(Method method, Class<?> targetClass, String methodName) {
     ResultKind kind = classify(method, methodName);
     ResolvableType declared = ResolvableType.forMethodReturnType(method, targetClass);
-    // The lock ends when this value is delivered, so the value must not stand for more work.
+    // The lock is released when this value is delivered, so it must not represent unfinished work.
     ResolvableType delivered =
         switch (kind) {
           case VALUE -> declared;

@@ -47,7 +47,10 @@ public final class RetryOrder implements SmartInstantiationAwareBeanPostProcesso
   /** Called by Spring. */
   public RetryOrder() {}
 
-  /** After the proxy creator. An unordered post-processor would make it create advisors early. */
+  /**
+   * Runs after the auto-proxy creator. If this post-processor had no order, creating it would make
+   * the auto-proxy creator instantiate all advisors early.
+   */
   @Override
   public int getOrder() {
     return Ordered.LOWEST_PRECEDENCE;

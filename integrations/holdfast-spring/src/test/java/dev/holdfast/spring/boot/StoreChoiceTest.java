@@ -157,10 +157,13 @@ class StoreChoiceTest {
   void sslBundleOfTheApplicationsRedis_canBeDisabledOrEmpty() {
     ApplicationContextRunner redis =
         OFFLINE
-            .withBean(SslBundles.class, () -> new DefaultSslBundleRegistry("mine", SslBundle.systemDefault()))
+            .withBean(
+                SslBundles.class,
+                () -> new DefaultSslBundleRegistry("mine", SslBundle.systemDefault()))
             .withPropertyValues("holdfast.url=", "spring.data.redis.host=h");
     redis
-        .withPropertyValues("spring.data.redis.ssl.bundle=mine", "spring.data.redis.ssl.enabled=false")
+        .withPropertyValues(
+            "spring.data.redis.ssl.bundle=mine", "spring.data.redis.ssl.enabled=false")
         .run(context -> assertThat(store(context)).isEqualTo(new Store("redis://h:6379", null)));
     redis
         .withPropertyValues("spring.data.redis.ssl.bundle=", "spring.data.redis.ssl.enabled=true")

@@ -22,7 +22,7 @@ import org.springframework.transaction.support.TransactionTemplate;
 
 class CallersTransactionTest {
 
-  /** One caller and a pool of one stand for ten waiters and a pool of ten. */
+  /** One caller and a pool of one model ten waiters and a pool of ten. */
   @Test
   @Tag("slow")
   void requiresNew_failsWhereCallersHoldThePool_butJoiningSucceeds() {
