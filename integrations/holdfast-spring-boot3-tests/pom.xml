@@ -179,7 +179,7 @@
               <test>
                 ActuatorTest, LinkageTest, OpenInViewTest, RedisClientTest#jedisApplication*,
                 RedisTopologiesTest, SslBundleTest, SqlStoreTest$Postgresql#waiters*+jdbcUrl*,
-                ${line.tests}
+                CallersTransactionTest$PostgresqlJdbc#callFromACommitCallback*, ${line.tests}
               </test>
             </configuration>
           </execution>
