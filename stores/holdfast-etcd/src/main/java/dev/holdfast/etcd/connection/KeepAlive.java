@@ -4,6 +4,8 @@ import dev.holdfast.etcd.wire.Op;
 import dev.holdfast.etcd.wire.Rpcs;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Renews a session's etcd lease once. A former cluster leader that resumes after a pause may
@@ -14,10 +16,29 @@ public final class KeepAlive {
 
   private final Cluster cluster;
   private final long lease;
+  private final @Nullable Consumer<Long> onLateResponse;
 
+  /** Creates a keep-alive that is cancelled when it times out. */
   public KeepAlive(Cluster cluster, long lease) {
     this.cluster = cluster;
     this.lease = lease;
+    this.onLateResponse = null;
+  }
+
+  /**
+   * Creates a keep-alive that stays open for a while after it times out.
+   *
+   * @param onLateRenewal run on the network thread if etcd then confirms the renewal
+   */
+  public KeepAlive(Cluster cluster, long lease, Runnable onLateRenewal) {
+    this.cluster = cluster;
+    this.lease = lease;
+    this.onLateResponse =
+        seconds -> {
+          if (seconds > 0) {
+            onLateRenewal.run();
+          }
+        };
   }
 
   /**
@@ -38,7 +59,7 @@ public final class KeepAlive {
   }
 
   private CompletableFuture<Long> renew(Duration timeout) {
-    return cluster.rpcClient().callRoundRobin(Rpcs.keepAlive(lease), timeout);
+    return cluster.rpcClient().callRoundRobin(Rpcs.keepAlive(lease), timeout, onLateResponse);
   }
 
   private static CompletableFuture<Long> completed(long seconds) {

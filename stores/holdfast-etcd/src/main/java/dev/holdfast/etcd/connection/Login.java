@@ -84,7 +84,7 @@ final class Login {
             .credentials()
             .thenCompose(
                 credentials ->
-                    member.call(authenticateRpc(credentials), new Metadata(), timeoutNanos))
+                    member.call(authenticateRpc(credentials), new Metadata(), timeoutNanos, null))
             .whenComplete(
                 (token, failure) -> {
                   if (failure == null) {

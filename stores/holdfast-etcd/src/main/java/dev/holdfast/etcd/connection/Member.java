@@ -16,6 +16,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** One cluster member and its recent health. Thread-safe. */
@@ -23,6 +24,12 @@ final class Member {
 
   /** How long other members are preferred after this one has failed. */
   private static final long AVOID_AFTER_FAILURE_NANOS = Duration.ofSeconds(5).toNanos();
+
+  /**
+   * How long a late response is awaited, as a multiple of the call's timeout. This bounds the calls
+   * that stay open at an unresponsive member.
+   */
+  private static final int LATE_RESPONSE_TIMEOUTS = 16;
 
   private final String name;
   private final Connector connector;
@@ -84,13 +91,16 @@ final class Member {
   /**
    * Sends a call without retries. The timeout restarts with each reply to an earlier call.
    *
+   * @param onLateResponse if not null, a call that times out fails but stays open, and a response
+   *     that still arrives is passed to this consumer on the network thread
    * @return the response, or a {@link CallFailedException}; completes on the network, resolver or
    *     timer thread
    */
-  <T> CompletableFuture<T> call(Rpc<T> rpc, Metadata headers, long timeoutNanos) {
+  <T> CompletableFuture<T> call(
+      Rpc<T> rpc, Metadata headers, long timeoutNanos, @Nullable Consumer<T> onLateResponse) {
     ManagedChannel ready = connector.readyChannel();
     if (ready != null) {
-      return callOn(ready, rpc, headers, timeoutNanos);
+      return callOn(ready, rpc, headers, timeoutNanos, onLateResponse);
     }
     long deadlineNanos = time.nanos() + timeoutNanos;
     return Futures.within(
@@ -98,20 +108,37 @@ final class Member {
             scheduler,
             timeoutNanos,
             () -> new CallFailedException(Status.DEADLINE_EXCEEDED))
-        .thenCompose(channel -> callOn(channel, rpc, headers, deadlineNanos - time.nanos()));
+        .thenCompose(
+            channel -> callOn(channel, rpc, headers, deadlineNanos - time.nanos(), onLateResponse));
   }
 
   private <T> CompletableFuture<T> callOn(
-      ManagedChannel channel, Rpc<T> rpc, Metadata headers, long timeoutNanos) {
+      ManagedChannel channel,
+      Rpc<T> rpc,
+      Metadata headers,
+      long timeoutNanos,
+      @Nullable Consumer<T> onLateResponse) {
     if (timeoutNanos <= 0) {
       return CompletableFuture.failedFuture(new CallFailedException(Status.DEADLINE_EXCEEDED));
     }
     CompletableFuture<T> reply = new CompletableFuture<>();
-    ExtensibleTimeout timeout = new ExtensibleTimeout(reply, timeoutNanos);
-    timeout.start(start(channel, rpc, headers, CallOptions.DEFAULT, reply));
+    long lateWaitNanos = onLateResponse == null ? 0 : timeoutNanos * LATE_RESPONSE_TIMEOUTS;
+    ExtensibleTimeout timeout = new ExtensibleTimeout(reply, timeoutNanos, lateWaitNanos);
+    // Unlike reply, this future is not failed by the timeout.
+    CompletableFuture<T> received = new CompletableFuture<>();
+    timeout.start(start(channel, rpc, headers, CallOptions.DEFAULT, received));
+    var unused =
+        received.whenComplete(
+            (response, failure) -> {
+              timeout.cancel();
+              if (failure != null) {
+                reply.completeExceptionally(failure);
+              } else if (!reply.complete(response) && onLateResponse != null) {
+                onLateResponse.accept(response);
+              }
+            });
     return reply.whenComplete(
         (response, failure) -> {
-          timeout.cancel();
           if (failure == null) {
             lastReply = new Reply(timeout.sentNanos, time.nanos());
           } else if (CallFailedException.isTransient(failure)) {
@@ -149,12 +176,15 @@ final class Member {
   private final class ExtensibleTimeout {
     private final CompletableFuture<?> reply;
     private final long timeoutNanos;
+    // How long the call stays open after it has timed out.
+    private final long lateWaitNanos;
     private final long sentNanos = time.nanos();
     private volatile @Nullable Future<?> timer;
 
-    ExtensibleTimeout(CompletableFuture<?> reply, long timeoutNanos) {
+    ExtensibleTimeout(CompletableFuture<?> reply, long timeoutNanos, long lateWaitNanos) {
       this.reply = reply;
       this.timeoutNanos = timeoutNanos;
+      this.lateWaitNanos = lateWaitNanos;
     }
 
     void start(ClientCall<?, ?> call) {
@@ -183,7 +213,16 @@ final class Member {
 
     private void expire(ClientCall<?, ?> call) {
       reply.completeExceptionally(new CallFailedException(Status.DEADLINE_EXCEEDED));
-      call.cancel("no response in time", null);
+      Runnable cancelCall = () -> call.cancel("no response in time", null);
+      if (lateWaitNanos == 0) {
+        cancelCall.run();
+        return;
+      }
+      try {
+        timer = eventLoop.schedule(cancelCall, lateWaitNanos, TimeUnit.NANOSECONDS);
+      } catch (RejectedExecutionException closed) {
+        cancelCall.run();
+      }
     }
 
     void cancel() {

@@ -35,6 +35,13 @@ final class Routes {
   private static final Logger LOGGER = System.getLogger(Routes.class.getName());
 
   private static final int MESSAGE_BYTES_MAX = 64 << 20;
+
+  /**
+   * Limits the data that etcd can send ahead of a renewal's response. On a slow link, gRPC's
+   * default of 1 MiB lets a burst of watch events delay that response until the session is lost.
+   */
+  private static final int FLOW_CONTROL_WINDOW_BYTES = 128 << 10;
+
   private static final long PING_SECONDS = 10;
   private static final long PING_WAIT_SECONDS = 5;
 
@@ -126,7 +133,7 @@ final class Routes {
         .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, (int) options.connectTimeout().toMillis())
         .directExecutor()
         // A fixed window turns off the pings that measure bandwidth.
-        .flowControlWindow(NettyChannelBuilder.DEFAULT_FLOW_CONTROL_WINDOW)
+        .flowControlWindow(FLOW_CONTROL_WINDOW_BYTES)
         .offloadExecutor(blockingExecutor)
         .disableRetry()
         .disableServiceConfigLookUp()

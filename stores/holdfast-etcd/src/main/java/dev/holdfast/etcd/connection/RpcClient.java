@@ -9,6 +9,8 @@ import io.grpc.Status;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Sends calls to the cluster. Each attempt has its own timeout within the call's deadline, so that
@@ -95,10 +97,7 @@ public final class RpcClient {
   private <T> CompletableFuture<T> callWithRetry(
       Rpc<T> rpc, long deadlineNanos, long attemptTimeoutNanos, int attempts) {
     return callMember(
-            members.choose(),
-            rpc,
-            Math.min(remainingNanos(deadlineNanos), attemptTimeoutNanos),
-            true)
+            members.choose(), rpc, Math.min(remainingNanos(deadlineNanos), attemptTimeoutNanos))
         .exceptionallyCompose(
             failure ->
                 attempts > 1
@@ -111,29 +110,40 @@ public final class RpcClient {
   /** Sends a call without retries. */
   public <T> CompletableFuture<T> callOnce(Rpc<T> rpc, long deadlineNanos) {
     return callMember(
-        members.choose(),
-        rpc,
-        Math.min(remainingNanos(deadlineNanos), attemptTimeoutNanos()),
-        true);
+        members.choose(), rpc, Math.min(remainingNanos(deadlineNanos), attemptTimeoutNanos()));
   }
 
   /** Sends a call without retries, with a timeout that may exceed the configured timeout. */
   public <T> CompletableFuture<T> callWithTimeout(Rpc<T> rpc, Duration timeout) {
-    return callMember(members.choose(), rpc, timeout.toNanos(), true);
+    return callMember(members.choose(), rpc, timeout.toNanos());
   }
 
   /** Sends a call without retries, choosing the member round-robin. */
   public <T> CompletableFuture<T> callRoundRobin(Rpc<T> rpc, Duration timeout) {
-    return callMember(members.chooseForRenewal(), rpc, timeout.toNanos(), true);
+    return callRoundRobin(rpc, timeout, null);
+  }
+
+  /** Also accepts a response after the timeout: see {@link Member#call}. */
+  <T> CompletableFuture<T> callRoundRobin(
+      Rpc<T> rpc, Duration timeout, @Nullable Consumer<T> onLateResponse) {
+    return callMember(members.chooseForRenewal(), rpc, timeout.toNanos(), onLateResponse, true);
   }
 
   /** Sends a call to the given member without retries, allowing time to connect. */
   <T> CompletableFuture<T> callMember(Member member, Rpc<T> rpc) {
-    return callMember(member, rpc, options.connectTimeout().toNanos(), true);
+    return callMember(member, rpc, options.connectTimeout().toNanos());
+  }
+
+  private <T> CompletableFuture<T> callMember(Member member, Rpc<T> rpc, long timeoutNanos) {
+    return callMember(member, rpc, timeoutNanos, null, true);
   }
 
   private <T> CompletableFuture<T> callMember(
-      Member member, Rpc<T> rpc, long timeoutNanos, boolean mayRetryLogin) {
+      Member member,
+      Rpc<T> rpc,
+      long timeoutNanos,
+      @Nullable Consumer<T> onLateResponse,
+      boolean mayRetryLogin) {
     if (timeoutNanos <= 0) {
       // The caller's deadline passed before anything was sent, so this member is not marked as
       // failed.
@@ -147,7 +157,10 @@ public final class RpcClient {
             .thenCompose(
                 authToken ->
                     member.call(
-                        rpc, Login.headers(authToken), Math.max(1, remainingNanos(deadlineNanos))))
+                        rpc,
+                        Login.headers(authToken),
+                        Math.max(1, remainingNanos(deadlineNanos)),
+                        onLateResponse))
             .whenComplete(
                 (response, failure) -> {
                   if (failure == null) {
@@ -160,7 +173,11 @@ public final class RpcClient {
                     Futures.forward(
                         () ->
                             callMember(
-                                member, rpc, Math.max(1, remainingNanos(deadlineNanos)), false),
+                                member,
+                                rpc,
+                                Math.max(1, remainingNanos(deadlineNanos)),
+                                onLateResponse,
+                                false),
                         result);
                   } else {
                     if (CallFailedException.isTransient(failure)) {

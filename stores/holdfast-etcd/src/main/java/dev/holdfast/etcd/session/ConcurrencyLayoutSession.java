@@ -58,6 +58,11 @@ final class ConcurrencyLayoutSession implements EntrySession, ExclusiveOnlySessi
   }
 
   @Override
+  public long renewedFrom(long sentNanos) {
+    return session.renewedFrom(sentNanos);
+  }
+
+  @Override
   public CompletionStage<RenewAnswer> renew(List<Known> held) {
     return session.renew(held);
   }

@@ -6,7 +6,6 @@ import static java.util.concurrent.CompletableFuture.failedFuture;
 import dev.holdfast.StoreRefusedException;
 import dev.holdfast.etcd.connection.CallFailedException;
 import dev.holdfast.etcd.connection.Cluster;
-import dev.holdfast.etcd.connection.KeepAlive;
 import dev.holdfast.etcd.connection.RpcClient;
 import dev.holdfast.etcd.connection.Watches;
 import dev.holdfast.etcd.entry.EtcdEntryStore;
@@ -70,6 +69,7 @@ final class EtcdSession extends OrderedSession implements EntrySession {
   private final Latches latches;
   private final PendingReleases pendingReleases;
   private final Duration ttl;
+  private final LeaseRenewer renewer;
   private final Map<RequestId, MinimumHold> minimumHolds = new ConcurrentHashMap<>();
   private final CompletableFuture<Watches.Watch> watch = new CompletableFuture<>();
 
@@ -87,6 +87,7 @@ final class EtcdSession extends OrderedSession implements EntrySession {
     this.latches = latches;
     this.pendingReleases = pendingReleases;
     this.ttl = ttl;
+    this.renewer = new LeaseRenewer(cluster, entries.session());
   }
 
   void startWatching() {
@@ -120,6 +121,11 @@ final class EtcdSession extends OrderedSession implements EntrySession {
   }
 
   @Override
+  public long renewedFrom(long sentNanos) {
+    return renewer.renewedFrom(sentNanos);
+  }
+
+  @Override
   public CompletionStage<RenewAnswer> renew(List<Known> held) {
     return call("", RenewAnswer.GONE, () -> keepAlive(held));
   }
@@ -129,12 +135,12 @@ final class EtcdSession extends OrderedSession implements EntrySession {
         Collections.min(List.of(ttl.dividedBy(RENEWAL_TIMEOUTS_PER_TTL), rpcClient.timeout()));
     long validUntilNanos = cluster.context().time().nanos() + ttl.toNanos();
     CompletableFuture<Void> checked = checkHeld(held, granted -> findMissing(granted, timeout));
-    return new KeepAlive(cluster, lease())
-        .renewAndGetSeconds(timeout)
-        .thenCombine(checked, (seconds, done) -> seconds)
+    return renewer
+        .renew(timeout)
+        .thenCombine(checked, (alive, done) -> alive)
         .thenCompose(
-            seconds -> {
-              if (seconds <= 0) {
+            alive -> {
+              if (!alive) {
                 throw new SessionGoneException();
               }
               revocations().redeliver();
