@@ -7,8 +7,10 @@ import dev.holdfast.spi.ResourceId;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
@@ -20,10 +22,14 @@ import org.jspecify.annotations.Nullable;
  * waiter's request.
  *
  * <p>The cost does not grow with the number of waiters. Each poll of a queue repeats the oldest
- * request and one other request, chosen round robin, because retries may have changed their order
- * in the store. A queue is polled when its first holder could expire, or after a third of the TTL
- * minus up to 20% jitter. Queues that are due within a thirtieth of the TTL of each other are
- * polled together, by one timer task. Thread-safe.
+ * request, which is normally the next to be granted, and the one other request that was polled or
+ * added least recently. The store's order can differ, after a retry or if the store has enqueued a
+ * request again, and its responses do not always reveal that. Each of a queue's n waiters is then
+ * still reached within n - 1 polls, however many are added later.
+ *
+ * <p>A queue is polled when its first holder could expire, or after a third of the TTL minus up to
+ * 20% jitter. Queues that are due within a thirtieth of the TTL of each other are polled together,
+ * by one timer task. Thread-safe.
  */
 final class WaiterPoller {
 
@@ -35,7 +41,7 @@ final class WaiterPoller {
   private final TimerSlot timer;
 
   // Guarded by mutex, as are the fields of their elements.
-  private final Map<RequestId, WaiterNode> nodes = new HashMap<>();
+  private final Map<RequestId, SessionMember> waiters = new HashMap<>();
   private final Map<ResourceId, PolledQueue> queues = new HashMap<>();
   private final TreeSet<PolledQueue> schedule = new TreeSet<>(WaiterPoller::byDueTime);
   private long queuesCreated;
@@ -43,31 +49,37 @@ final class WaiterPoller {
   private boolean armed;
   private long timerNanos;
 
-  /** A node in the circular list of a queue's waiters. Guarded by the poller's mutex. */
-  private static final class WaiterNode {
-    final SessionMember member;
-    WaiterNode previous = this;
-    WaiterNode next = this;
-
-    WaiterNode(SessionMember member) {
-      this.member = member;
-    }
-  }
-
-  /** The session's waiters for one resource. Guarded by the poller's mutex. */
+  /** The session's waiters for one resource; never empty. Guarded by the poller's mutex. */
   private static final class PolledQueue {
     final long creationOrder;
-    WaiterNode oldest;
-    WaiterNode lastPolled;
+    // The same waiters in two orders. Sized for the usual case of a single waiter.
+    final Set<SessionMember> oldestFirst = new LinkedHashSet<>(2);
+    final Set<SessionMember> leastRecentlyPolledFirst = new LinkedHashSet<>(2);
     long dueNanos;
-    // Whether the due time is only a fallback in case the poll gets no response. The next response
-    // replaces it.
-    boolean provisional = true;
 
-    PolledQueue(long creationOrder, WaiterNode first) {
+    PolledQueue(long creationOrder) {
       this.creationOrder = creationOrder;
-      this.oldest = first;
-      this.lastPolled = first;
+    }
+
+    SessionMember oldest() {
+      return oldestFirst.iterator().next();
+    }
+
+    /** Returns the one or two waiters to poll now, and moves them to the end of the rotation. */
+    List<SessionMember> nextToPoll() {
+      SessionMember oldest = oldest();
+      if (oldestFirst.size() == 1) {
+        return List.of(oldest);
+      }
+      markPolled(oldest);
+      SessionMember other = leastRecentlyPolledFirst.iterator().next();
+      markPolled(other);
+      return List.of(oldest, other);
+    }
+
+    private void markPolled(SessionMember waiter) {
+      leastRecentlyPolledFirst.remove(waiter);
+      leastRecentlyPolledFirst.add(waiter);
     }
   }
 
@@ -97,9 +109,11 @@ final class WaiterPoller {
     long dueNanos = nowNanos + interval;
     mutex.lock();
     try {
+      boolean newQueue = !queues.containsKey(member.resource());
       PolledQueue queue = register(member);
-      if (queue.provisional || dueNanos - queue.dueNanos < 0) {
-        reschedule(queue, dueNanos, false);
+      // A poll is never postponed, because the queue's other waiters rely on it.
+      if (newQueue || dueNanos - queue.dueNanos < 0) {
+        reschedule(queue, dueNanos);
         arm(nowNanos);
       }
     } finally {
@@ -108,20 +122,11 @@ final class WaiterPoller {
   }
 
   private PolledQueue register(SessionMember member) {
-    PolledQueue queue = queues.get(member.resource());
-    if (queue != null && nodes.containsKey(member.id())) {
-      return queue;
-    }
-    WaiterNode node = new WaiterNode(member);
-    nodes.put(member.id(), node);
-    if (queue == null) {
-      queue = new PolledQueue(queuesCreated++, node);
-      queues.put(member.resource(), queue);
-    } else {
-      node.next = queue.oldest;
-      node.previous = queue.oldest.previous;
-      node.previous.next = node;
-      node.next.previous = node;
+    PolledQueue queue =
+        queues.computeIfAbsent(member.resource(), resource -> new PolledQueue(queuesCreated++));
+    if (waiters.putIfAbsent(member.id(), member) == null) {
+      queue.oldestFirst.add(member);
+      queue.leastRecentlyPolledFirst.add(member);
     }
     return queue;
   }
@@ -129,22 +134,16 @@ final class WaiterPoller {
   void remove(RequestId id) {
     mutex.lock();
     try {
-      WaiterNode node = nodes.remove(id);
-      PolledQueue queue = node == null ? null : queues.get(node.member.resource());
-      if (node == null || queue == null) {
+      SessionMember waiter = waiters.remove(id);
+      PolledQueue queue = waiter == null ? null : queues.get(waiter.resource());
+      if (waiter == null || queue == null) {
         return;
       }
-      if (node.next == node) {
-        queues.remove(node.member.resource());
+      queue.oldestFirst.remove(waiter);
+      queue.leastRecentlyPolledFirst.remove(waiter);
+      if (queue.oldestFirst.isEmpty()) {
+        queues.remove(waiter.resource());
         schedule.remove(queue);
-      }
-      node.previous.next = node.next;
-      node.next.previous = node.previous;
-      if (queue.oldest == node) {
-        queue.oldest = node.next;
-      }
-      if (queue.lastPolled == node) {
-        queue.lastPolled = node.previous;
       }
     } finally {
       mutex.unlock();
@@ -159,7 +158,7 @@ final class WaiterPoller {
     mutex.lock();
     try {
       PolledQueue queue = queues.get(resource);
-      return queue == null ? null : queue.oldest.member;
+      return queue == null ? null : queue.oldest();
     } finally {
       mutex.unlock();
     }
@@ -169,7 +168,7 @@ final class WaiterPoller {
     timer.close();
     mutex.lock();
     try {
-      nodes.clear();
+      waiters.clear();
       queues.clear();
       schedule.clear();
     } finally {
@@ -177,10 +176,9 @@ final class WaiterPoller {
     }
   }
 
-  private void reschedule(PolledQueue queue, long dueNanos, boolean provisional) {
+  private void reschedule(PolledQueue queue, long dueNanos) {
     schedule.remove(queue);
     queue.dueNanos = dueNanos;
-    queue.provisional = provisional;
     schedule.add(queue);
   }
 
@@ -201,13 +199,9 @@ final class WaiterPoller {
       long horizonNanos = nowNanos + intervalNanosMax / 10;
       while (!schedule.isEmpty() && schedule.first().dueNanos - horizonNanos <= 0) {
         PolledQueue queue = schedule.first();
-        polls.add(queue.oldest.member::poll);
-        WaiterNode other = queue.lastPolled.next == queue.oldest ? queue.oldest : queue.lastPolled;
-        queue.lastPolled = other.next;
-        if (queue.lastPolled != queue.oldest) {
-          polls.add(queue.lastPolled.member::poll);
-        }
-        reschedule(queue, nowNanos + intervalNanosMax, true);
+        queue.nextToPoll().forEach(waiter -> polls.add(waiter::poll));
+        // A response to these polls may bring the next one forward.
+        reschedule(queue, nowNanos + intervalNanosMax);
       }
       arm(nowNanos);
     } finally {

@@ -84,6 +84,33 @@ class WaiterPollerTest {
   }
 
   @Test
+  void newWaitersKeepArriving_earlierWaitersAreStillPolledInTurn() {
+    List.of("k:a", "k:b", "k:c").forEach(name -> poller.add(new RecordingWaiter(name), TTL));
+    time.advance(Duration.ofSeconds(10));
+    assertThat(polled).containsExactly("k:a", "k:b");
+    polled.clear();
+
+    for (int i = 0; i < 2; i++) {
+      poller.add(new RecordingWaiter("k:new" + i), TTL);
+      time.advance(Duration.ofSeconds(10));
+    }
+
+    assertThat(polled).containsExactly("k:a", "k:c", "k:a", "k:b");
+  }
+
+  @Test
+  void newWaiter_doesNotPostponeTheNextPoll() {
+    poller.add(new RecordingWaiter("k:a"), Duration.ofSeconds(1));
+    time.advance(Duration.ofSeconds(10));
+    assertThat(polled).containsExactly("k:a");
+
+    poller.add(new RecordingWaiter("k:b"), TTL);
+    time.advance(Duration.ofSeconds(1));
+
+    assertThat(polled).containsExactly("k:a", "k:a", "k:b");
+  }
+
+  @Test
   void removedWaiter_isNotPolled() {
     poller.add(new RecordingWaiter("a"), Duration.ofSeconds(1));
     poller.remove(new RequestId("a"));
