@@ -182,10 +182,9 @@ final class EntryServer implements SimulatedStore {
     onChanged(resource);
   }
 
-  /** Whether a request in a resource's queue has lost its first entry and joined the tail again. */
-  boolean hasRequeuedRequest(ResourceId resource) {
-    return entries(resource).values().stream()
-        .anyMatch(entry -> firstSequences.getOrDefault(entry.id(), 0L) < entry.sequence());
+  /** Whether a request has lost its first entry and joined the tail of the queue again. */
+  boolean isRequeued(QueueEntry entry) {
+    return firstSequences.getOrDefault(entry.id(), 0L) < entry.sequence();
   }
 
   boolean delete(ResourceId resource, Predicate<QueueEntry> filter) {

@@ -1,9 +1,11 @@
 package dev.holdfast.tck.simulation;
 
 import dev.holdfast.LockView;
+import dev.holdfast.spi.RequestId;
 import dev.holdfast.spi.ResourceId;
 import dev.holdfast.spi.ResourceKind;
 import dev.holdfast.spi.Token;
+import dev.holdfast.store.ordered.QueueEntry;
 import dev.holdfast.tck.time.VirtualTime;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -23,7 +25,7 @@ import java.util.function.Supplier;
  */
 final class InvariantChecker {
 
-  private static final long MAX_UNDELIVERED_NANOS =
+  private static final long MAX_NANOS_PER_POLL =
       SimulatedClient.TTL.dividedBy(3).plusMillis(200).toNanos();
 
   private final SimulatedStore store;
@@ -36,7 +38,7 @@ final class InvariantChecker {
   private final Map<Long, Long> injectedLossNanos = new HashMap<>();
 
   private final Set<Long> deliveredSequences = new HashSet<>();
-  private final Map<Long, Long> undeliveredSinceNanos = new HashMap<>();
+  private final Map<Long, UndeliveredGrant> undeliveredGrants = new HashMap<>();
   private final Set<Long> cachedSequences = new HashSet<>();
   private final List<OwnReleaseProbe> probes = new ArrayList<>();
   private int validLeases;
@@ -139,7 +141,8 @@ final class InvariantChecker {
   }
 
   /**
-   * Polling must find a grant whose notification was lost, within a third of the TTL plus latency.
+   * Polling must find a grant whose notification was lost. Each poll may take a third of the TTL
+   * plus latency.
    */
   void checkGrantsDelivered() {
     for (ResourceId resource : store.resources()) {
@@ -148,28 +151,64 @@ final class InvariantChecker {
         if (deliveredSequences.contains(sequence)) {
           continue;
         }
-        if (pollsMayMissTheHolder(resource)) {
-          undeliveredSinceNanos.remove(sequence);
-          continue;
-        }
-        long since = undeliveredSinceNanos.computeIfAbsent(sequence, s -> time.elapsedNanos());
-        if (time.elapsedNanos() - since > MAX_UNDELIVERED_NANOS) {
+        UndeliveredGrant grant =
+            undeliveredGrants.computeIfAbsent(
+                sequence, key -> new UndeliveredGrant(resource, sequence));
+        int polls = grant.pollsAllowed();
+        if (time.elapsedNanos() - grant.sinceNanos > polls * MAX_NANOS_PER_POLL) {
           throw new AssertionError(
-              "Granted in the store, but not delivered to its client: " + holder);
+              "Granted in the store, but not delivered within " + polls + " poll(s): " + holder);
         }
       }
     }
   }
 
-  /**
-   * A client still polls a requeued request as its oldest, and reaches the others round robin. That
-   * matters only if notifications are lost above the store: a lost watch event is found by any
-   * poll.
-   */
-  private boolean pollsMayMissTheHolder(ResourceId resource) {
-    return store instanceof EntryServer server
-        && server.keepsCallOrder
-        && server.hasRequeuedRequest(resource);
+  /** A grant that the store has made and its client has not yet received. */
+  private final class UndeliveredGrant {
+    private final ResourceId resource;
+    private final long sequence;
+    private final long sinceNanos = time.elapsedNanos();
+    // The session's other requests for the resource that were waiting at the time of the grant.
+    private final Set<RequestId> otherRequests = new HashSet<>();
+    private boolean anyRequeued;
+
+    UndeliveredGrant(ResourceId resource, long sequence) {
+      this.resource = resource;
+      this.sequence = sequence;
+      if (store instanceof EntryServer server) {
+        otherEntriesOfSession(server).forEach(entry -> otherRequests.add(entry.id()));
+      }
+    }
+
+    /**
+     * Normally one poll finds the grant, because the client polls its oldest request. But a request
+     * that the store has enqueued again may still be the client's oldest. Each poll then reaches
+     * one of the remaining requests, so the bound is the number of requests besides the holder.
+     *
+     * <p>That applies only to notifications lost between the store's session and the engine. A lost
+     * watch event is found by any poll.
+     */
+    int pollsAllowed() {
+      if (store instanceof EntryServer server && !server.losesWatchEvents) {
+        for (QueueEntry entry : otherEntriesOfSession(server)) {
+          if (server.isRequeued(entry)) {
+            anyRequeued = true;
+            // It may have had no entry at the time of the grant.
+            otherRequests.add(entry.id());
+          }
+        }
+      }
+      return anyRequeued ? otherRequests.size() : 1;
+    }
+
+    private List<QueueEntry> otherEntriesOfSession(EntryServer server) {
+      Map<Long, QueueEntry> entries = server.entries(resource);
+      long session = entries.get(sequence).session();
+      return entries.values().stream()
+          .filter(entry -> entry.session() == session && entry.sequence() != sequence)
+          .filter(entry -> !deliveredSequences.contains(entry.sequence()))
+          .toList();
+    }
   }
 
   private void checkToken(TrackedLease lease) {
