@@ -51,17 +51,17 @@ record MetricsPage(String text) {
 
   private static SSLContext createSslContext(EtcdOptions options, Optional<TlsManagers> managers)
       throws IOException {
-    SslContextBuilder createSslContext = SslContextBuilder.forClient().sslProvider(SslProvider.JDK);
-    options.file("ca").ifPresent(ca -> createSslContext.trustManager(ca.toFile()));
+    SslContextBuilder builder = SslContextBuilder.forClient().sslProvider(SslProvider.JDK);
+    options.file("ca").ifPresent(ca -> builder.trustManager(ca.toFile()));
     options
         .file("cert")
         .ifPresent(
             cert ->
-                createSslContext.keyManager(
+                builder.keyManager(
                     cert.toFile(), options.file("key").orElseThrow().toFile()));
-    managers.flatMap(TlsManagers::issuers).ifPresent(createSslContext::trustManager);
-    managers.flatMap(TlsManagers::keys).ifPresent(createSslContext::keyManager);
-    return ((JdkSslContext) createSslContext.build()).context();
+    managers.flatMap(TlsManagers::issuers).ifPresent(builder::trustManager);
+    managers.flatMap(TlsManagers::keys).ifPresent(builder::keyManager);
+    return ((JdkSslContext) builder.build()).context();
   }
 
   /** Returns the server version, or an empty string if the page lacks it. */

@@ -86,24 +86,24 @@ public final class EtcdEntryStore implements EntryStore {
 
   @Override
   public CompletableFuture<Position> enqueue(
-      ResourceId resource, EntryValue text, long condition, long deadlineNanos) {
+      ResourceId resource, EntryValue value, long condition, long deadlineNanos) {
     if (condition != IF_EMPTY || !cluster.keys().isConcurrencyLayout()) {
-      return put(layout(resource), text, condition, deadlineNanos);
+      return put(layout(resource), value, condition, deadlineNanos);
     }
     // In the concurrency layout (that of etcdctl lock), a lock's key range may contain unrelated
     // keys, so a transaction cannot test the queue for emptiness. Read the queue first.
-    RequestId id = new RequestId(text.request());
+    RequestId id = new RequestId(value.request());
     return read(resource, id, deadlineNanos)
         .thenCompose(
             queue ->
                 queue.holders().isEmpty()
-                    ? put(layout(resource), text, queue.revision(), deadlineNanos)
+                    ? put(layout(resource), value, queue.revision(), deadlineNanos)
                     : completedFuture(new Position(queue.find(id), queue)));
   }
 
   private CompletableFuture<Position> put(
-      QueueLayout layout, EntryValue text, long condition, long deadlineNanos) {
-    RequestId id = new RequestId(text.request());
+      QueueLayout layout, EntryValue value, long condition, long deadlineNanos) {
+    RequestId id = new RequestId(value.request());
     String key = slots.assign(layout.resource(), id);
     // Skip reading a long queue: the waiter gets its position from the watch's local copy, the
     // {@code QueueMirror}.
@@ -115,7 +115,7 @@ public final class EtcdEntryStore implements EntryStore {
           sentEpoch[0] = currentEpoch;
           return Rpcs.txn(
               conditions(layout, key, condition, currentEpoch),
-              List.of(Op.put(key, text.format(), lease), queueRead),
+              List.of(Op.put(key, value.format(), lease), queueRead),
               List.of(Op.getMetadata(sessionKey), Op.get(key), queueRead));
         };
     return epoch
@@ -124,7 +124,7 @@ public final class EtcdEntryStore implements EntryStore {
             response -> {
               long revision = response.revision();
               if (response.succeeded()) {
-                QueueEntry ownEntry = new QueueEntry(id, key, lease, revision, revision, text);
+                QueueEntry ownEntry = new QueueEntry(id, key, lease, revision, revision, value);
                 QueueSnapshot queue = queue(layout, response, 1, isLongQueue);
                 return completedFuture(
                     new Position(
@@ -139,7 +139,7 @@ public final class EtcdEntryStore implements EntryStore {
                 throw tooManyConflicts(layout.resource());
               }
               return epochRaised
-                  ? put(layout, text, condition, deadlineNanos)
+                  ? put(layout, value, condition, deadlineNanos)
                   : completedFuture(found);
             });
   }
@@ -185,12 +185,12 @@ public final class EtcdEntryStore implements EntryStore {
     boolean isLongQueue = watches.isLongQueue(resource);
     Op session = Op.getMetadata(sessionKey);
     Op ownEntry = Op.get(entry.key());
-    List<Op> results =
+    List<Op> ops =
         isLongQueue
             ? List.of(session, ownEntry, Op.get(layout.permitsKey()))
             : layout.limitedRead(session, ownEntry);
     return rpcClient
-        .callWithRetry(Rpcs.read(results), deadlineNanos)
+        .callWithRetry(Rpcs.read(ops), deadlineNanos)
         .thenApply(response -> position(layout, response, isLongQueue));
   }
 
@@ -258,8 +258,8 @@ public final class EtcdEntryStore implements EntryStore {
   }
 
   @Override
-  public CompletableFuture<Boolean> update(QueueEntry entry, EntryValue text, long deadlineNanos) {
-    return ifUnchanged(entry, Op.put(entry.key(), text.format(), entry.session()), deadlineNanos);
+  public CompletableFuture<Boolean> update(QueueEntry entry, EntryValue value, long deadlineNanos) {
+    return ifUnchanged(entry, Op.put(entry.key(), value.format(), entry.session()), deadlineNanos);
   }
 
   @Override

@@ -89,8 +89,8 @@ public final class MultiLockAcquire {
   }
 
   /** Splits a list of requests that exceeds etcd's limit on operations per transaction. */
-  private CompletableFuture<List<RequestAnswer>> acquireInTwoParts(int index) {
-    return acquireRange(0, index)
+  private CompletableFuture<List<RequestAnswer>> acquireInTwoParts(int firstPartSize) {
+    return acquireRange(0, firstPartSize)
         .thenCompose(head -> isRefused(head) ? completedFuture(head) : acquireRemaining(head));
   }
 

@@ -95,23 +95,23 @@ public final class MinimumHold {
                       ? Optional.empty()
                       : Optional.of(
                           new StoredMinimumHold(createRevision, store.session(), endsMillis));
-              UnaryOperator<EntryValue> text = before -> before.withMinimumHold(storedMinimumHold);
+              UnaryOperator<EntryValue> rewrite = before -> before.withMinimumHold(storedMinimumHold);
               if (minimum.compareTo(session.ttl()) > 0) {
-                return moveToHoldLease(leases, minimum, text);
+                return moveToHoldLease(leases, minimum, rewrite);
               }
               return new KeepAlive(cluster, store.session())
                   .renewAndGetSeconds(cluster.rpcClient().timeout())
                   .thenCompose(
                       seconds ->
                           seconds > 0
-                              ? moveToSessionLease(leases, text)
+                              ? moveToSessionLease(leases, rewrite)
                               : CompletableFuture.failedFuture(new SessionGoneException()));
             })
         .thenApply(held -> held ? HoldAnswer.STORED : HoldAnswer.NOT_HOLDING);
   }
 
   private CompletableFuture<Boolean> moveToHoldLease(
-      MinimumHoldLeases leases, Duration minimum, UnaryOperator<EntryValue> text) {
+      MinimumHoldLeases leases, Duration minimum, UnaryOperator<EntryValue> rewrite) {
     // Set first, so that a concurrent renewal does not assume validity beyond the new lease.
     OptionalLong before = holdLeaseExpiryNanos;
     if (!holdLeaseExpiresBefore(endNanos)) {
@@ -123,7 +123,7 @@ public final class MinimumHold {
             minimum,
             lease -> {
               mayHaveMoved.set(true);
-              return attach(leases, lease, text, OptionalLong.of(endNanos));
+              return attach(leases, lease, rewrite, OptionalLong.of(endNanos));
             })
         .whenComplete(
             (held, failure) -> {
@@ -134,12 +134,12 @@ public final class MinimumHold {
   }
 
   private CompletableFuture<Boolean> moveToSessionLease(
-      MinimumHoldLeases leases, UnaryOperator<EntryValue> text) {
-    return attach(leases, store.session(), text, OptionalLong.empty());
+      MinimumHoldLeases leases, UnaryOperator<EntryValue> rewrite) {
+    return attach(leases, store.session(), rewrite, OptionalLong.empty());
   }
 
   private CompletableFuture<Boolean> attach(
-      MinimumHoldLeases leases, long lease, UnaryOperator<EntryValue> text, OptionalLong expiry) {
+      MinimumHoldLeases leases, long lease, UnaryOperator<EntryValue> rewrite, OptionalLong expiry) {
     return read(leases)
         .thenCompose(
             found -> {
@@ -147,11 +147,11 @@ public final class MinimumHold {
                 return completedFuture(false);
               }
               return leases
-                  .move(found.get(), text.apply(found.get().text()), lease)
+                  .move(found.get(), rewrite.apply(found.get().text()), lease)
                   .thenCompose(
                       moved -> {
                         if (!moved) {
-                          return attach(leases, lease, text, expiry);
+                          return attach(leases, lease, rewrite, expiry);
                         }
                         if (found.get().session() != lease) {
                           leases.revokeVacatedLease(found.get());
@@ -242,14 +242,14 @@ public final class MinimumHold {
               if (entry.owner() == 0) {
                 return onDetached(leases, remaining);
               }
-              EntryValue text =
+              EntryValue value =
                   entry
                       .text()
                       .minimumHoldOnly(createRevision, storedMinimumHold.get().endsMillis());
               CompletableFuture<Boolean> move =
                   entry.session() == store.session()
-                      ? leases.withLease(remaining, lease -> leases.move(entry, text, lease))
-                      : leases.move(entry, text, entry.session());
+                      ? leases.withLease(remaining, lease -> leases.move(entry, value, lease))
+                      : leases.move(entry, value, entry.session());
               return move.thenCompose(
                       moved -> moved ? onDetached(leases, remaining) : detach(leases))
                   .exceptionallyCompose(

@@ -58,8 +58,8 @@ public final class MinimumHoldLeases {
    * Rewrites an entry and attaches it to a lease, keeping its queue position. Returns false if the
    * entry has changed since it was read.
    */
-  public CompletableFuture<Boolean> move(QueueEntry entry, EntryValue text, long lease) {
-    return applyIfUnchanged(entry, Op.put(entry.key(), text.format(), lease));
+  public CompletableFuture<Boolean> move(QueueEntry entry, EntryValue value, long lease) {
+    return applyIfUnchanged(entry, Op.put(entry.key(), value.format(), lease));
   }
 
   /** Deletes an entry; false if it has changed since the read. */

@@ -63,11 +63,11 @@ public final class QueuedMinimumHolds {
     for (Long lease : replaced) {
       stored =
           stored.thenCompose(
-              response ->
+              answer ->
                   leases
                       .revoke(lease)
                       .thenAccept(requestLeases::remove)
-                      .thenApply(revoked -> response));
+                      .thenApply(revoked -> answer));
     }
     return stored;
   }
@@ -80,12 +80,12 @@ public final class QueuedMinimumHolds {
       Duration minimum) {
     leases.scheduleCleanup(minimum, cleanupLeases -> cleanupLeases.revoke(lease));
     QueueLayout layout = new QueueLayout(cluster.keys(), resource);
-    EntryValue text =
+    EntryValue value =
         holder
             .text()
             .minimumHoldOnly(
                 holder.sequence(), cluster.context().time().wallMillis() + minimum.toMillis());
-    Op put = Op.put(cluster.keys().request(resource, lease, 0), text.format(), lease);
+    Op put = Op.put(cluster.keys().request(resource, lease, 0), value.format(), lease);
     return leases
         .call(
             Rpcs.txn(

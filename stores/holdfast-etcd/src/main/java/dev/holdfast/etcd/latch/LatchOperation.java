@@ -110,13 +110,13 @@ public final class LatchOperation {
   private CompletableFuture<LatchAnswer> setCount(
       SetCount set, LatchSnapshot snapshot, int attemptsLeft) {
     LatchState state = snapshot.state();
-    if (snapshot.round() > 0 && snapshot.text().startedBy().equals(set.id())) {
+    if (snapshot.round() > 0 && snapshot.value().startedBy().equals(set.id())) {
       return applied(state);
     }
     if (state.round() != set.round() || state.count() > 0) {
       return otherRound(state);
     }
-    LatchValue text = new LatchValue(0, state.unbrokenFrom(), set.count(), set.id());
+    LatchValue value = new LatchValue(0, state.unbrokenFrom(), set.count(), set.id());
     return writeFenced(
             epoch ->
                 Rpcs.txn(
@@ -125,7 +125,7 @@ public final class LatchOperation {
                         Compare.absent(keys.stateKey()),
                         Compare.modifiedAt(keys.endedKey(), snapshot.endedRevision())),
                     List.of(
-                        Op.put(keys.stateKey(), text.format()),
+                        Op.put(keys.stateKey(), value.format()),
                         Op.delete(keys.endedKey()),
                         Op.delete(keys.waiterKeys()),
                         Op.delete(keys.countDownKeys())),
@@ -135,7 +135,7 @@ public final class LatchOperation {
               if (!response.succeeded()) {
                 return retry(set, attemptsLeft);
               }
-              return completeRoundIfZero(new LatchSnapshot(response.revision(), 0, text, 0));
+              return completeRoundIfZero(new LatchSnapshot(response.revision(), 0, value, 0));
             });
   }
 
@@ -189,13 +189,13 @@ public final class LatchOperation {
   private CompletableFuture<LatchAnswer> await(
       LatchRequest request,
       LatchSnapshot snapshot,
-      long seen,
+      long seenRevision,
       boolean registered,
       int attemptsLeft) {
     // Watch first, so that the end of the round cannot be missed.
     latches.addWaiter(
         latch,
-        new LatchWatch.Waiter(store.session(), events, request.id(), snapshot.openRound(), seen));
+        new LatchWatch.Waiter(store.session(), events, request.id(), snapshot.openRound(), seenRevision));
     if (registered) {
       return applied(snapshot.state());
     }
@@ -251,10 +251,10 @@ public final class LatchOperation {
     return store.epoch().write(txn, 1, deadlineNanos);
   }
 
-  private CompletableFuture<LatchAnswer> completeRoundIfZero(LatchSnapshot seen) {
-    return seen.needsCompletion()
-        ? completeRound(seen).thenCompose(done -> applied(seen.state()))
-        : applied(seen.state());
+  private CompletableFuture<LatchAnswer> completeRoundIfZero(LatchSnapshot snapshot) {
+    return snapshot.needsCompletion()
+        ? completeRound(snapshot).thenCompose(done -> applied(snapshot.state()))
+        : applied(snapshot.state());
   }
 
   private CompletableFuture<Boolean> completeRound(LatchSnapshot snapshot) {

@@ -15,10 +15,10 @@ import java.util.List;
  *
  * @param openRound the number of the round in progress; 0 if there is none
  * @param endedRevision the revision at which the last completed round was recorded; 0 if unknown
- * @param text the stored value of the open round, or else of the last completed round
+ * @param value the stored value of the open round, or else of the last completed round
  * @param countDowns the number of countdowns in the open round
  */
-record LatchSnapshot(long openRound, long endedRevision, LatchValue text, long countDowns) {
+record LatchSnapshot(long openRound, long endedRevision, LatchValue value, long countDowns) {
 
   private static final LatchValue EMPTY = new LatchValue(0, 0, 0, new RequestId(""));
 
@@ -35,7 +35,7 @@ record LatchSnapshot(long openRound, long endedRevision, LatchValue text, long c
   static LatchSnapshot of(List<OpResult> ops, int index) {
     OpResult openRoundResult = ops.get(index);
     OpResult endedRoundResult = ops.get(index + 1);
-    LatchValue text =
+    LatchValue value =
         openRoundResult
             .key()
             .or(endedRoundResult::key)
@@ -44,34 +44,34 @@ record LatchSnapshot(long openRound, long endedRevision, LatchValue text, long c
     return new LatchSnapshot(
         openRoundResult.key().map(stored -> stored.createRevision()).orElse(0L),
         endedRoundResult.modRevision(),
-        text,
+        value,
         ops.get(index + 2).count());
   }
 
   /** The last round; 0 if none is known. */
   long round() {
-    return openRound > 0 ? openRound : text.round();
+    return openRound > 0 ? openRound : value.round();
   }
 
   /** Whether the count has reached zero, but the round's completion is not yet written. */
   boolean needsCompletion() {
-    return openRound > 0 && countDowns >= text.count();
+    return openRound > 0 && countDowns >= value.count();
   }
 
   /** The value to store when the open round completes. */
   LatchValue completedRoundValue() {
-    return new LatchValue(openRound, firstConsecutiveRound(), text.count(), text.startedBy());
+    return new LatchValue(openRound, earliestKnownRound(), value.count(), value.startedBy());
   }
 
-  private long firstConsecutiveRound() {
-    return text.earliestKnownRound() == 0 ? round() : text.earliestKnownRound();
+  private long earliestKnownRound() {
+    return value.earliestKnownRound() == 0 ? round() : value.earliestKnownRound();
   }
 
   LatchState state() {
     if (round() == 0) {
       return LatchState.NONE;
     }
-    long count = openRound == 0 ? 0 : Math.max(0, text.count() - countDowns);
-    return new LatchState(round(), firstConsecutiveRound(), count);
+    long count = openRound == 0 ? 0 : Math.max(0, value.count() - countDowns);
+    return new LatchState(round(), earliestKnownRound(), count);
   }
 }

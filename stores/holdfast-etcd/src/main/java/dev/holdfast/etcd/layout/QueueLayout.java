@@ -119,14 +119,14 @@ public record QueueLayout(Keys keys, ResourceId resource, KeyRange range) {
    * from its key.
    */
   public QueueEntry entry(KeyValue stored) {
-    EntryValue text = EntryValue.parse(stored.value());
+    EntryValue value = EntryValue.parse(stored.value());
     long created = stored.createRevision();
     String id =
-        text.request().isEmpty()
+        value.request().isEmpty()
             ? Keys.requestOf(range, stored.key()).value() + "@" + created
-            : text.request();
+            : value.request();
     return new QueueEntry(
-        new RequestId(id), stored.key(), stored.lease(), created, stored.modRevision(), text);
+        new RequestId(id), stored.key(), stored.lease(), created, stored.modRevision(), value);
   }
 
   /** The reads that check whether entries exist. */

@@ -181,8 +181,8 @@ final class PermitsWrite {
     return cluster.rpcClient().callWithRetry(Rpcs.txn(conditions, ops, List.of()), deadlineNanos);
   }
 
-  private Op put(PermitsValue text) {
-    return Op.put(layout.permitsKey(), text.format());
+  private Op put(PermitsValue value) {
+    return Op.put(layout.permitsKey(), value.format());
   }
 
   /**
