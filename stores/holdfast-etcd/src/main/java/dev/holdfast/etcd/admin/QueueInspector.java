@@ -106,6 +106,7 @@ public final class QueueInspector {
   }
 
   private CompletableFuture<List<LockView>> views(Map<ResourceId, QueueSnapshot> queues) {
+    // An entry's lease differs from its owner's session lease while it has a minimum hold time.
     List<Long> leases =
         queues.values().stream()
             .flatMap(queue -> queue.holders().stream())

@@ -87,7 +87,7 @@ public final class RevokeOperation {
 
   /**
    * A holder in another program does not read revocation notices, so it can only be revoked by
-   * force.
+   * force. The result is then {@code Noted} (revocation recorded), although nothing is written.
    */
   private CompletableFuture<RevokeAnswer> revokeForeignHolder(QueueEntry holder, boolean force) {
     return force
@@ -124,8 +124,8 @@ public final class RevokeOperation {
               }
               Optional<String> previousNotice =
                   response.results().get(0).key().map(KeyValue::value);
-              return new RevokeAnswer.Noted(
-                  holder.id(), previousNotice.equals(Optional.of(notice)));
+              boolean alreadyRecorded = previousNotice.equals(Optional.of(notice));
+              return new RevokeAnswer.Noted(holder.id(), alreadyRecorded);
             });
   }
 }

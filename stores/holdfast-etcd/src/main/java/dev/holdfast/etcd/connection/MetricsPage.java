@@ -56,9 +56,7 @@ record MetricsPage(String text) {
     options
         .file("cert")
         .ifPresent(
-            cert ->
-                builder.keyManager(
-                    cert.toFile(), options.file("key").orElseThrow().toFile()));
+            cert -> builder.keyManager(cert.toFile(), options.file("key").orElseThrow().toFile()));
     managers.flatMap(TlsManagers::issuers).ifPresent(builder::trustManager);
     managers.flatMap(TlsManagers::keys).ifPresent(builder::keyManager);
     return ((JdkSslContext) builder.build()).context();

@@ -101,6 +101,10 @@ public final class EtcdEntryStore implements EntryStore {
                     : completedFuture(new Position(queue.find(id), queue)));
   }
 
+  /**
+   * Writes a request's entry. {@code condition} is {@code ALWAYS}, {@code IF_EMPTY}, or a revision
+   * since which the queue must be unchanged.
+   */
   private CompletableFuture<Position> put(
       QueueLayout layout, EntryValue value, long condition, long deadlineNanos) {
     RequestId id = new RequestId(value.request());

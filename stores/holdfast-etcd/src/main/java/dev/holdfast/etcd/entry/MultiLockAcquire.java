@@ -156,6 +156,7 @@ public final class MultiLockAcquire {
       OpResult found = response.results().get(i);
       QueueEntry created =
           new QueueEntry(request.id(), key(i), lease, revision, revision, entryValues.get(i));
+      // Only the two oldest keys were read, so any further key may belong to another session.
       boolean contended =
           found.count() > 2 || found.keys().stream().anyMatch(stored -> stored.lease() != lease);
       results.add(
@@ -198,6 +199,7 @@ public final class MultiLockAcquire {
         : failedFuture(store.tooManyConflicts(requests.get(0).resource()));
   }
 
+  /** Releases the given locks, and refuses every request up to the first busy lock. */
   private CompletableFuture<List<RequestAnswer>> rollBack(
       int leadingFreeCount, Collection<Request> held) {
     return Futures.forEach(held, request -> session.release(request.resource(), request.id()))

@@ -95,7 +95,8 @@ public final class MinimumHold {
                       ? Optional.empty()
                       : Optional.of(
                           new StoredMinimumHold(createRevision, store.session(), endsMillis));
-              UnaryOperator<EntryValue> rewrite = before -> before.withMinimumHold(storedMinimumHold);
+              UnaryOperator<EntryValue> rewrite =
+                  before -> before.withMinimumHold(storedMinimumHold);
               if (minimum.compareTo(session.ttl()) > 0) {
                 return moveToHoldLease(leases, minimum, rewrite);
               }
@@ -139,11 +140,14 @@ public final class MinimumHold {
   }
 
   private CompletableFuture<Boolean> attach(
-      MinimumHoldLeases leases, long lease, UnaryOperator<EntryValue> rewrite, OptionalLong expiry) {
+      MinimumHoldLeases leases,
+      long lease,
+      UnaryOperator<EntryValue> rewrite,
+      OptionalLong expiry) {
     return read(leases)
         .thenCompose(
             found -> {
-              if (found.isEmpty() || found.get().owner() == 0) {
+              if (found.isEmpty() || isDetached(found.get())) {
                 return completedFuture(false);
               }
               return leases
@@ -160,6 +164,11 @@ public final class MinimumHold {
                         return completedFuture(true);
                       });
             });
+  }
+
+  /** Whether the holder has released the entry, so that only its minimum hold remains. */
+  private static boolean isDetached(QueueEntry entry) {
+    return entry.owner() == 0;
   }
 
   private boolean holdLeaseExpiresBefore(long nanos) {
@@ -239,7 +248,7 @@ public final class MinimumHold {
                 return completedFuture(false);
               }
               QueueEntry entry = found.get();
-              if (entry.owner() == 0) {
+              if (isDetached(entry)) {
                 return onDetached(leases, remaining);
               }
               EntryValue value =

@@ -81,7 +81,8 @@ public final class MinimumHoldLeases {
 
   /** Revokes the hold lease that an entry no longer uses; if that fails, the lease expires. */
   void revokeVacatedLease(QueueEntry previousEntry) {
-    if (previousEntry.session() != previousEntry.owner()) {
+    boolean wasOnHoldLease = previousEntry.session() != previousEntry.owner();
+    if (wasOnHoldLease) {
       var unused = revoke(previousEntry.session());
     }
   }
@@ -97,7 +98,7 @@ public final class MinimumHoldLeases {
 
   /**
    * Schedules a cleanup for the end of a minimum hold. etcd rounds lease TTLs up to whole seconds,
-   * so the lease alone would last too long.
+   * so the lease alone would last too long. The extra 1% allows for clock drift.
    */
   void scheduleCleanup(
       Duration remaining, Function<MinimumHoldLeases, CompletableFuture<?>> cleanup) {

@@ -97,6 +97,7 @@ public final class QueuedMinimumHolds {
               if (!response.succeeded()) {
                 return HoldAnswer.NOT_HOLDING;
               }
+              // Entries without an owner are minimum holds; any other entry is a real waiter.
               boolean isNextInQueue =
                   layout.snapshot(response.results(), 1).waiters().stream()
                       .allMatch(entry -> entry.owner() == 0);

@@ -116,7 +116,8 @@ public final class LatchOperation {
     if (state.round() != set.round() || state.count() > 0) {
       return otherRound(state);
     }
-    LatchValue value = new LatchValue(0, state.unbrokenFrom(), set.count(), set.id());
+    long earliestKnownRound = state.unbrokenFrom();
+    LatchValue value = new LatchValue(0, earliestKnownRound, set.count(), set.id());
     return writeFenced(
             epoch ->
                 Rpcs.txn(
@@ -195,7 +196,8 @@ public final class LatchOperation {
     // Watch first, so that the end of the round cannot be missed.
     latches.addWaiter(
         latch,
-        new LatchWatch.Waiter(store.session(), events, request.id(), snapshot.openRound(), seenRevision));
+        new LatchWatch.Waiter(
+            store.session(), events, request.id(), snapshot.openRound(), seenRevision));
     if (registered) {
       return applied(snapshot.state());
     }

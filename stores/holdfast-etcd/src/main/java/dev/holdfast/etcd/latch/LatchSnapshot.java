@@ -63,6 +63,7 @@ record LatchSnapshot(long openRound, long endedRevision, LatchValue value, long 
     return new LatchValue(openRound, earliestKnownRound(), value.count(), value.startedBy());
   }
 
+  /** The first round since the latch was last created. */
   private long earliestKnownRound() {
     return value.earliestKnownRound() == 0 ? round() : value.earliestKnownRound();
   }

@@ -20,6 +20,7 @@ import dev.holdfast.etcd.permits.PermitsOperation;
 import dev.holdfast.etcd.wire.Compare;
 import dev.holdfast.etcd.wire.KeyRange;
 import dev.holdfast.etcd.wire.Op;
+import dev.holdfast.etcd.wire.Rpc;
 import dev.holdfast.etcd.wire.Rpcs;
 import dev.holdfast.etcd.wire.TxnResult;
 import dev.holdfast.spi.HoldAnswer;
@@ -300,10 +301,12 @@ final class EtcdSession extends OrderedSession implements EntrySession {
         () -> new PermitsOperation(cluster, entries, change).run());
   }
 
+  /** Deletes a revocation notice that the holder has handled. */
   @Override
   public CompletionStage<Void> acknowledge(RequestId id) {
     Op delete = Op.delete(cluster.keys().revocation(lease(), id));
-    return call("", 0L, () -> cluster.call(Rpcs.read(delete)).thenApply(TxnResult::revision))
+    Rpc<TxnResult> txn = Rpcs.txn(List.of(), List.of(delete), List.of());
+    return call("", 0L, () -> cluster.call(txn).thenApply(TxnResult::revision))
         .thenAccept(revision -> revocations().onDeleted(id, revision));
   }
 

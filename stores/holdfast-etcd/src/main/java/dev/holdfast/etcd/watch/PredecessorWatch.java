@@ -72,6 +72,7 @@ final class PredecessorWatch {
     int position = queue.position(next.entry().id());
     List<QueueEntry> ahead =
         position > 1 ? queue.waiters().subList(0, position - 1) : queue.holders();
+    // Fall back if the position is unknown (0), or the predecessor is not exclusive.
     if (position == 0 || ahead.get(ahead.size() - 1).units() != Request.ALL) {
       waiter = null;
       fallback.accept(next.entry());

@@ -9,6 +9,8 @@ package dev.holdfast.etcd.wire;
 public record Membership(long cluster, int voters) {
 
   static Membership parse(ProtoReader in) {
+    // Field 1 is the header, whose field 1 is cluster_id. Field 2 is a member, whose field 5 is
+    // isLearner.
     long cluster = 0;
     int voters = 0;
     while (in.next()) {
