@@ -143,6 +143,29 @@ abstract class CancelledWritesContract(
     }
 
     @Test
+    fun `a write that the cancellation has not reached yet ends under the lock`() = test {
+        val update = Flux.usingWhen(factory.create(), { setToOne(it).cache() }, Connection::close)
+        whileRowIsLocked {
+            val caller = work.mono(name, update.then()).subscribe()
+            awaitBlockedWrite()
+            caller.dispose()
+            assertStaysHeld()
+        }
+        assertNextHolderAddsToTheWrite()
+    }
+
+    @Test
+    fun `a write that is cancelled as it starts is not sent`() = test {
+        insertRow()
+        client.withLock(name) {
+            val connection = factory.create().awaitSingle()
+            setToOne(connection).doOnSubscribe { it.cancel() }.subscribe()
+            connection.close().awaitFirstOrNull()
+        }
+        assertThat(read(admin).awaitSingle()).isZero()
+    }
+
+    @Test
     fun `a cancelled transaction rolls back before the release`() = test {
         val tracked = TransactionalOperator.create(R2dbcTransactionManager(factory))
         whileRowIsLocked {
@@ -239,6 +262,11 @@ abstract class CancelledWritesContract(
             val update = "update counter set n = ${if (bind) ":n" else n + 1} where id = '$name'"
             database.sql(update).let { if (bind) it.bind("n", n + 1) else it }.then()
         }
+
+    private fun setToOne(connection: Connection): Flux<Long> {
+        val update = connection.createStatement("update counter set n = 1 where id = '$name'")
+        return Flux.from(update.execute()).flatMap { it.rowsUpdated }
+    }
 
     private suspend fun insertRow() =
         admin.sql("insert into counter values ('$name', 0)").then().awaitSingleOrNull()

@@ -14,6 +14,7 @@ import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 import org.reactivestreams.Publisher;
 import org.reactivestreams.Subscriber;
@@ -22,7 +23,7 @@ import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
-import reactor.core.publisher.SignalType;
+import reactor.core.publisher.Operators;
 
 /**
  * An R2DBC connection that was opened under a lock.
@@ -43,7 +44,10 @@ final class TrackedConnection implements LockedWork.OpenConnection {
   private final Duration timeout;
   private final CompletableFuture<@Nullable Void> drained = new CompletableFuture<>();
 
-  /** Set by the thread that cancels a statement. */
+  /** The operations whose end the driver has not reported. */
+  private final AtomicInteger unfinished = new AtomicInteger();
+
+  /** Set by the thread that cancels a statement, or closes the connection during one. */
   private volatile boolean anyCancelled;
 
   /** Completes when the driver has queued all statements so far. Guarded by this. */
@@ -73,10 +77,19 @@ final class TrackedConnection implements LockedWork.OpenConnection {
   }
 
   private Mono<Void> close() {
-    return Mono.defer(() -> anyCancelled ? awaitStatements() : Mono.<Void>empty())
+    return Mono.defer(this::awaitUnfinished)
         .then(Mono.defer(this::closeTarget))
         // The connection must reach its pool even if the caller of close() is cancelled.
         .cache();
+  }
+
+  /** An operator that is busy on another thread passes a cancellation on only after the close. */
+  private Mono<Void> awaitUnfinished() {
+    if (unfinished.get() == 0) {
+      return Mono.empty();
+    }
+    anyCancelled = true;
+    return awaitStatements();
   }
 
   private Mono<Void> closeTarget() {
@@ -148,29 +161,20 @@ final class TrackedConnection implements LockedWork.OpenConnection {
 
   private Object track(Publisher<?> operation, Class<?> declaredType) {
     Publisher<Object> queuing = subscriber -> subscribe(operation, subscriber);
-    Flux<Object> tracked =
-        Flux.from(queuing)
-            .map(this::proxyIfExecutable)
-            .doFinally(
-                signal -> {
-                  if (signal == SignalType.CANCEL) {
-                    anyCancelled = true;
-                  }
-                });
+    Flux<Object> tracked = Flux.from(queuing).map(this::proxyIfExecutable);
     Object result = operation instanceof Mono ? Mono.fromDirect(tracked) : tracked;
     return declaredType.isInstance(result) ? result : operation;
   }
 
-  /** A cancellation can arrive before the driver has queued the statement that it then sends. */
   private void subscribe(Publisher<?> operation, Subscriber<Object> subscriber) {
-    CompletableFuture<@Nullable Void> subscribed = new CompletableFuture<>();
+    TrackedOperation tracked =
+        new TrackedOperation(
+            operation, Operators.toCoreSubscriber(subscriber), () -> anyCancelled = true);
+    unfinished.incrementAndGet();
+    var unused = tracked.ended().thenRun(unfinished::decrementAndGet);
     synchronized (this) {
-      queued = CompletableFuture.allOf(queued, subscribed);
+      queued = CompletableFuture.allOf(queued, tracked.queued());
     }
-    try {
-      operation.subscribe(subscriber);
-    } finally {
-      subscribed.complete(null);
-    }
+    tracked.start();
   }
 }

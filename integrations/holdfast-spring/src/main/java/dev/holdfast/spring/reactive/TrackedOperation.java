@@ -1,0 +1,111 @@
+package dev.holdfast.spring.reactive;
+
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+import org.reactivestreams.Publisher;
+import org.reactivestreams.Subscription;
+import reactor.core.CoreSubscriber;
+import reactor.core.publisher.Mono;
+import reactor.core.publisher.Operators;
+import reactor.util.context.Context;
+
+/**
+ * One subscription to a publisher of an R2DBC driver, such as that of a statement.
+ *
+ * <p>The driver never sees a cancellation while it is being subscribed to. It would send the
+ * statement all the same, perhaps after the lock's release, and MariaDB's driver would never read
+ * the reply. So an operation that is already cancelled does not start, and a later cancellation
+ * waits until the driver has queued the statement. Thread-safe.
+ */
+final class TrackedOperation extends Operators.DeferredSubscription
+    implements CoreSubscriber<Object> {
+
+  private final Publisher<?> operation;
+  private final CoreSubscriber<? super Object> subscriber;
+  private final Runnable onAbandoned;
+  private final CompletableFuture<@Nullable Void> queued = new CompletableFuture<>();
+  private final CompletableFuture<@Nullable Void> ended = new CompletableFuture<>();
+
+  /** Set by the thread that cancels. */
+  private volatile boolean cancelled;
+
+  /** Used only in the driver's signals, which are serial. */
+  private Subscription driver = Operators.emptySubscription();
+
+  /**
+   * Creates the subscription.
+   *
+   * @param onAbandoned runs if it is cancelled before its end
+   */
+  TrackedOperation(
+      Publisher<?> operation, CoreSubscriber<? super Object> subscriber, Runnable onAbandoned) {
+    this.operation = operation;
+    this.subscriber = subscriber;
+    this.onAbandoned = onAbandoned;
+  }
+
+  /** Completes when the driver has queued the operation, or will never get it. */
+  CompletableFuture<?> queued() {
+    return queued;
+  }
+
+  /** Completes when the driver reports the end, before the subscriber learns of it. */
+  CompletableFuture<?> ended() {
+    return ended;
+  }
+
+  void start() {
+    try {
+      subscriber.onSubscribe(this);
+      if (!cancelled) {
+        operation.subscribe(this);
+      }
+    } finally {
+      queued.complete(null);
+    }
+  }
+
+  @Override
+  public void cancel() {
+    cancelled = true;
+    if (!ended.isDone()) {
+      onAbandoned.run();
+    }
+    var unused = queued.thenRun(super::cancel);
+  }
+
+  @Override
+  public Context currentContext() {
+    return subscriber.currentContext();
+  }
+
+  @Override
+  public void onSubscribe(Subscription subscription) {
+    driver = subscription;
+    set(subscription);
+  }
+
+  @Override
+  public void onNext(Object value) {
+    if (operation instanceof Mono) {
+      ended.complete(null);
+    }
+    subscriber.onNext(value);
+    if (cancelled) {
+      // Rows that have already arrived are emitted before the driver's subscribe method returns.
+      driver.cancel();
+    }
+  }
+
+  @Override
+  public void onError(Throwable failure) {
+    ended.complete(null);
+    subscriber.onError(failure);
+  }
+
+  @Override
+  public void onComplete() {
+    ended.complete(null);
+    subscriber.onComplete();
+  }
+}
