@@ -26,12 +26,18 @@ import org.springframework.web.bind.annotation.GetMapping
 import org.springframework.web.bind.annotation.RequestParam
 import org.springframework.web.bind.annotation.RestController
 import org.springframework.web.reactive.config.EnableWebFlux
+import org.springframework.web.server.WebExceptionHandler
 import org.springframework.web.server.adapter.WebHttpHandlerBuilder
 import reactor.core.publisher.Flux
+import reactor.core.publisher.Hooks
 import reactor.core.publisher.Mono
+import reactor.core.publisher.Sinks
+import reactor.core.scheduler.Schedulers
 import reactor.netty.http.server.HttpServer
 import java.net.Socket
 import java.time.Duration
+import java.util.concurrent.ConcurrentLinkedQueue
+import java.util.concurrent.CountDownLatch
 
 /** WebFlux cancels a request when its client disconnects. */
 class DisconnectTest : RedisFixture() {
@@ -39,6 +45,12 @@ class DisconnectTest : RedisFixture() {
     class Script {
         @Volatile
         var body: suspend () -> Unit = {}
+
+        @Volatile
+        var publisher: Mono<Void> = Mono.empty()
+
+        /** The errors that have reached WebFlux's exception handlers. */
+        val handled = ConcurrentLinkedQueue<Throwable>()
     }
 
     @EnableWebFlux
@@ -66,6 +78,13 @@ class DisconnectTest : RedisFixture() {
 
         @GetMapping("/unlocked")
         open suspend fun unlocked() = script.body()
+
+        @GetMapping("/publisher")
+        open fun publisher(): Mono<Void> = script.publisher
+
+        @GetMapping("/lockedPublisher")
+        @Locked("#{#id}")
+        open fun lockedPublisher(@RequestParam id: String): Mono<Void> = script.publisher
     }
 
     private inner class Server(settings: ReleaseSettings) : AutoCloseable {
@@ -80,7 +99,12 @@ class DisconnectTest : RedisFixture() {
             register(Application::class.java, Handlers::class.java)
             refresh()
         }
-        private val application = WebHttpHandlerBuilder.applicationContext(context).build()
+        private val recorder = WebExceptionHandler { _, failure ->
+            Mono.empty<Void>().also { script.handled += failure }
+        }
+        private val application = WebHttpHandlerBuilder.applicationContext(context)
+            .exceptionHandlers { it.add(0, recorder) }
+            .build()
         private val handler = HttpHandler { request, response ->
             val signal = disconnected
             application.handle(request, response).doFinally { signal.complete(Unit) }
@@ -165,6 +189,34 @@ class DisconnectTest : RedisFixture() {
         reply.complete(Unit)
         until { count() == 2 }
         awaitFree()
+    }
+
+    @Test
+    fun `an error that the cancellation causes reaches the exception handlers`() = test {
+        val started = CompletableDeferred<Unit>()
+        server.script.publisher = Mono.fromCallable {
+            started.complete(Unit)
+            CountDownLatch(1).await()
+        }.subscribeOn(Schedulers.boundedElastic()).then()
+        server.abandon("publisher") { started.await() }
+        until { server.script.handled.any { it is InterruptedException } }
+    }
+
+    @Test
+    fun `a failure of work that has outlasted its client is reported`() = test {
+        val started = CompletableDeferred<Unit>()
+        val reply = Sinks.empty<Void>()
+        val failure = ArithmeticException()
+        val reported = ConcurrentLinkedQueue<Throwable>()
+        server.script.publisher = reply.asMono().doOnSubscribe { started.complete(Unit) }
+        server.abandon("lockedPublisher") { started.await() }
+        Hooks.onErrorDropped { reported += it }
+        try {
+            reply.tryEmitError(failure).orThrow()
+            until { failure in reported }
+        } finally {
+            Hooks.resetOnErrorDropped()
+        }
     }
 
     @ParameterizedTest

@@ -1,13 +1,14 @@
 package dev.holdfast.spring.reactive;
 
 import java.time.Duration;
+import org.reactivestreams.Subscription;
 import org.springframework.core.Ordered;
 import org.springframework.web.server.ServerWebExchange;
 import org.springframework.web.server.WebFilter;
 import org.springframework.web.server.WebFilterChain;
-import reactor.core.Disposable;
-import reactor.core.Disposables;
+import reactor.core.CoreSubscriber;
 import reactor.core.publisher.Mono;
+import reactor.core.publisher.Operators;
 import reactor.util.context.Context;
 
 /**
@@ -32,21 +33,66 @@ public final class DisconnectFilter implements WebFilter, Ordered {
     if (timeout.isZero()) {
       return chain.filter(exchange);
     }
-    return Mono.create(
-        sink -> {
-          Disposable.Swap handling = Disposables.swap();
-          RequestCancellation cancellation = new RequestCancellation(handling, timeout);
-          Context context =
-              Context.of(sink.contextView()).put(RequestCancellation.class, cancellation);
-          handling.update(
-              chain.filter(exchange).subscribe(null, sink::error, sink::success, context));
-          sink.onCancel(cancellation::onDisconnect);
-        });
+    return Mono.defer(() -> chain.filter(exchange))
+        .transform(
+            Operators.<Void, Void>lift((unused, server) -> new RequestSubscriber(server, timeout)));
   }
 
   /** First, since other filters may take locks too. */
   @Override
   public int getOrder() {
     return Ordered.HIGHEST_PRECEDENCE;
+  }
+
+  /**
+   * Intercepts the cancellation. An error that follows it, such as the interrupt of a blocking
+   * call, must still reach WebFlux's handlers, or Reactor would log it as dropped.
+   */
+  private static final class RequestSubscriber extends Operators.DeferredSubscription
+      implements CoreSubscriber<Void> {
+
+    private final CoreSubscriber<? super Void> server;
+    private final RequestCancellation cancellation;
+    private final Context context;
+
+    RequestSubscriber(CoreSubscriber<? super Void> server, Duration timeout) {
+      this.server = server;
+      cancellation = new RequestCancellation(super::cancel, timeout);
+      context = server.currentContext().put(RequestCancellation.class, cancellation);
+    }
+
+    @Override
+    public void cancel() {
+      cancellation.onDisconnect();
+    }
+
+    @Override
+    public Context currentContext() {
+      return context;
+    }
+
+    @Override
+    public void onSubscribe(Subscription handling) {
+      set(handling);
+      server.onSubscribe(this);
+    }
+
+    @Override
+    public void onNext(Void unused) {}
+
+    @Override
+    public void onError(Throwable failure) {
+      if (cancellation.wasDelayed()) {
+        // The handlers would ignore it, and nobody would learn that the work has failed.
+        Operators.onErrorDropped(failure, context);
+      } else {
+        server.onError(failure);
+      }
+    }
+
+    @Override
+    public void onComplete() {
+      server.onComplete();
+    }
   }
 }

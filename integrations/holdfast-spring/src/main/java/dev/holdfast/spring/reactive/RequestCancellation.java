@@ -36,6 +36,8 @@ final class RequestCancellation {
   private State state = State.CONNECTED;
   // Guarded by this.
   private int runningUnderLock;
+  // Guarded by this.
+  private boolean delayed;
 
   RequestCancellation(Disposable handling, Duration timeout) {
     this.handling = handling;
@@ -66,11 +68,20 @@ final class RequestCancellation {
 
   void onDisconnect() {
     synchronized (this) {
+      if (state != State.CONNECTED) {
+        return;
+      }
       state = State.DISCONNECTED;
+      delayed = runningUnderLock > 0;
     }
     if (!tryCancel(false)) {
       timer.update(Mono.delay(timeout).subscribe(unused -> onTimeout()));
     }
+  }
+
+  /** Whether work under a lock has continued after the disconnect. */
+  synchronized boolean wasDelayed() {
+    return delayed;
   }
 
   private void onTimeout() {
