@@ -69,17 +69,17 @@ final class OldLock {
 
   private boolean lockOrRelease(Lease lease, Duration wait, Duration ttl)
       throws InterruptedException {
-    boolean both = false;
+    boolean bothHeld = false;
     try {
       if (tryLock(wait, ttl)) {
-        both = lease.isHeld();
-        if (!both) {
+        bothHeld = lease.isHeld();
+        if (!bothHeld) {
           unlock();
         }
       }
-      return both;
+      return bothHeld;
     } finally {
-      if (!both) {
+      if (!bothHeld) {
         release(lease);
       }
     }

@@ -24,7 +24,7 @@ import org.springframework.util.ClassUtils;
  */
 final class DataSourceCopier {
 
-  static final String MARK_A_BEAN =
+  static final String DEDICATED_DATA_SOURCE_ADVICE =
       "Set holdfast.url to the database instead of holdfast.store, or declare a DataSource without"
           + " a pool for Holdfast:\n\n    @Bean(defaultCandidate = false)\n    @HoldfastDataSource\n"
           + "    DataSource lockDataSource() { ... }";
@@ -56,7 +56,7 @@ final class DataSourceCopier {
       throw new HoldfastConfigurationException(
           "holdfast.store=jdbc needs one database for all locks, but the DataSource is a router.",
           "Annotate the DataSource bean of that database with @HoldfastDataSource. Or: "
-              + MARK_A_BEAN);
+              + DEDICATED_DATA_SOURCE_ADVICE);
     }
     if (unwrap(source, "org.h2.jdbcx.JdbcDataSource") != null) {
       throw DriverOpener.unsupportedDatabase("H2");
@@ -126,7 +126,7 @@ final class DataSourceCopier {
         "holdfast.store=jdbc opens its own connections, but cannot read the connection settings of "
             + ClassUtils.getUserClass(source).getName()
             + ".",
-        MARK_A_BEAN);
+        DEDICATED_DATA_SOURCE_ADVICE);
   }
 
   /** Returns the data source of this type that the given one is or wraps, if any. */

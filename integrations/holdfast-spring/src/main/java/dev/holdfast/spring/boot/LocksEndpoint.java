@@ -134,13 +134,13 @@ public class LocksEndpoint {
     return json;
   }
 
-  private static Map<String, Object> identityJson(LockView.Party party) {
+  private static Map<String, Object> identityJson(LockView.Party identity) {
     Map<String, Object> json = new LinkedHashMap<>();
-    json.put("client", party.client());
-    json.put("host", party.host());
-    json.put("pid", party.pid());
-    json.put("thread", party.thread());
-    json.put("note", party.note());
+    json.put("client", identity.client());
+    json.put("host", identity.host());
+    json.put("pid", identity.pid());
+    json.put("thread", identity.thread());
+    json.put("note", identity.note());
     return json;
   }
 

@@ -48,7 +48,7 @@ final class PropertyNames {
           "observations.enabled",
           "test.memory");
 
-  private static final String PARTS_OF_AN_ADDRESS =
+  private static final String ADDRESS_LIKE_NAMES =
       "(redis\\.)?(uri|address(es)?|hosts?|port|nodes|endpoints?|database)";
 
   /**
@@ -68,7 +68,7 @@ final class PropertyNames {
 
   /** Returns the valid name nearest to this one, which is in lower case and has no prefix. */
   static Match nearest(String name) {
-    if (name.matches(PARTS_OF_AN_ADDRESS)) {
+    if (name.matches(ADDRESS_LIKE_NAMES)) {
       // Not close: Kubernetes sets HOLDFAST_PORT if there is a service of that name.
       return new Match("url", 0.5);
     }
@@ -79,7 +79,7 @@ final class PropertyNames {
   }
 
   /** Returns the name in lower case and without separators. */
-  static String letters(String name) {
+  static String normalize(String name) {
     return name.toLowerCase(Locale.ROOT).replaceAll("[^a-z0-9]", "");
   }
 
@@ -103,7 +103,7 @@ final class PropertyNames {
   }
 
   private static String join(String[] words, int from) {
-    return letters(String.join("", List.of(words).subList(from, words.length)));
+    return normalize(String.join("", List.of(words).subList(from, words.length)));
   }
 
   /** The Levenshtein distance. */

@@ -29,16 +29,18 @@ final class RedissonCheck implements SmartInitializingSingleton {
    * @param optionsKnown false if the address may have options that are not known here
    * @param redissonLayout whether it shares locks with Redisson on that store
    */
-  private record Target(Store store, boolean optionsKnown, boolean redissonLayout) {
+  private record LockLocation(Store store, boolean optionsKnown, boolean redissonLayout) {
 
-    boolean isAt(Optional<RedissonServer> server) {
-      return store.hasRedisLayouts()
-          && server.map(it -> it.isAt(StoreChoice.parse(store.url()), optionsKnown)).orElse(true);
+    boolean usesServer(Optional<RedissonServer> server) {
+      return store.supportsRedissonLayout()
+          && server
+              .map(it -> it.matches(StoreChoice.parse(store.url()), optionsKnown))
+              .orElse(true);
     }
 
     String describe() {
       StoreAddress address = StoreChoice.parse(store.url());
-      String index = store.hasRedisLayouts() ? address.options().get("db") : null;
+      String index = store.supportsRedissonLayout() ? address.options().get("db") : null;
       return store.isApplicationDatabase()
           ? "the application's database"
           : address + (index == null ? "" : ", database " + index);
@@ -68,14 +70,15 @@ final class RedissonCheck implements SmartInitializingSingleton {
   }
 
   private void check(String bean, Optional<RedissonServer> server) {
-    List<Target> targets = targets();
-    if (targets.isEmpty()
-        || targets.stream().anyMatch(it -> it.redissonLayout() && it.isAt(server))) {
+    List<LockLocation> locations = locations();
+    if (locations.isEmpty()
+        || locations.stream().anyMatch(it -> it.redissonLayout() && it.usesServer(server))) {
       return;
     }
-    Target target = targets.stream().filter(it -> it.isAt(server)).findAny().orElse(targets.get(0));
+    LockLocation location =
+        locations.stream().filter(it -> it.usesServer(server)).findAny().orElse(locations.get(0));
     String layout =
-        target.optionsKnown()
+        location.optionsKnown()
             ? "set holdfast.redis.layout=redisson"
             : "add layout=redisson to the address of your LockClient";
     LOGGER.log(
@@ -83,34 +86,36 @@ final class RedissonCheck implements SmartInitializingSingleton {
         "Holdfast and the RedissonClient ''{0}'' can hold the same lock at once: {1}. If no process"
             + " locks through Redisson, set holdfast.redis.layout=native to end this warning.",
         bean,
-        target.isAt(server)
+        location.usesServer(server)
             ? "Holdfast uses its native layout. To share locks, " + layout
             : "Holdfast uses %s, and Redisson %s. To share locks, use the same address%s"
                 .formatted(
-                    target.describe(),
+                    location.describe(),
                     server.map(RedissonServer::toString).orElse("Redis"),
-                    target.redissonLayout() ? "" : " and " + layout));
+                    location.redissonLayout() ? "" : " and " + layout));
   }
 
   /** Omits in-memory stores, which tests substitute for Redis, and mocks. */
-  private List<Target> targets() {
-    List<Target> targets = new ArrayList<>();
+  private List<LockLocation> locations() {
+    List<LockLocation> locations = new ArrayList<>();
     for (String name : beans.getBeanNamesForType(LockClient.class, false, false)) {
       try {
         StoreChoice choice = beans.getBeanProvider(StoreChoice.class).getIfAvailable();
         if (choice != null && name.equals(HoldfastAutoConfiguration.CLIENT_BEAN)) {
           Store store = choice.get().withLayout(properties.redis().layout());
-          targets.add(new Target(store, true, store.layout().equals("redisson")));
+          locations.add(new LockLocation(store, true, store.layout().equals("redisson")));
         } else if (beans.getSingleton(name) instanceof LockClient client) {
           Store store = new Store(String.valueOf(client.store()), null);
-          targets.add(new Target(store, false, store.hasRedisLayouts() && isExclusiveOnly(client)));
+          locations.add(
+              new LockLocation(
+                  store, false, store.supportsRedissonLayout() && isExclusiveOnly(client)));
         }
       } catch (HoldfastConfigurationException invalid) {
         LOGGER.log(Level.DEBUG, "Cannot compare the bean " + name + " with Redisson", invalid);
       }
     }
-    targets.removeIf(it -> StoreChoice.parse(it.store().url()).scheme().equals("memory"));
-    return targets;
+    locations.removeIf(it -> StoreChoice.parse(it.store().url()).scheme().equals("memory"));
+    return locations;
   }
 
   /**

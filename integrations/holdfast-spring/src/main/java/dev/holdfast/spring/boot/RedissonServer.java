@@ -57,13 +57,15 @@ record RedissonServer(List<Endpoint> nodes, String master, int database) {
   }
 
   /** Whether the Redis address has one of these nodes, and the same master name and database. */
-  boolean isAt(StoreAddress address, boolean optionsKnown) {
+  boolean matches(StoreAddress address, boolean optionsKnown) {
     boolean sentinel = address.scheme().endsWith("-sentinel");
     List<String> others =
         address.endpoints(sentinel ? 26379 : 6379).stream().map(RedissonServer::key).toList();
-    String inPath = sentinel || address.path().isEmpty() ? "0" : address.path();
+    String databaseInPath = sentinel || address.path().isEmpty() ? "0" : address.path();
     String index =
-        address.options().getOrDefault("db", address.options().getOrDefault("database", inPath));
+        address
+            .options()
+            .getOrDefault("db", address.options().getOrDefault("database", databaseInPath));
     return nodes.stream().map(RedissonServer::key).anyMatch(others::contains)
         && master.equals(sentinel ? address.path() : "")
         && (index.matches("0*" + database) || (sentinel && !optionsKnown));

@@ -23,8 +23,9 @@ import org.springframework.core.env.Environment;
 final class StoreChoice {
 
   private static final String SQL_SCHEMES = "jdbc|postgres(ql)?|mariadb|mysql";
-  private static final String REMOVE = "Remove it; it applies only to Redis.";
-  private static final String USE_DRIVER_TLS = "Remove it, and use the JDBC driver's TLS options.";
+  private static final String REDIS_ONLY_ADVICE = "Remove it; it applies only to Redis.";
+  private static final String DRIVER_TLS_ADVICE =
+      "Remove it, and use the JDBC driver's TLS options.";
 
   private final HoldfastProperties properties;
   private final ObjectProvider<HoldfastConnectionDetails> details;
@@ -56,7 +57,7 @@ final class StoreChoice {
     }
 
     /** Whether this is a Redis, Sentinel or Cluster store, which can use Redisson's layout. */
-    boolean hasRedisLayouts() {
+    boolean supportsRedissonLayout() {
       return parse(url).scheme().matches("rediss?(-sentinel|-cluster)?");
     }
 
@@ -78,7 +79,7 @@ final class StoreChoice {
       StoreAddress address = parse(url);
       if (layout == null
           || address.scheme().equals("memory")
-          || (layout == Layout.NATIVE && !hasRedisLayouts())) {
+          || (layout == Layout.NATIVE && !supportsRedissonLayout())) {
         return this;
       }
       String name = layout.name().toLowerCase(Locale.ROOT);
@@ -125,9 +126,14 @@ final class StoreChoice {
     if (store.isSql()) {
       String source = store.isApplicationDatabase() ? "holdfast.store=jdbc" : "a SQL address";
       HoldfastProperties.Redis redisOnly = properties.redis();
-      rejectIf(redisOnly.layout() == Layout.REDISSON, "holdfast.redis.layout", source, REMOVE);
-      rejectIf(redisOnly.minReplicas() != 0, "holdfast.redis.min-replicas", source, REMOVE);
-      rejectIf(store.ssl() != null, "holdfast.ssl.bundle", source, USE_DRIVER_TLS);
+      rejectIf(
+          redisOnly.layout() == Layout.REDISSON,
+          "holdfast.redis.layout",
+          source,
+          REDIS_ONLY_ADVICE);
+      rejectIf(
+          redisOnly.minReplicas() != 0, "holdfast.redis.min-replicas", source, REDIS_ONLY_ADVICE);
+      rejectIf(store.ssl() != null, "holdfast.ssl.bundle", source, DRIVER_TLS_ADVICE);
     }
     return store;
   }
@@ -194,7 +200,7 @@ final class StoreChoice {
     String sameLogin = "Remove it. The client logs in as the application's DataSource does.";
     rejectIf(hasText(properties.username()), "holdfast.username", source, sameLogin);
     rejectIf(hasText(properties.password()), "holdfast.password", source, sameLogin);
-    rejectIf(hasText(properties.ssl().bundle()), "holdfast.ssl.bundle", source, USE_DRIVER_TLS);
+    rejectIf(hasText(properties.ssl().bundle()), "holdfast.ssl.bundle", source, DRIVER_TLS_ADVICE);
     return Store.APPLICATION_DATABASE;
   }
 

@@ -1,7 +1,7 @@
 package dev.holdfast.spring.boot;
 
 import static dev.holdfast.spring.boot.PropertyNames.PREFIX;
-import static dev.holdfast.spring.boot.PropertyNames.letters;
+import static dev.holdfast.spring.boot.PropertyNames.normalize;
 
 import dev.holdfast.spring.boot.PropertyNames.Match;
 import java.lang.System.Logger;
@@ -108,7 +108,7 @@ final class UnknownProperties {
       // HOLDFAST_KEY_PREFIX is listed as holdfast.key.prefix, but binds to holdfast.key-prefix.
       boolean isVariable =
           isEnvironment(source)
-              && letters(name.toString()).equals(letters(valid.toString()))
+              && normalize(name.toString()).equals(normalize(valid.toString()))
               && source.getConfigurationProperty(valid) != null;
       if (name.equals(valid) || isEmptyBlock || isVariable) {
         return true;
@@ -121,7 +121,7 @@ final class UnknownProperties {
   private static Optional<String> secretWithoutSeparator(
       String actual, ConfigurationProperty property) {
     return SECRETS.stream()
-        .filter(it -> isEmpty(property) && letters(actual).matches(letters(it) + ".+"))
+        .filter(it -> isEmpty(property) && normalize(actual).matches(normalize(it) + ".+"))
         .findFirst();
   }
 

@@ -14,10 +14,10 @@ import org.jspecify.annotations.Nullable;
  * extends, so that appending and searching take constant time even if thousands of calls join one
  * transaction. Confined to the calls' thread.
  */
-final class CallChain extends AbstractList<Fence> implements RandomAccess {
+final class CallChain extends AbstractList<FencedCall> implements RandomAccess {
 
   /** Append-only. The first {@link #size} elements belong to this chain. */
-  private final List<Fence> calls;
+  private final List<FencedCall> calls;
 
   // The index in calls of the first call with each lease, and of the first exclusive one.
   private final IdentityHashMap<Lease, Integer> first;
@@ -33,7 +33,7 @@ final class CallChain extends AbstractList<Fence> implements RandomAccess {
     size = 0;
   }
 
-  private CallChain(CallChain prefix, Fence last) {
+  private CallChain(CallChain prefix, FencedCall last) {
     calls = prefix.calls;
     first = prefix.first;
     firstExclusive = prefix.firstExclusive;
@@ -46,12 +46,12 @@ final class CallChain extends AbstractList<Fence> implements RandomAccess {
   }
 
   /** Returns this chain followed by the call. */
-  CallChain append(Fence call) {
+  CallChain append(FencedCall call) {
     CallChain prefix = this;
     if (calls.size() > size) {
       // Another call has already extended the shared storage.
       prefix = new CallChain();
-      for (Fence earlier : this) {
+      for (FencedCall earlier : this) {
         prefix = new CallChain(prefix, earlier);
       }
     }
@@ -59,24 +59,24 @@ final class CallChain extends AbstractList<Fence> implements RandomAccess {
   }
 
   /** Whether the call is in this chain, and with it the call's own chain as a prefix. */
-  boolean includes(Fence call) {
+  boolean includes(FencedCall call) {
     int index = call.callChain.size - 1;
     return index < size && calls.get(index) == call;
   }
 
   /** The first call that fences this lease in a mode that is strong enough. */
-  @Nullable Fence find(Lease lease, boolean exclusive) {
+  @Nullable FencedCall find(Lease lease, boolean exclusive) {
     Integer index = (exclusive ? firstExclusive : first).get(lease);
     return index != null && index < size ? calls.get(index) : null;
   }
 
   /** The calls after the first {@code count}. */
-  List<Fence> skip(int count) {
+  List<FencedCall> skip(int count) {
     return subList(count, size);
   }
 
   @Override
-  public Fence get(int index) {
+  public FencedCall get(int index) {
     return calls.get(Objects.checkIndex(index, size));
   }
 

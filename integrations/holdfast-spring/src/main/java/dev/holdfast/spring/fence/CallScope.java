@@ -12,7 +12,7 @@ import org.springframework.transaction.support.DefaultTransactionDefinition;
 
 /**
  * Sets up and cleans up one call of a {@code @Locked(fenced = true)} method. It makes the call's
- * state, its {@link Fence}, current on the thread, and ensures that no transaction of the call
+ * state, its {@link FencedCall}, current on the thread, and ensures that no transaction of the call
  * stays open after the call ends. Confined to the calling thread.
  */
 final class CallScope implements AutoCloseable {
@@ -20,7 +20,7 @@ final class CallScope implements AutoCloseable {
   private static final TransactionDefinition NO_TRANSACTION =
       new DefaultTransactionDefinition(TransactionDefinition.PROPAGATION_NOT_SUPPORTED);
 
-  private final Fence fence;
+  private final FencedCall call;
   private final Deque<Runnable> cleanupSteps = new ArrayDeque<>();
 
   /**
@@ -31,16 +31,16 @@ final class CallScope implements AutoCloseable {
 
   private boolean returnedNormally;
 
-  CallScope(Fence fence) {
-    this.fence = fence;
-    Fence outer = Fence.current();
-    cleanupSteps.push(() -> Fence.setCurrent(outer));
-    Fence.setCurrent(fence);
+  CallScope(FencedCall call) {
+    this.call = call;
+    FencedCall outer = FencedCall.current();
+    cleanupSteps.push(() -> FencedCall.setCurrent(outer));
+    FencedCall.setCurrent(call);
   }
 
   void open(int propagation) {
     try {
-      for (FencedManager manager : fence.setup.managers()) {
+      for (FencedManager manager : call.setup.managers()) {
         FencedConnection connection = manager.completedConnection();
         if (connection != null) {
           connection.fence().commitPending();
@@ -54,17 +54,18 @@ final class CallScope implements AutoCloseable {
   }
 
   private void fenceUnproxiedSources(int propagation) throws SQLException {
-    for (FencedManager manager : fence.setup.managers()) {
+    for (FencedManager manager : call.setup.managers()) {
       if (manager.proxyBypassable
           && propagation == TransactionDefinition.PROPAGATION_NOT_SUPPORTED) {
         // Suspend the caller's transaction now, so that a fenced connection can be bound to the
         // thread below. If Spring's transaction advice suspended it later, there would be no hook
         // for that.
-        TransactionStatus nonTransactionalScope = manager.manager.getTransaction(NO_TRANSACTION);
-        cleanupSteps.push(() -> manager.manager.commit(nonTransactionalScope));
+        TransactionStatus nonTransactionalScope =
+            manager.transactionManager.getTransaction(NO_TRANSACTION);
+        cleanupSteps.push(() -> manager.transactionManager.commit(nonTransactionalScope));
       }
     }
-    for (DataSource source : fence.setup.bypassableSources()) {
+    for (DataSource source : call.setup.bypassableSources()) {
       BoundConnection bound = BoundConnection.bind(source);
       if (bound != null) {
         cleanupSteps.push(bound::close);
@@ -74,33 +75,32 @@ final class CallScope implements AutoCloseable {
         propagation == TransactionDefinition.PROPAGATION_REQUIRED
             || propagation == TransactionDefinition.PROPAGATION_REQUIRES_NEW
             || propagation == TransactionDefinition.PROPAGATION_NESTED;
-    for (FencedManager manager : fence.setup.managers()) {
-      manager.beforeCall(!transactional && manager == fence.setup.primary());
+    for (FencedManager manager : call.setup.managers()) {
+      manager.beforeCall(!transactional && manager == call.setup.primary());
     }
   }
 
   void onNormalReturn() {
-    if (fence.openTransactions.stream().anyMatch(open -> open.fence == fence)) {
-      throw fence.rejectAsUnfenceable(FencedMethod.OPEN_TRANSACTION_MESSAGE, null);
+    if (call.openTransactions.stream().anyMatch(open -> open.call == call)) {
+      throw call.rejectAsUnfenceable(FencedMethod.OPEN_TRANSACTION_MESSAGE, null);
     }
-    fence.checkNormalReturn();
+    call.checkNormalReturn();
     returnedNormally = true;
   }
 
   @Override
   public void close() {
-    for (ConnectionFence connection : List.copyOf(fence.connections)) {
+    for (ConnectionFence connection : List.copyOf(call.connections)) {
       boolean calledFromCompletionCallback =
           completedConnections.stream().anyMatch(it -> it.fence() == connection);
       cleanupSteps.push(
-          () -> connection.callEnded(fence, calledFromCompletionCallback, returnedNormally));
+          () -> connection.callEnded(call, calledFromCompletionCallback, returnedNormally));
     }
-    fence
-        .openTransactions
+    call.openTransactions
         .descendingIterator()
         .forEachRemaining(
             open -> {
-              if (open.fence == fence) {
+              if (open.call == call) {
                 cleanupSteps.push(open::rollback);
               }
             });

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  * The strategy for verifying the fencing tokens of a {@code @Locked(fenced = true)} call in a
  * database. {@link ConnectionFence} calls these methods on the application's thread and connection,
  * and checks the leases itself. To reject a call, an implementation throws the exception that
- * {@link Fence#reject} returns.
+ * {@link FencedCall#reject} returns.
  */
 interface CommitCheck {
 
@@ -66,32 +66,32 @@ interface CommitCheck {
    * What earlier calls in the same transaction have established. It need not be done again, which
    * would make a loop over many locks quadratic.
    *
-   * @param calls how many calls, from the start of the chain, {@code plan} was made for
+   * @param callCount how many calls, from the start of the chain, {@code plan} was made for
    */
-  record Recorded(int calls, Plan plan) {
+  record Recorded(int callCount, Plan plan) {
     static final Recorded NOTHING = new Recorded(0, Plan.guardTableOnly(Access.WRITABLE));
 
     /** How many calls, from the start of the chain, have their tokens in the guard table. */
     int callsInGuardTable() {
-      return plan.usesGuardTable() ? calls : 0;
+      return plan.usesGuardTable() ? callCount : 0;
     }
   }
 
   /** Called before a lazy data source chooses the database for a read-only transaction. */
-  void beforeRouting(Fence fence, DataSource source) throws SQLException;
+  void beforeRouting(FencedCall call, DataSource source) throws SQLException;
 
   /**
    * Records the tokens, so that earlier holders can no longer commit. The connection has no open
    * transaction before or after this call.
    */
-  Plan recordTokens(Fence fence, FirstUse use) throws SQLException;
+  Plan recordTokens(FencedCall call, FirstUse use) throws SQLException;
 
   /**
    * Like {@link #recordTokens}, but inside an open transaction that the call has joined, or that
    * has switched to another schema. The result replaces the plan of {@code earlier}, and may reuse
    * its list of rows.
    */
-  Plan recordTokensInTransaction(Fence fence, Connection connection, Recorded earlier)
+  Plan recordTokensInTransaction(FencedCall call, Connection connection, Recorded earlier)
       throws SQLException;
 
   /**
@@ -101,6 +101,7 @@ interface CommitCheck {
    *     must be locked but not modified: this transaction may be read-only, or the change would
    *     make another transaction of the call fail
    */
-  void beforeCommit(Fence fence, Connection connection, Plan plan, Predicate<Fence> skipRowUpdate)
+  void beforeCommit(
+      FencedCall call, Connection connection, Plan plan, Predicate<FencedCall> skipRowUpdate)
       throws SQLException;
 }

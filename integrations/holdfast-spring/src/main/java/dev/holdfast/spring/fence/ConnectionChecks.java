@@ -37,7 +37,7 @@ final class ConnectionChecks {
    * The call whose tokens are recorded in this database. {@code plan} says what that call may do on
    * this connection, and what its commits must check.
    */
-  private @Nullable Fence recordedCall;
+  private @Nullable FencedCall recordedCall;
 
   private Plan plan = Plan.guardTableOnly(Access.UNGUARDED);
 
@@ -48,10 +48,10 @@ final class ConnectionChecks {
    * The joined call whose tokens the open transaction has recorded, thereby locking their guard
    * rows.
    */
-  private @Nullable Fence uncommittedCall;
+  private @Nullable FencedCall uncommittedCall;
 
   /** Whether no token was recorded, because a suspended transaction has locked the guard row. */
-  private boolean defersToOtherTransaction;
+  private boolean reliesOnSuspendedTransaction;
 
   private SqlDialect.@Nullable Reset idleTimeoutReset;
 
@@ -63,7 +63,7 @@ final class ConnectionChecks {
   /** Must be called before the underlying connection's read-only flag changes. */
   void setReadOnly(boolean flag) throws SQLException {
     // Query the flag only in a fenced call, because some drivers need a round trip for it.
-    readOnly = flag && (readOnly || Fence.current() == null || !connection.isReadOnly());
+    readOnly = flag && (readOnly || FencedCall.current() == null || !connection.isReadOnly());
     if (!flag && routedBy != null) {
       routedBy = null;
       recordedCall = null;
@@ -83,18 +83,18 @@ final class ConnectionChecks {
   }
 
   /** Whether the call's tokens must be recorded before a statement. */
-  boolean needsTokens(Fence fence, boolean isWrite) {
-    return recordedCall != fence || (isUnguarded() && isWrite);
+  boolean needsTokens(FencedCall call, boolean isWrite) {
+    return recordedCall != call || (isUnguarded() && isWrite);
   }
 
   /** Commits the tokens. The connection must have no open transaction. */
-  void recordTokens(Fence fence, boolean isWrite) throws SQLException {
-    if (!defersToLockedGuardRow(fence, isWrite)) {
+  void recordTokens(FencedCall call, boolean isWrite) throws SQLException {
+    if (!tryRelyOnSuspendedTransaction(call, isWrite)) {
       FirstUse use = new FirstUse(connection, source, readOnly, routedBy, isWrite);
-      plan = Fence.callUnfenced(() -> fence.setup.check().recordTokens(fence, use));
+      plan = FencedCall.callUnfenced(() -> call.setup.commitCheck().recordTokens(call, use));
       schemaSwitched = false;
     }
-    recordedCall = fence;
+    recordedCall = call;
   }
 
   /**
@@ -102,21 +102,23 @@ final class ConnectionChecks {
    *
    * @param joined whether that is the transaction of the call's caller
    */
-  void recordTokensInTransaction(Fence fence, boolean isWrite, boolean joined) throws SQLException {
+  void recordTokensInTransaction(FencedCall call, boolean isWrite, boolean joined)
+      throws SQLException {
     if ((readOnly || routedBy != null) && !isWrite) {
       plan = Plan.guardTableOnly(Access.READ_ONLY);
-    } else if (!defersToLockedGuardRow(fence, isWrite)) {
-      CommitCheck check = fence.setup.check();
-      Recorded earlier = joined ? recordedBefore(fence) : Recorded.NOTHING;
-      plan = Fence.callUnfenced(() -> check.recordTokensInTransaction(fence, connection, earlier));
+    } else if (!tryRelyOnSuspendedTransaction(call, isWrite)) {
+      CommitCheck check = call.setup.commitCheck();
+      Recorded earlier = joined ? recordedBefore(call) : Recorded.NOTHING;
+      plan =
+          FencedCall.callUnfenced(() -> check.recordTokensInTransaction(call, connection, earlier));
       schemaSwitched = false;
-      uncommittedCall = joined && plan.usesGuardTable() ? fence : null;
+      uncommittedCall = joined && plan.usesGuardTable() ? call : null;
     }
-    recordedCall = fence;
+    recordedCall = call;
   }
 
-  private Recorded recordedBefore(Fence fence) {
-    return recordedCall != null && isWritable() && fence.callChain.includes(recordedCall)
+  private Recorded recordedBefore(FencedCall call) {
+    return recordedCall != null && isWritable() && call.callChain.includes(recordedCall)
         ? new Recorded(recordedCall.callChain.size(), plan)
         : Recorded.NOTHING;
   }
@@ -126,28 +128,29 @@ final class ConnectionChecks {
    * recording the tokens would wait for it. Its lock already keeps earlier holders from committing,
    * which suffices for reading. A write is refused: the database can end that transaction alone.
    */
-  private boolean defersToLockedGuardRow(Fence fence, boolean isWrite) {
+  private boolean tryRelyOnSuspendedTransaction(FencedCall call, boolean isWrite) {
     boolean locked =
         !DataSourceProxy.isRoutingDataSource(source)
-            && fence.connections.stream()
+            && call.connections.stream()
                 .map(other -> other.checks)
-                .anyMatch(it -> it != this && it.source == source && it.locksGuardRowOf(fence));
+                .anyMatch(it -> it != this && it.source == source && it.locksGuardRowOf(call));
     if (locked && isWrite) {
-      throw fence.rejectAsUnfenceable(
+      throw call.rejectAsUnfenceable(
           "it writes in a second transaction, which would wait for the guard row that the first has"
               + " locked. Acquire the lock before the first transaction's first statement",
           null);
     }
-    defersToOtherTransaction = locked;
+    reliesOnSuspendedTransaction = locked;
     if (locked) {
       plan = Plan.guardTableOnly(Access.UNGUARDED);
     }
     return locked;
   }
 
-  private boolean locksGuardRowOf(Fence fence) {
-    Fence holder = uncommittedCall;
-    return holder != null && fence.callChain.stream().anyMatch(it -> holder.covers(it.lease));
+  private boolean locksGuardRowOf(FencedCall call) {
+    FencedCall lockingCall = uncommittedCall;
+    return lockingCall != null
+        && call.callChain.stream().anyMatch(it -> lockingCall.covers(it.lease));
   }
 
   /**
@@ -156,8 +159,8 @@ final class ConnectionChecks {
    *
    * @param hasOtherSnapshot whether another transaction under a call's lock has a snapshot
    */
-  boolean checkTokensIfWritten(Fence fence, SqlKind kind, Predicate<Fence> hasOtherSnapshot)
-      throws SQLException {
+  boolean checkTokensIfWritten(
+      FencedCall call, SqlKind kind, Predicate<FencedCall> hasOtherSnapshot) throws SQLException {
     SqlDialect dialect = kind.mayWrite() && !isReplica() ? SqlDialect.of(connection) : null;
     if (dialect == null) {
       return false;
@@ -169,19 +172,18 @@ final class ConnectionChecks {
     // Only PostgreSQL can confirm a write. Elsewhere, a function in a query is most likely a
     // built-in one.
     boolean wrote = kind.writes() || dialect == SqlDialect.POSTGRESQL;
-    if (!wrote && isUnguarded() && !defersToOtherTransaction) {
+    if (!wrote && isUnguarded() && !reliesOnSuspendedTransaction) {
       return !readOnly;
     }
-    CommitCheck check = fence.setup.check();
+    CommitCheck check = call.setup.commitCheck();
     try {
-      if (schemaSwitched && !fence.lockRows().isEmpty()) {
+      if (schemaSwitched && !call.lockRows().isEmpty()) {
         // The schema determines which of the tables are visible.
-        plan = check.recordTokensInTransaction(fence, connection, Recorded.NOTHING);
+        plan = check.recordTokensInTransaction(call, connection, Recorded.NOTHING);
         schemaSwitched = false;
       }
-      limitIdleTime(fence);
-      check.beforeCommit(
-          fence, connection, plan, it -> !writeIntended || hasOtherSnapshot.test(it));
+      limitIdleTime(call);
+      check.beforeCommit(call, connection, plan, it -> !writeIntended || hasOtherSnapshot.test(it));
     } catch (SQLException error) {
       if (dialect.provesThatNothingWasWritten(error)) {
         return false;
@@ -191,11 +193,11 @@ final class ConnectionChecks {
     return wrote || writeIntended;
   }
 
-  void limitIdleTime(Fence fence) throws SQLException {
+  void limitIdleTime(FencedCall call) throws SQLException {
     if (idleTimeoutReset == null) {
       // A transaction on a replica blocks no other holder.
       List<LockRow> rows = isReplica() ? List.of() : plan.lockRows();
-      idleTimeoutReset = Fence.callUnfenced(() -> fence.setup.limitIdleTime(connection, rows));
+      idleTimeoutReset = FencedCall.callUnfenced(() -> call.setup.limitIdleTime(connection, rows));
     }
   }
 
@@ -225,15 +227,15 @@ final class ConnectionChecks {
     idleTimeoutReset = null;
     if (reset != null) {
       try {
-        Fence.runUnfenced(reset::close);
+        FencedCall.runUnfenced(reset::close);
       } catch (SQLException failure) {
         LOGGER.log(Level.DEBUG, "Cannot restore the connection's idle timeout", failure);
       }
     }
   }
 
-  void callEnded(Fence fence) {
-    if (recordedCall == fence) {
+  void callEnded(FencedCall call) {
+    if (recordedCall == call) {
       recordedCall = null;
     }
   }

@@ -9,10 +9,10 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Tracks the transactions of one connection. During a fenced call (a call of a
- * {@code @Locked(fenced = true)} method, represented by a {@link Fence}), it records the fencing
- * tokens in the database's guard table before the first statement, so that earlier lock holders can
- * no longer commit. It then runs the {@link CommitCheck} before every commit. Like the connection,
- * it is used by one thread at a time.
+ * {@code @Locked(fenced = true)} method, represented by a {@link FencedCall}), it records the
+ * fencing tokens in the database's guard table before the first statement, so that earlier lock
+ * holders can no longer commit. It then runs the {@link CommitCheck} before every commit. Like the
+ * connection, it is used by one thread at a time.
  */
 final class ConnectionFence {
 
@@ -28,16 +28,16 @@ final class ConnectionFence {
   private boolean springManaged;
 
   /** The call that must hold its locks when the open transaction commits. */
-  private @Nullable Fence owningCall;
+  private @Nullable FencedCall owningCall;
 
-  /** The call whose {@link Fence#connections} set contains this object. */
-  private @Nullable Fence trackingCall;
+  /** The call whose {@link FencedCall#connections} set contains this object. */
+  private @Nullable FencedCall trackingCall;
 
   /**
    * The last call that has joined the open transaction, which is its caller's. It fences that
    * transaction to its end, even after it has returned.
    */
-  private @Nullable Fence joinedCall;
+  private @Nullable FencedCall joinedCall;
 
   ConnectionFence(Connection connection, DataSource source) {
     this.connection = connection;
@@ -45,8 +45,8 @@ final class ConnectionFence {
   }
 
   /** The call that fences this connection's next statement, if any. */
-  @Nullable Fence call() {
-    Fence current = Fence.current();
+  @Nullable FencedCall currentCall() {
+    FencedCall current = FencedCall.current();
     return joinedCall != null && (current == null || joinedCall.callChain.includes(current))
         ? joinedCall
         : current;
@@ -58,10 +58,10 @@ final class ConnectionFence {
   }
 
   /** Hands the open transaction to a call, once {@link JoinedTransaction} has found that safe. */
-  void join(Fence fence) {
-    joinedCall = fence;
+  void join(FencedCall call) {
+    joinedCall = call;
     if (transactionKind != SqlKind.NONE) {
-      owningCall = fence;
+      owningCall = call;
     }
   }
 
@@ -71,7 +71,7 @@ final class ConnectionFence {
    */
   SqlKind kindOf(String sql) throws SQLException {
     boolean kindIsIrrelevant =
-        call() == null && (FencedMethod.isTransactionOpen() || connection.getAutoCommit());
+        currentCall() == null && (FencedMethod.isTransactionOpen() || connection.getAutoCommit());
     return kindIsIrrelevant ? SqlKind.WRITE : SqlKind.of(sql);
   }
 
@@ -81,16 +81,16 @@ final class ConnectionFence {
     if (connection.getAutoCommit()) {
       return;
     }
-    Fence fence = call();
+    FencedCall call = currentCall();
     if (transactionKind == SqlKind.NONE) {
       springManaged = FencedMethod.isTransactionOpen();
     }
-    if (fence != null && !isCallersTransaction(fence)) {
-      owningCall = fence;
+    if (call != null && !isCallersTransaction(call)) {
+      owningCall = call;
       // Do not set the idle timeout before a SET statement: it locks no rows, and SET TRANSACTION
       // must be the transaction's first statement.
       if (!kind.isSetting() && !checks.isUnguarded()) {
-        checks.limitIdleTime(fence);
+        checks.limitIdleTime(call);
       }
     }
     transactionKind = transactionKind.combine(kind);
@@ -100,9 +100,9 @@ final class ConnectionFence {
    * Whether the open transaction belongs to the fenced method's caller. The call has suspended that
    * transaction, but can still use it by lazily loading an entity.
    */
-  private boolean isCallersTransaction(Fence fence) {
-    return (joinedCall != null && joinedCall != fence)
-        || (springManaged && transactionKind != SqlKind.NONE && owningCall != fence);
+  private boolean isCallersTransaction(FencedCall call) {
+    return (joinedCall != null && joinedCall != call)
+        || (springManaged && transactionKind != SqlKind.NONE && owningCall != call);
   }
 
   /**
@@ -110,11 +110,11 @@ final class ConnectionFence {
    * this connection.
    */
   void ensureFenced(SqlKind kind) throws SQLException {
-    Fence fence = call();
-    if (fence != null) {
-      fence.requireActiveLeases();
-      fence.connections.add(this);
-      trackingCall = fence.callChain.get(0);
+    FencedCall call = currentCall();
+    if (call != null) {
+      call.requireActiveLeases();
+      call.connections.add(this);
+      trackingCall = call.callChain.get(0);
     }
     if (kind == SqlKind.SCHEMA_SWITCH || kind == SqlKind.LOCAL_SCHEMA_SWITCH) {
       if (owningCall != null && transactionKind.mayWrite()) {
@@ -123,36 +123,36 @@ final class ConnectionFence {
         verifyOrRejectCall(owningCall, false);
       }
       checks.schemaSwitched();
-    } else if (fence != null && checks.needsTokens(fence, kind.writes())) {
-      recordTokens(fence, kind.writes());
+    } else if (call != null && checks.needsTokens(call, kind.writes())) {
+      recordTokens(call, kind.writes());
       // A lease may have expired while waiting for the guard row or a replica.
-      fence.requireActiveLeases();
+      call.requireActiveLeases();
     }
   }
 
-  private void recordTokens(Fence fence, boolean isWrite) throws SQLException {
+  private void recordTokens(FencedCall call, boolean isWrite) throws SQLException {
     if (connection.getAutoCommit()) {
       // An unproxied JPA provider ends its transactions without notifying this class.
-      transactionEnded();
+      databaseTransactionEnded();
     }
-    if (isCallersTransaction(fence) && !isWrite) {
-      for (FencedManager manager : fence.setup.managers()) {
-        manager.recordTokensInOwnTransaction(fence, this);
+    if (isCallersTransaction(call) && !isWrite) {
+      for (FencedManager manager : call.setup.managers()) {
+        manager.recordTokensInOwnTransaction(call, this);
       }
       return;
     }
-    if (isCallersTransaction(fence) || (owningCall != fence && transactionKind.mayWrite())) {
-      throw fence.rejectAsUnfenceable(
+    if (isCallersTransaction(call) || (owningCall != call && transactionKind.mayWrite())) {
+      throw call.rejectAsUnfenceable(
           "it uses a connection whose transaction began before the lock was acquired. Commit that"
               + " transaction before the call",
           null);
     }
-    if (owningCall == fence && hasRunStatements()) {
-      checks.recordTokensInTransaction(fence, isWrite, fence == joinedCall);
+    if (owningCall == call && hasRunStatements()) {
+      checks.recordTokensInTransaction(call, isWrite, call == joinedCall);
     } else {
       // Ends a transaction that has only read, and with it any snapshot from before the lock.
-      transactionEnded();
-      checks.recordTokens(fence, isWrite);
+      databaseTransactionEnded();
+      checks.recordTokens(call, isWrite);
     }
   }
 
@@ -161,7 +161,7 @@ final class ConnectionFence {
     try {
       connection.commit();
     } finally {
-      transactionCompleted();
+      applicationTransactionEnded();
     }
   }
 
@@ -196,32 +196,32 @@ final class ConnectionFence {
    * Verifies before the commit. A failure rejects the whole call, because the application could
    * otherwise catch it and continue, unaware of the rollback.
    */
-  private void verifyOrRejectCall(Fence fence, boolean committing) {
+  private void verifyOrRejectCall(FencedCall call, boolean committing) {
     try {
-      verify(fence, committing);
+      verify(call, committing);
     } catch (SQLException error) {
-      throw fence.reject(Fencing.translate("Check the fencing token", error));
+      throw call.reject(Fencing.translate("Check the fencing token", error));
     }
   }
 
   /** Rolls the transaction back if it must not commit, so that no later cleanup can commit it. */
-  private void verify(Fence fence, boolean committing) throws SQLException {
+  private void verify(FencedCall call, boolean committing) throws SQLException {
     try {
-      fence.requireLeases();
-      if (fence == joinedCall && hasRunStatements()) {
+      call.requireLeases();
+      if (call == joinedCall && hasRunStatements()) {
         // No statement may have followed the join.
         ensureFenced(SqlKind.NONE);
       }
       boolean wrote =
-          Fence.callUnfenced(
+          FencedCall.callUnfenced(
               () ->
                   checks.checkTokensIfWritten(
-                      fence, transactionKind, this::anotherConnectionHasSnapshot));
+                      call, transactionKind, this::anotherConnectionHasSnapshot));
       // Check the leases again while the rows are locked. This rejects a stale holder whose
       // successor has not yet recorded its token.
-      fence.requireLeasesAtCommit();
+      call.requireLeasesAtCommit();
       if (wrote && committing) {
-        fence.markMayHaveCommitted();
+        call.markMayHaveCommitted();
       }
     } catch (SQLException | RuntimeException | Error failure) {
       rollBackQuietly();
@@ -229,13 +229,13 @@ final class ConnectionFence {
     }
   }
 
-  private boolean anotherConnectionHasSnapshot(Fence fence) {
-    return fence.connections.stream().anyMatch(other -> other != this && other.hasSnapshot(fence));
+  private boolean anotherConnectionHasSnapshot(FencedCall call) {
+    return call.connections.stream().anyMatch(other -> other != this && other.hasSnapshot(call));
   }
 
-  private boolean hasSnapshot(Fence fence) {
+  private boolean hasSnapshot(FencedCall call) {
     return owningCall != null
-        && owningCall.covers(fence.lease)
+        && owningCall.covers(call.lease)
         && Snapshots.isolationKeepsSnapshot(connection);
   }
 
@@ -251,7 +251,7 @@ final class ConnectionFence {
     try {
       connection.rollback();
     } finally {
-      transactionCompleted();
+      applicationTransactionEnded();
     }
   }
 
@@ -260,13 +260,13 @@ final class ConnectionFence {
    * are committed this way.
    */
   void enableAutoCommit() throws SQLException {
-    Fence fence = owningCall;
+    FencedCall call = owningCall;
     try {
-      if (fence != null && transactionKind.mayWrite()) {
-        commitOrRejectCall(fence);
+      if (call != null && transactionKind.mayWrite()) {
+        commitOrRejectCall(call);
       }
     } finally {
-      transactionCompleted();
+      applicationTransactionEnded();
       connection.setAutoCommit(true);
     }
   }
@@ -274,11 +274,11 @@ final class ConnectionFence {
   /**
    * Commits, and rejects the fenced call if that fails, because Spring would ignore the exception.
    */
-  private void commitOrRejectCall(Fence fence) {
+  private void commitOrRejectCall(FencedCall call) {
     try {
       commit();
     } catch (SQLException error) {
-      throw fence.reject(Fencing.translate("Commit after the transaction's callbacks", error));
+      throw call.reject(Fencing.translate("Commit after the transaction's callbacks", error));
     }
   }
 
@@ -292,18 +292,18 @@ final class ConnectionFence {
     }
   }
 
-  private void transactionEnded() {
+  private void databaseTransactionEnded() {
     transactionKind = SqlKind.NONE;
     owningCall = null;
     checks.transactionEnded();
   }
 
   /**
-   * Like {@link #transactionEnded}, which also runs when a transaction is restarted to record
-   * tokens, but for the end of the Spring transaction.
+   * Like {@link #databaseTransactionEnded}, which also runs when a transaction is restarted to
+   * record tokens, but for the end of the Spring transaction.
    */
-  private void transactionCompleted() {
-    transactionEnded();
+  private void applicationTransactionEnded() {
+    databaseTransactionEnded();
     if (joinedCall != null) {
       checks.callEnded(joinedCall);
       joinedCall = null;
@@ -316,30 +316,30 @@ final class ConnectionFence {
    * @param inCallback whether the call was made by a completion callback, whose writes Spring would
    *     commit
    */
-  void callEnded(Fence fence, boolean inCallback, boolean returnedNormally) {
+  void callEnded(FencedCall call, boolean inCallback, boolean returnedNormally) {
     if (joinedCall != null) {
       // The lock outlasts the call.
       return;
     }
-    checks.callEnded(fence);
-    if (trackingCall == fence) {
+    checks.callEnded(call);
+    if (trackingCall == call) {
       trackingCall = null;
     }
-    if (owningCall != fence) {
+    if (owningCall != call) {
       return;
     }
     if (!transactionKind.mayWrite()) {
-      transactionEnded();
+      databaseTransactionEnded();
     } else if (!returnedNormally) {
       rollBackQuietly();
     } else if (inCallback || !transactionKind.writes()) {
       // Without a definite write, the transaction contains only queries that call functions, run
       // outside a Spring transaction on a pool with auto-commit off. Commit them as auto-commit
       // would.
-      commitOrRejectCall(fence);
+      commitOrRejectCall(call);
     } else {
       rollBackQuietly();
-      throw fence.rejectAsUnfenceable(FencedMethod.OPEN_TRANSACTION_MESSAGE, null);
+      throw call.rejectAsUnfenceable(FencedMethod.OPEN_TRANSACTION_MESSAGE, null);
     }
   }
 
@@ -356,7 +356,7 @@ final class ConnectionFence {
       // Some pools would leave the transaction to the connection's next user.
       rollBackQuietly();
     }
-    transactionCompleted();
+    applicationTransactionEnded();
     checks.connectionClosed();
     if (trackingCall != null) {
       trackingCall.connections.remove(this);

@@ -23,7 +23,7 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 final class FencedConnection implements InvocationHandler {
 
   /** Lets an outer proxy find an inner one through {@link Connection#unwrap}. */
-  interface Fenced extends Connection {}
+  interface FencedProxy extends Connection {}
 
   final Connection target;
   private final DataSource source;
@@ -49,20 +49,20 @@ final class FencedConnection implements InvocationHandler {
   }
 
   static Connection create(Connection target, DataSource source) {
-    List<Class<?>> types = new ArrayList<>(List.of(Fenced.class));
+    List<Class<?>> types = new ArrayList<>(List.of(FencedProxy.class));
     if (target instanceof ConnectionProxy) {
       types.add(ConnectionProxy.class);
     }
     return (Connection)
         Proxy.newProxyInstance(
-            Fenced.class.getClassLoader(),
+            FencedProxy.class.getClassLoader(),
             types.toArray(Class<?>[]::new),
             new FencedConnection(target, source));
   }
 
   /** The handler behind one of our proxies; null for any other object. */
   static @Nullable FencedConnection of(@Nullable Object connection) {
-    return connection instanceof Fenced
+    return connection instanceof FencedProxy
             && Proxy.getInvocationHandler(connection) instanceof FencedConnection handler
         ? handler
         : null;
@@ -111,7 +111,7 @@ final class FencedConnection implements InvocationHandler {
    */
   ConnectionFence resolveFence() throws SQLException {
     if (!fenceResolved) {
-      Fence call = Fence.current();
+      FencedCall call = FencedCall.current();
       boolean routed =
           call != null
               && DataSourceProxy.isLazy(source)
@@ -121,10 +121,10 @@ final class FencedConnection implements InvocationHandler {
         // The lazy data source may choose a read replica, where tokens cannot be written. Record
         // them on the primary first.
         call.requireLeases();
-        Fence.runUnfenced(() -> call.setup.check().beforeRouting(call, source));
+        FencedCall.runUnfenced(() -> call.setup.commitCheck().beforeRouting(call, source));
       }
-      if (target.isWrapperFor(Fenced.class)) {
-        fence = require(target.unwrap(Fenced.class)).resolveFence();
+      if (target.isWrapperFor(FencedProxy.class)) {
+        fence = require(target.unwrap(FencedProxy.class)).resolveFence();
         delegateOnly = true;
       }
       if (routed) {
@@ -197,7 +197,7 @@ final class FencedConnection implements InvocationHandler {
         // The driver's own interfaces, such as PostgreSQL's COPY, can write without being
         // intercepted.
         fence.registerStatement(SqlKind.FUNCTION_CALL);
-        Fence call = Fence.current();
+        FencedCall call = FencedCall.current();
         if (call != null && target.getAutoCommit()) {
           call.markMayHaveCommitted();
         }

@@ -27,7 +27,7 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  */
 final class FencedManager implements TransactionExecutionListener {
 
-  final PlatformTransactionManager manager;
+  final PlatformTransactionManager transactionManager;
 
   /** A proxy of the manager's data source. */
   final DataSource source;
@@ -41,21 +41,21 @@ final class FencedManager implements TransactionExecutionListener {
   private final boolean providerBypassesProxy;
 
   /** The calls of the joined transactions that are being committed or rolled back. */
-  private final Map<TransactionExecution, Fence> completing = new ConcurrentHashMap<>();
+  private final Map<TransactionExecution, FencedCall> completingCalls = new ConcurrentHashMap<>();
 
-  FencedManager(PlatformTransactionManager manager, DataSource original) {
-    this.manager = manager;
+  FencedManager(PlatformTransactionManager transactionManager, DataSource original) {
+    this.transactionManager = transactionManager;
     this.source = DataSourceProxy.of(original);
-    this.jpa = !(manager instanceof DataSourceTransactionManager);
+    this.jpa = !(transactionManager instanceof DataSourceTransactionManager);
     this.proxyBypassable = !DataSourceProxy.isAlwaysFenced(source);
     this.providerBypassesProxy = jpa && proxyBypassable && !(original instanceof FencedDataSource);
   }
 
   void proxyConnections() {
-    if (manager instanceof DataSourceTransactionManager jdbc) {
+    if (transactionManager instanceof DataSourceTransactionManager jdbc) {
       jdbc.setDataSource(source);
     } else if (proxyBypassable) {
-      Jpa.proxyExposedConnections(manager, ((FencedDataSource) source).unfenced());
+      Jpa.proxyExposedConnections(transactionManager, ((FencedDataSource) source).unfenced());
     }
   }
 
@@ -66,10 +66,10 @@ final class FencedManager implements TransactionExecutionListener {
    * @param expectsQueries whether the method may query this database outside a transaction
    */
   void beforeCall(boolean expectsQueries) throws SQLException {
-    if (!providerBypassesProxy || Jpa.isInTransaction(manager) || routesLazily()) {
+    if (!providerBypassesProxy || Jpa.isInTransaction(transactionManager) || routesLazily()) {
       return;
     }
-    Connection bound = Jpa.boundConnection(manager);
+    Connection bound = Jpa.boundConnection(transactionManager);
     if (bound != null) {
       FencedConnection proxy = FencedConnection.require(bound);
       try (SqlDialect.Reset unused = proxy::markReleased) {
@@ -87,14 +87,14 @@ final class FencedManager implements TransactionExecutionListener {
   }
 
   /** Records the tokens in the call's own transaction, ahead of a read on another connection. */
-  void recordTokensInOwnTransaction(Fence fence, ConnectionFence other) throws SQLException {
-    OpenTransaction openTransaction = fence.openTransactions.peek();
+  void recordTokensInOwnTransaction(FencedCall call, ConnectionFence other) throws SQLException {
+    OpenTransaction openTransaction = call.openTransactions.peek();
     FencedConnection connection =
         openTransaction != null
-                && openTransaction.fence == fence
+                && openTransaction.call == call
                 && openTransaction.belongsTo(this)
                 && !routesLazily()
-            ? connection(fence)
+            ? connection(call)
             : null;
     if (connection != null && connection.resolveFence() != other) {
       connection.resolveFence().ensureFenced(SqlKind.READ);
@@ -108,7 +108,7 @@ final class FencedManager implements TransactionExecutionListener {
     mandatory.setReadOnly(true);
     try {
       // A status that only participates needs no commit.
-      return manager.getTransaction(mandatory).hasTransaction();
+      return transactionManager.getTransaction(mandatory).hasTransaction();
     } catch (IllegalTransactionStateException none) {
       return false;
     }
@@ -122,8 +122,8 @@ final class FencedManager implements TransactionExecutionListener {
       return null;
     }
     Connection connection = holder.getConnection();
-    return connection.isWrapperFor(FencedConnection.Fenced.class)
-        ? FencedConnection.of(connection.unwrap(FencedConnection.Fenced.class))
+    return connection.isWrapperFor(FencedConnection.FencedProxy.class)
+        ? FencedConnection.of(connection.unwrap(FencedConnection.FencedProxy.class))
         : null;
   }
 
@@ -142,24 +142,24 @@ final class FencedManager implements TransactionExecutionListener {
 
   @Override
   public void beforeBegin(TransactionExecution transaction) {
-    Fence fence = Fence.current();
-    if (fence == null || !transaction.isNewTransaction()) {
+    FencedCall call = FencedCall.current();
+    if (call == null || !transaction.isNewTransaction()) {
       return;
     }
-    OpenTransaction suspended = fence.openTransactions.peek();
+    OpenTransaction suspended = call.openTransactions.peek();
     if (suspended != null) {
       suspended.suspendedWithoutTransaction = false;
     }
-    fence.requireLeases();
+    call.requireLeases();
     if (providerBypassesProxy && routesLazily()) {
-      throw fence.rejectAsUnfenceable(
+      throw call.rejectAsUnfenceable(
           "its JPA provider chooses the database at a statement that Holdfast cannot see. Declare"
               + " the data source or the LocalContainerEntityManagerFactoryBean as a bean",
           null);
     }
-    fence.openTransactions.push(
+    call.openTransactions.push(
         new OpenTransaction(
-            fence, (DefaultTransactionStatus) transaction, BoundConnection.suspend(source)));
+            call, (DefaultTransactionStatus) transaction, BoundConnection.suspend(source)));
   }
 
   @Override
@@ -169,7 +169,7 @@ final class FencedManager implements TransactionExecutionListener {
       return;
     }
     if (failure != null) {
-      openTransaction.fence.openTransactions.remove(openTransaction);
+      openTransaction.call.openTransactions.remove(openTransaction);
       openTransaction.resumeBoundConnection();
     } else if (proxyBypassable) {
       try {
@@ -182,7 +182,7 @@ final class FencedManager implements TransactionExecutionListener {
   }
 
   private void fenceTransaction(OpenTransaction openTransaction) {
-    FencedConnection connection = connection(openTransaction.fence);
+    FencedConnection connection = connection(openTransaction.call);
     if (connection == null) {
       return;
     }
@@ -207,13 +207,13 @@ final class FencedManager implements TransactionExecutionListener {
     }
   }
 
-  private @Nullable FencedConnection connection(Fence fence) {
+  private @Nullable FencedConnection connection(FencedCall call) {
     FencedConnection connection =
         TransactionSynchronizationManager.getResource(source) instanceof ConnectionHolder holder
             ? FencedConnection.of(holder.getConnection())
             : null;
     if (connection == null && providerBypassesProxy) {
-      throw fence.rejectAsUnfenceable("its JpaDialect does not expose the JDBC connection", null);
+      throw call.rejectAsUnfenceable("its JpaDialect does not expose the JDBC connection", null);
     }
     return connection;
   }
@@ -226,7 +226,7 @@ final class FencedManager implements TransactionExecutionListener {
   private void abort(DefaultTransactionStatus status, Throwable failure) {
     untrack(status);
     try {
-      manager.rollback(
+      transactionManager.rollback(
           new DefaultTransactionStatus(
               status.getTransactionName(),
               status.getTransaction(),
@@ -250,22 +250,22 @@ final class FencedManager implements TransactionExecutionListener {
     }
     if (joined != null && !transaction.isRollbackOnly()) {
       // The connection would check too, but JPA wraps what is thrown inside its commit.
-      joined.fence().requireLeases();
+      joined.lastJoinedCall().requireLeases();
       flushAndCheck((DefaultTransactionStatus) transaction, joined::checkTokens);
     }
     OpenTransaction openTransaction = find(transaction);
     if (openTransaction == null || openTransaction.status.isRollbackOnly()) {
       return;
     }
-    openTransaction.fence.requireLeasesAtCommit();
-    FencedConnection connection = providerBypassesProxy ? connection(openTransaction.fence) : null;
+    openTransaction.call.requireLeasesAtCommit();
+    FencedConnection connection = providerBypassesProxy ? connection(openTransaction.call) : null;
     if (connection != null) {
       flushAndCheck(openTransaction.status, () -> connection.resolveFence().beforeCommit());
     }
   }
 
-  private void flushAndCheck(DefaultTransactionStatus status, Fence.SqlAction check) {
-    if (jpa && !status.isReadOnly() && Jpa.flushesAutomatically(manager)) {
+  private void flushAndCheck(DefaultTransactionStatus status, FencedCall.SqlAction check) {
+    if (jpa && !status.isReadOnly() && Jpa.flushesAutomatically(transactionManager)) {
       // JPA would flush inside the commit, after the check, and a flush can block for a long time.
       status.flush();
     }
@@ -281,7 +281,7 @@ final class FencedManager implements TransactionExecutionListener {
     JoinedTransaction joined = startCompleting(transaction);
     if (joined != null) {
       try {
-        joined.fence().requireLeases();
+        joined.lastJoinedCall().requireLeases();
       } catch (RuntimeException ignored) {
         // The call has recorded its rejection, which is thrown only if the rollback fails.
       }
@@ -294,13 +294,13 @@ final class FencedManager implements TransactionExecutionListener {
     if (joined == null || joined.manager.source != source) {
       return null;
     }
-    completing.put(transaction, joined.fence());
+    completingCalls.put(transaction, joined.lastJoinedCall());
     return joined;
   }
 
   /** The database may have ended a paused holder's session. Its caller should learn of the loss. */
   private void finishCompleting(TransactionExecution transaction, @Nullable Throwable failure) {
-    Fence joinedCall = completing.remove(transaction);
+    FencedCall joinedCall = completingCalls.remove(transaction);
     if (joinedCall != null && failure != null) {
       joinedCall.throwIfCallChainRejected();
     }
@@ -312,7 +312,7 @@ final class FencedManager implements TransactionExecutionListener {
     finishCompleting(transaction, failure);
     if (openTransaction != null && failure != null) {
       // JPA has wrapped the rejection. Throw it unwrapped, so that the method can catch it.
-      openTransaction.fence.throwIfCallChainRejected();
+      openTransaction.call.throwIfCallChainRejected();
     }
   }
 
@@ -325,16 +325,16 @@ final class FencedManager implements TransactionExecutionListener {
   private static @Nullable OpenTransaction untrack(TransactionExecution transaction) {
     OpenTransaction openTransaction = find(transaction);
     if (openTransaction != null) {
-      openTransaction.fence.openTransactions.remove(openTransaction);
+      openTransaction.call.openTransactions.remove(openTransaction);
     }
     return openTransaction;
   }
 
   private static @Nullable OpenTransaction find(TransactionExecution transaction) {
-    Fence fence = Fence.current();
-    return fence == null
+    FencedCall call = FencedCall.current();
+    return call == null
         ? null
-        : fence.openTransactions.stream()
+        : call.openTransactions.stream()
             .filter(it -> it.status == transaction)
             .findAny()
             .orElse(null);
@@ -343,7 +343,7 @@ final class FencedManager implements TransactionExecutionListener {
   /** A transaction that a fenced call has begun. Confined to its thread. */
   final class OpenTransaction implements TransactionSynchronization {
 
-    final Fence fence;
+    final FencedCall call;
     private final DefaultTransactionStatus status;
     private final @Nullable BoundConnection boundConnection;
 
@@ -351,8 +351,8 @@ final class FencedManager implements TransactionExecutionListener {
     private boolean suspendedWithoutTransaction;
 
     private OpenTransaction(
-        Fence fence, DefaultTransactionStatus status, @Nullable BoundConnection bound) {
-      this.fence = fence;
+        FencedCall call, DefaultTransactionStatus status, @Nullable BoundConnection bound) {
+      this.call = call;
       this.status = status;
       this.boundConnection = bound;
     }
@@ -363,7 +363,7 @@ final class FencedManager implements TransactionExecutionListener {
 
     void rollback() {
       if (!status.isCompleted()) {
-        manager.rollback(status);
+        transactionManager.rollback(status);
       }
     }
 
@@ -385,9 +385,9 @@ final class FencedManager implements TransactionExecutionListener {
     @Override
     public void resume() {
       if (suspendedWithoutTransaction) {
-        fence.markMayHaveCommitted();
+        call.markMayHaveCommitted();
         RuntimeException unused =
-            fence.rejectAsUnfenceable(
+            call.rejectAsUnfenceable(
                 "it suspended its transaction (NOT_SUPPORTED) on a data source that has no proxy,"
                     + " so what ran meanwhile was not checked. "
                     + Fencing.PROXY_HINT,

@@ -77,7 +77,7 @@ public final class FencedMethod {
    * @param keepsLock whether the lock is held until that transaction ends
    */
   public void checkCallersTransaction(boolean keepsLock) {
-    if (joinsApplicationsTransaction()) {
+    if (joinsNonTestTransaction()) {
       if (JoinedTransaction.isCommitting()) {
         throw unfenceableError(methodName, AFTER_COMMIT_MESSAGE);
       }
@@ -95,12 +95,12 @@ public final class FencedMethod {
         && (propagation == TransactionDefinition.PROPAGATION_REQUIRED
             || propagation == TransactionDefinition.PROPAGATION_MANDATORY)
         && fencing.setup(methodName).managers().stream()
-            .anyMatch(it -> it.jpa && Jpa.isInTransaction(it.manager))) {
+            .anyMatch(it -> it.jpa && Jpa.isInTransaction(it.transactionManager))) {
       throw unfenceableError(methodName, AFTER_COMMIT_MESSAGE);
     }
   }
 
-  private boolean joinsApplicationsTransaction() {
+  private boolean joinsNonTestTransaction() {
     return joinsCallersTransaction() && !fencing.setup(methodName).testTransactions().isActive();
   }
 
@@ -112,7 +112,7 @@ public final class FencedMethod {
 
   /** Whether an enclosing call on this thread already fences that lease. */
   public static boolean isFenced(Lease lease, boolean exclusive) {
-    Fence outer = Fence.current();
+    FencedCall outer = FencedCall.current();
     return outer != null && outer.covers(lease, exclusive);
   }
 
@@ -127,7 +127,7 @@ public final class FencedMethod {
     if (isFenced(lease, exclusive)) {
       return body.run();
     }
-    if (keepsLock && joinsApplicationsTransaction() && !JoinedTransaction.isCommitting()) {
+    if (keepsLock && joinsNonTestTransaction() && !JoinedTransaction.isCommitting()) {
       return runJoined(lease, store, exclusive, waitFor, body);
     }
     checkCallersTransaction(false);
@@ -136,66 +136,66 @@ public final class FencedMethod {
       // there is no commit to check.
       return body.run();
     }
-    return run(newFence(lease, store, exclusive, waitFor, Fence.current()), body);
+    return run(newFence(lease, store, exclusive, waitFor, FencedCall.current()), body);
   }
 
   private @Nullable Object runJoined(
       Lease lease, String store, boolean exclusive, Duration waitFor, Body body) throws Throwable {
     JoinedTransaction joined = JoinedTransaction.current();
-    Fence outer = joined == null ? Fence.current() : joined.fence();
-    Fence earlier = outer == null ? null : outer.callChain.find(lease, exclusive);
+    FencedCall outer = joined == null ? FencedCall.current() : joined.lastJoinedCall();
+    FencedCall earlier = outer == null ? null : outer.callChain.find(lease, exclusive);
     if (outer != null && earlier != null) {
       return run(outer, () -> runWhileHeld(outer, earlier, body));
     }
     JoinedTransaction transaction =
         JoinedTransaction.requireJoinable(fencing.setup(methodName), methodName);
-    Fence fence = newFence(lease, store, exclusive, waitFor, outer);
+    FencedCall call = newFence(lease, store, exclusive, waitFor, outer);
     try {
       return run(
-          fence,
+          call,
           () -> {
-            transaction.join(fence);
-            return runWhileHeld(fence, fence, body);
+            transaction.join(call);
+            return runWhileHeld(call, call, body);
           });
     } finally {
-      fence.returned = true;
+      call.returned = true;
     }
   }
 
   /**
    * Reports a loss as early as possible, because the caller's commit would fail anyway.
    *
-   * @param holder the call in the chain of {@code fence} that has the method's lease
+   * @param leaseOwner the call in the chain of {@code call} that has the method's lease
    */
-  private static @Nullable Object runWhileHeld(Fence fence, Fence holder, Body body)
+  private static @Nullable Object runWhileHeld(FencedCall call, FencedCall leaseOwner, Body body)
       throws Throwable {
-    fence.requireActiveLeases();
-    holder.requireOwnLease();
+    call.requireActiveLeases();
+    leaseOwner.requireOwnLease();
     Object result = body.run();
-    fence.requireActiveLeases();
-    holder.requireOwnLease();
+    call.requireActiveLeases();
+    leaseOwner.requireOwnLease();
     return result;
   }
 
-  private Fence newFence(
-      Lease lease, String store, boolean exclusive, Duration waitFor, @Nullable Fence outer) {
+  private FencedCall newFence(
+      Lease lease, String store, boolean exclusive, Duration waitFor, @Nullable FencedCall outer) {
     Fencing.Setup setup = fencing.setup(methodName);
     // Wait at least briefly for a commit in progress, even if the method does not wait for the
     // lock.
     Duration wait =
         Collections.min(
             List.of(setup.timeouts().maxWait(), Collections.max(List.of(waitFor, MIN_WAIT))));
-    return new Fence(methodName, lease, store, exclusive, wait, setup, outer);
+    return new FencedCall(methodName, lease, store, exclusive, wait, setup, outer);
   }
 
-  private @Nullable Object run(Fence fence, Body body) throws Throwable {
-    try (CallScope scope = new CallScope(fence)) {
+  private @Nullable Object run(FencedCall call, Body body) throws Throwable {
+    try (CallScope scope = new CallScope(call)) {
       scope.open(propagation);
       Object result = body.run();
       scope.onNormalReturn();
       return result;
     } catch (Throwable failure) {
-      throw fence.translateFailure(failure);
+      throw call.translateFailure(failure);
     }
   }
 }

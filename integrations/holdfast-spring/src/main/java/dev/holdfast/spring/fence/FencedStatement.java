@@ -124,7 +124,7 @@ final class FencedStatement implements InvocationHandler {
   }
 
   private @Nullable Object execute(SqlKind kind, Execution execution) throws SQLException {
-    Fence call = Fence.current();
+    FencedCall call = FencedCall.current();
     if (call != null && connection.getAutoCommit()) {
       return executeInOwnTransaction(call, kind, execution);
     }
@@ -134,7 +134,7 @@ final class FencedStatement implements InvocationHandler {
   private @Nullable Object executeInTransaction(SqlKind kind, Execution execution)
       throws SQLException {
     fence.registerStatement(kind);
-    if (fence.call() == null || !mayCommit(kind)) {
+    if (fence.currentCall() == null || !mayCommit(kind)) {
       return execution.run();
     }
     fence.beforeCommitInSql();
@@ -157,8 +157,8 @@ final class FencedStatement implements InvocationHandler {
    * Runs an auto-commit statement. If it may write, it is wrapped in a transaction, so that it
    * commits only after the check.
    */
-  private @Nullable Object executeInOwnTransaction(Fence call, SqlKind kind, Execution execution)
-      throws SQLException {
+  private @Nullable Object executeInOwnTransaction(
+      FencedCall call, SqlKind kind, Execution execution) throws SQLException {
     if (kind == SqlKind.BEGIN) {
       throw call.rejectAsUnfenceable(
           "it begins a transaction in SQL. Use @Transactional, a TransactionTemplate or"

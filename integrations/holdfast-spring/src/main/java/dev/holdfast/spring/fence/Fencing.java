@@ -64,7 +64,7 @@ public final class Fencing {
       List<FencedManager> managers,
       @Nullable FencedManager primary,
       List<DataSource> bypassableSources,
-      CommitCheck check,
+      CommitCheck commitCheck,
       FencingTimeouts timeouts,
       TestTransactions testTransactions) {
 
@@ -186,11 +186,11 @@ public final class Fencing {
       throw FencedMethod.unfenceableError(
           methodName, "the application has no JDBC or JPA transaction manager with a data source");
     }
-    managers.sort(Comparator.comparing(it -> it.manager == primary));
+    managers.sort(Comparator.comparing(it -> it.transactionManager == primary));
     Setup created =
         new Setup(
             managers,
-            managers.stream().filter(it -> it.manager == primary).findAny().orElse(null),
+            managers.stream().filter(it -> it.transactionManager == primary).findAny().orElse(null),
             bypassableSources(managers),
             new LockRowCheck(guardTable(), declaresGuard()),
             beans.getBeanProvider(FencingTimeouts.class).getIfAvailable(FencingTimeouts::defaults),
@@ -277,9 +277,9 @@ public final class Fencing {
   private record UnsupportedManager(String type) implements TransactionExecutionListener {
     @Override
     public void beforeBegin(TransactionExecution transaction) {
-      Fence fence = Fence.current();
-      if (fence != null) {
-        throw fence.rejectAsUnfenceable(
+      FencedCall call = FencedCall.current();
+      if (call != null) {
+        throw call.rejectAsUnfenceable(
             type
                 + " is not a JDBC or JPA transaction manager with a data source and transaction synchronization",
             null);

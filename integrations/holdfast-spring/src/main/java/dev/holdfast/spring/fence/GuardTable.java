@@ -14,8 +14,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Verifies fencing tokens against the table of a {@link JdbcGuard}, which has one row per lock with
- * the highest accepted token. Each {@link Fence} is one call of a {@code @Locked(fenced = true)}
- * method. Nothing about a database is cached, because one data source may lead to several.
+ * the highest accepted token. Each {@link FencedCall} is one call of a {@code @Locked(fenced =
+ * true)} method. Nothing about a database is cached, because one data source may lead to several.
  * Immutable.
  */
 final class GuardTable implements CommitCheck {
@@ -53,21 +53,23 @@ final class GuardTable implements CommitCheck {
   }
 
   @Override
-  public void beforeRouting(Fence fence, DataSource source) throws SQLException {
-    Replicas.recordIfNeeded(this, fence, source);
+  public void beforeRouting(FencedCall call, DataSource source) throws SQLException {
+    Replicas.recordIfNeeded(this, call, source);
   }
 
   @Override
-  public Plan recordTokens(Fence fence, FirstUse use) throws SQLException {
-    return Plan.guardTableOnly(recordTokens(fence, use, true));
+  public Plan recordTokens(FencedCall call, FirstUse use) throws SQLException {
+    return Plan.guardTableOnly(recordTokens(call, use, true));
   }
 
   /** Records the tokens if the connection leads to a writable database with the table. */
-  void recordIfWritable(Fence fence, Connection connection, DataSource source) throws SQLException {
-    recordTokens(fence, new FirstUse(connection, source, false, null, false), false);
+  void recordIfWritable(FencedCall call, Connection connection, DataSource source)
+      throws SQLException {
+    recordTokens(call, new FirstUse(connection, source, false, null, false), false);
   }
 
-  private Access recordTokens(Fence innermost, FirstUse use, boolean willRead) throws SQLException {
+  private Access recordTokens(FencedCall innermost, FirstUse use, boolean willRead)
+      throws SQLException {
     Connection connection = use.connection();
     SqlDialect dialect = SqlDialect.of(connection);
     if (dialect == null) {
@@ -79,18 +81,18 @@ final class GuardTable implements CommitCheck {
     // With auto-commit, reading the row takes no lock and leaves no snapshot, at any isolation.
     try (var unused = withAutoCommit(connection, true)) {
       Access access = Access.WRITABLE;
-      for (Fence fence : innermost.callChain) {
-        Row row = readOrCreate(fence, dialect, use);
+      for (FencedCall call : innermost.callChain) {
+        Row row = readOrCreate(call, dialect, use);
         if (row == null) {
           return Access.UNGUARDED;
         }
         boolean readOnly = use.isRouted() || row.serverIsReadOnly();
-        if (!readOnly && fence.exclusive && row.token() == fence.lease.fencingToken()) {
-          fence.recordedRow = row;
-        } else if (readOnly || !tryRecordToken(fence, dialect, use, row)) {
+        if (!readOnly && call.exclusive && row.token() == call.lease.fencingToken()) {
+          call.recordedRow = row;
+        } else if (readOnly || !tryRecordToken(call, dialect, use, row)) {
           access = row.serverIsReadOnly() ? Access.REPLICA : Access.READ_ONLY;
           if (willRead) {
-            Replicas.awaitCatchUp(this, fence, use, row, () -> read(fence, dialect, connection));
+            Replicas.awaitCatchUp(this, call, use, row, () -> read(call, dialect, connection));
           }
         }
       }
@@ -104,21 +106,21 @@ final class GuardTable implements CommitCheck {
    * Reads the lock's row, first creating the table if necessary and allowed. Returns null if the
    * table is missing and the pending statement only reads.
    */
-  private @Nullable Row readOrCreate(Fence fence, SqlDialect dialect, FirstUse use)
+  private @Nullable Row readOrCreate(FencedCall call, SqlDialect dialect, FirstUse use)
       throws SQLException {
     Connection connection = use.connection();
     try {
-      return read(fence, dialect, connection);
+      return read(call, dialect, connection);
     } catch (SQLException error) {
       if (!dialect.isMissingTable(error)) {
         throw error;
       }
-      if (use.isRouted() && fence.recordedRow != null) {
+      if (use.isRouted() && call.recordedRow != null) {
         // The primary has the table, so this replica lags.
         return new Row(0, 0, false);
       }
       if (tryToCreate(dialect, use, error)) {
-        return read(fence, dialect, connection);
+        return read(call, dialect, connection);
       }
       if (use.isWrite()) {
         throw error;
@@ -149,33 +151,34 @@ final class GuardTable implements CommitCheck {
     return !use.readOnly() && use.connection().isReadOnly();
   }
 
-  private Row read(Fence fence, SqlDialect dialect, Connection connection) throws SQLException {
+  private Row read(FencedCall call, SqlDialect dialect, Connection connection) throws SQLException {
     String sql =
         "SELECT g.token, g.checks, %s FROM (SELECT 1 AS one) d LEFT JOIN %s g ON g.resource = ?";
     return query(
-        fence, dialect, connection, sql.formatted(dialect.readOnlyExpression, guard.table()));
+        call, dialect, connection, sql.formatted(dialect.readOnlyExpression, guard.table()));
   }
 
   /** Waits for a commit in progress, and locks the row without changing it. */
-  private Row lockRow(Fence fence, SqlDialect dialect, Connection connection) throws SQLException {
+  private Row lockRow(FencedCall call, SqlDialect dialect, Connection connection)
+      throws SQLException {
     String sql = "SELECT token, checks, 0 FROM " + guard.table() + " WHERE resource = ?";
-    return query(fence, dialect, connection, sql + dialect.forUpdate());
+    return query(call, dialect, connection, sql + dialect.forUpdate());
   }
 
-  private Row query(Fence fence, SqlDialect dialect, Connection connection, String sql)
+  private Row query(FencedCall call, SqlDialect dialect, Connection connection, String sql)
       throws SQLException {
     try (PreparedStatement statement = connection.prepareStatement(sql)) {
-      dialect.bindName(statement, fence.lease.name());
+      dialect.bindName(statement, call.lease.name());
       try (ResultSet rows = statement.executeQuery()) {
         Row row =
             rows.next()
                 ? new Row(rows.getLong(1), rows.getLong(2), rows.getBoolean(3))
                 : new Row(0, 0, false);
-        long token = fence.lease.fencingToken();
+        long token = call.lease.fencingToken();
         if (row.token() > token) {
-          throw fence.reject(
+          throw call.reject(
               new StaleTokenException(
-                  fence.lease.name(), "table " + guard.table(), token, row.token()));
+                  call.lease.name(), "table " + guard.table(), token, row.token()));
         }
         return row;
       }
@@ -186,7 +189,7 @@ final class GuardTable implements CommitCheck {
    * Commits the token in a transaction of its own. Returns false if this connection is not allowed
    * to write.
    */
-  private boolean tryRecordToken(Fence fence, SqlDialect dialect, FirstUse use, Row currentRow)
+  private boolean tryRecordToken(FencedCall call, SqlDialect dialect, FirstUse use, Row currentRow)
       throws SQLException {
     Connection connection = use.connection();
     if (isReadOnlyPool(use)) {
@@ -195,13 +198,13 @@ final class GuardTable implements CommitCheck {
     try (var unusedReadOnlyReset = makeWritable(use);
         var unusedAutoCommitReset = withAutoCommit(connection, false)) {
       for (int attempt = 1; ; attempt++) {
-        try (var unusedIdleTimeoutReset = fence.setup.limitIdleTime(connection, fence.lockRows());
+        try (var unusedIdleTimeoutReset = call.setup.limitIdleTime(connection, call.lockRows());
             SqlDialect.Reset unusedRollback = connection::rollback) {
           Row row =
               checkAndLockRow(
-                  fence, dialect, connection, fence.exclusive || currentRow.checks() == 0, true);
+                  call, dialect, connection, call.exclusive || currentRow.checks() == 0, true);
           connection.commit();
-          fence.recordedRow = row;
+          call.recordedRow = row;
           return true;
         } catch (SQLException error) {
           if (SqlDialect.isAccessError(error) && !use.isWrite()) {
@@ -221,32 +224,32 @@ final class GuardTable implements CommitCheck {
    * @param update whether to write the row, as {@link JdbcGuard} does
    */
   private Row checkAndLockRow(
-      Fence fence,
+      FencedCall call,
       SqlDialect dialect,
       Connection connection,
       boolean update,
       boolean ownTransaction)
       throws SQLException {
-    String name = fence.lease.name();
-    long token = fence.lease.fencingToken();
-    try (var unused = dialect.limitLockWait(connection, fence.maxWait, ownTransaction)) {
+    String name = call.lease.name();
+    long token = call.lease.fencingToken();
+    try (var unused = dialect.limitLockWait(connection, call.maxWait, ownTransaction)) {
       if (!update) {
-        Row row = lockRow(fence, dialect, connection);
-        if (row.checks() > 0 && (!fence.exclusive || row.token() == token)) {
+        Row row = lockRow(call, dialect, connection);
+        if (row.checks() > 0 && (!call.exclusive || row.token() == token)) {
           return row;
         }
       }
-      if (fence.exclusive) {
+      if (call.exclusive) {
         guard.check(connection, name, token);
         return new Row(token, 0, false);
       }
       guard.checkReader(connection, name, token);
-      return lockRow(fence, dialect, connection);
+      return lockRow(call, dialect, connection);
     } catch (StaleTokenException stale) {
-      throw fence.reject(stale);
+      throw call.reject(stale);
     } catch (SQLException error) {
       if (dialect.isLockTimeout(error)) {
-        throw fence.rejectAsTimedOut(
+        throw call.rejectAsTimedOut(
             "another transaction has locked its row in "
                 + guard.table()
                 + ". If that is a paused holder's, holdfast.fencing.idle-timeout ends it");
@@ -256,10 +259,10 @@ final class GuardTable implements CommitCheck {
   }
 
   @Override
-  public Plan recordTokensInTransaction(Fence innermost, Connection connection, Recorded earlier)
-      throws SQLException {
-    List<Fence> calls = innermost.callChain.skip(earlier.callsInGuardTable());
-    checkAll(innermost, calls, connection, fence -> true);
+  public Plan recordTokensInTransaction(
+      FencedCall innermost, Connection connection, Recorded earlier) throws SQLException {
+    List<FencedCall> calls = innermost.callChain.skip(earlier.callsInGuardTable());
+    checkAll(innermost, calls, connection, call -> true);
     return Plan.guardTableOnly(Access.WRITABLE);
   }
 
@@ -270,25 +273,28 @@ final class GuardTable implements CommitCheck {
    */
   @Override
   public void beforeCommit(
-      Fence innermost, Connection connection, Plan plan, Predicate<Fence> skipRowUpdate)
+      FencedCall innermost, Connection connection, Plan plan, Predicate<FencedCall> skipRowUpdate)
       throws SQLException {
     checkAll(
         innermost,
         innermost.callChain,
         connection,
-        fence -> fence.exclusive && !skipRowUpdate.test(fence));
+        call -> call.exclusive && !skipRowUpdate.test(call));
   }
 
   private void checkAll(
-      Fence innermost, List<Fence> calls, Connection connection, Predicate<Fence> update)
+      FencedCall innermost,
+      List<FencedCall> calls,
+      Connection connection,
+      Predicate<FencedCall> update)
       throws SQLException {
     SqlDialect dialect = SqlDialect.of(connection);
     if (dialect == null) {
       throw unsupported(innermost, connection);
     }
-    for (Fence fence : calls) {
+    for (FencedCall call : calls) {
       try {
-        checkAndLockRow(fence, dialect, connection, update.test(fence), false);
+        checkAndLockRow(call, dialect, connection, update.test(call), false);
       } catch (SQLException error) {
         if (SqlDialect.isConflict(error) || SqlDialect.isAccessError(error)) {
           connection.rollback();
@@ -296,26 +302,26 @@ final class GuardTable implements CommitCheck {
         if (SqlDialect.isConflict(error)) {
           // Above READ COMMITTED, a successor's token surfaces as a serialization failure.
           try (SqlDialect.Reset unused = connection::rollback) {
-            read(fence, dialect, connection);
+            read(call, dialect, connection);
           }
         }
-        throw translateSetupError(fence, dialect, connection, error);
+        throw translateSetupError(call, dialect, connection, error);
       }
     }
   }
 
-  private static RuntimeException unsupported(Fence fence, Connection connection)
+  private static RuntimeException unsupported(FencedCall call, Connection connection)
       throws SQLException {
     String product = connection.getMetaData().getDatabaseProductName();
-    return fence.rejectAsUnfenceable(
+    return call.rejectAsUnfenceable(
         "it writes to " + product + ", not to PostgreSQL, MariaDB, MySQL, H2 or SQLite", null);
   }
 
   private SQLException translateSetupError(
-      Fence fence, SqlDialect dialect, Connection connection, SQLException error)
+      FencedCall call, SqlDialect dialect, Connection connection, SQLException error)
       throws SQLException {
     if (dialect.isHiddenByTableLocks(error)) {
-      throw fence.rejectAsUnfenceable(
+      throw call.rejectAsUnfenceable(
           "LOCK TABLES hides the guard table. Lock rows with FOR UPDATE", error);
     }
     boolean missing = dialect.isMissingTable(error);
@@ -332,7 +338,7 @@ final class GuardTable implements CommitCheck {
                     + " holdfast.jdbc.initialize-schema=always";
     // Not the URL, which may contain a password.
     String database = "database '" + connection.getCatalog() + "'";
-    throw fence.rejectAsUnfenceable(
+    throw call.rejectAsUnfenceable(
         "the guard table " + guard.table() + " " + advice.formatted(database), error);
   }
 

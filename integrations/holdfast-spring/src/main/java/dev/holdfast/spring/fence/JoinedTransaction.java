@@ -28,7 +28,7 @@ final class JoinedTransaction implements TransactionSynchronization {
   private final @Nullable JoinedTransaction enclosing = INNERMOST.get();
 
   /** The last call that has joined. Its call chain includes the earlier ones. */
-  private @Nullable Fence fence;
+  private @Nullable FencedCall lastJoinedCall;
 
   private JoinedTransaction(FencedManager manager, FencedConnection connection) {
     this.manager = manager;
@@ -57,9 +57,9 @@ final class JoinedTransaction implements TransactionSynchronization {
   }
 
   /** The last call that has joined a transaction which is still open, though perhaps suspended. */
-  static @Nullable Fence lastCall() {
+  static @Nullable FencedCall lastCallOnThread() {
     JoinedTransaction joined = INNERMOST.get();
-    return joined == null ? null : joined.fence;
+    return joined == null ? null : joined.lastJoinedCall;
   }
 
   /**
@@ -119,22 +119,22 @@ final class JoinedTransaction implements TransactionSynchronization {
   }
 
   /** Adds the thread's current call to those that the transaction's commit is checked against. */
-  void join(Fence call) {
+  void join(FencedCall call) {
     try {
       connection.resolveFence().join(call);
     } catch (SQLException error) {
       throw Fencing.translate("Join the caller's transaction", error);
     }
-    if (fence == null) {
+    if (lastJoinedCall == null) {
       TransactionSynchronizationManager.registerSynchronization(this);
       INNERMOST.set(this);
     }
-    fence = call;
+    lastJoinedCall = call;
   }
 
   /** The last call that has joined; there must be one. */
-  Fence fence() {
-    return Objects.requireNonNull(fence);
+  FencedCall lastJoinedCall() {
+    return Objects.requireNonNull(lastJoinedCall);
   }
 
   void checkTokens() throws SQLException {

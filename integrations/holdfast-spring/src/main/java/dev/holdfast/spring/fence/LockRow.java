@@ -15,16 +15,16 @@ import org.jspecify.annotations.Nullable;
  */
 final class LockRow implements Comparable<LockRow> {
 
-  final Fence call;
+  final FencedCall call;
   private final LeaseFence row;
 
-  private LockRow(Fence call, LeaseFence row) {
+  private LockRow(FencedCall call, LeaseFence row) {
     this.call = call;
     this.row = row;
   }
 
   /** Disables the lease's local handoff. Returns null if the lock is in another store. */
-  static @Nullable LockRow of(Fence call) {
+  static @Nullable LockRow of(FencedCall call) {
     try {
       return LeaseFence.of(call.lease, call.exclusive)
           .map(row -> new LockRow(call, row))

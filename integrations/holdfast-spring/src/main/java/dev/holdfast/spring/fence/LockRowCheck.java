@@ -57,64 +57,65 @@ final class LockRowCheck implements CommitCheck {
   }
 
   @Override
-  public void beforeRouting(Fence fence, DataSource source) throws SQLException {
-    if (fence.lockRows().isEmpty()) {
-      guardTable.beforeRouting(fence, source);
-    } else if (Replicas.needsPrimary(fence, fence.recordedRow != null || fence.lockRowsSuffice)) {
-      Replicas.onPrimary(source, connection -> recordOnPrimary(fence, connection, source));
+  public void beforeRouting(FencedCall call, DataSource source) throws SQLException {
+    if (call.lockRows().isEmpty()) {
+      guardTable.beforeRouting(call, source);
+    } else if (Replicas.needsPrimary(call, call.recordedRow != null || call.lockRowsSuffice)) {
+      Replicas.onPrimary(source, connection -> recordOnPrimary(call, connection, source));
     }
   }
 
-  private void recordOnPrimary(Fence fence, Connection connection, DataSource source)
+  private void recordOnPrimary(FencedCall call, Connection connection, DataSource source)
       throws SQLException {
     SqlDialect dialect = SqlDialect.of(connection);
     if (dialect != null && dialect.supportsSqlStore()) {
       try (var unused = GuardTable.withAutoCommit(connection, true)) {
-        if (lockRowsSuffice(fence, inspect(fence, dialect, connection))) {
-          fence.lockRowsSuffice = true;
+        if (lockRowsSuffice(call, inspect(call, dialect, connection))) {
+          call.lockRowsSuffice = true;
           return;
         }
       }
     }
-    guardTable.recordIfWritable(fence, connection, source);
+    guardTable.recordIfWritable(call, connection, source);
   }
 
   @Override
-  public Plan recordTokens(Fence fence, FirstUse use) throws SQLException {
+  public Plan recordTokens(FencedCall call, FirstUse use) throws SQLException {
     Connection connection = use.connection();
     SqlDialect dialect = SqlDialect.of(connection);
-    if (dialect == null || !dialect.supportsSqlStore() || fence.lockRows().isEmpty()) {
-      return guardTable.recordTokens(fence, use);
+    if (dialect == null || !dialect.supportsSqlStore() || call.lockRows().isEmpty()) {
+      return guardTable.recordTokens(call, use);
     }
     // With auto-commit, no query takes a lock or reads a snapshot that is older than the grant.
     try (var unused = GuardTable.withAutoCommit(connection, true)) {
-      Findings found = inspect(fence, dialect, connection);
+      Findings found = inspect(call, dialect, connection);
       boolean mayBeReplica =
           found.readOnlyServer() || use.isRouted() || GuardTable.isReadOnlyPool(use);
-      boolean mayLag = !found.notVisible().isEmpty() || (use.isRouted() && fence.lockRowsSuffice);
-      if (mayBeReplica && mayLag && !found.hasGuardTable() && fence.recordedRow == null) {
-        found = awaitGrants(fence, dialect, connection);
+      boolean mayLag = !found.notVisible().isEmpty() || (use.isRouted() && call.lockRowsSuffice);
+      if (mayBeReplica && mayLag && !found.hasGuardTable() && call.recordedRow == null) {
+        found = awaitGrants(call, dialect, connection);
       }
-      if (lockRowsSuffice(fence, found)) {
-        fence.lockRowsSuffice |= !mayBeReplica;
+      if (lockRowsSuffice(call, found)) {
+        call.lockRowsSuffice |= !mayBeReplica;
         Access access =
             found.readOnlyServer()
                 ? Access.REPLICA
                 : mayBeReplica ? Access.READ_ONLY : Access.WRITABLE;
         return new Plan(access, found.visible(), false);
       }
-      Access access = recordInGuardTable(fence, use, found);
+      Access access = recordInGuardTable(call, use, found);
       if (access == Access.UNGUARDED && !found.notVisible().isEmpty()) {
         // This may be a replica that accepts writes, as those of MariaDB and MySQL do by default.
-        awaitGrants(fence, dialect, connection);
+        awaitGrants(call, dialect, connection);
       }
       return new Plan(access, found.visible(), true);
     }
   }
 
-  private Access recordInGuardTable(Fence fence, FirstUse use, Findings found) throws SQLException {
+  private Access recordInGuardTable(FencedCall call, FirstUse use, Findings found)
+      throws SQLException {
     try {
-      return guardTable.recordTokens(fence, use).access();
+      return guardTable.recordTokens(call, use).access();
     } catch (FencedRollbackException rejected) {
       if (rejected.getCause() instanceof StaleTokenException stale) {
         for (LockRow row : found.visible()) {
@@ -142,21 +143,21 @@ final class LockRowCheck implements CommitCheck {
   }
 
   /** A replica that shows a grant has the commits of all earlier holders. */
-  private Findings awaitGrants(Fence fence, SqlDialect dialect, Connection connection)
+  private Findings awaitGrants(FencedCall call, SqlDialect dialect, Connection connection)
       throws SQLException {
     Replicas.await(
-        fence,
-        () -> showsEveryKnownGrant(fence, dialect, connection),
+        call,
+        () -> showsEveryKnownGrant(call, dialect, connection),
         pauseMillis -> {},
         "the read replica has not caught up with the primary, so it could return data that is older"
             + " than the lock. If this is not a replica of the lock's database, create the guard"
             + " table there, for example with holdfast.jdbc.initialize-schema=always");
-    return inspect(fence, dialect, connection);
+    return inspect(call, dialect, connection);
   }
 
   private static boolean showsEveryKnownGrant(
-      Fence fence, SqlDialect dialect, Connection connection) throws SQLException {
-    for (LockRow row : fence.lockRows()) {
+      FencedCall call, SqlDialect dialect, Connection connection) throws SQLException {
+    for (LockRow row : call.lockRows()) {
       if (!dialect.findTables(connection, List.of(row.table())).exists(row.table())
           || !row.isVisible(connection)) {
         return false;
@@ -166,23 +167,23 @@ final class LockRowCheck implements CommitCheck {
   }
 
   @Override
-  public Plan recordTokensInTransaction(Fence fence, Connection connection, Recorded earlier)
+  public Plan recordTokensInTransaction(FencedCall call, Connection connection, Recorded earlier)
       throws SQLException {
     SqlDialect dialect = SqlDialect.of(connection);
     if (dialect == null || !dialect.supportsSqlStore()) {
-      return guardTable.recordTokensInTransaction(fence, connection, earlier);
+      return guardTable.recordTokensInTransaction(call, connection, earlier);
     }
-    List<LockRow> newRows = Fence.lockRowsOf(fence.callChain.skip(earlier.calls()));
+    List<LockRow> newRows = FencedCall.lockRowsOf(call.callChain.skip(earlier.callCount()));
     List<LockRow> earlierRows = earlier.plan().lockRows();
     if (newRows.isEmpty() && earlierRows.isEmpty()) {
-      return guardTable.recordTokensInTransaction(fence, connection, earlier);
+      return guardTable.recordTokensInTransaction(call, connection, earlier);
     }
     // The transaction has no snapshot that is older than the grants.
     Findings found = inspect(newRows, dialect, connection);
     boolean usesGuardTable =
-        !lockRowsSuffice(fence, found.hasGuardTable(), earlierRows.size() + found.visible().size());
+        !lockRowsSuffice(call, found.hasGuardTable(), earlierRows.size() + found.visible().size());
     if (usesGuardTable) {
-      guardTable.recordTokensInTransaction(fence, connection, earlier);
+      guardTable.recordTokensInTransaction(call, connection, earlier);
     }
     if (earlierRows.isEmpty()) {
       return new Plan(Access.WRITABLE, found.visible(), usesGuardTable);
@@ -194,11 +195,11 @@ final class LockRowCheck implements CommitCheck {
 
   @Override
   public void beforeCommit(
-      Fence fence, Connection connection, Plan plan, Predicate<Fence> skipRowUpdate)
+      FencedCall call, Connection connection, Plan plan, Predicate<FencedCall> skipRowUpdate)
       throws SQLException {
     // The guard rows come first: waiting for them with a lock's row locked would delay the store.
     if (plan.usesGuardTable()) {
-      guardTable.beforeCommit(fence, connection, plan, skipRowUpdate);
+      guardTable.beforeCommit(call, connection, plan, skipRowUpdate);
     }
     if (plan.lockRows().isEmpty()) {
       return;
@@ -208,7 +209,7 @@ final class LockRowCheck implements CommitCheck {
       row.lock(connection, dialect);
     }
     if (!plan.usesGuardTable()) {
-      requireNoGuardTable(fence, dialect, connection);
+      requireNoGuardTable(call, dialect, connection);
     }
   }
 
@@ -216,19 +217,19 @@ final class LockRowCheck implements CommitCheck {
    * Rejects the call if a guard table has been created meanwhile. Writers that check only that
    * table could commit during this transaction, because it lacks this call's token.
    */
-  private void requireNoGuardTable(Fence fence, SqlDialect dialect, Connection connection)
+  private void requireNoGuardTable(FencedCall call, SqlDialect dialect, Connection connection)
       throws SQLException {
     String guard = guardTable.name();
     try {
       if (dialect.existsNow(connection, guard)) {
-        throw fence.rejectAsRetryable(
+        throw call.rejectAsRetryable(
             "the guard table " + guard + " was created during its transaction");
       }
     } catch (SQLException error) {
       if (!SqlDialect.isAccessError(error)) {
         throw error;
       }
-      throw fence.rejectAsUnfenceable(
+      throw call.rejectAsUnfenceable(
           ("the database does not show this user whether the guard table %s exists, so its writers"
                   + " could be bypassed. Grant SELECT on the whole database, or create the table and"
                   + " grant SELECT, INSERT and UPDATE on it")
@@ -238,17 +239,17 @@ final class LockRowCheck implements CommitCheck {
   }
 
   /** Whether the locks' own rows are all that has to be checked. */
-  private boolean lockRowsSuffice(Fence fence, Findings found) {
-    return lockRowsSuffice(fence, found.hasGuardTable(), found.visible().size());
+  private boolean lockRowsSuffice(FencedCall call, Findings found) {
+    return lockRowsSuffice(call, found.hasGuardTable(), found.visible().size());
   }
 
-  private boolean lockRowsSuffice(Fence fence, boolean hasGuardTable, int visibleRows) {
-    return !guardTableRequired && !hasGuardTable && visibleRows == fence.callChain.size();
+  private boolean lockRowsSuffice(FencedCall call, boolean hasGuardTable, int visibleRows) {
+    return !guardTableRequired && !hasGuardTable && visibleRows == call.callChain.size();
   }
 
-  private Findings inspect(Fence fence, SqlDialect dialect, Connection connection)
+  private Findings inspect(FencedCall call, SqlDialect dialect, Connection connection)
       throws SQLException {
-    return inspect(fence.lockRows(), dialect, connection);
+    return inspect(call.lockRows(), dialect, connection);
   }
 
   private Findings inspect(List<LockRow> rows, SqlDialect dialect, Connection connection)

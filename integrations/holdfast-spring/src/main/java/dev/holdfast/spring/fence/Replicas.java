@@ -37,30 +37,31 @@ final class Replicas {
    * Records the tokens through a writable connection, unless the call appears to have recorded them
    * already.
    */
-  static void recordIfNeeded(GuardTable table, Fence fence, DataSource source) throws SQLException {
-    if (needsPrimary(fence, fence.recordedRow != null)) {
-      recordTokensOnPrimary(table, fence, source);
+  static void recordIfNeeded(GuardTable table, FencedCall call, DataSource source)
+      throws SQLException {
+    if (needsPrimary(call, call.recordedRow != null)) {
+      recordTokensOnPrimary(table, call, source);
     }
   }
 
   /** {@code fencedOnPrimary} says whether the call has already done its work on some primary. */
-  static boolean needsPrimary(Fence fence, boolean fencedOnPrimary) {
+  static boolean needsPrimary(FencedCall call, boolean fencedOnPrimary) {
     // Avoid a second connection to the primary, which could deadlock the pool. With several
     // primaries, the token may have gone to the wrong one. An exclusive holder notices that when
     // its token does not reach the replica; a read-lock holder cannot, so it always records again.
     boolean connectedToPrimary =
-        fencedOnPrimary && fence.connections.stream().anyMatch(it -> it.checks.isWritable());
-    return !connectedToPrimary || (!fence.exclusive && hasSeveralPrimaries(fence));
+        fencedOnPrimary && call.connections.stream().anyMatch(it -> it.checks.isWritable());
+    return !connectedToPrimary || (!call.exclusive && hasSeveralPrimaries(call));
   }
 
-  private static boolean hasSeveralPrimaries(Fence fence) {
-    List<DataSource> sources = fence.setup.sources();
+  private static boolean hasSeveralPrimaries(FencedCall call) {
+    List<DataSource> sources = call.setup.sources();
     return sources.size() > 1 || sources.stream().anyMatch(DataSourceProxy::isRoutingDataSource);
   }
 
-  private static List<DataSource> primariesOfManagers(Fence fence, FirstUse use) {
+  private static List<DataSource> primariesOfManagers(FencedCall call, FirstUse use) {
     List<DataSource> primaries = new ArrayList<>();
-    for (DataSource source : fence.setup.sources()) {
+    for (DataSource source : call.setup.sources()) {
       DataSource primary = defaultTarget(source);
       if (primary != null && primary != use.source()) {
         primaries.add(primary);
@@ -69,9 +70,9 @@ final class Replicas {
     return primaries;
   }
 
-  private static void recordTokensOnPrimary(GuardTable table, Fence fence, DataSource source)
+  private static void recordTokensOnPrimary(GuardTable table, FencedCall call, DataSource source)
       throws SQLException {
-    onPrimary(source, connection -> table.recordIfWritable(fence, connection, source));
+    onPrimary(source, connection -> table.recordIfWritable(call, connection, source));
   }
 
   /** Runs work on a new connection to the writable side of a data source. */
@@ -88,39 +89,43 @@ final class Replicas {
 
   /** Returns once the replica shows what the call has recorded on the primary. */
   static void awaitCatchUp(
-      GuardTable table, Fence fence, FirstUse use, Row initialRow, Fence.SqlCallable<Row> readRow)
+      GuardTable table,
+      FencedCall call,
+      FirstUse use,
+      Row initialRow,
+      FencedCall.SqlCallable<Row> readRow)
       throws SQLException {
-    if (hasCaughtUp(fence, initialRow)) {
+    if (hasCaughtUp(call, initialRow)) {
       return;
     }
-    if (!use.isRouted() || fence.recordedRow == null) {
-      for (DataSource primary : primariesOfManagers(fence, use)) {
-        recordIfNeeded(table, fence, primary);
+    if (!use.isRouted() || call.recordedRow == null) {
+      for (DataSource primary : primariesOfManagers(call, use)) {
+        recordIfNeeded(table, call, primary);
       }
     }
-    if (fence.recordedRow == null && fence.lockRowsSuffice && use.routedBy() != null) {
+    if (call.recordedRow == null && call.lockRowsSuffice && use.routedBy() != null) {
       // The call has only seen a primary without a guard table, which is not this replica's.
-      recordTokensOnPrimary(table, fence, use.routedBy());
+      recordTokensOnPrimary(table, call, use.routedBy());
     }
-    if (fence.recordedRow == null) {
-      throw fence.rejectAsUnfenceable(
+    if (call.recordedRow == null) {
+      throw call.rejectAsUnfenceable(
           "it reads from a database where it cannot write the guard table, and no transaction"
               + " manager leads to one where it can. Grant INSERT and UPDATE on the table, or make"
               + " the primary the default target of the router",
           null);
     }
     await(
-        fence,
-        () -> hasCaughtUp(fence, poll(use, readRow)),
+        call,
+        () -> hasCaughtUp(call, poll(use, readRow)),
         pause -> {
           if (pause == RECORD_AGAIN_AT_PAUSE_MILLIS
-              && fence.exclusive
-              && hasSeveralPrimaries(fence)) {
+              && call.exclusive
+              && hasSeveralPrimaries(call)) {
             // The call may have recorded its token on a primary that does not feed this replica.
             DataSource lazy = use.routedBy();
             for (DataSource primary :
-                lazy == null ? primariesOfManagers(fence, use) : List.of(lazy)) {
-              recordTokensOnPrimary(table, fence, primary);
+                lazy == null ? primariesOfManagers(call, use) : List.of(lazy)) {
+              recordTokensOnPrimary(table, call, primary);
             }
           }
         },
@@ -134,29 +139,29 @@ final class Replicas {
    * @param afterPause receives the length of each pause in milliseconds
    */
   static void await(
-      Fence fence,
-      Fence.SqlCallable<Boolean> hasCaughtUp,
+      FencedCall call,
+      FencedCall.SqlCallable<Boolean> hasCaughtUp,
       SqlConsumer<Long> afterPause,
       String timeoutReason)
       throws SQLException {
     long start = System.nanoTime();
     for (long pause = 1; !hasCaughtUp.run(); ) {
-      if (System.nanoTime() - start >= fence.maxWait.toNanos()) {
-        throw fence.rejectAsTimedOut(timeoutReason);
+      if (System.nanoTime() - start >= call.maxWait.toNanos()) {
+        throw call.rejectAsTimedOut(timeoutReason);
       }
       try {
         Thread.sleep(pause);
       } catch (InterruptedException interrupted) {
         Thread.currentThread().interrupt();
-        throw fence.rejectAsTimedOut("it was interrupted while it waited for the read replica");
+        throw call.rejectAsTimedOut("it was interrupted while it waited for the read replica");
       }
       afterPause.accept(pause);
       pause = Math.min(2 * pause, MAX_POLL_MILLIS);
-      fence.requireLeases();
+      call.requireLeases();
     }
   }
 
-  private static Row poll(FirstUse use, Fence.SqlCallable<Row> readRow) throws SQLException {
+  private static Row poll(FirstUse use, FencedCall.SqlCallable<Row> readRow) throws SQLException {
     try {
       return readRow.run();
     } catch (SQLException error) {
@@ -172,10 +177,10 @@ final class Replicas {
    * until the replica's row has the primary's token and {@code checks} counter, which each writer's
    * commit increments.
    */
-  private static boolean hasCaughtUp(Fence fence, Row replica) {
-    Row primary = fence.recordedRow;
-    return fence.exclusive
-        ? replica.token() == fence.lease.fencingToken()
+  private static boolean hasCaughtUp(FencedCall call, Row replica) {
+    Row primary = call.recordedRow;
+    return call.exclusive
+        ? replica.token() == call.lease.fencingToken()
         : primary != null
             && replica.token() >= primary.token()
             && replica.checks() >= primary.checks();

@@ -105,7 +105,7 @@ final class Coroutines {
    * @param blocks whether the call waits for its lock on the calling thread
    * @throws ReentrantWaitException if it would block the coroutine that it waits for
    */
-  static LockedCall inCoroutine(LockedCall call, boolean blocks) {
+  static LockedCall adaptToCallingCoroutine(LockedCall call, boolean blocks) {
     if (SUPPORT == null || !SUPPORT.isAnyHeld()) {
       return call;
     }

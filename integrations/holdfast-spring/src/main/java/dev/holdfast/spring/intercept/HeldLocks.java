@@ -75,7 +75,7 @@ public final class HeldLocks {
     }
     Map<String, Lease> found = new HashMap<>();
     for (String name : call.names()) {
-      Grant grant = find(call.key(name), call.method().exclusive());
+      Grant grant = find(call.lockId(name), call.method().exclusive());
       if (grant != null) {
         found.put(name, grant.lease());
       }
@@ -111,9 +111,10 @@ public final class HeldLocks {
     members.forEach(
         (name, member) -> {
           // A reader may be using the write lock that its thread holds.
-          Grant reentered = call.reentered().containsKey(name) ? find(call.key(name), false) : null;
+          Grant reentered =
+              call.reentered().containsKey(name) ? find(call.lockId(name), false) : null;
           grants.put(
-              call.key(name),
+              call.lockId(name),
               reentered == null ? new Grant(member, call.method().exclusive()) : reentered);
         });
     Deque<Hold> holds = HOLDS.get();

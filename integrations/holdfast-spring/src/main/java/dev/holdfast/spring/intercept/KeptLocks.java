@@ -52,14 +52,14 @@ final class KeptLocks {
   static KeptLocks ofCurrentTransaction() {
     CompletingTransaction completing = OpenTransactions.completing();
     // This also defers the release of the locks that the transaction already keeps.
-    KeptLocks ofCallbacks = completing == null ? null : completing.locks();
-    return ofCallbacks == null || OpenTransactions.isOpen()
-        ? Completion.findOrRegister()
-        : ofCallbacks;
+    KeptLocks callbackLocks = completing == null ? null : completing.locks();
+    return callbackLocks == null || OpenTransactions.isOpen()
+        ? ReleaseOnCompletion.findOrRegister()
+        : callbackLocks;
   }
 
   /** The outermost of the thread's transactions that keeps one of these locks. */
-  static @Nullable KeptLocks keeperOf(List<LockId> keys) {
+  static @Nullable KeptLocks findKeepingTransaction(List<LockId> keys) {
     for (KeptLocks transaction : all()) {
       if (keys.stream().anyMatch(transaction.grants::containsKey)) {
         return transaction;
@@ -69,8 +69,8 @@ final class KeptLocks {
   }
 
   static @Nullable Grant find(LockId key) {
-    KeptLocks keeper = keeperOf(List.of(key));
-    return keeper == null ? null : keeper.grants.get(key);
+    KeptLocks transaction = findKeepingTransaction(List.of(key));
+    return transaction == null ? null : transaction.grants.get(key);
   }
 
   static boolean isAnyKept() {
@@ -123,20 +123,20 @@ final class KeptLocks {
   }
 
   /** Spring calls afterCompletion whatever the commit or other synchronizations have thrown. */
-  private static final class Completion implements TransactionSynchronization {
+  private static final class ReleaseOnCompletion implements TransactionSynchronization {
 
     private final KeptLocks locks = open();
 
     /** False if a commit callback has registered this object. */
-    private boolean precedesCommit;
+    private boolean registeredBeforeCompletion;
 
     static KeptLocks findOrRegister() {
       for (var synchronization : TransactionSynchronizationManager.getSynchronizations()) {
-        if (synchronization instanceof Completion completion) {
+        if (synchronization instanceof ReleaseOnCompletion completion) {
           return completion.locks;
         }
       }
-      Completion completion = new Completion();
+      ReleaseOnCompletion completion = new ReleaseOnCompletion();
       TransactionSynchronizationManager.registerSynchronization(completion);
       return completion.locks;
     }
@@ -154,7 +154,7 @@ final class KeptLocks {
 
     @Override
     public void beforeCompletion() {
-      precedesCommit = true;
+      registeredBeforeCompletion = true;
     }
 
     @Override
@@ -165,7 +165,7 @@ final class KeptLocks {
         return;
       }
       end.run();
-      if (completing == null && !precedesCommit) {
+      if (completing == null && !registeredBeforeCompletion) {
         OpenTransactions.SHARED.checkReleaseInCallback();
       }
     }

@@ -42,7 +42,7 @@ final class LockName {
   private static final SpelExpressionParser PARSER = new SpelExpressionParser();
   private static final Pattern VARIABLE = Pattern.compile("#([A-Za-z_][A-Za-z0-9_]*)");
   private static final Pattern POSITIONAL_VARIABLE = Pattern.compile("[pa](\\d+)");
-  private static final String ELEMENT = "has an element that ";
+  private static final String ELEMENT_MESSAGE_PREFIX = "has an element that ";
 
   private final String template;
   private final String methodName;
@@ -220,7 +220,10 @@ final class LockName {
       } else {
         expanded = true;
         String prefix = names.get(0);
-        names = elements.stream().map(it -> prefix + validate(part, ELEMENT, it)).toList();
+        names =
+            elements.stream()
+                .map(it -> prefix + validate(part, ELEMENT_MESSAGE_PREFIX, it))
+                .toList();
       }
     }
     return names;
@@ -254,29 +257,29 @@ final class LockName {
         .visit(spel.getAST(), false);
     operands.forEach(
         (source, operand) -> {
-          String subject = "uses " + source + ", which ";
-          validator(part, subject).checkOperand(operand, operands.values());
-          checkNoCollection(part, subject, operand);
+          String operandPrefix = "uses " + source + ", which ";
+          validator(part, operandPrefix).checkOperand(operand, operands.values());
+          checkNoCollection(part, operandPrefix, operand);
         });
     return text;
   }
 
-  private String validate(Expression part, String subject, @Nullable Object value) {
-    NameValueValidator validator = validator(part, subject);
+  private String validate(Expression part, String operandPrefix, @Nullable Object value) {
+    NameValueValidator validator = validator(part, operandPrefix);
     validator.check(value);
     String text = String.valueOf(value);
     validator.checkText(text, method.getDeclaringClass().getClassLoader());
-    checkNoCollection(part, subject, value);
+    checkNoCollection(part, operandPrefix, value);
     return text;
   }
 
-  private void checkNoCollection(Expression part, String subject, @Nullable Object value) {
+  private void checkNoCollection(Expression part, String operandPrefix, @Nullable Object value) {
     if (elementsOf(value) == null && !(value instanceof Map)) {
       // Not expanded, because it may be endless, or readable only once.
       if (use == Use.ONE_OF_SEVERAL && value instanceof Iterable && !(value instanceof Path)) {
         throw new IllegalArgumentException(
             messagePrefix(part)
-                + subject
+                + operandPrefix
                 + "is an Iterable but not a Collection, and would form one name. To lock each"
                 + " element, convert it to a List");
       }
@@ -284,7 +287,7 @@ final class LockName {
     }
     String problem =
         messagePrefix(part)
-            + subject
+            + operandPrefix
             + "is a collection, which forms one name, so calls with overlapping collections do not"
             + " exclude each other. To lock each element, write names = \"product:#{#ids}\"";
     if (use == Use.ONE_OF_SEVERAL) {
@@ -295,17 +298,17 @@ final class LockName {
     }
   }
 
-  private NameValueValidator validator(Expression part, String subject) {
+  private NameValueValidator validator(Expression part, String operandPrefix) {
     Consumer<String> reject =
         problem -> {
-          throw new IllegalArgumentException(messagePrefix(part) + subject + problem);
+          throw new IllegalArgumentException(messagePrefix(part) + operandPrefix + problem);
         };
     // Only warn, and do not normalize the name: during a rolling deploy, old and new instances
     // would then use different locks.
     Consumer<String> warn =
         problem -> {
           if (!warned.getAndSet(true)) {
-            LOGGER.log(Level.WARNING, messagePrefix(part) + subject + problem);
+            LOGGER.log(Level.WARNING, messagePrefix(part) + operandPrefix + problem);
           }
         };
     return new NameValueValidator(reject, use == Use.SINGLE ? warn : reject);

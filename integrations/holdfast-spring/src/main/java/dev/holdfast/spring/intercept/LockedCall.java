@@ -69,14 +69,14 @@ record LockedCall(
         invocation, target, method, client, names, reentered, waitFor, nested, true);
   }
 
-  LockId key(String lockName) {
+  LockId lockId(String lockName) {
     return new LockId(client, lockName, method.usesPermits());
   }
 
   /** The outermost transaction that keeps one of these locks. */
-  @Nullable KeptLocks keeperOf(Collection<String> lockNames) {
+  @Nullable KeptLocks findKeepingTransaction(Collection<String> lockNames) {
     return KeptLocks.isAnyKept()
-        ? KeptLocks.keeperOf(lockNames.stream().map(this::key).toList())
+        ? KeptLocks.findKeepingTransaction(lockNames.stream().map(this::lockId).toList())
         : null;
   }
 
@@ -117,7 +117,7 @@ record LockedCall(
     // reload the cached JPA entities: an earlier holder can still commit until the token is
     // recorded in the database. A transaction's earlier call may not have reloaded them either.
     boolean refresh =
-        !names.stream().map(this::key).allMatch(HeldLocks::isHeldByRunningCall)
+        !names.stream().map(this::lockId).allMatch(HeldLocks::isHeldByRunningCall)
             || (method.fenced() != null
                 && !reentered.values().stream()
                     .allMatch(lease -> FencedMethod.isFenced(lease, method.exclusive())));
@@ -151,10 +151,10 @@ record LockedCall(
     }
     Map<LockId, Grant> grants = HeldLocks.push(this, lease, members);
     try {
-      List<Lease> required = handToTransaction(grants);
-      required.forEach(it -> it.requireRemaining(Duration.ZERO));
+      List<Lease> leasesToCheck = handToTransaction(grants);
+      leasesToCheck.forEach(it -> it.requireRemaining(Duration.ZERO));
       Object result = runFenced(names.stream().map(members::get).iterator(), refresh);
-      required.forEach(it -> it.requireRemaining(Duration.ZERO));
+      leasesToCheck.forEach(it -> it.requireRemaining(Duration.ZERO));
       return result;
     } finally {
       HeldLocks.pop();
@@ -167,7 +167,7 @@ record LockedCall(
    */
   private List<Lease> handToTransaction(Map<LockId, Grant> grants) {
     KeptLocks kept = keepsLocks ? KeptLocks.ofCurrentTransaction() : null;
-    List<Lease> required = new ArrayList<>();
+    List<Lease> leasesToCheck = new ArrayList<>();
     grants.forEach(
         (key, grant) -> {
           if (kept != null && HeldLocks.canBeKept(key)) {
@@ -176,13 +176,13 @@ record LockedCall(
           if (method.onLost() != OnLost.LOG
               && KeptLocks.find(key) != null
               && !HeldLocks.isFenced(key)) {
-            required.add(grant.lease());
+            leasesToCheck.add(grant.lease());
           }
         });
     if (kept != null) {
-      required.forEach(kept::requireAtCommit);
+      leasesToCheck.forEach(kept::requireAtCommit);
     }
-    return required;
+    return leasesToCheck;
   }
 
   /** Fences each lease like a nested call. The order of names prevents deadlocks on guard rows. */

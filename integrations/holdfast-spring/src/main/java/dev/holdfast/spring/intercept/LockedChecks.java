@@ -106,13 +106,14 @@ public final class LockedChecks implements SmartInitializingSingleton {
             .ifPresent(
                 locked -> {
                   String signature = SelfCalls.signature(method);
-                  FencedMethod fence = locked.fenced();
-                  if (fence == null) {
+                  FencedMethod fencedMethod = locked.fenced();
+                  if (fencedMethod == null) {
                     unfenced.add(signature);
                   } else {
-                    fenced.put(signature, fence);
+                    fenced.put(signature, fencedMethod);
                   }
-                  checkModifiers(method, type, AopUtils.isJdkDynamicProxy(instance), fence != null);
+                  checkModifiers(
+                      method, type, AopUtils.isJdkDynamicProxy(instance), fencedMethod != null);
                   checkSchedule(method, locked);
                   checkPermits(locked);
                 });

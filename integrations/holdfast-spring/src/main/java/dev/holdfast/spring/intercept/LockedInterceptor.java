@@ -148,7 +148,7 @@ public final class LockedInterceptor implements MethodInterceptor {
             : Stream.concat(
                     Stream.ofNullable(acquired),
                     call.reentered().entrySet().stream()
-                        .filter(held -> !HeldLocks.isHeldByRunningCall(call.key(held.getKey())))
+                        .filter(held -> !HeldLocks.isHeldByRunningCall(call.lockId(held.getKey())))
                         .map(Map.Entry::getValue))
                 .map(InterruptOnLoss::new)
                 .toList();
@@ -161,22 +161,22 @@ public final class LockedInterceptor implements MethodInterceptor {
 
   /** A transaction keeps the lease if this call, or one that it has made, asked for that. */
   private void releaseUnlessKept(LockedCall call, Lease lease, @Nullable Throwable failure) {
-    KeptLocks keeper = call.keeperOf(call.namesToAcquire());
-    if (keeper == null) {
+    KeptLocks transaction = call.findKeepingTransaction(call.namesToAcquire());
+    if (transaction == null) {
       release(call, lease, failure);
       return;
     }
-    keeper.releaseAtEnd(() -> release(call, lease, null));
+    transaction.releaseAtEnd(() -> release(call, lease, null));
     if (!call.keepsLocks()) {
       // A nested call may have asked for only one of a multi-lock's members, and with onLost = LOG.
       Map<String, Lease> members = call.membersWith(lease);
       for (String name : call.namesToAcquire()) {
-        keeper.keep(
-            call.key(name),
+        transaction.keep(
+            call.lockId(name),
             new Grant(Objects.requireNonNull(members.get(name)), call.method().exclusive()));
       }
       if (call.method().onLost() != OnLost.LOG && call.method().fenced() == null) {
-        keeper.requireAtCommit(lease);
+        transaction.requireAtCommit(lease);
       }
     }
   }

@@ -142,7 +142,7 @@ public final class LockedMethods {
         locked.mode(),
         locked.fair(),
         skip,
-        OpenTransactions.suspendedBy(method, targetClass),
+        OpenTransactions.suspendsCallersTransaction(method, targetClass),
         parseRelease(locked, method, targetClass, result),
         locked.refreshEntities(),
         locked.onLost(),
@@ -207,7 +207,8 @@ public final class LockedMethods {
       obstacle = "the method is asynchronous, and can outlast its caller's transaction";
     } else if (OpenTransactions.areAllReactive((ListableBeanFactory) beans)) {
       obstacle = "the application has only reactive transactions";
-    } else if (locked.fenced() && OpenTransactions.suspendedBy(method, targetClass)) {
+    } else if (locked.fenced()
+        && OpenTransactions.suspendsCallersTransaction(method, targetClass)) {
       obstacle = "the method suspends its caller's transaction, which it therefore cannot fence";
     } else {
       return Release.AFTER_TRANSACTION;

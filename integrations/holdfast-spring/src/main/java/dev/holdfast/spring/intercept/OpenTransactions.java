@@ -49,9 +49,9 @@ final class OpenTransactions {
   private enum Topic {
     RELEASE_IN_CALLBACK,
     EARLY_RELEASE,
-    DEFAULT_IGNORED,
-    DEFAULT_ISOLATION,
-    SNAPSHOT
+    DEFAULT_RELEASE_IGNORED,
+    ISOLATION_QUERIED,
+    STALE_SNAPSHOT
   }
 
   private final Set<Map.Entry<Topic, String>> seen = ConcurrentHashMap.newKeySet();
@@ -99,7 +99,8 @@ final class OpenTransactions {
     return method.release() == Release.AFTER_TRANSACTION
         || (!method.suspendsTransaction()
             && ((method.release() == Release.DEFAULT && defaultRelease == Release.AFTER_TRANSACTION)
-                || call.names().stream().allMatch(name -> KeptLocks.find(call.key(name)) != null)));
+                || call.names().stream()
+                    .allMatch(name -> KeptLocks.find(call.lockId(name)) != null)));
   }
 
   /** Checks the thread's transaction before an unfenced call acquires its lock. */
@@ -153,7 +154,7 @@ final class OpenTransactions {
   void checkAsynchronous(LockedMethod method, Release defaultRelease) {
     if (defaultRelease == Release.AFTER_TRANSACTION
         && method.release() == Release.DEFAULT
-        && isFirstOccurrence(Topic.DEFAULT_IGNORED, method.methodName())) {
+        && isFirstOccurrence(Topic.DEFAULT_RELEASE_IGNORED, method.methodName())) {
       LOGGER.log(
           Level.WARNING,
           "{0} is asynchronous, so its lock is released when its work ends, and not after its"
@@ -169,16 +170,16 @@ final class OpenTransactions {
     // Asking the connection for its isolation level can take a round trip, so it is asked once.
     boolean mayKeepSnapshot =
         declared == null
-            ? SPRING_JDBC_PRESENT && !seen.contains(Map.entry(Topic.DEFAULT_ISOLATION, caller))
+            ? SPRING_JDBC_PRESENT && !seen.contains(Map.entry(Topic.ISOLATION_QUERIED, caller))
             : declared > TransactionDefinition.ISOLATION_READ_COMMITTED;
     if (!mayKeepSnapshot || (SPRING_JDBC_PRESENT && Snapshots.isTransactionUnused())) {
       return;
     }
     boolean keepsSnapshot =
         declared != null
-            || (isFirstOccurrence(Topic.DEFAULT_ISOLATION, caller)
+            || (isFirstOccurrence(Topic.ISOLATION_QUERIED, caller)
                 && Snapshots.isolationKeepsSnapshot());
-    if (keepsSnapshot && isFirstOccurrence(Topic.SNAPSHOT, caller)) {
+    if (keepsSnapshot && isFirstOccurrence(Topic.STALE_SNAPSHOT, caller)) {
       LOGGER.log(
           Level.WARNING,
           "{0} acquires a lock inside a transaction at REPEATABLE READ or SERIALIZABLE. If that"
@@ -194,7 +195,7 @@ final class OpenTransactions {
   }
 
   /** Whether the method suspends its caller's transaction. */
-  static boolean suspendedBy(Method method, Class<?> type) {
+  static boolean suspendsCallersTransaction(Method method, Class<?> type) {
     String propagation = propagation(method);
     if (propagation == null) {
       propagation = propagation(type);

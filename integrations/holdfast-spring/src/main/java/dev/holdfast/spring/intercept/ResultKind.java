@@ -29,13 +29,13 @@ enum ResultKind {
   @Nullable Object invoke(LockedInterceptor interceptor, LockedCall call) throws Throwable {
     return switch (this) {
       case VALUE -> {
-        Object result = interceptor.invokeSync(Coroutines.inCoroutine(call, true));
+        Object result = interceptor.invokeSync(Coroutines.adaptToCallingCoroutine(call, true));
         DeferredWork.warnIfAsynchronous(result, call.method().methodName());
         yield result;
       }
-      case STAGE -> StageCalls.invoke(interceptor, Coroutines.inCoroutine(call, true));
-      case MONO -> ReactiveCalls.mono(interceptor, Coroutines.inCoroutine(call, false));
-      case FLUX -> ReactiveCalls.flux(interceptor, Coroutines.inCoroutine(call, false));
+      case STAGE -> StageCalls.invoke(interceptor, Coroutines.adaptToCallingCoroutine(call, true));
+      case MONO -> ReactiveCalls.mono(interceptor, Coroutines.adaptToCallingCoroutine(call, false));
+      case FLUX -> ReactiveCalls.flux(interceptor, Coroutines.adaptToCallingCoroutine(call, false));
       case SUSPEND -> {
         StageCalls.refuseIfHeldByThread(call);
         yield Coroutines.support().invokeSuspending(new CoroutineCall(interceptor, call));

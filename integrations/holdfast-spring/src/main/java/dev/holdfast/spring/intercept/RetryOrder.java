@@ -29,7 +29,7 @@ public final class RetryOrder implements SmartInstantiationAwareBeanPostProcesso
   private static final int DEFAULT_RETRY_ORDER = Ordered.LOWEST_PRECEDENCE - 1;
 
   /** A method that is both locked and retryable. */
-  private record Retried(Method method, Locked locked, RetryPolicy policy) {
+  private record RetryableMethod(Method method, Locked locked, RetryPolicy policy) {
 
     /** A placeholder counts as a minimum hold time, whatever its value. */
     boolean hasMinimumHold() {
@@ -80,28 +80,28 @@ public final class RetryOrder implements SmartInstantiationAwareBeanPostProcesso
 
   private static void moveOrWarn(Advised proxy, Advisor retry, LockedAdvisor lock) {
     Class<?> type = AopUtils.getTargetClass(proxy);
-    List<Retried> methods = new ArrayList<>();
+    List<RetryableMethod> methods = new ArrayList<>();
     for (Method method : ReflectionUtils.getUniqueDeclaredMethods(type, it -> !it.isSynthetic())) {
       Locked locked = LockedMethods.annotation(method, type);
       RetryPolicy policy = RetryPolicy.of(method, type);
       if (locked != null && policy != null) {
-        methods.add(new Retried(method, locked, policy));
+        methods.add(new RetryableMethod(method, locked, policy));
       }
     }
     if (methods.isEmpty()) {
       return;
     }
     String reason;
-    if (methods.stream().anyMatch(Retried::hasMinimumHold)) {
+    if (methods.stream().anyMatch(RetryableMethod::hasMinimumHold)) {
       reason =
           "With atLeast, a new attempt would find the lock still held. Retry inside that method"
               + " instead, with a RetryTemplate";
-    } else if (methods.stream().anyMatch(Retried::couldRepeatCommittedWork)) {
+    } else if (methods.stream().anyMatch(RetryableMethod::couldRepeatCommittedWork)) {
       reason =
           "Otherwise a call that has committed and lost its lock would be repeated. In each"
               + " @Retryable of this bean's @Locked methods, list specific exceptions in retryFor,"
               + " such as LockNotAcquiredException and FencedRollbackException";
-    } else if (RetryPolicy.hasRecovery(type)
+    } else if (RetryPolicy.hasRecoverMethod(type)
         && methods.stream().noneMatch(it -> it.policy().asksToRetryLockFailures())) {
       reason =
           "Otherwise @Recover would run without the lock. If it may, add LockNotAcquiredException"
@@ -115,7 +115,7 @@ public final class RetryOrder implements SmartInstantiationAwareBeanPostProcesso
       proxy.addAdvisor(proxy.indexOf(lock), retry);
       return;
     }
-    for (Retried retried : methods) {
+    for (RetryableMethod retried : methods) {
       LOGGER.log(
           Level.WARNING,
           "{0} is retried inside its lock, so a busy lock is not retried and a lost one is not"

@@ -28,7 +28,7 @@ record RetryPolicy(List<Class<?>> retryFor, List<Class<?>> noRetryFor) {
         : null;
   }
 
-  static boolean hasRecovery(Class<?> type) {
+  static boolean hasRecoverMethod(Class<?> type) {
     return Stream.of(ReflectionUtils.getUniqueDeclaredMethods(type))
         .anyMatch(it -> annotation(it, "Recover").isPresent());
   }

@@ -62,15 +62,15 @@ final class Semaphores {
   private final Map<Key, FutureTask<Boolean>> attempts = new ConcurrentHashMap<>();
 
   /** Sets totals for callers that must not block. Its threads end when they are idle. */
-  private final ThreadPoolExecutor initializer;
+  private final ThreadPoolExecutor totalSetter;
 
   Semaphores() {
     var threads = new CustomizableThreadFactory("holdfast-permits-");
     threads.setDaemon(true);
-    initializer =
+    totalSetter =
         new ThreadPoolExecutor(
             4, 4, 1, TimeUnit.SECONDS, new LinkedBlockingQueue<>(MAX_QUEUED), threads);
-    initializer.allowCoreThreadTimeOut(true);
+    totalSetter.allowCoreThreadTimeOut(true);
   }
 
   /** Waits for a permit; returns empty if none became free. */
@@ -90,14 +90,14 @@ final class Semaphores {
 
   private Optional<Permits> tryAcquire(LockedCall call) throws InterruptedException {
     Wait wait = new Wait(call, System.nanoTime());
-    if (isInitialized(call)) {
+    if (isTotalSet(call)) {
       try {
         return semaphore(call).tryAcquire(1, call.waitFor());
       } catch (PermitsNotSetException deleted) {
         LOGGER.log(Level.DEBUG, "The total has disappeared from the store", deleted);
       }
     }
-    return initialize(call, wait.remaining())
+    return setTotal(call, wait.remaining())
         ? semaphore(call).tryAcquire(1, wait.remaining())
         : Optional.empty();
   }
@@ -106,10 +106,10 @@ final class Semaphores {
   CompletableFuture<Lease> acquireAsync(LockedCall call) {
     CompletableFuture<Lease> result = new CompletableFuture<>();
     Wait wait = new Wait(call, System.nanoTime());
-    if (isInitialized(call)) {
+    if (isTotalSet(call)) {
       request(wait, result, true);
     } else {
-      initializeAndRequest(wait, result);
+      setTotalAndRequest(wait, result);
     }
     return result;
   }
@@ -127,19 +127,19 @@ final class Semaphores {
                   var unusedRelease = permit.closeAsync();
                 }
               } else if (isFirstRequest && failure instanceof PermitsNotSetException) {
-                initializeAndRequest(wait, result);
+                setTotalAndRequest(wait, result);
               } else {
                 result.completeExceptionally(failure);
               }
             });
   }
 
-  private void initializeAndRequest(Wait wait, CompletableFuture<Lease> result) {
+  private void setTotalAndRequest(Wait wait, CompletableFuture<Lease> result) {
     LockedCall call = wait.call();
     Key key = new Key(call.client(), call.name());
     FutureTask<Boolean> attempt = attempts.computeIfAbsent(key, absent -> newAttempt(key, call));
     try {
-      initializer.execute(
+      totalSetter.execute(
           () -> {
             try {
               // Only the first of these runs has an effect.
@@ -177,7 +177,7 @@ final class Semaphores {
     } else if (!result.isDone()) {
       long pause = Collections.min(List.of(remaining, RESIZE_POLL)).toNanos();
       CompletableFuture.delayedExecutor(pause, TimeUnit.NANOSECONDS, Runnable::run)
-          .execute(() -> initializeAndRequest(wait, result));
+          .execute(() -> setTotalAndRequest(wait, result));
     }
   }
 
@@ -185,14 +185,14 @@ final class Semaphores {
     return new FutureTask<>(
         () -> {
           try {
-            return initialize(call, Duration.ZERO);
+            return setTotal(call, Duration.ZERO);
           } finally {
             attempts.remove(key);
           }
         });
   }
 
-  private boolean isInitialized(LockedCall call) {
+  private boolean isTotalSet(LockedCall call) {
     Integer total = knownTotal(call);
     requireSameTotal(call, total);
     return total != null;
@@ -210,16 +210,16 @@ final class Semaphores {
    * Sets the declared total. Returns false if the stored total is still higher, because another
    * caller has been changing it for the whole wait.
    */
-  private boolean initialize(LockedCall call, Duration wait) throws InterruptedException {
+  private boolean setTotal(LockedCall call, Duration wait) throws InterruptedException {
     DistributedSemaphore semaphore = semaphore(call);
     int declared = call.method().permits();
     if (!semaphore.trySetPermits(declared) && total(semaphore) != declared) {
       // The store can only add to a total, so two instances must not both add the difference.
-      Optional<Lease> resizing = call.client().lock(call.name() + ":permits").tryAcquire(wait);
-      if (resizing.isEmpty()) {
+      Optional<Lease> resizeLease = call.client().lock(call.name() + ":permits").tryAcquire(wait);
+      if (resizeLease.isEmpty()) {
         return total(semaphore) <= declared;
       }
-      try (Lease lease = resizing.get()) {
+      try (Lease lease = resizeLease.get()) {
         resize(call, semaphore, lease);
       }
     }
@@ -227,11 +227,11 @@ final class Semaphores {
     return true;
   }
 
-  private static void resize(LockedCall call, DistributedSemaphore semaphore, Lease resizing) {
+  private static void resize(LockedCall call, DistributedSemaphore semaphore, Lease resizeLease) {
     int declared = call.method().permits();
     int stored = total(semaphore);
     if (stored != declared) {
-      resizing.requireRemaining(Duration.ZERO);
+      resizeLease.requireRemaining(Duration.ZERO);
       semaphore.addPermits(declared - stored);
       LOGGER.log(
           Level.INFO,

@@ -27,7 +27,7 @@ import org.springframework.transaction.TransactionException;
  * token is the highest in the lock's guard row, a row in the application's database, or while the
  * lock's own row in that database shows its grant. Confined to its thread.
  */
-final class Fence {
+final class FencedCall {
 
   /** JDBC work. */
   @FunctionalInterface
@@ -41,7 +41,7 @@ final class Fence {
     void run() throws SQLException;
   }
 
-  private static final ThreadLocal<@Nullable Fence> CURRENT = new ThreadLocal<>();
+  private static final ThreadLocal<@Nullable FencedCall> CURRENT = new ThreadLocal<>();
 
   final Lease lease;
   final boolean exclusive;
@@ -74,7 +74,7 @@ final class Fence {
   boolean returned;
 
   /** This call, and those in {@link #callChain} that were still running when it began. */
-  private final List<Fence> activeCalls;
+  private final List<FencedCall> activeCalls;
 
   /** Whether a call whose chain starts with this one has been rejected. */
   private boolean hasRejection;
@@ -87,14 +87,14 @@ final class Fence {
   private @Nullable RuntimeException rejection;
   private @Nullable LockRow lockRow;
 
-  Fence(
+  FencedCall(
       String methodName,
       Lease lease,
       String store,
       boolean exclusive,
       Duration maxWait,
       Fencing.Setup setup,
-      @Nullable Fence outer) {
+      @Nullable FencedCall outer) {
     this.methodName = methodName;
     this.lease = lease;
     this.store = store;
@@ -103,7 +103,7 @@ final class Fence {
     this.maxWait = maxWait;
     this.setup = setup;
     // A joined transaction that this call suspends may be under the same lock.
-    Fence related = outer == null ? JoinedTransaction.lastCall() : outer;
+    FencedCall related = outer == null ? JoinedTransaction.lastCallOnThread() : outer;
     this.connections = related == null ? ConcurrentHashMap.newKeySet() : related.connections;
     this.openTransactions = outer == null ? new ArrayDeque<>() : outer.openTransactions;
     this.callChain = (outer == null ? new CallChain() : outer.callChain).append(this);
@@ -113,22 +113,22 @@ final class Fence {
   }
 
   /** The calling thread's innermost fenced call. */
-  static @Nullable Fence current() {
+  static @Nullable FencedCall current() {
     return CURRENT.get();
   }
 
-  static void setCurrent(@Nullable Fence fence) {
-    CURRENT.set(fence);
+  static void setCurrent(@Nullable FencedCall call) {
+    CURRENT.set(call);
   }
 
   /** Runs Holdfast's own SQL, which the connection proxies must not treat as the application's. */
   static <T> T callUnfenced(SqlCallable<T> work) throws SQLException {
-    Fence fence = current();
+    FencedCall call = current();
     setCurrent(null);
     try {
       return work.run();
     } finally {
-      setCurrent(fence);
+      setCurrent(call);
     }
   }
 
@@ -155,8 +155,8 @@ final class Fence {
     return lockRowsOf(callChain);
   }
 
-  static List<LockRow> lockRowsOf(List<Fence> calls) {
-    return calls.stream().flatMap(fence -> Stream.ofNullable(fence.lockRow())).sorted().toList();
+  static List<LockRow> lockRowsOf(List<FencedCall> calls) {
+    return calls.stream().flatMap(call -> Stream.ofNullable(call.lockRow())).sorted().toList();
   }
 
   private @Nullable LockRow lockRow() {
@@ -168,7 +168,7 @@ final class Fence {
 
   /** Recorded before the commit, because a commit that fails may still have taken effect. */
   void markMayHaveCommitted() {
-    callChain.forEach(fence -> fence.mayHaveCommitted = true);
+    callChain.forEach(call -> call.mayHaveCommitted = true);
   }
 
   /**
@@ -177,12 +177,12 @@ final class Fence {
    */
   void requireLeasesAtCommit() {
     requireLeases();
-    callChain.forEach(fence -> fence.reachedCommit = true);
+    callChain.forEach(call -> call.reachedCommit = true);
   }
 
   /** Throws unless all calls in {@link #callChain} hold their locks and none has been rejected. */
   void requireLeases() {
-    callChain.forEach(Fence::requireOwnLease);
+    callChain.forEach(FencedCall::requireOwnLease);
   }
 
   /**
@@ -191,7 +191,7 @@ final class Fence {
    */
   void requireActiveLeases() {
     throwIfCallChainRejected();
-    activeCalls.forEach(Fence::requireOwnLease);
+    activeCalls.forEach(FencedCall::requireOwnLease);
   }
 
   void requireOwnLease() {
@@ -205,7 +205,7 @@ final class Fence {
 
   void throwIfCallChainRejected() {
     if (callChain.get(0).hasRejection) {
-      callChain.forEach(Fence::throwIfRejected);
+      callChain.forEach(FencedCall::throwIfRejected);
     }
   }
 
@@ -290,9 +290,9 @@ final class Fence {
     }
     if (isFromDataAccess(failure)) {
       // Frameworks wrap our exception, or replace it with that of a failed rollback.
-      for (Fence fence : callChain) {
-        if (fence.rejection != null) {
-          return fence.toCallerException(fence.rejection);
+      for (FencedCall call : callChain) {
+        if (call.rejection != null) {
+          return call.toCallerException(call.rejection);
         }
       }
       // The database may have ended the session of a paused holder.
