@@ -75,7 +75,7 @@ public final class HoldfastLockProvider implements ExtensibleLockProvider {
 
   /**
    * Returns a provider that also takes the lock of the provider that it replaces. Deploy it to
-   * every instance, and then deploy one without the old provider. Any two instances that run
+   * every instance, and then deploy a version without the old provider. Any two instances that run
    * together then have a lock in common.
    *
    * <p>It takes Holdfast's lock first and releases it last. If the old provider refuses or throws,
@@ -83,7 +83,7 @@ public final class HoldfastLockProvider implements ExtensibleLockProvider {
    * receives the name without the prefix, both durations, and every call of {@code extend}. A
    * failure to release it is logged.
    *
-   * @param oldProvider the provider that the other instances use, configured as it is there
+   * @param oldProvider the provider that the other instances use, with the same configuration
    * @return a new provider; this one is unchanged
    * @throws IllegalArgumentException if it is a {@code KeepAliveLockProvider}, which must wrap the
    *     returned provider instead, or if it takes the same locks as this provider

@@ -3,9 +3,8 @@ package dev.holdfast.spring;
 import dev.holdfast.HoldfastException;
 
 /**
- * A call of a {@linkplain Locked#fenced fenced} method, whose commits are checked against its
- * lock's fencing token, lost its lock and committed nothing. The call can be retried without
- * duplicating database writes.
+ * Thrown if a {@linkplain Locked#fenced fenced} method lost its lock and committed nothing. The
+ * call can be retried without duplicating database writes.
  */
 public final class FencedRollbackException extends HoldfastException {
 

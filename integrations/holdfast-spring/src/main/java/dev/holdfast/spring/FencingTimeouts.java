@@ -11,8 +11,9 @@ import java.time.Duration;
  * @param maxWait the longest wait for a lock's guard row, or for a read replica to catch up; a
  *     shorter {@link Locked#waitFor} lowers it, but not below one second
  * @param idleTimeout how long a fenced transaction may be idle before the database ends its
- *     session. Zero means the session TTL for a lock of the SQL store in the same database, and
- *     otherwise no limit. MariaDB and MySQL round it up to seconds; H2 and SQLite ignore it
+ *     session. Zero means the lock client's session TTL if the SQL store keeps the lock in the same
+ *     database, and otherwise no limit. MariaDB and MySQL round it up to seconds; H2 and SQLite
+ *     ignore it
  */
 public record FencingTimeouts(Duration maxWait, Duration idleTimeout) {
 

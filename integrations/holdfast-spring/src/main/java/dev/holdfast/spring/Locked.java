@@ -29,10 +29,10 @@ import org.springframework.core.annotation.AliasFor;
  *
  * <p>On a class, it applies to all public methods without their own annotation. A method that
  * returns a {@link java.util.concurrent.CompletionStage}, {@code Mono} or {@code Flux} holds the
- * lock until that completes. With {@code holdfast-kotlin}, so do a {@code suspend} function and a
- * {@code Flow}, which a lost lock cancels. Other results whose work runs later, such as a {@code
- * Callable}, fail startup. Self-invocation bypasses the proxy and takes no lock; detectable cases
- * cause a warning at startup.
+ * lock until that completes. With {@code holdfast-kotlin}, the same applies to a {@code suspend}
+ * function and a {@code Flow}; both are cancelled if the lock is lost. Other results whose work
+ * runs later, such as a {@code Callable}, fail startup. Self-invocation bypasses the proxy and
+ * takes no lock; detectable cases cause a warning at startup.
  */
 @Documented
 @Inherited
@@ -220,8 +220,8 @@ public @interface Locked {
    * Whether the database rejects this method's writes once the lock is lost. Before the first JDBC
    * statement on the method's thread, the fencing token is recorded in the lock's guard row, a
    * database row that stores the lock's highest token. Both the token and the lease are checked
-   * before every commit. A lock of the SQL store in the same database is checked against its own
-   * row, and needs no guard row.
+   * before every commit. If the SQL store keeps the lock in the same database, the lock's own row
+   * is checked, and no guard row is needed.
    *
    * <p>A rejected call throws {@link FencedRollbackException} if it has committed nothing, and
    * {@link PartialCommitException} otherwise, regardless of {@link #onLost}. A call that loses the

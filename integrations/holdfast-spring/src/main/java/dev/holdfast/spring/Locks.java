@@ -28,10 +28,11 @@ public final class Locks {
   }
 
   /**
-   * Acquires a lock until the calling thread's transaction has committed or rolled back, like a
-   * method with {@link Locked.Release#AFTER_TRANSACTION}. It is reentrant, also for such methods.
-   * Entities that the transaction has loaded are reread. If the lease is lost before the commit,
-   * the transaction is rolled back with a {@link dev.holdfast.LockLostException}.
+   * Acquires a lock and holds it until the calling thread's transaction has committed or rolled
+   * back, like a method with {@link Locked.Release#AFTER_TRANSACTION}. Later calls of this method,
+   * and {@link Locked} methods, can reenter the lock. Entities that the transaction has loaded are
+   * reread. If the lease is lost before the commit, the transaction is rolled back with a {@link
+   * dev.holdfast.LockLostException}.
    *
    * @param client the client that provides the lock
    * @param name the lock's full name; {@link LockedSettings#keyPrefix} is not added
@@ -60,8 +61,8 @@ public final class Locks {
   }
 
   /**
-   * Like {@link #releaseAfterTransaction}, in place of one {@link DistributedLock#unlock}. Until
-   * the transaction ends, the thread can lock again without waiting.
+   * Like {@link #releaseAfterTransaction}, but defers one {@link DistributedLock#unlock} call.
+   * Until the transaction ends, the thread can lock again without waiting.
    *
    * @param lock a lock that the calling thread owns
    * @throws IllegalStateException if the thread has no open transaction; the lock is unlocked

@@ -5,13 +5,14 @@ import java.time.Duration;
 import java.util.Objects;
 
 /**
- * When locks are released. Without Spring Boot, declare a bean of this type to change that.
+ * Settings for when locks are released. Without Spring Boot, declare a bean of this type to change
+ * the defaults.
  *
- * @param defaultRelease when methods release their locks unless they declare it. {@link
- *     Release#AFTER_TRANSACTION} applies to synchronous methods that do not suspend their caller's
- *     transaction
- * @param cancellationTimeout how long the disconnect of a WebFlux client waits for work under a
- *     lock, and how long a release waits for a cancelled R2DBC statement; zero disables both
+ * @param defaultRelease when a lock is released if its method does not set {@link Locked#release}.
+ *     {@link Release#AFTER_TRANSACTION} applies to synchronous methods that do not suspend their
+ *     caller's transaction
+ * @param cancellationTimeout how long work under a lock may continue after its WebFlux client
+ *     disconnects, and how long a release waits for a cancelled R2DBC statement; zero disables both
  */
 public record ReleaseSettings(Release defaultRelease, Duration cancellationTimeout) {
 

@@ -39,7 +39,8 @@ public final class TestLocks {
     }
     for (LockView.Holder holder : holders) {
       RevokeOutcome outcome = revokeUninterruptibly(client, name, holder.fencingToken());
-      // NOT_HELD follows an interrupt, or the revocation of a reader that shared the grant.
+      // NOT_HELD means that it is already released: either this call was retried after an
+      // interrupt, or an earlier iteration revoked a reader that shared the grant.
       if (outcome != RevokeOutcome.RELEASED && outcome != RevokeOutcome.NOT_HELD) {
         throw new AssertionError("'%s' was not released: %s".formatted(name, outcome));
       }

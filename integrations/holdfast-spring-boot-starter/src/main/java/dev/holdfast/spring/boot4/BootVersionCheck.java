@@ -6,8 +6,8 @@ import org.springframework.context.ApplicationContextInitializer;
 import org.springframework.context.ConfigurableApplicationContext;
 
 /**
- * Fails startup on a version of Spring Boot before 4. It is an initializer because any bean could
- * already fail to link.
+ * Fails startup on a version of Spring Boot before 4. It is an initializer, not a bean, because on
+ * the wrong version any bean could fail with a linkage error first.
  */
 public final class BootVersionCheck
     implements ApplicationContextInitializer<ConfigurableApplicationContext> {

@@ -36,11 +36,11 @@ public class RedisDetailsAutoConfiguration {
         address(details, ssl(details, properties.getIfAvailable(DataRedisProperties::new)));
   }
 
-  /** Returns what Spring Boot uses for its own connections; null for plaintext. */
+  /** Returns the SSL bundle of Spring Boot's own Redis connections; null for plaintext. */
   private static @Nullable SslBundle ssl(
       DataRedisConnectionDetails details, DataRedisProperties properties) {
     SslBundle bundle = details.getSslBundle();
-    // The details ignore the URL's scheme.
+    // The connection details have no bundle if TLS is enabled only by a rediss: URL.
     return bundle == null && String.valueOf(properties.getUrl()).startsWith("rediss:")
         ? SslBundle.systemDefault()
         : bundle;

@@ -7,7 +7,8 @@ import org.springframework.context.ConfigurableApplicationContext;
 
 /**
  * Fails startup on a version of Spring Boot that this starter does not support. It is an
- * initializer because any bean could already fail to link.
+ * initializer, not a bean, because on the wrong version any bean could fail with a linkage error
+ * first.
  */
 public final class BootVersionCheck
     implements ApplicationContextInitializer<ConfigurableApplicationContext> {

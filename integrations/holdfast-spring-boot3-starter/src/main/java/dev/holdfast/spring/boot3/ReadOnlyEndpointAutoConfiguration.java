@@ -25,7 +25,7 @@ import org.springframework.core.type.AnnotatedTypeMetadata;
  * Keeps the {@code locks} endpoint read-only by default before Spring Boot 3.4. Those versions have
  * no access levels, and would let everyone who can read the endpoint revoke leases.
  *
- * <p>Actuator does not expose a method whose override lacks the operation's annotation.
+ * <p>The subclasses hide the {@code release} operation by overriding it without its annotation.
  */
 @AutoConfiguration(
     after = HoldfastAutoConfiguration.class,

@@ -47,7 +47,7 @@ public class RedisDetailsAutoConfiguration {
         address(details, ssl(details, properties.getIfAvailable(RedisProperties::new), bundles));
   }
 
-  /** Returns what Spring Boot uses for its own connections; null for plaintext. */
+  /** Returns the SSL bundle of Spring Boot's own Redis connections; null for plaintext. */
   private static @Nullable SslBundle ssl(
       RedisConnectionDetails details,
       RedisProperties properties,
@@ -59,7 +59,7 @@ public class RedisDetailsAutoConfiguration {
       String name = properties.getSsl().getBundle();
       bundle = name == null || name.isEmpty() ? JVM_DEFAULTS : bundles.getObject().getBundle(name);
     }
-    // The details ignore the URL's scheme.
+    // The connection details have no bundle if TLS is enabled only by a rediss: URL.
     return bundle == null && String.valueOf(properties.getUrl()).startsWith("rediss:")
         ? JVM_DEFAULTS
         : bundle;

@@ -88,7 +88,7 @@ public final class HoldfastLockRegistry implements ExpirableLockRegistry, Renewa
 
   /**
    * Returns a registry that also takes the locks of the registry that it replaces. Deploy it to
-   * every instance, and then deploy one without the old registry. Any two instances that run
+   * every instance, and then deploy a version without the old registry. Any two instances that run
    * together then have a lock in common.
    *
    * <p>It takes Holdfast's lock first and releases it last. One timeout covers both, and a call
@@ -98,7 +98,7 @@ public final class HoldfastLockRegistry implements ExpirableLockRegistry, Renewa
    * {@code renewLock} calls and the renewal scheduler are forwarded to the old registry, and so are
    * TTLs with Spring Integration 7. The Holdfast client does not renew the old lock.
    *
-   * @param oldRegistry the registry that the other instances use, configured as it is there; its
+   * @param oldRegistry the registry that the other instances use, with the same configuration; its
    *     locks must be reentrant, and the caller remains responsible for destroying it
    * @return a new registry with this one's settings; this one is unchanged
    * @throws IllegalArgumentException if the old registry takes the same locks as this one

@@ -14,9 +14,9 @@ import org.springframework.integration.support.locks.LockRegistry;
 import org.springframework.integration.support.locks.RenewableLockRegistry;
 
 /**
- * The lock for one key in the old registry, which a {@link HoldfastLockRegistry} replaces during a
- * migration (see {@link HoldfastLockRegistry#alsoLocking}). Every lock and unlock of Holdfast's
- * lock is mirrored on it, by the same thread. Immutable.
+ * The old registry's lock for one key, during a migration to {@link HoldfastLockRegistry} (see
+ * {@link HoldfastLockRegistry#alsoLocking}). Every lock and unlock of Holdfast's lock is mirrored
+ * on it, by the same thread. Immutable.
  *
  * <p>It is locked second, because it could expire during a wait for Holdfast's lock, whereas
  * Holdfast's lease is renewed while the old lock is awaited. A TTL of {@link Expiry#NEVER} stands

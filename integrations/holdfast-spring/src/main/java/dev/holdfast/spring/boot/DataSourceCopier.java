@@ -15,11 +15,11 @@ import org.springframework.jdbc.datasource.SimpleDriverDataSource;
 import org.springframework.util.ClassUtils;
 
 /**
- * Derives a data source without a pool from one of the application's. Threads that wait for a lock
- * inside transactions can empty a pool, so the lock client must not depend on it.
+ * Creates an unpooled data source with the settings of an application's data source. Threads that
+ * wait for a lock inside transactions can exhaust a pool, so the lock client must not depend on it.
  *
  * <p>It reads the bean rather than {@code spring.datasource.*}: Spring Boot has applied its
- * connection details and the pool's own properties to the bean, and a hand-made bean may ignore
+ * connection details and the pool's own properties to the bean, and a user-defined bean may ignore
  * both. All libraries are optional, so their types appear only in nested classes.
  */
 final class DataSourceCopier {
@@ -117,7 +117,7 @@ final class DataSourceCopier {
     try {
       own.setLoginTimeout(Math.toIntExact(connectTimeout.plusMillis(999).toSeconds()));
     } catch (SQLException | UnsupportedOperationException unsupported) {
-      // The store still stops waiting for the attempt.
+      // The store's own connect timeout still applies.
     }
   }
 
@@ -129,7 +129,7 @@ final class DataSourceCopier {
         DEDICATED_DATA_SOURCE_ADVICE);
   }
 
-  /** Returns the data source of this type that the given one is or wraps, if any. */
+  /** Unwraps the data source to the named type; null if it neither is nor wraps that type. */
   private static @Nullable DataSource unwrap(DataSource source, String typeName) {
     try {
       Class<?> type = ClassUtils.forName(typeName, DataSourceCopier.class.getClassLoader());
@@ -148,7 +148,7 @@ final class DataSourceCopier {
     return source instanceof FencedDataSource proxy ? proxy.unfenced() : source;
   }
 
-  /** Spring's data sources without a pool, and the one that shares a single connection. */
+  /** Copies Spring's driver-based data sources, including {@code SingleConnectionDataSource}. */
   private static final class DriverBased {
 
     static boolean isSupertypeOf(Class<?> type) {

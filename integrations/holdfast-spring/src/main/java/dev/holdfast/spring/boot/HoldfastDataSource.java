@@ -8,8 +8,8 @@ import java.lang.annotation.Target;
 import org.springframework.beans.factory.annotation.Qualifier;
 
 /**
- * Marks the {@code DataSource} bean for {@code holdfast.store=jdbc}, in place of the only or
- * primary one.
+ * Selects the {@code DataSource} bean for {@code holdfast.store=jdbc}. By default, the only or
+ * primary one is used.
  *
  * <p>If it is a Hikari, Tomcat or DBCP2 pool, the client copies its settings and opens its own
  * connections. From any other data source, such as a cloud connector's, the client takes up to

@@ -16,7 +16,8 @@ import org.springframework.boot.context.properties.ConfigurationProperties;
 public record HoldfastJdbcProperties(InitializeSchema initializeSchema) {
 
   /**
-   * Binds the properties. No value equals the unset property, so the metadata shows no default.
+   * Binds the properties. The metadata shows no default, because no explicit value behaves like an
+   * unset property.
    *
    * @param initializeSchema null for the guard table's default
    */

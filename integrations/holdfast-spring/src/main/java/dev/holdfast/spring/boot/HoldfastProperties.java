@@ -74,8 +74,8 @@ public record HoldfastProperties(
    * @param minReplicas Number of replicas that must acknowledge each grant.
    * @param minReplicasTimeout How long to wait for replicas to acknowledge.
    * @param eviction What to do if Redis may evict locks. Overrides the option in the address.
-   * @param layout Whether locks are shared with Redisson. Overrides the option in the address. An
-   *     explicit native also ends the warning about a RedissonClient bean.
+   * @param layout Whether locks are shared with Redisson. Overrides the option in the address.
+   *     Setting it to native also suppresses the warning about a RedissonClient bean.
    */
   public record Redis(
       @DefaultValue("0") int minReplicas,

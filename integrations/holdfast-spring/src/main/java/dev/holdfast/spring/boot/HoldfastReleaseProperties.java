@@ -14,8 +14,8 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  *     default is sync.
  * @param lockCache How long the client keeps a released lock for reuse; 0 disables caching.
  *     Overrides the option in the address, whose default is 0.
- * @param cancellationTimeout How long the disconnect of a WebFlux client waits for work under a
- *     lock, and how long a release waits for a cancelled R2DBC statement; 0 disables both.
+ * @param cancellationTimeout How long work under a lock may continue after its WebFlux client
+ *     disconnects, and how long a release waits for a cancelled R2DBC statement; 0 disables both.
  */
 @ConfigurationProperties("holdfast")
 public record HoldfastReleaseProperties(
@@ -32,7 +32,7 @@ public record HoldfastReleaseProperties(
     ASYNC
   }
 
-  /** When an annotated method releases its lock, unless it declares that itself. */
+  /** When a lock is released if its annotation does not set the release attribute. */
   public enum DefaultRelease {
     /** When the method ends. */
     AFTER_METHOD,

@@ -4,7 +4,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 
-/** The names of all {@code holdfast.*} properties, and the search for the one that a user meant. */
+/** Lists all {@code holdfast.*} properties, and suggests the closest one for a misspelled name. */
 final class PropertyNames {
 
   static final String PREFIX = "holdfast.";
@@ -66,10 +66,11 @@ final class PropertyNames {
 
   private PropertyNames() {}
 
-  /** Returns the valid name nearest to this one, which is in lower case and has no prefix. */
+  /** Returns the closest valid name. The argument must be in lower case and have no prefix. */
   static Match nearest(String name) {
     if (name.matches(ADDRESS_LIKE_NAMES)) {
-      // Not close: Kubernetes sets HOLDFAST_PORT if there is a service of that name.
+      // Suggest url, but not as a close match: Kubernetes sets HOLDFAST_PORT if there is a service
+      // named holdfast.
       return new Match("url", 0.5);
     }
     return ALL.stream()

@@ -31,10 +31,11 @@ import org.springframework.core.type.AnnotationMetadata;
 import org.springframework.util.ClassUtils;
 
 /**
- * Keeps an application on Jedis although the starters bring Lettuce, which Spring Boot prefers. The
- * starters register this class, and it also applies with {@code holdfast.enabled=false}.
+ * Keeps a Jedis application on Jedis. Holdfast's starters add Lettuce to the class path, and Spring
+ * Boot would otherwise prefer it. The starters register this class, and it also applies with {@code
+ * holdfast.enabled=false}.
  *
- * <p>The class path does not show whether the application has Lettuce without Holdfast. So Jedis is
+ * <p>The class path does not show whether the application itself depends on Lettuce. So Jedis is
  * chosen unless something points to Lettuce, and the choice is always logged.
  */
 @AutoConfiguration(
@@ -144,7 +145,7 @@ class RedisClientAutoConfiguration {
       try {
         return signatures(beans.getType(bean, false)).anyMatch(LETTUCE_TYPE.asPredicate());
       } catch (RuntimeException | LinkageError unreadable) {
-        // Spring reports that if it matters.
+        // If the bean cannot be loaded, Spring reports that itself.
         return false;
       }
     }

@@ -14,8 +14,8 @@ import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.util.ClassUtils;
 
 /**
- * Warns if the application has a {@code RedissonClient} whose locks no lock client shares. It
- * creates no lazy client of either library, because that would connect.
+ * Warns if the application has a {@code RedissonClient}, but no Holdfast client shares its locks.
+ * Does not instantiate lazy client beans of either library, because they would connect.
  */
 final class RedissonCheck implements SmartInitializingSingleton {
 
@@ -95,7 +95,10 @@ final class RedissonCheck implements SmartInitializingSingleton {
                     location.redissonLayout() ? "" : " and " + layout));
   }
 
-  /** Omits in-memory stores, which tests substitute for Redis, and mocks. */
+  /**
+   * Returns the location of each lock client. Omits mocks, and the in-memory stores that tests
+   * substitute for Redis.
+   */
   private List<LockLocation> locations() {
     List<LockLocation> locations = new ArrayList<>();
     for (String name : beans.getBeanNamesForType(LockClient.class, false, false)) {

@@ -14,7 +14,8 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.util.ReflectionUtils;
 
 /**
- * The Redis of a {@code RedissonClient}, read by reflection so that Redisson is no dependency.
+ * The Redis deployment that a {@code RedissonClient} connects to. Read by reflection, to avoid a
+ * dependency on Redisson.
  *
  * @param nodes the servers, Cluster seed nodes or sentinels
  * @param master the Sentinel master name; empty for other topologies
@@ -24,7 +25,10 @@ record RedissonServer(List<Endpoint> nodes, String master, int database) {
 
   private static final Logger LOGGER = System.getLogger(RedissonServer.class.getName());
 
-  /** For each topology, the getters of its settings in Redisson's Config and of its addresses. */
+  /**
+   * One pair of getter names per topology: the first returns its settings from Redisson's Config,
+   * and the second returns the addresses from those settings.
+   */
   private static final List<List<String>> TOPOLOGIES =
       List.of(
           List.of("getSingleServerConfig", "getAddress"),

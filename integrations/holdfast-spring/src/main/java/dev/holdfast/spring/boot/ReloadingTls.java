@@ -77,7 +77,10 @@ final class ReloadingTls {
                 tls.new ReloadingTrustSpi(), trust.getProvider(), trust.getAlgorithm()) {});
   }
 
-  /** Before Spring Boot 3.4, a registry lists no names, so only the properties can name one. */
+  /**
+   * Before Spring Boot 3.4, the registry cannot list its bundles, so their names are taken from the
+   * properties.
+   */
   private static List<String> bundleNames(SslBundles registry, Environment environment) {
     if (ClassUtils.hasMethod(SslBundles.class, "getBundleNames")) {
       return registry.getBundleNames();

@@ -135,7 +135,7 @@ final class SqlStore {
     put(options, "connectTimeout", properties.connectTimeout());
     put(options, "listen", properties.listen());
     put(options, "listenUrl", properties.listenUrl());
-    // Not HoldfastJdbcProperties, which cannot tell an unset property from the guard's default.
+    // Bind it directly, because HoldfastJdbcProperties replaces an unset value with a default.
     InitializeSchema mode =
         Binder.get(environment).bind(INITIALIZE_SCHEMA, InitializeSchema.class).orElse(null);
     String create = Boolean.toString(mode == null || mode == InitializeSchema.ALWAYS);

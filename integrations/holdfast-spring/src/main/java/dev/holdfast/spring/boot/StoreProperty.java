@@ -13,9 +13,9 @@ import org.springframework.core.env.Environment;
 import org.springframework.core.env.SystemEnvironmentPropertySource;
 
 /**
- * Reads {@code holdfast.store}. Normal binding would not do: {@code holdfast run} passes the
- * address of its own store to its command in {@code HOLDFAST_STORE}, which must neither fail
- * startup nor hide the application's setting.
+ * Reads {@code holdfast.store}. Normal binding is not enough: the CLI command {@code holdfast run}
+ * sets {@code HOLDFAST_STORE} to its own store's address for its child process. That variable must
+ * neither fail startup nor override the application's setting.
  */
 final class StoreProperty {
 

@@ -21,8 +21,8 @@ import org.springframework.core.env.Environment;
 import org.springframework.core.env.SystemEnvironmentPropertySource;
 
 /**
- * Reports {@code holdfast.*} properties that nothing binds. It prints no value, because that of a
- * misspelled property may be a password.
+ * Reports {@code holdfast.*} properties that nothing binds. Values are never printed, because a
+ * misspelled property may contain a password.
  */
 final class UnknownProperties {
 

@@ -58,13 +58,13 @@ final class CallChain extends AbstractList<FencedCall> implements RandomAccess {
     return new CallChain(prefix, call);
   }
 
-  /** Whether the call is in this chain, and with it the call's own chain as a prefix. */
+  /** Whether the call is in this chain. If so, the call's own chain is a prefix of this one. */
   boolean includes(FencedCall call) {
     int index = call.callChain.size - 1;
     return index < size && calls.get(index) == call;
   }
 
-  /** The first call that fences this lease in a mode that is strong enough. */
+  /** The first call that fences this lease; if {@code exclusive}, the first exclusive one. */
   @Nullable FencedCall find(Lease lease, boolean exclusive) {
     Integer index = (exclusive ? firstExclusive : first).get(lease);
     return index != null && index < size ? calls.get(index) : null;

@@ -11,9 +11,9 @@ import org.springframework.transaction.TransactionStatus;
 import org.springframework.transaction.support.DefaultTransactionDefinition;
 
 /**
- * Sets up and cleans up one call of a {@code @Locked(fenced = true)} method. It makes the call's
- * state, its {@link FencedCall}, current on the thread, and ensures that no transaction of the call
- * stays open after the call ends. Confined to the calling thread.
+ * Sets up and cleans up one call of a {@code @Locked(fenced = true)} method. It makes the {@link
+ * FencedCall} current on the thread, and ensures that no transaction of the call stays open after
+ * the call ends. Confined to the calling thread.
  */
 final class CallScope implements AutoCloseable {
 
@@ -24,8 +24,8 @@ final class CallScope implements AutoCloseable {
   private final Deque<Runnable> cleanupSteps = new ArrayDeque<>();
 
   /**
-   * If this call comes from a transaction's completion callback, the connections of the completed
-   * transactions.
+   * The connections of transactions that have just completed. Empty unless this call comes from a
+   * completion callback.
    */
   private final List<FencedConnection> completedConnections = new ArrayList<>();
 

@@ -10,7 +10,7 @@ public final class ClassProxies {
 
   private ClassProxies() {}
 
-  /** Whether a proxy can have every type by which the application may know the bean. */
+  /** Whether a proxy can be injected wherever the application injects the bean. */
   public static boolean canReplace(Object bean) {
     return canSubclass(bean) || isUsableOnlyThroughInterfaces(bean);
   }
@@ -31,7 +31,10 @@ public final class ClassProxies {
                     Modifier.isFinal(it.getModifiers()) && it.getDeclaringClass() != Object.class);
   }
 
-  /** With Spring Boot Devtools, the application's classes are in a child of Holdfast's loader. */
+  /**
+   * Returns the class loader for the bean's proxy. With Spring Boot Devtools, the application's
+   * classes are in a child of Holdfast's loader.
+   */
   public static ClassLoader loaderFor(Object bean) {
     ClassLoader loader = bean.getClass().getClassLoader();
     return loader != null && ClassUtils.isVisible(ClassProxies.class, loader)

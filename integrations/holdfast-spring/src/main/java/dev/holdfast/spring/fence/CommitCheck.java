@@ -21,9 +21,7 @@ interface CommitCheck {
     WRITABLE,
     /** Read only: the server accepts no writes, and has caught up with its primary. */
     REPLICA,
-    /**
-     * Read only: the server has caught up, and may be a replica although it would accept writes.
-     */
+    /** Read only: the server has caught up. It accepts writes, but may still be a replica. */
     READ_ONLY,
     /** Read only: no fenced call can write to this database, so it needs no fencing. */
     UNGUARDED
@@ -32,7 +30,9 @@ interface CommitCheck {
   /**
    * How a call is fenced on a connection.
    *
-   * @param lockRows the locks whose own rows are in the connection's database
+   * @param lockRows the SQL store's rows for the call's locks, if they are in this database
+   * @param usesGuardTable whether commits also check the guard table, which stores each lock's
+   *     highest token
    */
   record Plan(Access access, List<LockRow> lockRows, boolean usesGuardTable) {
 
@@ -63,10 +63,10 @@ interface CommitCheck {
   }
 
   /**
-   * What earlier calls in the same transaction have established. It need not be done again, which
-   * would make a loop over many locks quadratic.
+   * The tokens that earlier calls in the same transaction have already recorded. Recording them
+   * again would make a loop over many locks quadratic.
    *
-   * @param callCount how many calls, from the start of the chain, {@code plan} was made for
+   * @param callCount the number of calls that {@code plan} covers, from the start of the call chain
    */
   record Recorded(int callCount, Plan plan) {
     static final Recorded NOTHING = new Recorded(0, Plan.guardTableOnly(Access.WRITABLE));
@@ -87,9 +87,9 @@ interface CommitCheck {
   Plan recordTokens(FencedCall call, FirstUse use) throws SQLException;
 
   /**
-   * Like {@link #recordTokens}, but inside an open transaction that the call has joined, or that
-   * has switched to another schema. The result replaces the plan of {@code earlier}, and may reuse
-   * its list of rows.
+   * Like {@link #recordTokens}, but inside an open transaction. Used if the call has joined that
+   * transaction, or the transaction has switched to another schema. The result replaces the plan of
+   * {@code earlier}, and may reuse its list of rows.
    */
   Plan recordTokensInTransaction(FencedCall call, Connection connection, Recorded earlier)
       throws SQLException;
@@ -97,9 +97,9 @@ interface CommitCheck {
   /**
    * Verifies the tokens, and blocks later holders until the transaction ends.
    *
-   * @param skipRowUpdate true for a call whose guard row, which stores its lock's highest token,
-   *     must be locked but not modified: this transaction may be read-only, or the change would
-   *     make another transaction of the call fail
+   * @param skipRowUpdate selects the calls whose guard rows must be locked but not updated, because
+   *     this transaction may be read-only, or the update would make another transaction of the call
+   *     fail
    */
   void beforeCommit(
       FencedCall call, Connection connection, Plan plan, Predicate<FencedCall> skipRowUpdate)

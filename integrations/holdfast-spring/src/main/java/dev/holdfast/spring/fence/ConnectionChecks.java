@@ -14,8 +14,9 @@ import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Records and checks fencing tokens on one connection, and remembers whose tokens its database has.
- * {@link ConnectionFence} decides when. Like the connection, it is used by one thread at a time.
+ * Records and checks fencing tokens on one connection, and remembers which call's tokens it has
+ * recorded. {@link ConnectionFence} decides when these steps run. Like the connection, it is used
+ * by one thread at a time.
  */
 final class ConnectionChecks {
 
@@ -45,8 +46,8 @@ final class ConnectionChecks {
   private boolean schemaSwitched;
 
   /**
-   * The joined call whose tokens the open transaction has recorded, thereby locking their guard
-   * rows.
+   * The call that has joined the open transaction and recorded its tokens in it. Their guard rows
+   * stay locked until that transaction ends.
    */
   private @Nullable FencedCall uncommittedCall;
 
@@ -100,7 +101,7 @@ final class ConnectionChecks {
   /**
    * Records the tokens as part of the open transaction.
    *
-   * @param joined whether that is the transaction of the call's caller
+   * @param joined whether the call has joined this transaction, rather than begun it
    */
   void recordTokensInTransaction(FencedCall call, boolean isWrite, boolean joined)
       throws SQLException {
@@ -124,9 +125,10 @@ final class ConnectionChecks {
   }
 
   /**
-   * Whether a suspended transaction of this thread has locked one of the call's guard rows, so that
-   * recording the tokens would wait for it. Its lock already keeps earlier holders from committing,
-   * which suffices for reading. A write is refused: the database can end that transaction alone.
+   * Returns true if the tokens must not be recorded, because a suspended transaction of this thread
+   * has locked one of the call's guard rows and recording would wait for it. That row lock already
+   * keeps earlier holders from committing, which is enough for a read. A write is refused, because
+   * the database could abort the suspended transaction and leave this one running.
    */
   private boolean tryRelyOnSuspendedTransaction(FencedCall call, boolean isWrite) {
     boolean locked =
@@ -157,7 +159,8 @@ final class ConnectionChecks {
    * Checks the tokens if the transaction may have written. Returns whether a commit could change
    * data.
    *
-   * @param hasOtherSnapshot whether another transaction under a call's lock has a snapshot
+   * @param hasOtherSnapshot tests whether another transaction under the given call's lock has a
+   *     snapshot
    */
   boolean checkTokensIfWritten(
       FencedCall call, SqlKind kind, Predicate<FencedCall> hasOtherSnapshot) throws SQLException {
@@ -202,8 +205,8 @@ final class ConnectionChecks {
   }
 
   void afterCommitInSql() {
-    // PostgreSQL's timeout ended with the commit. Elsewhere it stays, because the transaction may
-    // still be open and hold the rows that the check has locked.
+    // On PostgreSQL, the commit has reset the idle timeout. Other databases keep it, because the
+    // transaction may still be open and hold the row locks from the token check.
     if (idleTimeoutReset == SqlDialect.NO_RESET) {
       idleTimeoutReset = null;
     }
@@ -214,7 +217,7 @@ final class ConnectionChecks {
     schemaSwitched = true;
   }
 
-  /** The rollback may have undone uncommitted tokens, and released their rows. */
+  /** The rollback may have undone the uncommitted tokens and released their row locks. */
   void rolledBackToSavepoint() {
     if (uncommittedCall != null) {
       recordedCall = null;

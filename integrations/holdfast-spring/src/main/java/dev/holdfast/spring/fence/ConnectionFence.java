@@ -8,11 +8,10 @@ import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks the transactions of one connection. During a fenced call (a call of a
- * {@code @Locked(fenced = true)} method, represented by a {@link FencedCall}), it records the
- * fencing tokens in the database's guard table before the first statement, so that earlier lock
- * holders can no longer commit. It then runs the {@link CommitCheck} before every commit. Like the
- * connection, it is used by one thread at a time.
+ * Tracks the transactions of one connection. During a {@link FencedCall}, it records the fencing
+ * tokens in the database's guard table before the first statement, so that earlier lock holders can
+ * no longer commit. It then runs the {@link CommitCheck} before every commit. Like the connection,
+ * it is used by one thread at a time.
  */
 final class ConnectionFence {
 
@@ -34,8 +33,8 @@ final class ConnectionFence {
   private @Nullable FencedCall trackingCall;
 
   /**
-   * The last call that has joined the open transaction, which is its caller's. It fences that
-   * transaction to its end, even after it has returned.
+   * The last call to join the open transaction. It fences the transaction until the transaction
+   * ends, even after the call itself has returned.
    */
   private @Nullable FencedCall joinedCall;
 
@@ -57,7 +56,9 @@ final class ConnectionFence {
     return transactionKind != SqlKind.NONE && transactionKind != SqlKind.SCHEMA_SWITCH;
   }
 
-  /** Hands the open transaction to a call, once {@link JoinedTransaction} has found that safe. */
+  /**
+   * Lets a call join the open transaction. {@link JoinedTransaction} has checked that this is safe.
+   */
   void join(FencedCall call) {
     joinedCall = call;
     if (transactionKind != SqlKind.NONE) {
@@ -150,7 +151,8 @@ final class ConnectionFence {
     if (owningCall == call && hasRunStatements()) {
       checks.recordTokensInTransaction(call, isWrite, call == joinedCall);
     } else {
-      // Ends a transaction that has only read, and with it any snapshot from before the lock.
+      // Any open transaction has only read. Recording the tokens ends it, which discards a
+      // snapshot taken before the lock was acquired.
       databaseTransactionEnded();
       checks.recordTokens(call, isWrite);
     }
@@ -209,7 +211,7 @@ final class ConnectionFence {
     try {
       call.requireLeases();
       if (call == joinedCall && hasRunStatements()) {
-        // No statement may have followed the join.
+        // If no statement has run since the call joined, its tokens are not recorded yet.
         ensureFenced(SqlKind.NONE);
       }
       boolean wrote =
@@ -299,8 +301,8 @@ final class ConnectionFence {
   }
 
   /**
-   * Like {@link #databaseTransactionEnded}, which also runs when a transaction is restarted to
-   * record tokens, but for the end of the Spring transaction.
+   * Called when the application's transaction ends. {@link #databaseTransactionEnded} alone also
+   * runs when the database transaction is restarted to record tokens.
    */
   private void applicationTransactionEnded() {
     databaseTransactionEnded();
@@ -318,7 +320,7 @@ final class ConnectionFence {
    */
   void callEnded(FencedCall call, boolean inCallback, boolean returnedNormally) {
     if (joinedCall != null) {
-      // The lock outlasts the call.
+      // The joined transaction keeps the lock, so it stays fenced after the call.
       return;
     }
     checks.callEnded(call);

@@ -35,7 +35,7 @@ final class DataSourceProxy implements MethodInterceptor {
     return needsProxy(bean) && ClassProxies.canReplace(bean) ? create(bean, true) : bean;
   }
 
-  /** Returns a proxy for a single consumer of the data source. */
+  /** Returns a proxy that does not replace the bean, so other code may still use the original. */
   static DataSource of(DataSource source) {
     return source instanceof FencedDataSource ? source : create(source, false);
   }

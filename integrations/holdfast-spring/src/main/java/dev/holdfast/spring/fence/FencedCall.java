@@ -23,9 +23,12 @@ import org.springframework.transaction.TransactionException;
 
 /**
  * The state of one call of a fenced method ({@code @Locked(fenced = true)}): its lease, its
- * connections and the outcome of its transactions. Such a call may commit only while its fencing
- * token is the highest in the lock's guard row, a row in the application's database, or while the
- * lock's own row in that database shows its grant. Confined to its thread.
+ * connections and the outcome of its transactions. Confined to its thread.
+ *
+ * <p>Each commit is checked against a row in the application's database. The lock's <em>guard
+ * row</em> stores the highest accepted fencing token, which must not exceed the call's. If the SQL
+ * store keeps the lock in the same database, its <em>lock row</em> must still show the call's
+ * grant.
  */
 final class FencedCall {
 
@@ -67,7 +70,7 @@ final class FencedCall {
   /** The guard row as this call last saw it in a writable database. */
   GuardTable.@Nullable Row recordedRow;
 
-  /** Whether this call has seen a writable database in which it needs no guard table. */
+  /** Whether this call has found its lock rows in a writable database that needs no guard table. */
   boolean lockRowsSuffice;
 
   /** Whether this call has joined its caller's transaction, and has since returned or thrown. */
@@ -76,7 +79,7 @@ final class FencedCall {
   /** This call, and those in {@link #callChain} that were still running when it began. */
   private final List<FencedCall> activeCalls;
 
-  /** Whether a call whose chain starts with this one has been rejected. */
+  /** Set only on the first call of a chain: whether any call in the chain has been rejected. */
   private boolean hasRejection;
 
   private final String methodName;
@@ -102,7 +105,7 @@ final class FencedCall {
     this.exclusive = exclusive;
     this.maxWait = maxWait;
     this.setup = setup;
-    // A joined transaction that this call suspends may be under the same lock.
+    // Also share the connections of a suspended joined transaction, which may use the same lock.
     FencedCall related = outer == null ? JoinedTransaction.lastCallOnThread() : outer;
     this.connections = related == null ? ConcurrentHashMap.newKeySet() : related.connections;
     this.openTransactions = outer == null ? new ArrayDeque<>() : outer.openTransactions;
@@ -145,12 +148,12 @@ final class FencedCall {
     return covers(held, false);
   }
 
-  /** Whether a call in {@link #callChain} fences this lease, in a mode that is strong enough. */
+  /** Whether a call in {@link #callChain} fences this lease, exclusively if so requested. */
   boolean covers(Lease held, boolean exclusively) {
     return callChain.find(held, exclusively) != null;
   }
 
-  /** The rows of those locks in {@link #callChain} that are in a SQL store, in locking order. */
+  /** The lock rows of the calls in {@link #callChain} that use the SQL store, in locking order. */
   List<LockRow> lockRows() {
     return lockRowsOf(callChain);
   }
@@ -186,8 +189,9 @@ final class FencedCall {
   }
 
   /**
-   * Like {@link #requireLeases}, but leaves the leases of earlier joined calls to the commit.
-   * Checking those before each statement would make a loop over many locks quadratic.
+   * Like {@link #requireLeases}, but skips joined calls that have already returned. The commit
+   * checks their leases; doing so before each statement would make a loop over many locks
+   * quadratic.
    */
   void requireActiveLeases() {
     throwIfCallChainRejected();
@@ -284,7 +288,7 @@ final class FencedCall {
     if (failure instanceof FencedRollbackException inner && mayHaveCommitted) {
       return lossException(inner.lockName(), Objects.requireNonNull(inner.getCause()));
     }
-    // The caller would take LockNotAcquiredException to mean that nothing was committed.
+    // The caller would interpret LockNotAcquiredException to mean that nothing was committed.
     if (failure instanceof LockNotAcquiredException busy && mayHaveCommitted) {
       return lossException(busy.lockName(), busy);
     }

@@ -22,7 +22,7 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  * Listens to one JDBC or JPA transaction manager, and tracks the open transactions of a
  * {@code @Locked(fenced = true)} call. Connection proxies normally do the fencing, that is, they
  * check the lock's fencing token before each commit. If the data source is not a proxied bean, this
- * class does that for the work that bypasses the proxies. Thread-safe; runs on the transaction's
+ * class runs the check for work that bypasses the proxies. Thread-safe; runs on the transaction's
  * thread.
  */
 final class FencedManager implements TransactionExecutionListener {
@@ -37,10 +37,10 @@ final class FencedManager implements TransactionExecutionListener {
   /** Whether the application can use the data source without its proxy. */
   final boolean proxyBypassable;
 
-  /** Whether the JPA provider bypasses the proxy with its statements and commits. */
+  /** Whether the JPA provider's statements and commits bypass the proxy. */
   private final boolean providerBypassesProxy;
 
-  /** The calls of the joined transactions that are being committed or rolled back. */
+  /** Maps each joined transaction that is committing or rolling back to its last fenced call. */
   private final Map<TransactionExecution, FencedCall> completingCalls = new ConcurrentHashMap<>();
 
   FencedManager(PlatformTransactionManager transactionManager, DataSource original) {
@@ -86,7 +86,10 @@ final class FencedManager implements TransactionExecutionListener {
     return DataSourceProxy.isRoutingDataSource(source) && DataSourceProxy.isLazy(source);
   }
 
-  /** Records the tokens in the call's own transaction, ahead of a read on another connection. */
+  /**
+   * Records the tokens in the call's own transaction, before the call reads through {@code other},
+   * the connection of its caller's suspended transaction.
+   */
   void recordTokensInOwnTransaction(FencedCall call, ConnectionFence other) throws SQLException {
     OpenTransaction openTransaction = call.openTransactions.peek();
     FencedConnection connection =
@@ -107,7 +110,7 @@ final class FencedManager implements TransactionExecutionListener {
     // A read-only definition passes the manager's validation of any transaction.
     mandatory.setReadOnly(true);
     try {
-      // A status that only participates needs no commit.
+      // This only participates in an existing transaction, so the status needs no commit.
       return transactionManager.getTransaction(mandatory).hasTransaction();
     } catch (IllegalTransactionStateException none) {
       return false;
@@ -249,7 +252,7 @@ final class FencedManager implements TransactionExecutionListener {
       JoinedTransaction.markCommitting();
     }
     if (joined != null && !transaction.isRollbackOnly()) {
-      // The connection would check too, but JPA wraps what is thrown inside its commit.
+      // The connection proxy would check too, but JPA wraps exceptions thrown during its commit.
       joined.lastJoinedCall().requireLeases();
       flushAndCheck((DefaultTransactionStatus) transaction, joined::checkTokens);
     }
@@ -288,7 +291,10 @@ final class FencedManager implements TransactionExecutionListener {
     }
   }
 
-  /** Returns the transaction if a call has joined it, and keeps that call for the last callback. */
+  /**
+   * Returns the transaction if a fenced call has joined it, and remembers that call for {@link
+   * #finishCompleting}.
+   */
   private @Nullable JoinedTransaction startCompleting(TransactionExecution transaction) {
     JoinedTransaction joined = transaction.isNewTransaction() ? JoinedTransaction.current() : null;
     if (joined == null || joined.manager.source != source) {
@@ -298,7 +304,10 @@ final class FencedManager implements TransactionExecutionListener {
     return joined;
   }
 
-  /** The database may have ended a paused holder's session. Its caller should learn of the loss. */
+  /**
+   * If the commit or rollback failed and a joined call was rejected, throws the rejection. The
+   * database may have ended a paused holder's session, and the caller should see the lock loss.
+   */
   private void finishCompleting(TransactionExecution transaction, @Nullable Throwable failure) {
     FencedCall joinedCall = completingCalls.remove(transaction);
     if (joinedCall != null && failure != null) {

@@ -51,7 +51,7 @@ public final class FencedMethod {
             : declared.getPropagationBehavior();
   }
 
-  /** The exception for a combination that cannot be fenced. */
+  /** Creates the exception for a method or configuration that cannot be fenced. */
   public static LockedDeclarationException unfenceableError(String methodName, String reason) {
     return new LockedDeclarationException(methodName + " cannot be fenced: " + reason);
   }
@@ -71,8 +71,8 @@ public final class FencedMethod {
   }
 
   /**
-   * Throws if the method would join its caller's transaction and that cannot be fenced, unless a
-   * test framework manages that transaction.
+   * Throws if the method would join an outer transaction that cannot be fenced. Test-managed
+   * transactions are exempt.
    *
    * @param keepsLock whether the lock is held until that transaction ends
    */
@@ -163,9 +163,11 @@ public final class FencedMethod {
   }
 
   /**
-   * Reports a loss as early as possible, because the caller's commit would fail anyway.
+   * Checks the leases before and after the body. This reports a lost lock early; the caller's
+   * commit would fail anyway.
    *
-   * @param leaseOwner the call in the chain of {@code call} that has the method's lease
+   * @param leaseOwner the call that first fenced this method's lease: {@code call} itself, or an
+   *     earlier call in its chain
    */
   private static @Nullable Object runWhileHeld(FencedCall call, FencedCall leaseOwner, Body body)
       throws Throwable {

@@ -16,8 +16,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Proxies a statement, so that the lock's fencing token is checked before anything that the
- * statement commits. Like its connection, it is used by one thread at a time.
+ * Proxies a statement, so that the lock's fencing token is checked before the statement commits
+ * anything. Like its connection, it is used by one thread at a time.
  */
 final class FencedStatement implements InvocationHandler {
 

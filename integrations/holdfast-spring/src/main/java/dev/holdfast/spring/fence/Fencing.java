@@ -73,9 +73,9 @@ public final class Fencing {
     }
 
     /**
-     * Applies the configured idle timeout. The default is the session TTL of locks in the SQL
-     * store, because a transaction that has locked one of their rows keeps others from acquiring
-     * the lock.
+     * Applies the configured idle timeout. If none is set and the call has lock rows in the SQL
+     * store, applies the session TTL: while the transaction locks such a row, nobody else can
+     * acquire the lock.
      */
     SqlDialect.Reset limitIdleTime(Connection connection, List<LockRow> lockRows)
         throws SQLException {
@@ -142,7 +142,7 @@ public final class Fencing {
     }
   }
 
-  /** Does not create a lazy client. */
+  /** Whether every lock client uses the SQL store. Does not instantiate lazy client beans. */
   private boolean usesOnlySqlStores() {
     String[] names = beans.getBeanNamesForType(LockClient.class, false, false);
     return names.length > 0

@@ -14,9 +14,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Verifies fencing tokens against the table of a {@link JdbcGuard}, which has one row per lock with
- * the highest accepted token. Each {@link FencedCall} is one call of a {@code @Locked(fenced =
- * true)} method. Nothing about a database is cached, because one data source may lead to several.
- * Immutable.
+ * the highest accepted token. Nothing about a database is cached, because one data source may route
+ * to several databases. Immutable.
  */
 final class GuardTable implements CommitCheck {
 

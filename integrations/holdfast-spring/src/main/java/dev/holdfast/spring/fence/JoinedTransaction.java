@@ -10,9 +10,9 @@ import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
- * A caller's transaction that calls of {@code @Locked(fenced = true)} methods have joined, and that
- * keeps their locks until it ends. Its remaining statements and its commit are fenced after those
- * calls have returned. Confined to the transaction's thread.
+ * An outer transaction joined by one or more {@code @Locked(fenced = true)} methods. It keeps their
+ * locks until it ends. Its later statements and its commit are still fenced after those methods
+ * have returned. Confined to the transaction's thread.
  */
 final class JoinedTransaction implements TransactionSynchronization {
 
@@ -56,16 +56,16 @@ final class JoinedTransaction implements TransactionSynchronization {
     return TransactionSynchronizationManager.getSynchronizations().contains(COMMITTING);
   }
 
-  /** The last call that has joined a transaction which is still open, though perhaps suspended. */
+  /** The last call to join one of the thread's open transactions, including suspended ones. */
   static @Nullable FencedCall lastCallOnThread() {
     JoinedTransaction joined = INNERMOST.get();
     return joined == null ? null : joined.lastJoinedCall;
   }
 
   /**
-   * Returns the thread's current transaction, for a call with a new lock to {@link #join}.
+   * Returns the thread's current transaction, so that a call with a new lock can {@link #join} it.
    *
-   * @throws dev.holdfast.spring.LockedDeclarationException if that would not be safe
+   * @throws dev.holdfast.spring.LockedDeclarationException if joining would not be safe
    */
   static JoinedTransaction requireJoinable(Fencing.Setup setup, String methodName) {
     try {
@@ -118,7 +118,7 @@ final class JoinedTransaction implements TransactionSynchronization {
         : null;
   }
 
-  /** Adds the thread's current call to those that the transaction's commit is checked against. */
+  /** Adds the call to this transaction, so that the commit also checks the call's token. */
   void join(FencedCall call) {
     try {
       connection.resolveFence().join(call);
@@ -132,7 +132,7 @@ final class JoinedTransaction implements TransactionSynchronization {
     lastJoinedCall = call;
   }
 
-  /** The last call that has joined; there must be one. */
+  /** Must not be called before {@link #join}. */
   FencedCall lastJoinedCall() {
     return Objects.requireNonNull(lastJoinedCall);
   }

@@ -10,8 +10,9 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The row in the SQL store of one fenced call's lock. Isolates this package's use of holdfast-jdbc,
- * which an application with another store may lack. Confined to the call's thread.
+ * The row in which the SQL store keeps a fenced call's lock. Isolates this package's use of
+ * holdfast-jdbc, which may be absent if the application uses another store. Confined to the call's
+ * thread.
  */
 final class LockRow implements Comparable<LockRow> {
 
@@ -23,7 +24,10 @@ final class LockRow implements Comparable<LockRow> {
     this.row = row;
   }
 
-  /** Disables the lease's local handoff. Returns null if the lock is in another store. */
+  /**
+   * Returns the call's lock row, or null if the lock is in another store. As a side effect, the
+   * lease can no longer be handed directly to another waiter in this process.
+   */
   static @Nullable LockRow of(FencedCall call) {
     try {
       return LeaseFence.of(call.lease, call.exclusive)
@@ -42,7 +46,10 @@ final class LockRow implements Comparable<LockRow> {
     return row.sessionTtl();
   }
 
-  /** Whether the connection leads to the lock's database, or a replica, and shows the grant. */
+  /**
+   * Whether the call's grant is visible through this connection, which proves that it is connected
+   * to the lock's database or a replica. Rejects the call if the grant was superseded.
+   */
   boolean isVisible(Connection connection) throws SQLException {
     Grant grant = row.read(connection);
     if (grant == Grant.SUPERSEDED) {
@@ -60,7 +67,10 @@ final class LockRow implements Comparable<LockRow> {
     }
   }
 
-  /** Rejects the call, or delays the next conflicting grant until the transaction ends. */
+  /**
+   * Locks the row, so that no conflicting grant is possible until the transaction ends. Rejects the
+   * call if its grant is no longer valid.
+   */
   void lock(Connection connection, SqlDialect dialect) throws SQLException {
     try (var unused = dialect.limitLockWait(connection, call.maxWait, false)) {
       if (row.lock(connection) != Grant.VALID) {

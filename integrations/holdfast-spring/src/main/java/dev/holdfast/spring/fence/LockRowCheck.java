@@ -14,12 +14,12 @@ import java.util.regex.Pattern;
 import javax.sql.DataSource;
 
 /**
- * Checks a lock of the SQL store against its own row, where the connection leads to the lock's
- * database. Everything else is left to the {@link GuardTable}.
+ * Fences a commit against the {@linkplain LockRow lock's row} if the SQL store is in the
+ * connection's database. All other cases are delegated to the {@link GuardTable}.
  *
  * <p>The lock's row does not stop a writer that checks only the guard table. That table is
  * therefore used as well wherever it exists. Nothing about a database is cached, because one data
- * source may lead to several, and the guard table may be created at any time. Immutable.
+ * source may route to several databases, and the guard table may be created at any time. Immutable.
  */
 final class LockRowCheck implements CommitCheck {
 
@@ -29,9 +29,9 @@ final class LockRowCheck implements CommitCheck {
   /**
    * The lock rows and tables that were found through a connection.
    *
-   * @param visible the rows that show their grants
-   * @param notVisible the rows of held locks whose table exists but does not show the grant: it
-   *     belongs to another database, or to a replica that lags
+   * @param visible the lock rows in which the call's grant is visible
+   * @param notVisible the lock rows whose table exists but lacks the grant, although the lock is
+   *     held. The connection is then to another database, or to a lagging replica
    */
   private record Findings(
       List<LockRow> visible,
@@ -42,15 +42,15 @@ final class LockRowCheck implements CommitCheck {
   private final GuardTable guardTable;
   private final boolean guardTableRequired;
 
-  /** {@code guardTableRequired} says that the application has declared a guard. */
+  /** {@code guardTableRequired} is true if the application has declared a JDBC guard bean. */
   LockRowCheck(GuardTable guardTable, boolean guardTableRequired) {
     this.guardTable = guardTable;
     this.guardTableRequired = guardTableRequired;
   }
 
   /**
-   * Whether this is the address of a SQL store. Asking the lease instead would disable local
-   * handoff in every store.
+   * Whether this is the address of a SQL store. Probing the lease with {@link LockRow#of} instead
+   * would disable its local handoff, whatever the store.
    */
   static boolean isSqlStore(String address) {
     return SQL_STORE.matcher(address).lookingAt();
@@ -142,7 +142,7 @@ final class LockRowCheck implements CommitCheck {
     }
   }
 
-  /** A replica that shows a grant has the commits of all earlier holders. */
+  /** Waits until the replica shows the grants. It then has the commits of all earlier holders. */
   private Findings awaitGrants(FencedCall call, SqlDialect dialect, Connection connection)
       throws SQLException {
     Replicas.await(
@@ -197,7 +197,7 @@ final class LockRowCheck implements CommitCheck {
   public void beforeCommit(
       FencedCall call, Connection connection, Plan plan, Predicate<FencedCall> skipRowUpdate)
       throws SQLException {
-    // The guard rows come first: waiting for them with a lock's row locked would delay the store.
+    // Lock the guard rows first. Waiting for them while holding a lock row would block the store.
     if (plan.usesGuardTable()) {
       guardTable.beforeCommit(call, connection, plan, skipRowUpdate);
     }
@@ -214,8 +214,8 @@ final class LockRowCheck implements CommitCheck {
   }
 
   /**
-   * Rejects the call if a guard table has been created meanwhile. Writers that check only that
-   * table could commit during this transaction, because it lacks this call's token.
+   * Rejects the call if a guard table has been created meanwhile. The table lacks this call's
+   * token, so writers that check only the table could commit during this transaction.
    */
   private void requireNoGuardTable(FencedCall call, SqlDialect dialect, Connection connection)
       throws SQLException {

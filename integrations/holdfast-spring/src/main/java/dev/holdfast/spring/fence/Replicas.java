@@ -44,7 +44,12 @@ final class Replicas {
     }
   }
 
-  /** {@code fencedOnPrimary} says whether the call has already done its work on some primary. */
+  /**
+   * Whether the call must connect to the primary before it reads from a replica.
+   *
+   * @param fencedOnPrimary whether the call has already recorded its tokens, or found its lock
+   *     rows, on some primary
+   */
   static boolean needsPrimary(FencedCall call, boolean fencedOnPrimary) {
     // Avoid a second connection to the primary, which could deadlock the pool. With several
     // primaries, the token may have gone to the wrong one. An exclusive holder notices that when
@@ -104,7 +109,8 @@ final class Replicas {
       }
     }
     if (call.recordedRow == null && call.lockRowsSuffice && use.routedBy() != null) {
-      // The call has only seen a primary without a guard table, which is not this replica's.
+      // So far the call has used only a primary without a guard table. This replica has the
+      // table, so it follows another primary.
       recordTokensOnPrimary(table, call, use.routedBy());
     }
     if (call.recordedRow == null) {

@@ -7,8 +7,8 @@ import org.springframework.jdbc.datasource.ConnectionHolder;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
- * Finds out whether the calling thread's transaction may read from a snapshot that it has already
- * taken. Acquiring a lock does not refresh a snapshot. Needs spring-jdbc.
+ * Determines whether the calling thread's transaction may be reading from an old snapshot.
+ * Acquiring a lock does not refresh a snapshot. Needs spring-jdbc.
  */
 public final class Snapshots {
 

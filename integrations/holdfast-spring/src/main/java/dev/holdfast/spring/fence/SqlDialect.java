@@ -250,8 +250,8 @@ enum SqlDialect {
   /**
    * Whether a table exists, even if it is newer than the transaction's snapshot.
    *
-   * @throws SQLException an {@linkplain #isAccessError access error} if the server does not tell:
-   *     MariaDB and MySQL hide tables for which the user has no privilege
+   * @throws SQLException an {@linkplain #isAccessError access error} if the server does not reveal
+   *     it: MariaDB and MySQL hide tables for which the user has no privilege
    */
   boolean existsNow(Connection connection, String table) throws SQLException {
     if (this != MYSQL) {
@@ -261,7 +261,8 @@ enum SqlDialect {
       if (findTables(connection, List.of(table)).exists(table)) {
         return true;
       }
-      // Checks the privilege. A SELECT would fail for a missing table too, which the driver logs.
+      // CHECKSUM is run only to test the privilege. A SELECT would also fail for a missing table,
+      // and the driver would log that error.
       execute(connection, "CHECKSUM TABLE " + table + " QUICK");
       return false;
     }

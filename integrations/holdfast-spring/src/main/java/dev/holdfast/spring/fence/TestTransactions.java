@@ -4,7 +4,7 @@ package dev.holdfast.spring.fence;
  * Recognizes the transactions that a test framework manages. The test starter provides the bean.
  *
  * <p>A {@code @Locked(fenced = true)} method normally refuses to join its caller's transaction. It
- * may join a test's, so that the test's rollback undoes its writes.
+ * may join a test's transaction, so that the test's rollback undoes its writes.
  */
 @FunctionalInterface
 public interface TestTransactions {

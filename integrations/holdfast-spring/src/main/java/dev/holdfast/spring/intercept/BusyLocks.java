@@ -75,6 +75,7 @@ final class BusyLocks {
         + ". Wait longer, skip the call, or inspect the holder";
   }
 
+  /** Names the holding client and thread (its {@code party}), or counts several holders. */
   private static String describeHolders(QueueHead head) {
     if (head.view().holders().isEmpty()) {
       return "its holder is unknown";

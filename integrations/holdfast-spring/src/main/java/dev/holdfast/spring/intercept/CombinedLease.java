@@ -12,8 +12,8 @@ import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * The lease that a method with several names sees if enclosing calls already hold some of them. It
- * is a view: each member is released by the call that acquired it. Immutable.
+ * The lease passed to a multi-lock method if enclosing calls already hold some of its locks. It is
+ * a view: each member is released by the call that acquired it. Immutable.
  */
 final class CombinedLease implements Lease {
 
@@ -25,7 +25,7 @@ final class CombinedLease implements Lease {
     this.members = members;
   }
 
-  /** Combines leases, given by name. A single lease is returned as it is. */
+  /** Combines leases, keyed by lock name. A single lease is returned as it is. */
   static Lease of(String name, Map<String, Lease> leases) {
     List<Lease> members = List.copyOf(new TreeMap<>(leases).values());
     return members.size() == 1 ? members.get(0) : new CombinedLease(name, members);

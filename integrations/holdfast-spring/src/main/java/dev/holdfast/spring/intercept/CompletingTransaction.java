@@ -26,7 +26,7 @@ final class CompletingTransaction {
   private final JdbcTransactionObjectSupport transaction;
   private final ConnectionHolder holder;
 
-  /** The transaction whose callback has begun this one. */
+  /** The outer transaction, if this one was started from its completion callback. */
   private final @Nullable CompletingTransaction enclosing = INNERMOST.get();
 
   private final List<Runnable> afterReset = new ArrayList<>();
@@ -67,7 +67,7 @@ final class CompletingTransaction {
         : null;
   }
 
-  /** The locks that the callbacks keep until the connection has been reset. */
+  /** The locks that callbacks have acquired. They are held until Spring resets the connection. */
   KeptLocks locks() {
     if (locks == null) {
       KeptLocks opened = KeptLocks.open();
@@ -86,7 +86,7 @@ final class CompletingTransaction {
     return locks;
   }
 
-  /** Runs the action after the reset if a callback keeps locks. Returns whether it will. */
+  /** If a callback keeps locks, defers the action until after the reset and returns true. */
   boolean deferIfLocksAreKept(Runnable action) {
     return locks != null && afterReset.add(action);
   }

@@ -67,10 +67,11 @@ public final class CoroutineCall {
   }
 
   /**
-   * Returns the call for the names that the coroutine does not hold yet.
+   * Returns a copy of this call that acquires only the locks that the coroutine does not hold yet.
    *
-   * @param held the leases of the other names
-   * @param nested whether the coroutine holds any lock, and so may still call during shutdown
+   * @param held the leases that the coroutine already holds, by lock name
+   * @param nested whether the coroutine holds any lock; such a call is still allowed during
+   *     shutdown
    */
   public CoroutineCall narrow(Map<String, Lease> held, boolean nested) {
     return new CoroutineCall(interceptor, (nested ? call.asNested() : call).reentering(held));
@@ -106,7 +107,8 @@ public final class CoroutineCall {
   /**
    * Releases the lease.
    *
-   * @param blocking runs the removal of a minimum hold time, if the function never started
+   * @param blocking runs the blocking release that cancels the minimum hold time if the function
+   *     never started
    */
   public CompletableFuture<Void> release(Lease lease, Executor blocking) {
     return interceptor.requiresBlockingRelease(call, lease)

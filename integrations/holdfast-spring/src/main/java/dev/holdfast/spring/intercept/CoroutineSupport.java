@@ -32,7 +32,7 @@ public interface CoroutineSupport {
   boolean isAnyHeld();
 
   /**
-   * Whether a request of the calling thread would wait for the coroutine that it runs.
+   * Whether the coroutine on the calling thread holds a lock that conflicts with this request.
    *
    * @param client the lock's client
    * @param name the lock's name

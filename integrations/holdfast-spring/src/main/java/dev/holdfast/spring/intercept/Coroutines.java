@@ -98,12 +98,12 @@ final class Coroutines {
   }
 
   /**
-   * Adapts a call that does not suspend to the coroutine that makes it, if any. It cannot reenter
-   * that coroutine's locks, because it cannot suspend to wait for sibling coroutines that share
-   * them.
+   * Marks a non-suspending call as nested if it comes from a coroutine that holds a lock. The call
+   * cannot reenter the coroutine's locks: it would have to suspend to wait for sibling coroutines
+   * that share them.
    *
    * @param blocks whether the call waits for its lock on the calling thread
-   * @throws ReentrantWaitException if it would block the coroutine that it waits for
+   * @throws ReentrantWaitException if the call would block on a lock that its own coroutine holds
    */
   static LockedCall adaptToCallingCoroutine(LockedCall call, boolean blocks) {
     if (SUPPORT == null || !SUPPORT.isAnyHeld()) {

@@ -89,7 +89,7 @@ final class DeferredWork {
 
   private DeferredWork() {}
 
-  /** The type of the value itself, without the responses and optionals around it. */
+  /** Strips wrappers such as {@code Optional} and {@code ResponseEntity} from a type. */
   static Class<?> unwrap(ResolvableType type) {
     Class<?> raw = type.toClass();
     return WRAPPERS.contains(raw.getName()) ? unwrap(type.getGeneric(0)) : raw;
@@ -113,8 +113,8 @@ final class DeferredWork {
   }
 
   /**
-   * Warns once about an asynchronous result of a method whose return type, such as {@code Object},
-   * does not show that.
+   * Warns once if a method returns an asynchronous result behind a general return type, such as
+   * {@code Object}.
    */
   static void warnIfAsynchronous(@Nullable Object result, String methodName) {
     if (result != null && IS_ASYNCHRONOUS.get(result.getClass()) && WARNED.add(methodName)) {

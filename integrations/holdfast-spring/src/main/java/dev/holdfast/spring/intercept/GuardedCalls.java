@@ -16,9 +16,9 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.context.SmartLifecycle;
 
 /**
- * Tracks the {@code @Locked} calls in flight and waits for them when the application stops. It
- * stops after the web server, schedulers and executors, which start such calls, and before
- * connections are closed. It does not wait for calls that have not yet acquired their lock.
+ * Tracks the {@code @Locked} calls in flight and waits for them when the application stops. Spring
+ * stops this bean after the sources of such calls (the web server, schedulers and executors) and
+ * before it closes connections. It does not wait for calls that have not yet acquired their lock.
  */
 public final class GuardedCalls implements SmartLifecycle {
 

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The locks that the calling thread holds through running {@code @Locked} methods, innermost first.
- * Lookups also find those that its transactions {@linkplain KeptLocks keep}.
+ * Lookups also find the locks that are {@linkplain KeptLocks held until a transaction ends}.
  */
 public final class HeldLocks {
 
@@ -32,7 +32,7 @@ public final class HeldLocks {
   private HeldLocks() {}
 
   /**
-   * The innermost lease of a lock.
+   * The lease of the innermost running method that holds a lock, rather than a permit.
    *
    * @return the lease; empty if the thread holds none
    */
@@ -52,7 +52,10 @@ public final class HeldLocks {
     return holds().anyMatch(hold -> hold.grants().containsKey(key));
   }
 
-  /** False if an asynchronous call holds the lock, and will release it when its own work ends. */
+  /**
+   * Whether a transaction can keep the lock until it ends. False if an asynchronous call holds the
+   * lock, because that call releases it when its own work ends.
+   */
   static boolean canBeKept(LockId key) {
     return holds()
         .noneMatch(it -> it.method().result() != ResultKind.VALUE && it.grants().containsKey(key));
@@ -64,7 +67,7 @@ public final class HeldLocks {
   }
 
   /**
-   * Returns the leases of those of the call's names that the thread already holds.
+   * Returns the leases that the thread already holds for any of the call's lock names.
    *
    * @throws ReentrantWaitException if it holds only the read lock of a name, and the call requests
    *     exclusive access
@@ -110,7 +113,7 @@ public final class HeldLocks {
     Map<LockId, Grant> grants = new HashMap<>();
     members.forEach(
         (name, member) -> {
-          // A reader may be using the write lock that its thread holds.
+          // Keep the original mode: a READ call may be reentering the thread's write lock.
           Grant reentered =
               call.reentered().containsKey(name) ? find(call.lockId(name), false) : null;
           grants.put(

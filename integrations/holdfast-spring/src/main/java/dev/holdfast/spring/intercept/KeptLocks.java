@@ -39,7 +39,7 @@ final class KeptLocks {
 
   private KeptLocks() {}
 
-  /** Creates an empty set, which the thread's calls find until {@link #end}. */
+  /** Creates an empty set and binds it to the thread until {@link #end}. */
   static KeptLocks open() {
     KeptLocks locks = new KeptLocks();
     List<KeptLocks> open = new ArrayList<>(all());
@@ -51,7 +51,7 @@ final class KeptLocks {
   /** The locks of the thread's current transaction, which must be open or running its callbacks. */
   static KeptLocks ofCurrentTransaction() {
     CompletingTransaction completing = OpenTransactions.completing();
-    // This also defers the release of the locks that the transaction already keeps.
+    // As a side effect, locks() defers the release of the transaction's earlier locks.
     KeptLocks callbackLocks = completing == null ? null : completing.locks();
     return callbackLocks == null || OpenTransactions.isOpen()
         ? ReleaseOnCompletion.findOrRegister()
@@ -122,7 +122,10 @@ final class KeptLocks {
     }
   }
 
-  /** Spring calls afterCompletion whatever the commit or other synchronizations have thrown. */
+  /**
+   * Releases the locks in afterCompletion, which Spring calls even if the commit or another
+   * synchronization has thrown.
+   */
   private static final class ReleaseOnCompletion implements TransactionSynchronization {
 
     private final KeptLocks locks = open();

@@ -54,8 +54,9 @@ final class LockName {
   private final AtomicBoolean warnedOfCollection = new AtomicBoolean();
 
   /**
-   * Where the template is declared. This determines the treatment of collections, and of ambiguous
-   * values, which name the same lock only if all callers pass them in the same form.
+   * Where the template is declared. This determines how collections and ambiguous values are
+   * handled. A value is ambiguous if callers get the same lock only when they all pass it in the
+   * same form, as with an unsorted set.
    */
   enum Use {
     /** In {@code name}: collections and ambiguous values cause a warning. */
@@ -195,7 +196,7 @@ final class LockName {
   /**
    * Evaluates the template for one call.
    *
-   * @return one name, unless the template is one of several and contains a collection
+   * @return one name, or one per element if a template in {@code names} contains a collection
    * @throws IllegalArgumentException if a part is null or empty, or its evaluation fails
    */
   List<String> evaluate(Object target, @Nullable Object[] args, Class<?> targetClass) {
@@ -238,7 +239,9 @@ final class LockName {
     }
   }
 
-  /** Null unless the value is a collection or an array. Bytes and characters form one value. */
+  /**
+   * Null unless the value is a collection or an array. Byte and char arrays count as single values.
+   */
   private static @Nullable Collection<?> elementsOf(@Nullable Object value) {
     if (ObjectUtils.isArray(value) && !(value instanceof byte[] || value instanceof char[])) {
       return Arrays.asList(ObjectUtils.toObjectArray(value));
@@ -275,7 +278,7 @@ final class LockName {
 
   private void checkNoCollection(Expression part, String operandPrefix, @Nullable Object value) {
     if (elementsOf(value) == null && !(value instanceof Map)) {
-      // Not expanded, because it may be endless, or readable only once.
+      // An Iterable is not expanded, because it may be infinite or readable only once.
       if (use == Use.ONE_OF_SEVERAL && value instanceof Iterable && !(value instanceof Path)) {
         throw new IllegalArgumentException(
             messagePrefix(part)

@@ -32,7 +32,7 @@ import org.springframework.aop.ProxyMethodInvocation;
  * @param method the parsed annotation
  * @param client the client that provides the lock
  * @param names the lock names, sorted and distinct; not empty
- * @param reentered the leases that enclosing calls hold of these names, by name
+ * @param reentered the leases that enclosing calls already hold for some of these names
  * @param waitFor the longest wait for the lock
  * @param nested whether this call's publisher was subscribed to from within the publisher of
  *     another {@code @Locked} method
@@ -97,8 +97,8 @@ record LockedCall(
   }
 
   /**
-   * Empty if there is no minimum hold time, or a custom lock class does not support {@code
-   * atLeast}.
+   * The lock with {@code atLeast} applied. Empty if there is no minimum hold time, or a custom lock
+   * class does not support {@code atLeast}.
    */
   Optional<DistributedLock> lockWithMinimumHold() {
     try {
@@ -115,7 +115,8 @@ record LockedCall(
   @Nullable Object proceedReentrant() throws Throwable {
     // If this method is fenced (its commits check the fencing token) and the outer call is not,
     // reload the cached JPA entities: an earlier holder can still commit until the token is
-    // recorded in the database. A transaction's earlier call may not have reloaded them either.
+    // recorded in the database. Also reload if only a transaction keeps the lock: the call that
+    // acquired it may not have reloaded them.
     boolean refresh =
         !names.stream().map(this::lockId).allMatch(HeldLocks::isHeldByRunningCall)
             || (method.fenced() != null
@@ -133,7 +134,7 @@ record LockedCall(
     return run(reentered.isEmpty() ? lease : CombinedLease.of(name(), members), members, refresh);
   }
 
-  /** The lease of each of the call's names, given the lease of {@link #namesToAcquire}. */
+  /** Maps each of the call's names to its lease, whether reentered or newly {@code acquired}. */
   Map<String, Lease> membersWith(Lease acquired) {
     if (names.size() == 1) {
       return Map.of(name(), acquired);
@@ -162,8 +163,9 @@ record LockedCall(
   }
 
   /**
-   * Lets the caller's transaction keep the locks, if it should. Returns the leases whose loss this
-   * call must report itself, because they outlast it. A fenced method has its own checks.
+   * Hands the locks to the caller's transaction if {@link #keepsLocks} is set. Returns the leases
+   * that this call must check for loss explicitly, because it will not release them. Fenced leases
+   * are omitted, because they have their own checks.
    */
   private List<Lease> handToTransaction(Map<LockId, Grant> grants) {
     KeptLocks kept = keepsLocks ? KeptLocks.ofCurrentTransaction() : null;
@@ -185,7 +187,10 @@ record LockedCall(
     return leasesToCheck;
   }
 
-  /** Fences each lease like a nested call. The order of names prevents deadlocks on guard rows. */
+  /**
+   * Wraps the method in one nested fenced call per lease. The leases are sorted by name, which
+   * prevents deadlocks on guard rows.
+   */
   private @Nullable Object runFenced(Iterator<Lease> leases, boolean refresh) throws Throwable {
     FencedMethod fenced = method.fenced();
     return fenced == null || !leases.hasNext()

@@ -121,7 +121,7 @@ public final class LockedChecks implements SmartInitializingSingleton {
     }
     checkSelfCalls(type, unfenced, false);
     checkSelfCalls(type, fenced.keySet(), true);
-    // Skip lazy beans: their first call prepares the fencing table, after the database migrations
+    // Skip lazy beans: their first call prepares the guard table, after the database migrations
     // have run.
     if (instance != null
         && !(instance instanceof FactoryBean)
@@ -195,7 +195,10 @@ public final class LockedChecks implements SmartInitializingSingleton {
     }
   }
 
-  /** Some layouts have no semaphores, so that every call would fail. */
+  /**
+   * Fails startup if the store has no semaphores, as with the Redisson-compatible key layout.
+   * Otherwise every call would fail.
+   */
   private void checkPermits(LockedMethod locked) {
     if (!locked.usesPermits()) {
       return;

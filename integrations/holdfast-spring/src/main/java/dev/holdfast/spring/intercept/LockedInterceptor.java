@@ -44,7 +44,7 @@ public final class LockedInterceptor implements MethodInterceptor {
    * @param methods parses annotations
    * @param calls tracks the calls in flight
    * @param settings the settings for all methods
-   * @param releaseSettings the default time of release
+   * @param releaseSettings the default for when locks are released
    * @param acquirer waits for locks
    */
   public LockedInterceptor(
@@ -139,7 +139,10 @@ public final class LockedInterceptor implements MethodInterceptor {
     return result;
   }
 
-  /** Applies onLost = INTERRUPT to the leases that no enclosing call is responsible for. */
+  /**
+   * Invokes the method. With onLost = INTERRUPT, watches each lease unless an enclosing call holds
+   * it.
+   */
   private static @Nullable Object proceedInterruptibly(LockedCall call, @Nullable Lease acquired)
       throws Throwable {
     List<InterruptOnLoss> interrupts =
@@ -159,7 +162,7 @@ public final class LockedInterceptor implements MethodInterceptor {
     }
   }
 
-  /** A transaction keeps the lease if this call, or one that it has made, asked for that. */
+  /** Releases the lease now, unless this call or a nested call has handed it to a transaction. */
   private void releaseUnlessKept(LockedCall call, Lease lease, @Nullable Throwable failure) {
     KeptLocks transaction = call.findKeepingTransaction(call.namesToAcquire());
     if (transaction == null) {
@@ -168,7 +171,8 @@ public final class LockedInterceptor implements MethodInterceptor {
     }
     transaction.releaseAtEnd(() -> release(call, lease, null));
     if (!call.keepsLocks()) {
-      // A nested call may have asked for only one of a multi-lock's members, and with onLost = LOG.
+      // A nested call handed the lease over. It may have registered only one member of the
+      // multi-lock. If it has onLost = LOG, it has not requested a check at commit either.
       Map<String, Lease> members = call.membersWith(lease);
       for (String name : call.namesToAcquire()) {
         transaction.keep(

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param methodName the method, for messages
  * @param names the lock name templates
- * @param permits the total of the semaphore that the method uses instead of a lock; 0 for a lock
+ * @param permits the semaphore's number of permits; 0 if the method uses a lock
  * @param waitFor how long to wait; empty for the default
  * @param lease the fixed lease time; empty for a lease that is renewed
  * @param atLeast the minimum hold time; empty if none is declared
@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * @param fair whether requests are served in strict FIFO order
  * @param skipIfBusy whether to skip the call if the lock is busy
  * @param suspendsTransaction whether the method suspends its caller's transaction
- * @param release the declared time of release
+ * @param release when the lock is released, as declared
  * @param refreshEntities whether an open persistence context is refreshed first
  * @param onLost the policy for a lost lock
  * @param fallback the method to call if the lock is busy; null for none

@@ -97,8 +97,7 @@ final class NameOperands {
     try {
       action.accept(node.getValue(state));
     } catch (EvaluationException notEvaluable) {
-      // The whole expression evaluated without error, so its evaluation never reached this failing
-      // operand.
+      // The whole expression evaluated without error, so it never used this operand.
     }
   }
 

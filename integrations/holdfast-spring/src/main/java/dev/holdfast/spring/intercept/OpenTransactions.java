@@ -22,9 +22,9 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 import org.springframework.util.ClassUtils;
 
 /**
- * Decides whether a lock that is acquired inside the caller's transaction is kept until that ends,
- * and warns, once per method, where the lock does not protect the transaction. Thread-safe. This
- * class loads without spring-tx.
+ * Handles locks acquired inside the caller's transaction. Decides whether they are held until the
+ * transaction ends, and warns once per method if they do not protect it. Thread-safe. This class
+ * loads without spring-tx.
  */
 final class OpenTransactions {
 
@@ -34,12 +34,10 @@ final class OpenTransactions {
   static final boolean SPRING_JDBC_PRESENT =
       isPresent("org.springframework.jdbc.datasource.ConnectionHolder");
 
-  /**
-   * Limits {@link #seen}, because an application can give each of its transactions another name.
-   */
+  /** Limits {@link #seen}, because an application can use any number of transaction names. */
   private static final int MAX_REMEMBERED = 10_000;
 
-  /** For warnings that belong to no {@code @Locked} method. */
+  /** For warnings that are not tied to a {@code @Locked} method. */
   static final OpenTransactions SHARED = new OpenTransactions();
 
   private static final String CALLBACK_ADVICE =
@@ -92,7 +90,7 @@ final class OpenTransactions {
   /** Whether a synchronous call's locks are to be held until the thread's transaction ends. */
   static boolean keepsLocks(LockedCall call, Release defaultRelease) {
     LockedMethod method = call.method();
-    // A fenced method commits the writes of a callback itself.
+    // In a completion callback, a fenced method commits its own writes, so it need not keep locks.
     if (!isOpen() && (method.fenced() != null || completing() == null)) {
       return false;
     }

@@ -9,8 +9,8 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Presents a permit as a lease without locks or tokens, so that all kinds of {@code @Locked} calls
- * track and release it as they do a lock. The annotated method never sees it.
+ * Adapts a permit to {@link Lease}, so that {@code @Locked} calls can track and release it like a
+ * lock. It has no members and no fencing token. The annotated method never sees it.
  */
 final class PermitLease implements Lease {
 

@@ -19,7 +19,8 @@ import org.springframework.util.ReflectionUtils;
 
 /**
  * Moves Spring Retry's advice outside the lock advice, so that each attempt acquires the lock. This
- * edits the proxy, because no order value lies between the defaults of retries and transactions.
+ * edits the proxy, because no order value lies between the default orders of the retry advice and
+ * the transaction advice.
  */
 public final class RetryOrder implements SmartInstantiationAwareBeanPostProcessor, Ordered {
 

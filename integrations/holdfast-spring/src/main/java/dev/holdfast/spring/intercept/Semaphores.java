@@ -28,9 +28,9 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.scheduling.concurrent.CustomizableThreadFactory;
 
 /**
- * Acquires the permits of {@code @Locked(permits = ...)} calls. The total is kept in the store, and
- * is set to the declared number at this process's first use of a name, or if it has disappeared.
- * Thread-safe.
+ * Acquires the permits of {@code @Locked(permits = ...)} calls. The store keeps each semaphore's
+ * total number of permits. This process sets the total to the declared number when it first uses a
+ * name, and again if the total has disappeared. Thread-safe.
  */
 final class Semaphores {
 
@@ -56,8 +56,8 @@ final class Semaphores {
   private final Map<Key, Integer> totals = new LinkedHashMap<>(16, 0.75f, true);
 
   /**
-   * The unfinished attempts to set a total, which concurrent non-blocking calls share. Otherwise
-   * each would wait for the queries, or the timeouts, of all calls before it.
+   * The pending attempts to set a total. Concurrent non-blocking calls share one attempt; otherwise
+   * each would queue behind the queries and timeouts of all earlier calls.
    */
   private final Map<Key, FutureTask<Boolean>> attempts = new ConcurrentHashMap<>();
 
@@ -142,7 +142,7 @@ final class Semaphores {
       totalSetter.execute(
           () -> {
             try {
-              // Only the first of these runs has an effect.
+              // A FutureTask runs only once; the other callers wait for its result.
               attempt.run();
               boolean usable = attempt.get();
               requireSameTotal(call, knownTotal(call));
@@ -169,7 +169,10 @@ final class Semaphores {
     }
   }
 
-  /** Polls, because a wait for the resizing instance would block a thread that all names share. */
+  /**
+   * Polls while another instance changes the total. Blocking instead would occupy a pool thread
+   * that all semaphores share.
+   */
   private void retryLater(Wait wait, CompletableFuture<Lease> result) {
     Duration remaining = wait.remaining();
     if (remaining.isZero()) {

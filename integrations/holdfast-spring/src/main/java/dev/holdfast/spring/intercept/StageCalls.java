@@ -61,12 +61,15 @@ final class StageCalls {
     }
   }
 
-  /** Only an {@code @Async} method may return such a future, and its thread awaits it anyway. */
+  /**
+   * Blocks until a plain {@code Future} is done. Only an {@code @Async} method may return one, and
+   * Spring would block this thread on it anyway.
+   */
   private static void awaitEnd(Future<?> work) throws InterruptedException {
     try {
       work.get();
     } catch (ExecutionException | CancellationException expected) {
-      // The caller gets it from the future.
+      // The caller gets the exception from the future.
     }
   }
 

@@ -3,8 +3,8 @@ package dev.holdfast.spring.intercept;
 import org.springframework.beans.factory.config.BeanPostProcessor;
 
 /**
- * Adds a listener to JDBC transaction managers, so that a lock which a commit callback acquires can
- * be held until the callback's writes are committed. Stateless.
+ * Adds a listener to JDBC transaction managers, so that a lock acquired in a commit callback can be
+ * held until the callback's writes are committed. Stateless.
  */
 public final class TransactionManagerPostProcessor implements BeanPostProcessor {
 

@@ -12,8 +12,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Merges one Hibernate entity with its database row after a lock is acquired, keeping the caller's
- * unflushed changes. Each attribute has three values: {@code loaded} when the session last read or
- * wrote it, {@code current} in the entity, and {@code stored} in the database.
+ * unflushed changes. Each attribute has three values: {@code loaded} (as the session last read or
+ * wrote it), {@code current} (in the entity) and {@code stored} (in the database).
  */
 final class EntityMerge {
 

@@ -10,10 +10,10 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 
-/** Calls of Hibernate's SPI that differ in the versions before 6.6. */
+/** Wraps the Hibernate SPI methods that differ in versions before 6.6. */
 final class HibernateVersions {
 
-  /** Null where the method also takes the session. */
+  /** The one-argument {@code postInitialize}; null in versions where it also takes the session. */
   private static final @Nullable Method POST_INITIALIZE =
       ReflectionUtils.findMethod(
           CollectionEntry.class, "postInitialize", PersistentCollection.class);

@@ -16,7 +16,7 @@ import org.hibernate.type.Type;
  * A collection in the caller's session, with Hibernate's bookkeeping for it.
  *
  * @param owner the entity that it was loaded for
- * @param instance the value of the entity's attribute, or the holder of an array
+ * @param instance the value of the entity's attribute; for an array, Hibernate's wrapper
  * @param entry the session's entry, which has the snapshot
  * @param persister its mapping
  * @param key the foreign key of its rows

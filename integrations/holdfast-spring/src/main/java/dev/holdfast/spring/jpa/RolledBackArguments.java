@@ -36,8 +36,8 @@ final class RolledBackArguments {
   private RolledBackArguments() {}
 
   /**
-   * Replaces each argument that an earlier call's rollback has detached with a freshly loaded
-   * entity. Modifies the array.
+   * If the rollback of an earlier call has detached an argument, replaces that argument in the
+   * array with a freshly loaded entity.
    */
   static void reloadDetached(Object hibernateSession, @Nullable Object[] arguments)
       throws MergeConflictException {

@@ -4,7 +4,7 @@
  *
  * <p>The same jar supports Hibernate 6.3 to 7, so this package may call only those methods of
  * Hibernate's API and SPI that have the same signature in all of them. {@code HibernateVersions}
- * has the exceptions.
+ * wraps the methods that differ.
  */
 @NullMarked
 package dev.holdfast.spring.jpa;
