@@ -57,6 +57,8 @@ final class Exemptions {
           "dev.holdfast.spring.reactive.RequestCancellation",
           NEEDS_REACTOR,
           "dev.holdfast.spring.reactive.TrackedConnection",
+          NEEDS_REACTOR,
+          "dev.holdfast.spring.reactive.TrackedOperation",
           NEEDS_REACTOR);
 
   /** Class name to reason. */
