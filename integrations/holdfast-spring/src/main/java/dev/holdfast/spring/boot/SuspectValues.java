@@ -18,6 +18,7 @@ final class SuspectValues {
           "holdfast.default-wait",
           "holdfast.lock-cache",
           "holdfast.shutdown-timeout",
+          "holdfast.cancellation-timeout",
           "holdfast.session.ttl",
           "holdfast.fencing.max-wait",
           "holdfast.fencing.idle-timeout",

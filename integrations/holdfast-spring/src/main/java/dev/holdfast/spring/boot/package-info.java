@@ -1,4 +1,4 @@
-/** Auto-configuration shared by Spring Boot 3.5 and 4. */
+/** Auto-configuration shared by Spring Boot 3 and 4. */
 @NullMarked
 package dev.holdfast.spring.boot;
 

@@ -197,6 +197,22 @@ class PropertiesTest {
   }
 
   @Test
+  void cancellationTimeout_comesFromItsProperty() {
+    RUNNER
+        .withPropertyValues("holdfast.cancellation-timeout=5s")
+        .run(
+            context ->
+                assertThat(context.getBean(ReleaseSettings.class).cancellationTimeout())
+                    .hasSeconds(5));
+    RUNNER
+        .withPropertyValues("holdfast.cancellation-timeout=-1s")
+        .run(
+            context ->
+                assertThat(TestContexts.analysis(context).getDescription())
+                    .contains("holdfast.cancellation-timeout"));
+  }
+
+  @Test
   void minReplicas_requireRedis() {
     RUNNER
         .withPropertyValues(
