@@ -56,9 +56,14 @@ public record EntryValue(
   }
 
   /** Describes this client, with the thread name and note truncated for storage. */
-  public static Party partyOf(StoreContext context, String thread, String note) {
+  public static Party requesterIdentity(StoreContext context, String thread, String note) {
     return new Party(
         context.clientName(), context.host(), context.pid(), truncate(thread), truncate(note));
+  }
+
+  /** Identifies this client, without a thread name or note. */
+  public static Party clientIdentity(StoreContext context) {
+    return requesterIdentity(context, "", "");
   }
 
   /** A copy with fewer units. */

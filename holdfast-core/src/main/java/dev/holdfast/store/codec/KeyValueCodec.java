@@ -19,18 +19,18 @@ public final class KeyValueCodec {
   /** Percent-encodes a value. */
   public static String encode(String text) {
 
-    StringBuilder token = new StringBuilder(text.length() + 16);
+    StringBuilder encoded = new StringBuilder(text.length() + 16);
     for (int i = 0; i < text.length(); i++) {
       char c = text.charAt(i);
       if (needsNoEncoding(c)) {
-        token.append(c);
+        encoded.append(c);
       } else {
         for (byte b : Character.toString(c).getBytes(StandardCharsets.UTF_8)) {
-          token.append('%').append(HEX.toHexDigits(b));
+          encoded.append('%').append(HEX.toHexDigits(b));
         }
       }
     }
-    return token.toString();
+    return encoded.toString();
   }
 
   private static boolean isDigits(String text) {
@@ -54,10 +54,10 @@ public final class KeyValueCodec {
   /** Parses the pairs and ignores everything else. */
   public static Map<String, String> parse(String text) {
     Map<String, String> fields = new HashMap<>();
-    for (String token : text.split(" ", -1)) {
-      int equals = token.indexOf('=');
+    for (String encoded : text.split(" ", -1)) {
+      int equals = encoded.indexOf('=');
       if (equals > 0) {
-        fields.put(token.substring(0, equals), decode(token.substring(equals + 1)));
+        fields.put(encoded.substring(0, equals), decode(encoded.substring(equals + 1)));
       }
     }
     return fields;
@@ -74,14 +74,14 @@ public final class KeyValueCodec {
   }
 
   /** Percent-decodes a value; a malformed one is returned unchanged. */
-  public static String decode(String token) {
-    if (token.indexOf('%') < 0) {
-      return token;
+  public static String decode(String encoded) {
+    if (encoded.indexOf('%') < 0) {
+      return encoded;
     }
     try {
-      return URLDecoder.decode(token.replace("+", "%2B"), StandardCharsets.UTF_8);
+      return URLDecoder.decode(encoded.replace("+", "%2B"), StandardCharsets.UTF_8);
     } catch (IllegalArgumentException malformed) {
-      return token;
+      return encoded;
     }
   }
 }

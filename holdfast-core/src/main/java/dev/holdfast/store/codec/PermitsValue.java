@@ -13,17 +13,17 @@ import java.util.List;
  * @param permits the capacity
  * @param grantedUpTo entries up to this sequence are holders regardless of the capacity, because
  *     they were holders when it was last changed
- * @param changes the IDs of recent changes, newest first, which make retries idempotent
+ * @param recentChanges the IDs of recent changes, newest first, which make retries idempotent
  * @param uncertainUpTo entries up to this sequence may have been granted although they appear to be
  *     waiting, so only their own clients may remove them; 0 if there are none
  * @param deleted whether this is a tombstone, which blocks waiters until they are removed
  */
 public record PermitsValue(
-    int permits, long grantedUpTo, List<RequestId> changes, long uncertainUpTo, boolean deleted) {
+    int permits, long grantedUpTo, List<RequestId> recentChanges, long uncertainUpTo, boolean deleted) {
 
   /** Creates a value that is not a tombstone and marks no entries as uncertain. */
-  public PermitsValue(int permits, long grantedUpTo, List<RequestId> changes) {
-    this(permits, grantedUpTo, changes, 0, false);
+  public PermitsValue(int permits, long grantedUpTo, List<RequestId> recentChanges) {
+    this(permits, grantedUpTo, recentChanges, 0, false);
   }
 
   /**
@@ -31,7 +31,7 @@ public record PermitsValue(
    * be waiting.
    */
   public PermitsValue withUncertainUpTo(long revision) {
-    return new PermitsValue(permits, grantedUpTo, changes, revision, deleted);
+    return new PermitsValue(permits, grantedUpTo, recentChanges, revision, deleted);
   }
 
   /** The tombstone that replaces this value on deletion. */
@@ -44,7 +44,7 @@ public record PermitsValue(
   public PermitsValue withChange(int newPermits, long lastHolderSequence, RequestId change) {
     List<RequestId> history = new ArrayList<>();
     history.add(change);
-    history.addAll(changes.subList(0, Math.min(changes.size(), PermitsChange.REMEMBERED - 1)));
+    history.addAll(recentChanges.subList(0, Math.min(recentChanges.size(), PermitsChange.REMEMBERED - 1)));
     return new PermitsValue(
         newPermits,
         Math.max(grantedUpTo, lastHolderSequence),
@@ -57,8 +57,8 @@ public record PermitsValue(
   public String format() {
     StringBuilder text = new StringBuilder("v=1 permits=").append(permits);
     text.append(" granted=").append(grantedUpTo).append(" changes=");
-    for (int i = 0; i < changes.size(); i++) {
-      text.append(i == 0 ? "" : ",").append(changes.get(i).value());
+    for (int i = 0; i < recentChanges.size(); i++) {
+      text.append(i == 0 ? "" : ",").append(recentChanges.get(i).value());
     }
     if (uncertainUpTo > grantedUpTo) {
       text.append(" unsettled=").append(uncertainUpTo);
@@ -75,7 +75,7 @@ public record PermitsValue(
     long grantedUpTo = 0;
     long uncertainUpTo = 0;
     boolean deleted = false;
-    List<RequestId> changes = new ArrayList<>();
+    List<RequestId> recentChanges = new ArrayList<>();
     for (String field : text.split(" ", -1)) {
       if (field.matches("permits=\\d{1,10}")) {
         long number = Long.parseLong(field.substring(8));
@@ -88,10 +88,10 @@ public record PermitsValue(
         deleted = true;
       } else if (field.startsWith("changes=") && field.length() > 8) {
         for (String id : field.substring(8).split(",", -1)) {
-          changes.add(new RequestId(id));
+          recentChanges.add(new RequestId(id));
         }
       }
     }
-    return new PermitsValue(permits, grantedUpTo, List.copyOf(changes), uncertainUpTo, deleted);
+    return new PermitsValue(permits, grantedUpTo, List.copyOf(recentChanges), uncertainUpTo, deleted);
   }
 }

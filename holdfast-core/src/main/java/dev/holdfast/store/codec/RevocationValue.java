@@ -16,9 +16,9 @@ import java.util.OptionalLong;
  * @param resource the held resource
  * @param token the token of the lease, if only one lease is revoked
  * @param force whether the resource is freed without waiting for the holder
- * @param by the operator
+ * @param operator the operator
  */
-public record RevocationValue(ResourceId resource, OptionalLong token, boolean force, Party by) {
+public record RevocationValue(ResourceId resource, OptionalLong token, boolean force, Party operator) {
 
   /** The text to store. */
   public String format() {
@@ -28,9 +28,9 @@ public record RevocationValue(ResourceId resource, OptionalLong token, boolean f
     KeyValueCodec.append(text, "name", resource.name());
     token.ifPresent(number -> KeyValueCodec.append(text, "token", Long.toString(number)));
     KeyValueCodec.append(text, "force", Boolean.toString(force));
-    KeyValueCodec.append(text, "client", by.client());
-    KeyValueCodec.append(text, "host", by.host());
-    KeyValueCodec.append(text, "pid", Long.toString(by.pid()));
+    KeyValueCodec.append(text, "client", operator.client());
+    KeyValueCodec.append(text, "host", operator.host());
+    KeyValueCodec.append(text, "pid", Long.toString(operator.pid()));
     return text.toString();
   }
 
@@ -62,6 +62,6 @@ public record RevocationValue(ResourceId resource, OptionalLong token, boolean f
 
   /** Converts this value into the revocation of the given request. */
   public Revocation toRevocation(RequestId id) {
-    return new Revocation(id, resource, token, force, by);
+    return new Revocation(id, resource, token, force, operator);
   }
 }

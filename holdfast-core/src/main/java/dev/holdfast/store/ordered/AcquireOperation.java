@@ -78,14 +78,14 @@ final class AcquireOperation {
 
   private CompletableFuture<RequestAnswer> enqueue(int units, long condition) {
     return store
-        .enqueue(resource, session.newEntry(request, units), condition, deadlineNanos)
+        .enqueue(resource, session.newEntryValue(request, units), condition, deadlineNanos)
         .thenCompose(this::onEnqueued);
   }
 
   private CompletableFuture<RequestAnswer> onEnqueued(Position position) {
     if (position.own().isPresent()) {
-      boolean undecided = !mayWait && !position.holds() && position.queue().partial();
-      return undecided ? readThenEnqueue() : buildResponse(position, true);
+      boolean needsFullRead = !mayWait && !position.holds() && position.queue().partial();
+      return needsFullRead ? readThenEnqueue() : buildResponse(position, true);
     }
     if (!position.queue().isInitialized() || (!mayWait && isExclusive())) {
       return refuse(position.queue());

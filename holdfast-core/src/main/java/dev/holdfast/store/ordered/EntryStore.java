@@ -48,9 +48,9 @@ public interface EntryStore {
      * Reports a current or past state of the queue. Watched entries that are holders in this
      * snapshot are granted, and the lease times of its loaded holders are enforced.
      *
-     * @param current true for the result of a read; false for a cache that may lag without bound
+     * @param upToDate true for the result of a read; false for a cache that may lag without bound
      */
-    void onQueue(QueueSnapshot queue, boolean current);
+    void onQueue(QueueSnapshot queue, boolean upToDate);
 
     /** Reports that a watched entry no longer exists. */
     void onDeleted(QueueEntry waiter, QueueSnapshot queue);

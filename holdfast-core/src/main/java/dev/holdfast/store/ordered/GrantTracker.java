@@ -80,14 +80,14 @@ final class GrantTracker {
           if (!events.hasEnded()) {
             WaitQueue queue = queues.computeIfAbsent(resource, WaitQueue::new);
             Waiter waiter = new Waiter(entry, observedNanos, context.time().nanos());
-            boolean polled = queue.waiters.put(entry.id(), waiter) != null;
+            boolean isPoll = queue.waiters.put(entry.id(), waiter) != null;
             contentionReported.putIfAbsent(entry.id(), false);
             store.watch(resource, entry, snapshot, queue);
-            if (polled) {
+            if (isPoll) {
               queue.checkAll(snapshot, observedNanos);
             }
             queue.notifyHolders(
-                polled && snapshot.isUnread() ? queue.latestSnapshot : snapshot, entry, polled);
+                isPoll && snapshot.isUnread() ? queue.latestSnapshot : snapshot, entry, isPoll);
           }
         });
   }
@@ -122,11 +122,11 @@ final class GrantTracker {
     }
 
     @Override
-    public void onQueue(QueueSnapshot queue, boolean current) {
+    public void onQueue(QueueSnapshot queue, boolean upToDate) {
       serial.run(
           () -> {
             latestSnapshot = queue;
-            grantHolders(current);
+            grantHolders(upToDate);
             if (!waiters.isEmpty()) {
               expiry.expireHolders(queue.holders());
             }
@@ -189,12 +189,12 @@ final class GrantTracker {
      * Notifies a lock's holders of contention. The first waiter from a session other than the
      * holder's sends the notification when it is added, and again on each poll.
      */
-    void notifyHolders(QueueSnapshot queue, QueueEntry added, boolean polled) {
+    void notifyHolders(QueueSnapshot queue, QueueEntry added, boolean isPoll) {
       if (resource.kind() == ResourceKind.LOCK && store.notifiesHolders()) {
         for (QueueEntry holder : queue.holders()) {
           QueueEntry first = queue.firstWaiterOfOtherSession(holder.session());
           if (first != null
-              && (polled ? waiters.containsKey(first.id()) : first.id().equals(added.id()))) {
+              && (isPoll ? waiters.containsKey(first.id()) : first.id().equals(added.id()))) {
             store.notifyHolder(resource, holder);
           }
         }
@@ -206,7 +206,7 @@ final class GrantTracker {
       return waiter != null && waiter.entry().isSame(entry) ? waiter : null;
     }
 
-    private void grantHolders(boolean current) {
+    private void grantHolders(boolean upToDate) {
       if (confirming) {
         return;
       }
@@ -217,7 +217,7 @@ final class GrantTracker {
           continue;
         }
         boolean fresh =
-            current || context.time().nanos() - waiter.observedNanos() < FRESH_OBSERVATION_NANOS;
+            upToDate || context.time().nanos() - waiter.observedNanos() < FRESH_OBSERVATION_NANOS;
         if (fresh && unconfirmed.isEmpty()) {
           grant(waiter.entry(), latestSnapshot);
         } else if (unconfirmed.size() < CONFIRM_BATCH_SIZE) {

@@ -60,7 +60,7 @@ final class LeaseExpiry {
       if (holder.isLoaded() && (scheduled == null || !scheduled.entry().equals(holder))) {
         cancel(holder.id());
         holder
-            .text()
+            .value()
             .leaseTime()
             .ifPresent(leaseTime -> expireObservedHolder(holder, cappedNanos(leaseTime)));
       }

@@ -42,7 +42,7 @@ public final class LockViews {
       // Only an exclusive holder can have its minimum hold in a separate entry.
       QueueEntry minimumHoldEntry =
           entry.units() == Request.ALL
-              ? queue.minimumHold(grantSequence(entry)).orElse(entry)
+              ? queue.minimumHoldEntry(grantSequence(entry)).orElse(entry)
               : entry;
       remainingSessionTtl
           .apply(entry.session())
@@ -51,7 +51,7 @@ public final class LockViews {
     }
     List<LockView.Waiter> waiters =
         queue.waiters().stream()
-            .filter(entry -> entry.text().minimumHold().isEmpty())
+            .filter(entry -> entry.value().minimumHold().isEmpty())
             .map(LockViews::toWaiter)
             .toList();
     LockKind kind = resource.kind().shown();
@@ -72,14 +72,14 @@ public final class LockViews {
 
   private static LockView.Waiter toWaiter(QueueEntry entry) {
     Optional<Instant> since =
-        Optional.of(entry.text().sinceMillis()).filter(ms -> ms > 0).map(Instant::ofEpochMilli);
+        Optional.of(entry.value().sinceMillis()).filter(ms -> ms > 0).map(Instant::ofEpochMilli);
     return new LockView.Waiter(
-        DisplayText.escape(entry.text().party()), since, entry.id().value(), entry.units());
+        DisplayText.escape(entry.value().party()), since, entry.id().value(), entry.units());
   }
 
   private static long grantSequence(QueueEntry entry) {
     return entry
-        .text()
+        .value()
         .minimumHold()
         .map(EntryValue.StoredMinimumHold::sequence)
         .orElse(entry.sequence());
@@ -91,7 +91,7 @@ public final class LockViews {
       Duration ttl,
       boolean holderGone,
       long nowMillis) {
-    EntryValue value = entry.text();
+    EntryValue value = entry.value();
     Duration lease = Duration.ofMillis(Math.max(0, value.endsMillis() - nowMillis));
     Duration timeLeft = value.leaseTime().isPresent() && lease.compareTo(ttl) < 0 ? lease : ttl;
     Instant since = Instant.ofEpochMilli(value.sinceMillis());
@@ -104,7 +104,7 @@ public final class LockViews {
             entry.units());
     long minimumHoldMillis =
         minimumHoldEntry
-            .text()
+            .value()
             .minimumHold()
             .map(minimumHold -> minimumHold.endsMillis() - nowMillis)
             .orElse(0L);

@@ -93,9 +93,9 @@ public abstract class OrderedSession implements StoreSession {
   }
 
   /** The value of a request's new entry. */
-  public final EntryValue newEntry(Request request, int units) {
-    Party party = EntryValue.partyOf(context, request.thread(), request.note());
-    return new EntryValue(request.id(), units, context.time().wallMillis(), party);
+  public final EntryValue newEntryValue(Request request, int units) {
+    Party requester = EntryValue.requesterIdentity(context, request.thread(), request.note());
+    return new EntryValue(request.id(), units, context.time().wallMillis(), requester);
   }
 
   /** Records that an entry is a holder, and applies the request's lease time. */
@@ -106,7 +106,7 @@ public abstract class OrderedSession implements StoreSession {
     RequestAnswer granted = new RequestAnswer.Granted(grant, entry.units());
     return request.leaseTime().isEmpty()
         ? completedFuture(granted)
-        : setLeaseTime(request.resource(), request.id(), request.leaseTime().get())
+        : startLeaseTime(request.resource(), request.id(), request.leaseTime().get())
             .thenApply(answer -> granted);
   }
 
@@ -124,7 +124,7 @@ public abstract class OrderedSession implements StoreSession {
   protected CompletableFuture<ReleaseAnswer> remove(ResourceId resource, RequestId id) {
     waiters.remove(resource, id);
     long deadlineNanos = store.deadline();
-    return held(id)
+    return grantedEntry(id)
         .map(entry -> store.release(resource, entry, deadlineNanos))
         .or(() -> table.entry(id).map(entry -> store.delete(resource, entry, deadlineNanos)))
         .orElseGet(() -> store.findAndDelete(resource, id, deadlineNanos))
@@ -146,10 +146,10 @@ public abstract class OrderedSession implements StoreSession {
   public CompletionStage<SettleAnswer> settle(
       ResourceId resource, RequestId id, Duration leaseTime) {
     return call(
-        resource.name(), SettleAnswer.NOT_HOLDING, () -> setLeaseTime(resource, id, leaseTime));
+        resource.name(), SettleAnswer.NOT_HOLDING, () -> startLeaseTime(resource, id, leaseTime));
   }
 
-  private CompletableFuture<SettleAnswer> setLeaseTime(
+  private CompletableFuture<SettleAnswer> startLeaseTime(
       ResourceId resource, RequestId id, Duration leaseTime) {
     long now = context.time().wallMillis();
     return updateHolderValue(
@@ -181,7 +181,7 @@ public abstract class OrderedSession implements StoreSession {
   /** Applies an idempotent change to a holder's value. The first attempt needs no read. */
   private CompletableFuture<Optional<QueueEntry>> updateHolderValue(
       ResourceId resource, RequestId id, UnaryOperator<EntryValue> change) {
-    return updateHolderValue(resource, id, change, held(id), ATTEMPTS_MAX, store.deadline());
+    return updateHolderValue(resource, id, change, grantedEntry(id), ATTEMPTS_MAX, store.deadline());
   }
 
   private CompletableFuture<Optional<QueueEntry>> updateHolderValue(
@@ -194,7 +194,7 @@ public abstract class OrderedSession implements StoreSession {
     if (attemptsLeft == 0) {
       return failedFuture(store.tooManyConflicts(resource));
     }
-    Predicate<QueueEntry> needsChange = entry -> !change.apply(entry.text()).equals(entry.text());
+    Predicate<QueueEntry> needsChange = entry -> !change.apply(entry.value()).equals(entry.value());
     Function<Optional<QueueEntry>, CompletableFuture<Optional<QueueEntry>>> retry =
         read ->
             read.filter(needsChange).isEmpty()
@@ -202,22 +202,22 @@ public abstract class OrderedSession implements StoreSession {
                 : updateHolderValue(resource, id, change, read, attemptsLeft - 1, deadlineNanos);
     return lastKnownEntry
         .filter(needsChange)
-        .map(entry -> store.update(entry, change.apply(entry.text()), deadlineNanos))
+        .map(entry -> store.update(entry, change.apply(entry.value()), deadlineNanos))
         .orElseGet(() -> completedFuture(false))
         .thenCompose(
             written ->
                 written
                     ? completedFuture(lastKnownEntry)
-                    : readHeld(resource, id, deadlineNanos).thenCompose(retry));
+                    : readHolderEntry(resource, id, deadlineNanos).thenCompose(retry));
   }
 
   /** The entry of a granted request as it was at the grant. */
-  public final Optional<QueueEntry> held(RequestId id) {
-    return table.held(id);
+  public final Optional<QueueEntry> grantedEntry(RequestId id) {
+    return table.grantedEntry(id);
   }
 
   /** Reads the entry of a request; empty unless it is a holder. */
-  public final CompletableFuture<Optional<QueueEntry>> readHeld(
+  public final CompletableFuture<Optional<QueueEntry>> readHolderEntry(
       ResourceId resource, RequestId id, long deadlineNanos) {
     return store
         .read(resource, id, deadlineNanos)
@@ -226,17 +226,17 @@ public abstract class OrderedSession implements StoreSession {
                 queue
                     .find(id)
                     .filter(
-                        entry -> queue.holds(id) || held(id).filter(entry::isSame).isPresent()));
+                        entry -> queue.holds(id) || grantedEntry(id).filter(entry::isSame).isPresent()));
   }
 
   /**
    * Reports those granted requests whose entries {@code findMissing} does not find in the store.
    */
-  protected final CompletableFuture<Void> checkHeld(
-      List<Known> requests,
+  protected final CompletableFuture<Void> reportMissingHolders(
+      List<Known> heldRequests,
       Function<List<QueueEntry>, CompletableFuture<List<QueueEntry>>> findMissing) {
     List<QueueEntry> entries =
-        requests.stream().flatMap(request -> held(request.id()).stream()).toList();
+        heldRequests.stream().flatMap(request -> grantedEntry(request.id()).stream()).toList();
     return entries.isEmpty()
         ? completedFuture(null)
         : findMissing.apply(entries).thenAccept(this::reportMissing);
@@ -245,7 +245,7 @@ public abstract class OrderedSession implements StoreSession {
   private void reportMissing(List<QueueEntry> missing) {
     Set<RequestId> lost = new HashSet<>();
     missing.forEach(
-        entry -> held(entry.id()).filter(entry::isSame).map(QueueEntry::id).ifPresent(lost::add));
+        entry -> grantedEntry(entry.id()).filter(entry::isSame).map(QueueEntry::id).ifPresent(lost::add));
     if (!lost.isEmpty()) {
       events.onMissing(lost);
     }
@@ -258,7 +258,7 @@ public abstract class OrderedSession implements StoreSession {
 
   /** Reports contention for every held request, because notifications may have been lost. */
   public final void reportPossibleContention() {
-    table.ids().stream().filter(id -> held(id).isPresent()).forEach(this::reportContention);
+    table.ids().stream().filter(id -> grantedEntry(id).isPresent()).forEach(this::reportContention);
   }
 
   /** The session's events and life cycle. */

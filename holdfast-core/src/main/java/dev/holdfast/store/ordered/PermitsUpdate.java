@@ -30,13 +30,13 @@ public record PermitsUpdate(PermitsChange change, QueueSnapshot queue) {
     if (!queue.isInitialized()) {
       return change.action() == Action.SET ? null : Outcome.NOT_SET;
     }
-    if (previousValue().changes().contains(change.id())) {
+    if (previousValue().recentChanges().contains(change.id())) {
       return Outcome.CHANGED;
     }
     if (change.action() == Action.SET) {
       return Outcome.ALREADY_SET;
     }
-    if (previousValue().changes().size() >= PermitsChange.REMEMBERED && !change.age().isZero()) {
+    if (previousValue().recentChanges().size() >= PermitsChange.REMEMBERED && !change.age().isZero()) {
       // This is a retry and the history of change IDs is full, so an earlier attempt may have been
       // applied and evicted from it.
       return Outcome.UNKNOWN;

@@ -13,18 +13,18 @@ import dev.holdfast.store.codec.EntryValue;
  * @param sequence the sequence number of its grant, which increases along the queue; 0 if only the
  *     key has been read
  * @param version changes with every update
- * @param text its parsed value
+ * @param value its parsed value
  */
 public record QueueEntry(
-    RequestId id, String key, long session, long sequence, long version, EntryValue text) {
-  private static final Party UNKNOWN_PARTY = new Party("", "", 0, "", "");
+    RequestId id, String key, long session, long sequence, long version, EntryValue value) {
+  private static final Party UNKNOWN_REQUESTER = new Party("", "", 0, "", "");
 
   /**
    * Creates an entry whose key is known but whose value has not been read. Overstating its units
    * (the permits or lock shares that it requests) is safe, but delays grants.
    */
   public static QueueEntry unloaded(RequestId id, String key, long session, int units) {
-    return new QueueEntry(id, key, session, 0, 0, new EntryValue(id, units, 0, UNKNOWN_PARTY));
+    return new QueueEntry(id, key, session, 0, 0, new EntryValue(id, units, 0, UNKNOWN_REQUESTER));
   }
 
   /** Whether the sequence, version and value were read. */
@@ -40,7 +40,7 @@ public record QueueEntry(
 
   /** The units requested or held. */
   public int units() {
-    return text.units();
+    return value.units();
   }
 
   /**
@@ -49,6 +49,6 @@ public record QueueEntry(
    * session ends. 0 if only the minimum hold remains.
    */
   public long owner() {
-    return text.minimumHold().map(EntryValue.StoredMinimumHold::owner).orElse(session);
+    return value.minimumHold().map(EntryValue.StoredMinimumHold::owner).orElse(session);
   }
 }

@@ -66,7 +66,7 @@ public record QueuePrefix(QueueSnapshot queue, int unread) {
    * Builds a {@link QueueHead} from the {@link LockView} of {@link #withTruncatedHolders} and the
    * counts of the omitted entries.
    */
-  public QueueHead head(LockView truncatedView) {
+  public QueueHead toQueueHead(LockView truncatedView) {
     List<QueueEntry> omitted = queue.holders().subList(listedHolderCount(), queue.holders().size());
     QueueHead head = QueueHead.of(truncatedView);
     return new QueueHead(

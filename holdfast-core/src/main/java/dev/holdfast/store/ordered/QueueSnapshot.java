@@ -122,11 +122,11 @@ public record QueueSnapshot(
    * The entry that stores the minimum hold (a time for which the lock stays held even after
    * release) of the grant with this sequence number.
    */
-  public Optional<QueueEntry> minimumHold(long sequence) {
+  public Optional<QueueEntry> minimumHoldEntry(long sequence) {
     return entries()
         .filter(
             entry ->
-                entry.text().minimumHold().filter(hold -> hold.sequence() == sequence).isPresent())
+                entry.value().minimumHold().filter(hold -> hold.sequence() == sequence).isPresent())
         .findFirst();
   }
 
@@ -134,9 +134,9 @@ public record QueueSnapshot(
    * The holder of the grant with this sequence number. Empty if its entry has a minimum hold, which
    * must be ended before the holder can be revoked.
    */
-  public Optional<QueueEntry> revocable(long sequence) {
+  public Optional<QueueEntry> revocableHolder(long sequence) {
     return holders.stream()
-        .filter(entry -> entry.sequence() == sequence && entry.text().minimumHold().isEmpty())
+        .filter(entry -> entry.sequence() == sequence && entry.value().minimumHold().isEmpty())
         .findFirst();
   }
 

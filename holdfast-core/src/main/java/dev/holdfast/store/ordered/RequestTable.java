@@ -12,49 +12,49 @@ import java.util.concurrent.ConcurrentHashMap;
  * Thread-safe.
  */
 final class RequestTable {
-  private record Row(QueueEntry entry, boolean granted) {}
+  private record TrackedRequest(QueueEntry entry, boolean granted) {}
 
-  private final Map<RequestId, Row> rows = new ConcurrentHashMap<>();
+  private final Map<RequestId, TrackedRequest> requests = new ConcurrentHashMap<>();
 
   Optional<QueueEntry> entry(RequestId id) {
-    return Optional.ofNullable(rows.get(id)).map(Row::entry);
+    return Optional.ofNullable(requests.get(id)).map(TrackedRequest::entry);
   }
 
-  Optional<QueueEntry> held(RequestId id) {
-    return Optional.ofNullable(rows.get(id)).filter(Row::granted).map(Row::entry);
+  Optional<QueueEntry> grantedEntry(RequestId id) {
+    return Optional.ofNullable(requests.get(id)).filter(TrackedRequest::granted).map(TrackedRequest::entry);
   }
 
   Set<RequestId> ids() {
-    return rows.keySet();
+    return requests.keySet();
   }
 
   void putHolder(QueueEntry entry) {
-    rows.put(entry.id(), new Row(entry, true));
+    requests.put(entry.id(), new TrackedRequest(entry, true));
   }
 
   /** Marks a waiter as granted; false if it was removed first. */
   boolean markGranted(QueueEntry entry) {
-    Row row =
-        rows.computeIfPresent(
+    TrackedRequest tracked =
+        requests.computeIfPresent(
             entry.id(),
-            (id, existing) -> existing.entry().isSame(entry) ? new Row(entry, true) : existing);
-    return row != null && row.entry().isSame(entry);
+            (id, existing) -> existing.entry().isSame(entry) ? new TrackedRequest(entry, true) : existing);
+    return tracked != null && tracked.entry().isSame(entry);
   }
 
   /** Keeps or removes a waiting request; false if it was granted first. */
   boolean updateUnlessGranted(QueueEntry entry, boolean keepsWaiting) {
-    Row next = keepsWaiting ? new Row(entry, false) : null;
-    Row row =
-        rows.compute(
+    TrackedRequest next = keepsWaiting ? new TrackedRequest(entry, false) : null;
+    TrackedRequest tracked =
+        requests.compute(
             entry.id(),
             (id, existing) ->
                 existing != null && existing.granted() && existing.entry().isSame(entry)
                     ? existing
                     : next);
-    return row == null || !row.granted();
+    return tracked == null || !tracked.granted();
   }
 
   void remove(RequestId id) {
-    rows.remove(id);
+    requests.remove(id);
   }
 }

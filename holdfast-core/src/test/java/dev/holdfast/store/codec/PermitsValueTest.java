@@ -26,7 +26,7 @@ class PermitsValueTest {
     for (int i = 0; i < 2 * PermitsChange.REMEMBERED; i++) {
       text = text.withChange(i, 0, new RequestId("c" + i));
     }
-    assertThat(text.changes())
+    assertThat(text.recentChanges())
         .hasSize(PermitsChange.REMEMBERED)
         .startsWith(new RequestId("c" + (2 * PermitsChange.REMEMBERED - 1)));
   }

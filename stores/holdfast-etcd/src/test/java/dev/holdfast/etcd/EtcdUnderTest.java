@@ -152,7 +152,7 @@ public abstract sealed class EtcdUnderTest implements StoreUnderTest {
 
   @Override
   public void forget(ResourceId resource) {
-    forget(new Keys("hf").requests(resource).first());
+    forget(new Keys("hf").rangeOf(resource).first());
   }
 
   final void forget(String keyPrefix) {

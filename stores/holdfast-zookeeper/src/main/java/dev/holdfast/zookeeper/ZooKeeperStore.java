@@ -94,12 +94,12 @@ final class ZooKeeperStore implements LockStore {
 
   @Override
   public boolean sharesUnits() {
-    return !paths.curator();
+    return !paths.curatorLayout();
   }
 
   @Override
   public String elsewhere() {
-    return paths.curator() ? "an address without layout=curator has them" : "";
+    return paths.curatorLayout() ? "an address without layout=curator has them" : "";
   }
 
   @Override
@@ -115,7 +115,7 @@ final class ZooKeeperStore implements LockStore {
   @Override
   public CompletionStage<StoreSession> openSession(
       int shard, Duration ttl, SessionListener listener) {
-    if (!paths.curator()) {
+    if (!paths.curatorLayout()) {
       sweeper.start();
     }
     return sessions.open(ttl, listener);
@@ -128,12 +128,12 @@ final class ZooKeeperStore implements LockStore {
 
   @Override
   public CompletionStage<QueueHead> inspectHead(ResourceId resource) {
-    return sessions.query(resource.name(), calls -> new Inspector(calls).head(resource));
+    return sessions.query(resource.name(), calls -> new Inspector(calls).inspectHead(resource));
   }
 
   @Override
   public CompletionStage<Optional<Permits>> permits(ResourceId semaphore) {
-    return paths.curator()
+    return paths.curatorLayout()
         ? failedFuture(
             connector
                 .errors()
@@ -151,7 +151,7 @@ final class ZooKeeperStore implements LockStore {
   public CompletionStage<RevokeAnswer> revoke(
       ResourceId resource, long sequence, OptionalLong token, boolean force) {
     RevocationValue revocation =
-        new RevocationValue(resource, token, force, EntryValue.partyOf(context, "", ""));
+        new RevocationValue(resource, token, force, EntryValue.clientIdentity(context));
     return sessions.query(resource.name(), calls -> new Revoker(calls, revocation, sequence).run());
   }
 

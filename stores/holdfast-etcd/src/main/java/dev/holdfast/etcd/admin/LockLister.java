@@ -48,7 +48,7 @@ public final class LockLister {
         cluster.keys().isOfKind(ResourceKind.SEMAPHORE, cursor)
             ? ResourceKind.SEMAPHORE
             : ResourceKind.LOCK;
-    KeyRange kindRange = cluster.keys().requests(kind);
+    KeyRange kindRange = cluster.keys().rangeOf(kind);
     KeyRange remainingRange =
         new KeyRange(cursor.isEmpty() ? kindRange.first() : cursor, kindRange.end());
     return cluster
@@ -72,17 +72,17 @@ public final class LockLister {
     }
     // The last resource may continue on the next page.
     resources.remove(lastResource);
-    return summarize(resources, Optional.of(cluster.keys().requests(lastResource).first()));
+    return summarize(resources, Optional.of(cluster.keys().rangeOf(lastResource).first()));
   }
 
   private Optional<String> cursorOfNextKind(ResourceKind kind) {
     ResourceKind next = kind == ResourceKind.LOCK ? ResourceKind.SEMAPHORE : ResourceKind.LATCH;
-    return Optional.of(cluster.keys().requests(next).first());
+    return Optional.of(cluster.keys().rangeOf(next).first());
   }
 
   /** Builds the page for a resource whose keys fill a whole page. */
   private CompletableFuture<ListPage> longQueuePage(ResourceId resource) {
-    Optional<String> next = Optional.of(cluster.keys().requests(resource).end());
+    Optional<String> next = Optional.of(cluster.keys().rangeOf(resource).end());
     return pattern.matches(resource.name())
         ? new QueueInspector(cluster, deadlineNanos)
             .inspect(resource)

@@ -62,7 +62,7 @@ public final class QueueInspector {
         .thenCompose(
             queuePrefix ->
                 views(Map.of(resource, queuePrefix.withTruncatedHolders()))
-                    .thenApply(views -> queuePrefix.head(views.get(0))));
+                    .thenApply(views -> queuePrefix.toQueueHead(views.get(0))));
   }
 
   /** Reads a semaphore's permits from its holders. */

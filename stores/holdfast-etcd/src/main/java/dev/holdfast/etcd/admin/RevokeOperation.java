@@ -42,12 +42,12 @@ public final class RevokeOperation {
    */
   public CompletableFuture<RevokeAnswer> run(long sequence, OptionalLong token, boolean force) {
     RevocationValue notice =
-        new RevocationValue(resource, token, force, EntryValue.partyOf(cluster.context(), "", ""));
+        new RevocationValue(resource, token, force, EntryValue.clientIdentity(cluster.context()));
     return new QueueInspector(cluster, deadlineNanos)
         .read(resource)
         .thenCompose(
             queue -> {
-              Optional<QueueEntry> minimumHold = queue.minimumHold(sequence);
+              Optional<QueueEntry> minimumHold = queue.minimumHoldEntry(sequence);
               if (minimumHold.isPresent()) {
                 return endMinimumHold(minimumHold.get())
                     .thenCompose(changed -> run(sequence, token, force))
@@ -57,11 +57,11 @@ public final class RevokeOperation {
                                 ? RevokeAnswer.HOLD_ENDED
                                 : result);
               }
-              Optional<QueueEntry> holder = queue.revocable(sequence);
+              Optional<QueueEntry> holder = queue.revocableHolder(sequence);
               if (holder.isEmpty()) {
                 return CompletableFuture.completedFuture(new RevokeAnswer.NotHeld());
               }
-              return cluster.keys().isConcurrencyLayout() && holder.get().text().request().isEmpty()
+              return cluster.keys().isConcurrencyLayout() && holder.get().value().request().isEmpty()
                   ? revokeForeignHolder(holder.get(), force)
                   : writeNotice(holder.get(), notice.format());
             });
@@ -77,7 +77,7 @@ public final class RevokeOperation {
       return leases.delete(entry);
     }
     return leases
-        .move(entry, entry.text().withMinimumHold(Optional.empty()), entry.owner())
+        .move(entry, entry.value().withMinimumHold(Optional.empty()), entry.owner())
         .exceptionallyCompose(
             failure ->
                 CallFailedException.isLeaseNotFound(failure)

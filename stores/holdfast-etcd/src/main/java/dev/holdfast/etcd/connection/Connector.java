@@ -168,7 +168,7 @@ final class Connector {
       }
       // The deadline starts after the lookup, so that lookups do not pile up behind a slow
       // resolver.
-      whenDone(routes.resolve(), this::race, this::fail);
+      whenDoneIfPending(routes.resolve(), this::race, this::fail);
     }
 
     private void race(List<NettyChannelBuilder> resolvedRoutes) {
@@ -185,13 +185,13 @@ final class Connector {
               failure -> result.isDone(),
               context.scheduler(),
               NEXT_ADDRESS_DELAY);
-      whenDone(
+      whenDoneIfPending(
           race.start(),
           this::succeed,
-          first -> fail(Objects.requireNonNullElse(lastFailure, first)));
+          firstFailure -> fail(Objects.requireNonNullElse(lastFailure, firstFailure)));
     }
 
-    private <T> void whenDone(
+    private <T> void whenDoneIfPending(
         CompletionStage<T> stage, Consumer<T> onSuccess, Consumer<Throwable> onFailure) {
       stage.whenComplete(
           (value, failure) ->
@@ -235,7 +235,7 @@ final class Connector {
         connected.complete(channel);
       } else if (state == ConnectivityState.TRANSIENT_FAILURE) {
         // gRPC exposes the cause of a connection failure only through a failed call.
-        whenDone(
+        whenDoneIfPending(
             Member.callWithFixedDeadline(channel, Rpcs.status(), new Metadata(), timeout.toNanos()),
             status -> connected.complete(channel),
             failure -> {

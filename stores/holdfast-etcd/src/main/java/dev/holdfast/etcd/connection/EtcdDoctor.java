@@ -34,7 +34,7 @@ final class EtcdDoctor {
   private final Members members;
   private final Set<Membership> memberships = ConcurrentHashMap.newKeySet();
   private final Map<Member, RpcClient> healthyMembers = new ConcurrentHashMap<>();
-  private volatile boolean memberLacksProbeKey;
+  private volatile boolean anyMemberLacksProbeKey;
 
   EtcdDoctor(EtcdOptions options, StoreContext context, EtcdErrors errors, Members members) {
     this.options = options;
@@ -132,7 +132,7 @@ final class EtcdDoctor {
                     .thenAccept(
                         response -> {
                           if (response.results().get(0).keys().isEmpty()) {
-                            memberLacksProbeKey = true;
+                            anyMemberLacksProbeKey = true;
                           }
                         })));
     return CompletableFuture.allOf(reads.toArray(CompletableFuture<?>[]::new));
@@ -141,7 +141,7 @@ final class EtcdDoctor {
   private StoreFinding checkReplication() {
     StoreCheck check = new StoreCheck("replication", "");
     long clusters = memberships.stream().map(Membership::cluster).distinct().count();
-    if (clusters > 1 || memberLacksProbeKey) {
+    if (clusters > 1 || anyMemberLacksProbeKey) {
       return check.problem(
           Status.UNSAFE,
           "the address names members of different clusters",

@@ -214,15 +214,15 @@ public final class EtcdErrors {
   }
 
   /** Returns the error for a feature that the concurrency layout does not support. */
-  public StoreRefusedException unsupportedByLayout(String detail, String lockName) {
+  public StoreRefusedException unsupportedByLayout(String feature, String lockName) {
     return refused(
-        "layout=concurrency does not support " + detail + "; use etcd:// without that option",
+        "layout=concurrency does not support " + feature + "; use etcd:// without that option",
         lockName,
         null);
   }
 
   /** Returns the error for an operation whose attempts all conflicted with concurrent changes. */
-  public StoreUnavailableException contended(String lockName) {
+  public StoreUnavailableException tooManyConflicts(String lockName) {
     return unavailable(
         "has too many concurrent changes of '" + lockName + "'; retry later", lockName, null);
   }

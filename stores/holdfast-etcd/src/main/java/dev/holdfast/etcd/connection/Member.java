@@ -29,7 +29,7 @@ final class Member {
    * How long a late response is awaited, as a multiple of the call's timeout. This bounds the calls
    * that stay open at an unresponsive member.
    */
-  private static final int LATE_RESPONSE_TIMEOUTS = 16;
+  private static final int LATE_RESPONSE_TIMEOUT_FACTOR = 16;
 
   private final String name;
   private final Connector connector;
@@ -122,7 +122,7 @@ final class Member {
       return CompletableFuture.failedFuture(new CallFailedException(Status.DEADLINE_EXCEEDED));
     }
     CompletableFuture<T> reply = new CompletableFuture<>();
-    long lateWaitNanos = onLateResponse == null ? 0 : timeoutNanos * LATE_RESPONSE_TIMEOUTS;
+    long lateWaitNanos = onLateResponse == null ? 0 : timeoutNanos * LATE_RESPONSE_TIMEOUT_FACTOR;
     ExtensibleTimeout timeout = new ExtensibleTimeout(reply, timeoutNanos, lateWaitNanos);
     // Unlike reply, this future is not failed by the timeout.
     CompletableFuture<T> received = new CompletableFuture<>();

@@ -42,8 +42,8 @@ final class Routes {
    */
   private static final int FLOW_CONTROL_WINDOW_BYTES = 128 << 10;
 
-  private static final long PING_SECONDS = 10;
-  private static final long PING_WAIT_SECONDS = 5;
+  private static final long PING_INTERVAL_SECONDS = 10;
+  private static final long PING_TIMEOUT_SECONDS = 5;
 
   private final Endpoint endpoint;
   private final EtcdOptions options;
@@ -137,8 +137,8 @@ final class Routes {
         .offloadExecutor(blockingExecutor)
         .disableRetry()
         .disableServiceConfigLookUp()
-        .keepAliveTime(PING_SECONDS, TimeUnit.SECONDS)
-        .keepAliveTimeout(PING_WAIT_SECONDS, TimeUnit.SECONDS)
+        .keepAliveTime(PING_INTERVAL_SECONDS, TimeUnit.SECONDS)
+        .keepAliveTimeout(PING_TIMEOUT_SECONDS, TimeUnit.SECONDS)
         .maxInboundMessageSize(MESSAGE_BYTES_MAX);
   }
 

@@ -62,7 +62,7 @@ public final class Watches {
   // Confined to the serial executor.
   private final Map<Long, Watch> watches = new LinkedHashMap<>();
   private long lastId;
-  private @Nullable Stream stream;
+  private @Nullable WatchStream stream;
   private int consecutiveFailures;
   private int consecutiveRefusals;
   private boolean closed;
@@ -157,7 +157,7 @@ public final class Watches {
                     member
                         .connector()
                         .connect()
-                        .thenApply(channel -> new Stream(member, channel, token)))
+                        .thenApply(channel -> new WatchStream(member, channel, token)))
             .whenComplete(
                 (newStream, failure) ->
                     serial.run(
@@ -176,7 +176,7 @@ public final class Watches {
                         }));
   }
 
-  private void startStream(Stream newStream) {
+  private void startStream(WatchStream newStream) {
     stream = newStream;
     newStream.start();
     List<Watch> all = List.copyOf(watches.values());
@@ -187,7 +187,7 @@ public final class Watches {
     }
   }
 
-  private void onStreamClosed(Stream closedStream, Status status) {
+  private void onStreamClosed(WatchStream closedStream, Status status) {
     if (stream != closedStream) {
       return;
     }
@@ -205,7 +205,7 @@ public final class Watches {
    * token as a missing permission. So any refusal needs a new token and stream. The other watches
    * keep working during the back-off.
    */
-  private void onWatchRefused(Stream source, String reason) {
+  private void onWatchRefused(WatchStream source, String reason) {
     if (source.refused) {
       return;
     }
@@ -228,7 +228,7 @@ public final class Watches {
             });
   }
 
-  private void replaceStream(Stream old) {
+  private void replaceStream(WatchStream old) {
     stream = null;
     old.cancel();
     for (Watch watch : List.copyOf(watches.values())) {
@@ -257,7 +257,7 @@ public final class Watches {
     return context.scheduler().schedule(() -> serial.run(task), nanos);
   }
 
-  private void onWatchMessage(Stream source, WatchMessage message) {
+  private void onWatchMessage(WatchStream source, WatchMessage message) {
     if (stream != source) {
       return;
     }
@@ -305,7 +305,7 @@ public final class Watches {
   }
 
   /** One gRPC watch stream. Its state is confined to the serial executor. */
-  private final class Stream extends ClientCall.Listener<byte[]> {
+  private final class WatchStream extends ClientCall.Listener<byte[]> {
 
     private final Member member;
     private final ManagedChannel channel;
@@ -319,7 +319,7 @@ public final class Watches {
     private boolean refused;
     private int pendingCreateRequests;
 
-    Stream(Member member, ManagedChannel channel, String token) {
+    WatchStream(Member member, ManagedChannel channel, String token) {
       this.member = member;
       this.channel = channel;
       this.token = token;

@@ -129,12 +129,12 @@ public final class EtcdEntryStore implements EntryStore {
               long revision = response.revision();
               if (response.succeeded()) {
                 QueueEntry ownEntry = new QueueEntry(id, key, lease, revision, revision, value);
-                QueueSnapshot queue = queue(layout, response, 1, isLongQueue);
+                QueueSnapshot queue = decodeQueue(layout, response, 1, isLongQueue);
                 return completedFuture(
                     new Position(
                         Optional.of(ownEntry), queue, condition != ALWAYS || queue.holds(id)));
               }
-              Position found = position(layout, response, isLongQueue);
+              Position found = decodePosition(layout, response, isLongQueue);
               boolean epochRaised = response.results().get(0).modRevision() != sentEpoch[0];
               if (found.own().isPresent() || (condition == IF_EMPTY && !epochRaised)) {
                 return completedFuture(found);
@@ -165,14 +165,14 @@ public final class EtcdEntryStore implements EntryStore {
   }
 
   /** Decodes the session's key, the request's entry, and the queue or only its permits. */
-  private static Position position(QueueLayout layout, TxnResult response, boolean permitsOnly) {
+  private static Position decodePosition(QueueLayout layout, TxnResult response, boolean permitsOnly) {
     List<OpResult> results = response.results();
     SessionEpoch.requireAlive(results.get(0));
     return new Position(
-        results.get(1).key().map(layout::entry), queue(layout, response, 2, permitsOnly));
+        results.get(1).key().map(layout::entry), decodeQueue(layout, response, 2, permitsOnly));
   }
 
-  private static QueueSnapshot queue(
+  private static QueueSnapshot decodeQueue(
       QueueLayout layout, TxnResult response, int index, boolean permitsOnly) {
     List<OpResult> results = response.results();
     return (permitsOnly
@@ -195,7 +195,7 @@ public final class EtcdEntryStore implements EntryStore {
             : layout.limitedRead(session, ownEntry);
     return rpcClient
         .callWithRetry(Rpcs.read(ops), deadlineNanos)
-        .thenApply(response -> position(layout, response, isLongQueue));
+        .thenApply(response -> decodePosition(layout, response, isLongQueue));
   }
 
   @Override
@@ -226,7 +226,7 @@ public final class EtcdEntryStore implements EntryStore {
     }
     QueueLayout layout = layout(resource);
     Rpc<TxnResult> read =
-        Rpcs.read(Op.getMetadata(sessionKey), Op.get(key.get()), layout.anyEntry());
+        Rpcs.read(Op.getMetadata(sessionKey), Op.get(key.get()), layout.readAnyEntry());
     return epoch
         .current(deadlineNanos)
         .thenCompose(fenced -> rpcClient.callWithRetry(read, deadlineNanos))
@@ -263,15 +263,15 @@ public final class EtcdEntryStore implements EntryStore {
 
   @Override
   public CompletableFuture<Boolean> update(QueueEntry entry, EntryValue value, long deadlineNanos) {
-    return ifUnchanged(entry, Op.put(entry.key(), value.format(), entry.session()), deadlineNanos);
+    return applyIfUnchanged(entry, Op.put(entry.key(), value.format(), entry.session()), deadlineNanos);
   }
 
   @Override
   public CompletableFuture<Boolean> deleteIfUnchanged(QueueEntry entry, long deadlineNanos) {
-    return ifUnchanged(entry, Op.delete(entry.key()), deadlineNanos);
+    return applyIfUnchanged(entry, Op.delete(entry.key()), deadlineNanos);
   }
 
-  private CompletableFuture<Boolean> ifUnchanged(QueueEntry entry, Op op, long deadlineNanos) {
+  private CompletableFuture<Boolean> applyIfUnchanged(QueueEntry entry, Op op, long deadlineNanos) {
     return rpcClient
         .callWithRetry(
             Rpcs.onlyIf(Compare.modifiedAt(entry.key(), entry.version()), op), deadlineNanos)
@@ -281,7 +281,7 @@ public final class EtcdEntryStore implements EntryStore {
   @Override
   public CompletableFuture<ReleaseAnswer> delete(
       ResourceId resource, QueueEntry entry, long deadlineNanos) {
-    Op readAnyEntry = layout(resource).anyEntry();
+    Op readAnyEntry = layout(resource).readAnyEntry();
     Rpc<TxnResult> txn =
         Rpcs.txn(
             List.of(Compare.createdAt(entry.key(), entry.sequence())),
@@ -343,6 +343,6 @@ public final class EtcdEntryStore implements EntryStore {
 
   @Override
   public RuntimeException tooManyConflicts(ResourceId resource) {
-    return cluster.errors().contended(resource.name());
+    return cluster.errors().tooManyConflicts(resource.name());
   }
 }

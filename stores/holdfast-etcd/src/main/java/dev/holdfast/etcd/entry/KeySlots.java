@@ -59,7 +59,7 @@ public final class KeySlots {
   }
 
   private String key(Slot slot) {
-    return keys.request(slot.resource(), lease, slot.number());
+    return keys.requestKey(slot.resource(), lease, slot.number());
   }
 
   /**

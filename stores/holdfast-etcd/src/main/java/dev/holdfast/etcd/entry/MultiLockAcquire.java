@@ -59,7 +59,7 @@ public final class MultiLockAcquire {
     this.store = store;
     this.requests = List.copyOf(requests);
     this.entryValues =
-        requests.stream().map(request -> session.newEntry(request, Request.ALL)).toList();
+        requests.stream().map(request -> session.newEntryValue(request, Request.ALL)).toList();
     this.allOrNone = allOrNone;
     this.deadlineNanos = store.deadline();
   }

@@ -50,7 +50,7 @@ public final class SessionEpoch {
 
   /** Returns the value to store in a session's key: the current time and the client's identity. */
   public static String sessionRecord(StoreContext context) {
-    return new EntryValue(context.time().wallMillis(), EntryValue.partyOf(context, "", ""))
+    return new EntryValue(context.time().wallMillis(), EntryValue.clientIdentity(context))
         .format();
   }
 

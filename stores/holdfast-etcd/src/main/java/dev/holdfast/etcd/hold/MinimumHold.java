@@ -120,11 +120,11 @@ public final class MinimumHold {
     }
     AtomicBoolean mayHaveMoved = new AtomicBoolean();
     return leases
-        .withLease(
+        .withNewLease(
             minimum,
             lease -> {
               mayHaveMoved.set(true);
-              return attach(leases, lease, rewrite, OptionalLong.of(endNanos));
+              return moveToLease(leases, lease, rewrite, OptionalLong.of(endNanos));
             })
         .whenComplete(
             (held, failure) -> {
@@ -136,10 +136,10 @@ public final class MinimumHold {
 
   private CompletableFuture<Boolean> moveToSessionLease(
       MinimumHoldLeases leases, UnaryOperator<EntryValue> rewrite) {
-    return attach(leases, store.session(), rewrite, OptionalLong.empty());
+    return moveToLease(leases, store.session(), rewrite, OptionalLong.empty());
   }
 
-  private CompletableFuture<Boolean> attach(
+  private CompletableFuture<Boolean> moveToLease(
       MinimumHoldLeases leases,
       long lease,
       UnaryOperator<EntryValue> rewrite,
@@ -151,11 +151,11 @@ public final class MinimumHold {
                 return completedFuture(false);
               }
               return leases
-                  .move(found.get(), rewrite.apply(found.get().text()), lease)
+                  .move(found.get(), rewrite.apply(found.get().value()), lease)
                   .thenCompose(
                       moved -> {
                         if (!moved) {
-                          return attach(leases, lease, rewrite, expiry);
+                          return moveToLease(leases, lease, rewrite, expiry);
                         }
                         if (found.get().session() != lease) {
                           leases.revokeVacatedLease(found.get());
@@ -243,7 +243,7 @@ public final class MinimumHold {
         .thenCompose(
             found -> {
               Optional<StoredMinimumHold> storedMinimumHold =
-                  found.flatMap(entry -> entry.text().minimumHold());
+                  found.flatMap(entry -> entry.value().minimumHold());
               if (found.isEmpty() || storedMinimumHold.isEmpty()) {
                 return completedFuture(false);
               }
@@ -253,11 +253,11 @@ public final class MinimumHold {
               }
               EntryValue value =
                   entry
-                      .text()
+                      .value()
                       .minimumHoldOnly(createRevision, storedMinimumHold.get().endsMillis());
               CompletableFuture<Boolean> move =
                   entry.session() == store.session()
-                      ? leases.withLease(remaining, lease -> leases.move(entry, value, lease))
+                      ? leases.withNewLease(remaining, lease -> leases.move(entry, value, lease))
                       : leases.move(entry, value, entry.session());
               return move.thenCompose(
                       moved -> moved ? onDetached(leases, remaining) : detach(leases))

@@ -34,7 +34,7 @@ public final class MinimumHoldLeases {
   }
 
   /** Grants a lease that lasts at least the given time, and runs a write with it. */
-  <T> CompletableFuture<T> withLease(Duration time, Function<Long, CompletableFuture<T>> write) {
+  <T> CompletableFuture<T> withNewLease(Duration time, Function<Long, CompletableFuture<T>> write) {
     long lease = Rpcs.newLeaseId();
     return cluster
         .rpcClient()

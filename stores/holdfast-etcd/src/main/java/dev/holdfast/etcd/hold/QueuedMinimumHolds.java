@@ -49,12 +49,12 @@ public final class QueuedMinimumHolds {
         minimum.isZero()
             ? CompletableFuture.completedFuture(HoldAnswer.STORED)
             : session
-                .readHeld(resource, id, cluster.rpcClient().deadline())
+                .readHolderEntry(resource, id, cluster.rpcClient().deadline())
                 .thenCompose(
                     holder ->
                         holder.isEmpty()
                             ? CompletableFuture.completedFuture(HoldAnswer.NOT_HOLDING)
-                            : leases.withLease(
+                            : leases.withNewLease(
                                 minimum,
                                 lease -> {
                                   requestLeases.add(lease);
@@ -82,10 +82,10 @@ public final class QueuedMinimumHolds {
     QueueLayout layout = new QueueLayout(cluster.keys(), resource);
     EntryValue value =
         holder
-            .text()
+            .value()
             .minimumHoldOnly(
                 holder.sequence(), cluster.context().time().wallMillis() + minimum.toMillis());
-    Op put = Op.put(cluster.keys().request(resource, lease, 0), value.format(), lease);
+    Op put = Op.put(cluster.keys().requestKey(resource, lease, 0), value.format(), lease);
     return leases
         .call(
             Rpcs.txn(

@@ -53,7 +53,7 @@ public final class LatchInspector {
 
   /** Lists a page of open latches, starting at the cursor's key. */
   public CompletableFuture<ListPage> page(NamePattern pattern, String cursor) {
-    KeyRange all = cluster.keys().requests(ResourceKind.LATCH);
+    KeyRange all = cluster.keys().rangeOf(ResourceKind.LATCH);
     return cluster
         .rpcClient()
         .callWithRetry(
@@ -76,7 +76,7 @@ public final class LatchInspector {
     Optional<String> next =
         lastLatch == null || found.count() <= found.keys().size()
             ? Optional.empty()
-            : Optional.of(cluster.keys().requests(lastLatch).end());
+            : Optional.of(cluster.keys().rangeOf(lastLatch).end());
     if (openLatches.isEmpty()) {
       return CompletableFuture.completedFuture(new ListPage(List.of(), next));
     }

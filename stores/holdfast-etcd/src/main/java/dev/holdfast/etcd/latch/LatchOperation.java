@@ -104,7 +104,7 @@ public final class LatchOperation {
   private CompletableFuture<LatchAnswer> retry(LatchRequest request, int attemptsLeft) {
     return attemptsLeft > 1 && cluster.rpcClient().hasTimeForRetry(deadlineNanos)
         ? run(request, attemptsLeft - 1)
-        : CompletableFuture.failedFuture(cluster.errors().contended(latch.name()));
+        : CompletableFuture.failedFuture(cluster.errors().tooManyConflicts(latch.name()));
   }
 
   private CompletableFuture<LatchAnswer> setCount(
@@ -114,11 +114,11 @@ public final class LatchOperation {
       return applied(state);
     }
     if (state.round() != set.round() || state.count() > 0) {
-      return otherRound(state);
+      return roundMismatch(state);
     }
     long earliestKnownRound = state.unbrokenFrom();
     LatchValue value = new LatchValue(0, earliestKnownRound, set.count(), set.id());
-    return writeFenced(
+    return writeWithEpoch(
             epoch ->
                 Rpcs.txn(
                     List.of(
@@ -159,7 +159,7 @@ public final class LatchOperation {
               SessionEpoch.requireAlive(response.results().get(index));
               LatchSnapshot snapshot = LatchSnapshot.of(response.results(), index + 1);
               if (snapshot.round() != countDown.round()) {
-                return otherRound(snapshot.state());
+                return roundMismatch(snapshot.state());
               }
               return completeRoundIfZero(snapshot);
             });
@@ -168,7 +168,7 @@ public final class LatchOperation {
   private CompletableFuture<LatchAnswer> delete(
       Delete delete, LatchSnapshot snapshot, int attemptsLeft) {
     if (snapshot.round() != delete.round()) {
-      return otherRound(snapshot.state());
+      return roundMismatch(snapshot.state());
     }
     return cluster
         .rpcClient()
@@ -201,7 +201,7 @@ public final class LatchOperation {
     if (registered) {
       return applied(snapshot.state());
     }
-    return writeFenced(
+    return writeWithEpoch(
             epoch ->
                 Rpcs.txn(
                     List.of(
@@ -249,7 +249,7 @@ public final class LatchOperation {
             });
   }
 
-  private CompletableFuture<TxnResult> writeFenced(LongFunction<Rpc<TxnResult>> txn) {
+  private CompletableFuture<TxnResult> writeWithEpoch(LongFunction<Rpc<TxnResult>> txn) {
     return store.epoch().write(txn, 1, deadlineNanos);
   }
 
@@ -267,7 +267,7 @@ public final class LatchOperation {
     return CompletableFuture.completedFuture(new LatchAnswer.Applied(state));
   }
 
-  private static CompletableFuture<LatchAnswer> otherRound(LatchState state) {
+  private static CompletableFuture<LatchAnswer> roundMismatch(LatchState state) {
     return CompletableFuture.completedFuture(new LatchAnswer.Other(state));
   }
 }

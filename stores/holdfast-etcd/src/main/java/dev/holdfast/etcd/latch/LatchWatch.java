@@ -191,7 +191,7 @@ final class LatchWatch implements Watches.Watcher {
 
   /** Drops a waiter that was cancelled or moved to another session. */
   private void removeWaiterIfOutdated(KeyValue key, Predicate<Waiter> filter) {
-    Waiter waiter = waiters.get(Keys.requestOf(keys.waiterKeys(), key.key()));
+    Waiter waiter = waiters.get(Keys.requestIdOf(keys.waiterKeys(), key.key()));
     if (waiter != null && waiter.seenRevision() < key.modRevision() && filter.test(waiter)) {
       waiters.remove(waiter.id());
     }

@@ -104,12 +104,12 @@ public final class Keys {
   }
 
   /** All requests for a resource. */
-  public KeyRange requests(ResourceId resource) {
+  public KeyRange rangeOf(ResourceId resource) {
     return KeyRange.startingWith(keyPrefix(resource));
   }
 
   /** All requests for resources of a kind. */
-  public KeyRange requests(ResourceKind kind) {
+  public KeyRange rangeOf(ResourceKind kind) {
     return KeyRange.startingWith(
         switch (kind) {
           case LOCK -> locks;
@@ -120,7 +120,7 @@ public final class Keys {
 
   /** Whether a key belongs to a resource of the given kind. */
   public boolean isOfKind(ResourceKind kind, String key) {
-    return key.startsWith(requests(kind).first());
+    return key.startsWith(rangeOf(kind).first());
   }
 
   /** The lock that a request key of the concurrency layout belongs to. */
@@ -131,7 +131,7 @@ public final class Keys {
 
   /** The resource that a key belongs to. */
   public ResourceId resourceOf(ResourceKind kind, String key) {
-    String rest = key.substring(requests(kind).first().length());
+    String rest = key.substring(rangeOf(kind).first().length());
     int end = rest.indexOf('/');
     return new ResourceId(kind, KeyValueCodec.decode(end < 0 ? rest : rest.substring(0, end)));
   }
@@ -143,7 +143,7 @@ public final class Keys {
    * @param number distinguishes the session's requests for this resource; 0 in the concurrency
    *     layout
    */
-  public String request(ResourceId resource, long lease, int number) {
+  public String requestKey(ResourceId resource, long lease, int number) {
     return keyPrefix(resource)
         + (concurrencyLayout ? Long.toHexString(lease) : sessionId(lease) + "." + number);
   }
@@ -157,18 +157,18 @@ public final class Keys {
 
   /** The keys of a latch. */
   public LatchKeys latch(ResourceId latch) {
-    return new LatchKeys(requests(latch));
+    return new LatchKeys(rangeOf(latch));
   }
 
   /** Extracts the request id from the end of a key. */
-  public static RequestId requestOf(KeyRange parent, String key) {
+  public static RequestId requestIdOf(KeyRange parent, String key) {
     return new RequestId(key.substring(parent.first().length()));
   }
 
   private String keyPrefix(ResourceId resource) {
     return concurrencyLayout
         ? locks + resource.name() + "/"
-        : requests(resource.kind()).first() + escape(resource.name()) + "/";
+        : rangeOf(resource.kind()).first() + escape(resource.name()) + "/";
   }
 
   /** Escapes a name for use in keys. */

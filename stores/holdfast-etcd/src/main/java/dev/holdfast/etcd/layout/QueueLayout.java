@@ -32,7 +32,7 @@ public record QueueLayout(Keys keys, ResourceId resource, KeyRange range) {
 
   /** The layout of a resource. */
   public QueueLayout(Keys keys, ResourceId resource) {
-    this(keys, resource, keys.requests(resource));
+    this(keys, resource, keys.rangeOf(resource));
   }
 
   /** Whether the resource has a permits key. */
@@ -46,13 +46,13 @@ public record QueueLayout(Keys keys, ResourceId resource, KeyRange range) {
   }
 
   /** Whether a key is the permits key. */
-  public boolean isPermits(String key) {
+  public boolean isPermitsKey(String key) {
     return isSemaphore() && key.equals(permitsKey());
   }
 
   /** Whether a key is an entry. In the concurrency layout, the range may contain other keys. */
   public boolean isEntry(KeyValue stored) {
-    return !isPermits(stored.key()) && keys.isRequest(range, stored);
+    return !isPermitsKey(stored.key()) && keys.isRequest(range, stored);
   }
 
   /**
@@ -79,7 +79,7 @@ public record QueueLayout(Keys keys, ResourceId resource, KeyRange range) {
    * Reads any one entry; the '!' starts the range just after the permits key. If there is an entry,
    * there is a holder.
    */
-  public Op anyEntry() {
+  public Op readAnyEntry() {
     return Op.getAny(new KeyRange(range.first() + '!', range.end()));
   }
 
@@ -109,7 +109,7 @@ public record QueueLayout(Keys keys, ResourceId resource, KeyRange range) {
 
   private Optional<PermitsValue> permits(List<KeyValue> stored) {
     return stored.stream()
-        .filter(each -> isPermits(each.key()))
+        .filter(each -> isPermitsKey(each.key()))
         .findFirst()
         .map(each -> PermitsValue.parse(each.value()));
   }
@@ -123,7 +123,7 @@ public record QueueLayout(Keys keys, ResourceId resource, KeyRange range) {
     long created = stored.createRevision();
     String id =
         value.request().isEmpty()
-            ? Keys.requestOf(range, stored.key()).value() + "@" + created
+            ? Keys.requestIdOf(range, stored.key()).value() + "@" + created
             : value.request();
     return new QueueEntry(
         new RequestId(id), stored.key(), stored.lease(), created, stored.modRevision(), value);

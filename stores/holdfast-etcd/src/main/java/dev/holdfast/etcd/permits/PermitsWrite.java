@@ -99,14 +99,14 @@ final class PermitsWrite {
   private CompletableFuture<Result> writeInOneStep(List<Compare> conditions, int limit) {
     List<QueueEntry> refused = update.refusedWaiters();
     int batchSize = batchSize(refused, limit);
-    boolean removesKey = deletesSemaphore && batchSize == queue.waiters().size();
+    boolean deletesPermitsKey = deletesSemaphore && batchSize == queue.waiters().size();
     List<Op> ops = new ArrayList<>();
-    ops.add(removesKey ? Op.delete(layout.permitsKey()) : put(update.newValue()));
+    ops.add(deletesPermitsKey ? Op.delete(layout.permitsKey()) : put(update.newValue()));
     refused.subList(0, batchSize).forEach(waiter -> ops.add(Op.delete(waiter.key())));
     return commit(
         conditions,
         ops,
-        deletesSemaphore && !removesKey,
+        deletesSemaphore && !deletesPermitsKey,
         response -> removeWaiters(refused.subList(batchSize, refused.size()), response.revision()));
   }
 
@@ -119,7 +119,7 @@ final class PermitsWrite {
   private CompletableFuture<Result> commit(
       List<Compare> conditions,
       List<Op> ops,
-      boolean tombstone,
+      boolean leavesTombstone,
       Function<TxnResult, CompletableFuture<Void>> followUp) {
     return cluster
         .rpcClient()
@@ -129,7 +129,7 @@ final class PermitsWrite {
                 response.succeeded()
                     ? followUp
                         .apply(response)
-                        .thenApply(done -> tombstone ? Result.TOMBSTONE : Result.WRITTEN)
+                        .thenApply(done -> leavesTombstone ? Result.TOMBSTONE : Result.WRITTEN)
                     : CompletableFuture.completedFuture(Result.CONFLICT));
   }
 

@@ -63,8 +63,8 @@ final class ConcurrencyLayoutSession implements EntrySession, ExclusiveOnlySessi
   }
 
   @Override
-  public CompletionStage<RenewAnswer> renew(List<Known> held) {
-    return session.renew(held);
+  public CompletionStage<RenewAnswer> renew(List<Known> heldRequests) {
+    return session.renew(heldRequests);
   }
 
   @Override
@@ -81,8 +81,8 @@ final class ConcurrencyLayoutSession implements EntrySession, ExclusiveOnlySessi
       return releaseInStore(lockQueue, request.resource(), releasing)
           .thenCompose(done -> acquire(lockQueue, request));
     }
-    if (lockQueue.queue.isEmpty() || request.mayWait()) {
-      lockQueue.queue.putIfAbsent(request.id(), request);
+    if (lockQueue.requests.isEmpty() || request.mayWait()) {
+      lockQueue.requests.putIfAbsent(request.id(), request);
     }
     if (!lockQueue.isFirst(request.id()) && !session.events().hasEnded()) {
       return request.mayWait()
@@ -105,8 +105,8 @@ final class ConcurrencyLayoutSession implements EntrySession, ExclusiveOnlySessi
     return runSequentially(
         resource,
         lockQueue -> {
-          if (lockQueue.queue.containsKey(id) && !lockQueue.isFirst(id)) {
-            lockQueue.queue.remove(id);
+          if (lockQueue.requests.containsKey(id) && !lockQueue.isFirst(id)) {
+            lockQueue.requests.remove(id);
             return CompletableFuture.completedFuture(
                 new ReleaseAnswer(ReleaseAnswer.Outcome.RELEASED, true));
           }
@@ -137,12 +137,12 @@ final class ConcurrencyLayoutSession implements EntrySession, ExclusiveOnlySessi
     if (id.equals(lockQueue.pendingRelease)) {
       lockQueue.pendingRelease = null;
     }
-    if (lockQueue.queue.remove(id) == null || lockQueue.queue.isEmpty()) {
+    if (lockQueue.requests.remove(id) == null || lockQueue.requests.isEmpty()) {
       return;
     }
     // Sent without its lease time (the limit on how long it may hold the lock): the lock engine
     // sets that with settle() when it receives the grant.
-    Request next = lockQueue.queue.values().iterator().next().withoutLeaseTime();
+    Request next = lockQueue.requests.values().iterator().next().withoutLeaseTime();
     runSequentially(
             resource,
             currentQueue ->
@@ -205,7 +205,7 @@ final class ConcurrencyLayoutSession implements EntrySession, ExclusiveOnlySessi
   @Override
   public CompletionStage<HoldAnswer> holdAtLeast(
       ResourceId resource, RequestId id, Duration minimum) {
-    return session.withGrant(resource, id, entry -> minimumHolds.set(resource, id, minimum));
+    return session.writeHoldIfGranted(resource, id, entry -> minimumHolds.set(resource, id, minimum));
   }
 
   @Override

@@ -62,7 +62,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class EtcdSession extends OrderedSession implements EntrySession {
   private static final Logger LOGGER = System.getLogger(EtcdSession.class.getName());
-  private static final int RENEWAL_TIMEOUTS_PER_TTL = 6;
+  private static final int RENEWAL_ATTEMPTS_PER_TTL = 6;
 
   private final Cluster cluster;
   private final RpcClient rpcClient;
@@ -118,7 +118,7 @@ final class EtcdSession extends OrderedSession implements EntrySession {
   public String keyOf(ResourceId resource, RequestId id) {
     // A finished request no longer has a key. Any key will do then, because the caller's comparison
     // of its create revision fails.
-    return entries.slots().find(id).orElseGet(() -> cluster.keys().request(resource, lease(), 0));
+    return entries.slots().find(id).orElseGet(() -> cluster.keys().requestKey(resource, lease(), 0));
   }
 
   @Override
@@ -127,15 +127,15 @@ final class EtcdSession extends OrderedSession implements EntrySession {
   }
 
   @Override
-  public CompletionStage<RenewAnswer> renew(List<Known> held) {
-    return call("", RenewAnswer.GONE, () -> keepAlive(held));
+  public CompletionStage<RenewAnswer> renew(List<Known> heldRequests) {
+    return call("", RenewAnswer.GONE, () -> keepAlive(heldRequests));
   }
 
-  private CompletionStage<RenewAnswer> keepAlive(List<Known> held) {
+  private CompletionStage<RenewAnswer> keepAlive(List<Known> heldRequests) {
     Duration timeout =
-        Collections.min(List.of(ttl.dividedBy(RENEWAL_TIMEOUTS_PER_TTL), rpcClient.timeout()));
+        Collections.min(List.of(ttl.dividedBy(RENEWAL_ATTEMPTS_PER_TTL), rpcClient.timeout()));
     long validUntilNanos = cluster.context().time().nanos() + ttl.toNanos();
-    CompletableFuture<Void> checked = checkHeld(held, granted -> findMissing(granted, timeout));
+    CompletableFuture<Void> checked = reportMissingHolders(heldRequests, granted -> findMissing(granted, timeout));
     return renewer
         .renew(timeout)
         .thenCombine(checked, (alive, done) -> alive)
@@ -156,11 +156,11 @@ final class EtcdSession extends OrderedSession implements EntrySession {
    * Finds held entries that were deleted. If the check fails, the renewal still succeeds and the
    * next renewal checks again.
    */
-  private CompletableFuture<List<QueueEntry>> findMissing(List<QueueEntry> held, Duration timeout) {
+  private CompletableFuture<List<QueueEntry>> findMissing(List<QueueEntry> holders, Duration timeout) {
     return rpcClient
         .txnLimit()
-        .read(QueueLayout.existenceChecks(held), rpc -> rpcClient.callRoundRobin(rpc, timeout))
-        .thenApply(found -> QueueLayout.missing(held, found))
+        .read(QueueLayout.existenceChecks(holders), rpc -> rpcClient.callRoundRobin(rpc, timeout))
+        .thenApply(found -> QueueLayout.missing(holders, found))
         .exceptionally(
             failure -> {
               if (cluster.errors().translate(failure, "")
@@ -228,14 +228,14 @@ final class EtcdSession extends OrderedSession implements EntrySession {
     return super.remove(resource, id)
         .exceptionallyCompose(
             failure ->
-                held(id)
+                grantedEntry(id)
                     .filter(entry -> CallFailedException.isQuotaExceeded(failure))
                     .map(entry -> deleteUnfenced(resource, entry))
                     .orElseGet(() -> failedFuture(failure)));
   }
 
   private CompletableFuture<ReleaseAnswer> deleteUnfenced(ResourceId resource, QueueEntry entry) {
-    Op readAnyEntry = new QueueLayout(cluster.keys(), resource).anyEntry();
+    Op readAnyEntry = new QueueLayout(cluster.keys(), resource).readAnyEntry();
     return rpcClient
         .callOnce(
             Rpcs.txn(
@@ -265,14 +265,14 @@ final class EtcdSession extends OrderedSession implements EntrySession {
   @Override
   protected CompletableFuture<Boolean> isHeld(ResourceId resource) {
     return cluster
-        .call(Rpcs.read(new QueueLayout(cluster.keys(), resource).anyEntry()))
+        .call(Rpcs.read(new QueueLayout(cluster.keys(), resource).readAnyEntry()))
         .thenApply(response -> !response.results().get(0).keys().isEmpty());
   }
 
   @Override
   public CompletionStage<HoldAnswer> holdAtLeast(
       ResourceId resource, RequestId id, Duration minimum) {
-    return withGrant(
+    return writeHoldIfGranted(
         resource,
         id,
         entry ->
@@ -286,11 +286,11 @@ final class EtcdSession extends OrderedSession implements EntrySession {
    * Runs {@code write}, which stores a minimum hold, if the request holds its lock; otherwise
    * returns {@code NOT_HOLDING}.
    */
-  CompletionStage<HoldAnswer> withGrant(
+  CompletionStage<HoldAnswer> writeHoldIfGranted(
       ResourceId resource, RequestId id, Function<QueueEntry, CompletionStage<HoldAnswer>> write) {
     HoldAnswer notHolding = HoldAnswer.NOT_HOLDING;
     return call(
-        resource.name(), notHolding, () -> held(id).map(write).orElse(completedFuture(notHolding)));
+        resource.name(), notHolding, () -> grantedEntry(id).map(write).orElse(completedFuture(notHolding)));
   }
 
   @Override

@@ -28,7 +28,7 @@ final class PerLockSequencer {
     /**
      * The requests in FIFO order; only the first is stored in etcd. Confined to the running call.
      */
-    final Map<RequestId, Request> queue = new LinkedHashMap<>();
+    final Map<RequestId, Request> requests = new LinkedHashMap<>();
 
     /**
      * The request whose release was sent but has not succeeded yet. Confined to the running call.
@@ -41,7 +41,7 @@ final class PerLockSequencer {
 
     /** Whether a request is at the head of the local queue. */
     boolean isFirst(RequestId id) {
-      return !queue.isEmpty() && queue.keySet().iterator().next().equals(id);
+      return !requests.isEmpty() && requests.keySet().iterator().next().equals(id);
     }
   }
 
@@ -83,7 +83,7 @@ final class PerLockSequencer {
     if (next != null) {
       lockQueue.callRunning = true;
       next.run();
-    } else if (lockQueue.queue.isEmpty()) {
+    } else if (lockQueue.requests.isEmpty()) {
       queues.remove(lock, lockQueue);
     }
   }

@@ -55,7 +55,7 @@ final class SessionWatcher implements Watches.Watcher {
         session.reportContention(new RequestId(event.key().value()));
       } else if (event.key().key().startsWith(revocations.first())) {
         if (event.deleted()) {
-          session.revocations().onDeleted(requestOf(event.key()), event.key().modRevision());
+          session.revocations().onDeleted(requestIdOf(event.key()), event.key().modRevision());
         } else {
           onRevocationNotice(event.key());
         }
@@ -64,11 +64,11 @@ final class SessionWatcher implements Watches.Watcher {
   }
 
   private void onRevocationNotice(KeyValue notice) {
-    session.revocations().onWritten(requestOf(notice), notice.value(), notice.modRevision());
+    session.revocations().onWritten(requestIdOf(notice), notice.value(), notice.modRevision());
   }
 
-  private RequestId requestOf(KeyValue notice) {
-    return Keys.requestOf(revocations, notice.key());
+  private RequestId requestIdOf(KeyValue notice) {
+    return Keys.requestIdOf(revocations, notice.key());
   }
 
   @Override

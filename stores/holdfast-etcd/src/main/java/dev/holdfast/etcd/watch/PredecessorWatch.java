@@ -35,7 +35,7 @@ final class PredecessorWatch {
   private static final long SERIALIZABLE_READ_MAX_WAIT_NANOS = Duration.ofMillis(80).toNanos();
 
   /** A waiter, and the queue's revision when it was last read. */
-  private record Waiter(QueueEntry entry, Observer observer, long revision, long sinceNanos) {}
+  private record Waiter(QueueEntry entry, Observer observer, long revision, long waitStartNanos) {}
 
   private final Cluster cluster;
   private final QueueLayout layout;
@@ -100,7 +100,7 @@ final class PredecessorWatch {
     // A serializable read does not wait for consensus on other clients' writes.
     boolean serializable =
         allowSerializable
-            && cluster.context().time().nanos() - current.sinceNanos()
+            && cluster.context().time().nanos() - current.waitStartNanos()
                 < SERIALIZABLE_READ_MAX_WAIT_NANOS;
     Op read =
         serializable
@@ -138,7 +138,7 @@ final class PredecessorWatch {
               waiterAtRead.entry(),
               waiterAtRead.observer(),
               response.revision(),
-              waiterAtRead.sinceNanos()),
+              waiterAtRead.waitStartNanos()),
           queue);
     }
   }

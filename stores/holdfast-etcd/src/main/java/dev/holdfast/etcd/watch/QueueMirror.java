@@ -59,7 +59,7 @@ final class QueueMirror {
   }
 
   private void write(KeyValue stored) {
-    if (layout.isPermits(stored.key())) {
+    if (layout.isPermitsKey(stored.key())) {
       permits = Optional.of(PermitsValue.parse(stored.value()));
       return;
     }
@@ -73,7 +73,7 @@ final class QueueMirror {
   }
 
   private Optional<QueueEntry> delete(String key) {
-    if (layout.isPermits(key)) {
+    if (layout.isPermitsKey(key)) {
       permits = Optional.empty();
       return Optional.empty();
     }
@@ -105,7 +105,7 @@ final class QueueMirror {
   }
 
   /** The holders and the first waiters. */
-  QueueSnapshot front() {
+  QueueSnapshot head() {
     return QueueSnapshot.prefix(layout.resource(), permits, entriesByCreateRevision.values());
   }
 }

@@ -52,7 +52,7 @@ final class QueueWatch implements Watches.Watcher {
   // The last generation for which a read of the queue was requested.
   private int requestedGeneration;
   private boolean readInFlight;
-  private int failures;
+  private int consecutiveReadFailures;
 
   // Used by any thread; a stale value only changes the size of a read.
   private volatile boolean isLongQueue;
@@ -168,7 +168,7 @@ final class QueueWatch implements Watches.Watcher {
     if (!readInFlight && watch != null) {
       readInFlight = true;
       int forGeneration = generation;
-      int failedReads = failures;
+      int failedReads = consecutiveReadFailures;
       var unused =
           cluster
               .runInBackground(() -> readAll(failedReads))
@@ -200,7 +200,7 @@ final class QueueWatch implements Watches.Watcher {
   }
 
   private void load(int forGeneration, @Nullable TxnResult response) {
-    failures = response == null && forGeneration == generation ? failures + 1 : 0;
+    consecutiveReadFailures = response == null && forGeneration == generation ? consecutiveReadFailures + 1 : 0;
     if (response == null) {
       cluster.schedule(() -> serial.run(this::readIfRequested), RETRY_NANOS);
     } else if (forGeneration != generation) {
@@ -219,12 +219,12 @@ final class QueueWatch implements Watches.Watcher {
     if (isIdle()) {
       return;
     }
-    QueueSnapshot front = mirror.front();
+    QueueSnapshot head = mirror.head();
     for (QueueEntry entry : possiblyDeleted) {
       if (waiters.containsKey(entry.id()) && mirror.wasDeleted(entry.key(), entry.sequence())) {
-        observer.onDeleted(entry, front);
+        observer.onDeleted(entry, head);
       }
     }
-    observer.onQueue(front, false);
+    observer.onQueue(head, false);
   }
 }

@@ -61,7 +61,7 @@ final class WatchStallDetector {
       return;
     }
     start();
-    List<QueueEntry> holders = mirror.front().holders();
+    List<QueueEntry> holders = mirror.head().holders();
     if (mirror.revision() != revision || holders.isEmpty() || probing) {
       return;
     }

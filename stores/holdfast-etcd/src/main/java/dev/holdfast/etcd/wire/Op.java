@@ -8,7 +8,7 @@ package dev.holdfast.etcd.wire;
 public final class Op {
 
   private static final int ASCENDING = 1;
-  private static final int BY_CREATION = 2;
+  private static final int BY_CREATE_REVISION = 2;
 
   private final int requestFieldNumber;
   private final ProtoWriter message;
@@ -85,7 +85,7 @@ public final class Op {
   }
 
   private static ProtoWriter rangeSortedByCreation(KeyRange range) {
-    return range(range).number(5, ASCENDING).number(6, BY_CREATION);
+    return range(range).number(5, ASCENDING).number(6, BY_CREATE_REVISION);
   }
 
   ProtoWriter message() {

@@ -18,7 +18,7 @@ class KeysTest {
 
   @Test
   void ordinaryNamesStayReadable_andSpecialCharactersAreEscaped() {
-    assertThat(keys.request(lock("order:42"), 0x1f, 2))
+    assertThat(keys.requestKey(lock("order:42"), 0x1f, 2))
         .isEqualTo("hf/lock/order:42/000000000000001f.2");
     assertThat(Keys.escape("a/b %ä\n")).isEqualTo("a%2Fb%20%25%C3%A4%0A");
   }
@@ -27,9 +27,9 @@ class KeysTest {
   void keyRangesOfDifferentLocks_doNotOverlap() {
     List<String> names = List.of("a", "a/", "a/b", "a%2Fb", "a0", "aa", "%", "%25", "ä", "");
     for (String name : names) {
-      KeyRange range = keys.requests(lock(name));
+      KeyRange range = keys.rangeOf(lock(name));
       for (String other : names) {
-        String key = keys.request(lock(other), 1, 0);
+        String key = keys.requestKey(lock(other), 1, 0);
         boolean inside = key.compareTo(range.first()) >= 0 && key.compareTo(range.end()) < 0;
         assertThat(inside).as(name + " and " + other).isEqualTo(name.equals(other));
       }

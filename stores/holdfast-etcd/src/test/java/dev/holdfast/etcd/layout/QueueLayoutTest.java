@@ -25,7 +25,7 @@ class QueueLayoutTest {
   private static KeyValue queueEntry(
       ResourceId resource, String id, long createRevision, int units) {
     return new KeyValue(
-        KEYS.requests(resource).first() + id,
+        KEYS.rangeOf(resource).first() + id,
         new EntryValue(new RequestId(id), units, 0, Party.UNKNOWN).format(),
         createRevision,
         createRevision,
@@ -42,7 +42,7 @@ class QueueLayoutTest {
 
   private static QueueSnapshot semaphoreSnapshot(PermitsValue permits, KeyValue... entries) {
     List<KeyValue> stored = new ArrayList<>(List.of(entries));
-    String key = KEYS.requests(SEMAPHORE).first();
+    String key = KEYS.rangeOf(SEMAPHORE).first();
     stored.add(new KeyValue(key, permits.format(), 1, 1, 0));
     return new QueueLayout(KEYS, SEMAPHORE).snapshot(stored);
   }

@@ -21,7 +21,7 @@ class QueueMirrorTest {
 
   private static final Keys KEYS = new Keys("hf");
   private static final ResourceId SEMAPHORE = new ResourceId(ResourceKind.SEMAPHORE, "n");
-  private static final KeyRange RANGE = KEYS.requests(SEMAPHORE);
+  private static final KeyRange RANGE = KEYS.rangeOf(SEMAPHORE);
 
   private final QueueMirror mirror = new QueueMirror(new QueueLayout(KEYS, SEMAPHORE));
 
@@ -48,11 +48,11 @@ class QueueMirrorTest {
   }
 
   private List<String> holders() {
-    return mirror.front().holders().stream().map(entry -> entry.id().value()).toList();
+    return mirror.head().holders().stream().map(entry -> entry.id().value()).toList();
   }
 
   private List<String> waiters() {
-    return mirror.front().waiters().stream().map(entry -> entry.id().value()).toList();
+    return mirror.head().waiters().stream().map(entry -> entry.id().value()).toList();
   }
 
   @Test
@@ -81,8 +81,8 @@ class QueueMirrorTest {
     applyPut(permits(2, 6));
     assertThat(holders()).containsExactly("a");
     applyDelete(RANGE.first(), 7);
-    assertThat(mirror.front().isInitialized()).isFalse();
-    assertThat(mirror.front().isUnsatisfiable(Request.ALL)).isTrue();
+    assertThat(mirror.head().isInitialized()).isFalse();
+    assertThat(mirror.head().isUnsatisfiable(Request.ALL)).isTrue();
   }
 
   @Test

@@ -37,7 +37,7 @@ import org.junit.jupiter.api.Test;
 class WatchStallDetectorTest {
 
   private static final ResourceId LOCK = new ResourceId(ResourceKind.LOCK, "silent");
-  private static final String KEY = new Keys("hf").request(LOCK, 0x4711, 0);
+  private static final String KEY = new Keys("hf").requestKey(LOCK, 0x4711, 0);
 
   /** The metric that counts completed transactions. */
   private static final String TRANSACTIONS_METRIC =

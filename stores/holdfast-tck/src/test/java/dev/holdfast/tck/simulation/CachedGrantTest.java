@@ -40,10 +40,10 @@ class CachedGrantTest {
     server.delete(LOCK, entry -> entry.id().value().equals("a"));
     server.entries(LOCK).pollFirstEntry();
     time.runDueTasks();
-    assertThat(session.held(new RequestId("b"))).isEmpty();
+    assertThat(session.grantedEntry(new RequestId("b"))).isEmpty();
 
     ((FakeOrderedSession) session).entries.publish(LOCK);
     time.runDueTasks();
-    assertThat(session.held(new RequestId("c"))).isPresent();
+    assertThat(session.grantedEntry(new RequestId("c"))).isPresent();
   }
 }

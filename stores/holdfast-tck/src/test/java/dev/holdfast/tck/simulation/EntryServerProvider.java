@@ -119,7 +119,7 @@ public final class EntryServerProvider implements LockStoreProvider {
           () ->
               server
                   .queue(resource)
-                  .revocable(sequence)
+                  .revocableHolder(sequence)
                   .map(holder -> notifyHolder(holder, revocation))
                   .orElse(new RevokeAnswer.NotHeld()));
     }

@@ -99,7 +99,7 @@ final class FakeEntryStore implements EntryStore {
         server.entries(resource).values().stream()
             .map(
                 e ->
-                    e.text().leaseTime().isPresent()
+                    e.value().leaseTime().isPresent()
                         ? e
                         : QueueEntry.unloaded(e.id(), e.key(), e.session(), e.units()))
             .toList());

@@ -71,7 +71,7 @@ final class FakeOrderedSession extends OrderedSession {
     long deadline = server.time.nanos() + ttl.toNanos() / 7;
     revocations().redeliver();
     var heldCheck =
-        checkHeld(
+        reportMissingHolders(
             held, granted -> entries.missing(granted, deadline).exceptionally(lost -> List.of()));
     return call(
         "",

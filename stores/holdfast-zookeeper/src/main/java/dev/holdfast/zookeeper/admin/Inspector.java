@@ -14,7 +14,7 @@ import dev.holdfast.store.ordered.QueueSnapshot;
 import dev.holdfast.zookeeper.client.Node;
 import dev.holdfast.zookeeper.client.SessionCalls;
 import dev.holdfast.zookeeper.latch.LatchRound;
-import dev.holdfast.zookeeper.layout.SessionText;
+import dev.holdfast.zookeeper.layout.SessionData;
 import dev.holdfast.zookeeper.queue.MinimumHolds;
 import dev.holdfast.zookeeper.queue.QueueHeadReader;
 import dev.holdfast.zookeeper.queue.QueueReader;
@@ -37,7 +37,7 @@ public final class Inspector {
   /** Reads the holders and waiters, or the count of a latch. */
   public CompletableFuture<LockView> inspect(ResourceId resource) {
     long deadlineNanos = calls.deadline();
-    if (calls.paths().curator() && resource.kind() != ResourceKind.LOCK) {
+    if (calls.paths().curatorLayout() && resource.kind() != ResourceKind.LOCK) {
       return completedFuture(emptyView(resource, 0));
     }
     if (resource.kind() == ResourceKind.LATCH) {
@@ -52,24 +52,24 @@ public final class Inspector {
   /**
    * Reads the first holders and waiters of a lock or semaphore, and counts the remaining entries.
    */
-  public CompletableFuture<QueueHead> head(ResourceId resource) {
-    if (calls.paths().curator() && resource.kind() != ResourceKind.LOCK) {
+  public CompletableFuture<QueueHead> inspectHead(ResourceId resource) {
+    if (calls.paths().curatorLayout() && resource.kind() != ResourceKind.LOCK) {
       return completedFuture(QueueHead.of(emptyView(resource, 0)));
     }
     long deadlineNanos = calls.deadline();
     return new QueueHeadReader(calls, resource, deadlineNanos)
         .read(QueuePrefix.HEAD_ENTRIES_MAX)
         .thenCompose(
-            head ->
-                readSessionsAndBuildView(resource, head.withTruncatedHolders(), deadlineNanos)
-                    .thenApply(head::head));
+            prefix ->
+                readSessionsAndBuildView(resource, prefix.withTruncatedHolders(), deadlineNanos)
+                    .thenApply(prefix::toQueueHead));
   }
 
   /** Reads a semaphore's permits, computing the available number from its holders. */
   public CompletableFuture<Optional<Permits>> permits(ResourceId semaphore) {
     return new QueueHeadReader(calls, semaphore, calls.deadline())
         .read(Integer.MAX_VALUE)
-        .thenApply(head -> LockViews.permits(head.queue()));
+        .thenApply(prefix -> LockViews.permits(prefix.queue()));
   }
 
   private CompletableFuture<LockView> readSessionsAndBuildView(
@@ -99,15 +99,15 @@ public final class Inspector {
     Map<Long, Duration> remaining = new HashMap<>();
     for (QueueEntry holder : queue.holders()) {
       Node session = sessions.get(calls.paths().session(holder.session()));
-      if (holder.owner() != 0 || holder.text().minimumHold().isEmpty()) {
+      if (holder.owner() != 0 || holder.value().minimumHold().isEmpty()) {
         remaining.put(
             holder.session(),
             session == null
                 ? calls.handle().sessionTimeout()
-                : SessionText.parse(session.text()).timeout());
-      } else if (MinimumHolds.endMillis(holder.text()) > now) {
+                : SessionData.parse(session.text()).timeout());
+      } else if (MinimumHolds.endMillis(holder.value()) > now) {
         remaining.put(
-            holder.session(), Duration.ofMillis(MinimumHolds.endMillis(holder.text()) - now));
+            holder.session(), Duration.ofMillis(MinimumHolds.endMillis(holder.value()) - now));
       }
     }
     return LockViews.of(resource, queue, id -> Optional.ofNullable(remaining.get(id)), now);

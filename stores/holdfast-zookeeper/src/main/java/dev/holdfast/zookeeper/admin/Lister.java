@@ -65,7 +65,7 @@ public final class Lister {
   }
 
   private CompletableFuture<Void> walk(List<String> segments) {
-    if (!paths.curator() && segments.size() == 3) {
+    if (!paths.curatorLayout() && segments.size() == 3) {
       visit(
           segments,
           kindOf(segments.get(0))
@@ -116,13 +116,13 @@ public final class Lister {
         .children(path, calls.deadline())
         .exceptionallyCompose(
             failure ->
-                paths.curator() && !segments.isEmpty() && CallException.isDenied(failure)
+                paths.curatorLayout() && !segments.isEmpty() && CallException.isDenied(failure)
                     ? completedFuture(List.of())
                     : failedFuture(failure));
   }
 
   private boolean mayContainResources(List<String> parent, String child) {
-    return paths.curator()
+    return paths.curatorLayout()
         ? EntryName.parse(child).isEmpty()
         : !parent.isEmpty() || kindOf(child).isPresent();
   }
@@ -139,7 +139,7 @@ public final class Lister {
    */
   private Optional<ResourceId> curatorLock(List<String> segments, List<String> children) {
     String name = String.join("/", segments);
-    return paths.curator()
+    return paths.curatorLayout()
             && children.stream().anyMatch(child -> EntryName.parse(child).isPresent())
         ? Optional.of(new ResourceId(ResourceKind.LOCK, pattern.matches(name) ? name : "/" + name))
         : Optional.empty();

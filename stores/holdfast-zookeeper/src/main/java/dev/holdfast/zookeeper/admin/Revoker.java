@@ -10,7 +10,7 @@ import dev.holdfast.store.ordered.QueueEntry;
 import dev.holdfast.zookeeper.client.CallException;
 import dev.holdfast.zookeeper.client.Node;
 import dev.holdfast.zookeeper.client.SessionCalls;
-import dev.holdfast.zookeeper.layout.SessionText;
+import dev.holdfast.zookeeper.layout.SessionData;
 import dev.holdfast.zookeeper.queue.MinimumHolds;
 import dev.holdfast.zookeeper.queue.QueueReader;
 import java.util.List;
@@ -50,7 +50,7 @@ public final class Revoker {
   }
 
   private CompletableFuture<RevokeAnswer> revoke(QueueEntry holder) {
-    if (holder.text().minimumHold().isEmpty()) {
+    if (holder.value().minimumHold().isEmpty()) {
       return calls
           .get(calls.paths().session(holder.session()), deadlineNanos)
           .thenCompose(
@@ -65,15 +65,15 @@ public final class Revoker {
             .delete(holder.key(), SessionCalls.ANY_VERSION, deadlineNanos)
             .thenApply(deleted -> RevokeAnswer.HOLD_ENDED)
         : MinimumHolds.rewrite(
-                calls, holder, holder.text().withMinimumHold(Optional.empty()), deadlineNanos)
+                calls, holder, holder.value().withMinimumHold(Optional.empty()), deadlineNanos)
             .thenCompose(written -> run());
   }
 
   private CompletableFuture<RevokeAnswer> addNotice(QueueEntry holder, Node session) {
-    SessionText before = SessionText.parse(session.text());
-    SessionText.Notice notice =
-        new SessionText.Notice(holder.id(), session.version() + 1, revocation.format());
-    boolean repeated =
+    SessionData before = SessionData.parse(session.text());
+    SessionData.Notice notice =
+        new SessionData.Notice(holder.id(), session.version() + 1, revocation.format());
+    boolean alreadyPending =
         before.notices().stream()
             .anyMatch(old -> old.id().equals(notice.id()) && old.text().equals(notice.text()));
     String text = before.with(notice).format();
@@ -86,11 +86,11 @@ public final class Revoker {
                 Op.check(holder.key(), (int) holder.version()),
                 SessionCalls.set(session.path(), text, session.version())),
             deadlineNanos)
-        .thenCompose(result -> result.ok() ? recorded(holder, repeated) : run());
+        .thenCompose(result -> result.ok() ? revocationRecorded(holder, alreadyPending) : run());
   }
 
-  private static CompletableFuture<RevokeAnswer> recorded(QueueEntry holder, boolean repeated) {
-    return completedFuture(new RevokeAnswer.Noted(holder.id(), repeated));
+  private static CompletableFuture<RevokeAnswer> revocationRecorded(QueueEntry holder, boolean alreadyPending) {
+    return completedFuture(new RevokeAnswer.Noted(holder.id(), alreadyPending));
   }
 
   private CompletableFuture<RevokeAnswer> revokeWithoutSessionNode(QueueEntry holder) {
@@ -105,7 +105,7 @@ public final class Revoker {
 
   private CompletableFuture<RevokeAnswer> forceOrRefuse(QueueEntry holder, String reason) {
     return revocation.force()
-        ? recorded(holder, /* repeated= */ false)
+        ? revocationRecorded(holder, /* alreadyPending= */ false)
         : failedFuture(
             CallException.refused(
                 "the holder "

@@ -15,7 +15,7 @@ import java.util.function.Supplier;
 final class ListingGuard {
   private static final int TYPICAL_NAME_BYTES = 64;
   private static final int LONGEST_NAME_BYTES = 4096;
-  private static final int LOSSES_MAX = 3;
+  private static final int CONNECTION_LOSSES_MAX = 3;
   private static final int PATHS_MAX = 1024;
   private static final long LOSS_RETENTION_NANOS = Duration.ofMinutes(1).toNanos();
 
@@ -39,7 +39,7 @@ final class ListingGuard {
         .thenCompose(
             children -> {
               boolean failsRepeatedly =
-                  earlierLosses.count() >= LOSSES_MAX
+                  earlierLosses.count() >= CONNECTION_LOSSES_MAX
                       && calls.context().time().nanos() - earlierLosses.lastNanos()
                           < LOSS_RETENTION_NANOS;
               long bytes =

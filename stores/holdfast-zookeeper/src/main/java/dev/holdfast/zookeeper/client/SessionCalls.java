@@ -57,7 +57,7 @@ public final class SessionCalls {
    * @param names the names of the children, or the paths that exist
    * @param node the additional node, if it exists
    */
-  public record Children(List<String> names, Optional<Node> node) {}
+  public record NodeList(List<String> names, Optional<Node> node) {}
 
   private final SessionHandle handle;
   private final ZooKeeper zk;
@@ -68,8 +68,8 @@ public final class SessionCalls {
   private final ServerClock clock;
   private final ListingGuard listings = new ListingGuard(this);
   private final SharedReads<String, List<String>> childLists = new SharedReads<>();
-  private final SharedReads<String, Children> siblingLists = new SharedReads<>();
-  private final CallLimiter background = new CallLimiter();
+  private final SharedReads<String, NodeList> siblingLists = new SharedReads<>();
+  private final CallLimiter backgroundCalls = new CallLimiter();
 
   /** Wraps a connected session. */
   public SessionCalls(
@@ -125,8 +125,8 @@ public final class SessionCalls {
    * Runs an operation that no caller waits for. The operation may be queued first; its deadline is
    * computed when it starts.
    */
-  public <T> CompletableFuture<T> background(LongFunction<CompletableFuture<T>> operation) {
-    return background.submit(() -> operation.apply(deadline()));
+  public <T> CompletableFuture<T> runInBackground(LongFunction<CompletableFuture<T>> operation) {
+    return backgroundCalls.submit(() -> operation.apply(deadline()));
   }
 
   /**
@@ -213,7 +213,7 @@ public final class SessionCalls {
    * Atomically checks which of the given leaf nodes exist, and optionally reads the data of one
    * more node.
    */
-  public CompletableFuture<Children> findExisting(
+  public CompletableFuture<NodeList> findExisting(
       List<String> leaves, Optional<String> dataPath, long deadlineNanos) {
     // A transaction cannot contain exists(). For a leaf node, the reply to getChildren() is just as
     // small.
@@ -229,7 +229,7 @@ public final class SessionCalls {
                   found.add(leaves.get(i));
                 }
               }
-              return new Children(
+              return new NodeList(
                   found, dataPath.flatMap(path -> nodeOf(path, read.results().get(leaves.size()))));
             });
   }
@@ -273,7 +273,7 @@ public final class SessionCalls {
    * Atomically reads a node and lists its parent. Concurrent calls for the same parent share one
    * request, so they must name the same node.
    */
-  public CompletableFuture<Children> getWithSiblings(String path, long deadlineNanos) {
+  public CompletableFuture<NodeList> getWithSiblings(String path, long deadlineNanos) {
     String parent = NodePaths.parent(path);
     return list(
         siblingLists,
@@ -286,7 +286,7 @@ public final class SessionCalls {
                     reply.accept(
                         rc,
                         () ->
-                            new Children(
+                            new NodeList(
                                 results.get(0) instanceof OpResult.GetChildrenResult listed
                                     ? List.copyOf(listed.getChildren())
                                     : List.of(),
@@ -367,7 +367,7 @@ public final class SessionCalls {
   }
 
   /** Runs a transaction. */
-  public CompletableFuture<WriteResult> multi(List<Op> ops, long deadlineNanos) {
+  public CompletableFuture<MultiResult> multi(List<Op> ops, long deadlineNanos) {
     return send(
         ops.get(0).getPath(),
         deadlineNanos,
@@ -378,11 +378,11 @@ public final class SessionCalls {
                 null));
   }
 
-  private WriteResult result(int rc, List<OpResult> results) {
+  private MultiResult result(int rc, List<OpResult> results) {
     if (results.get(results.size() - 1) instanceof OpResult.SetDataResult written) {
       clock.observe(written.getStat());
     }
-    return new WriteResult(Code.get(rc), results);
+    return new MultiResult(Code.get(rc), results);
   }
 
   /**
@@ -390,16 +390,16 @@ public final class SessionCalls {
    * containers in the same transaction, because ZooKeeper never removes a container that has had no
    * child.
    */
-  public CompletableFuture<WriteResult> multiWithParents(List<Op> ops, long deadlineNanos) {
+  public CompletableFuture<MultiResult> multiWithParents(List<Op> ops, long deadlineNanos) {
     return multiWithParents(ops, 0, deadlineNanos);
   }
 
-  private CompletableFuture<WriteResult> multiWithParents(
-      List<Op> ops, int parents, long deadlineNanos) {
+  private CompletableFuture<MultiResult> multiWithParents(
+      List<Op> ops, int addedParents, long deadlineNanos) {
     return multi(ops, deadlineNanos)
         .thenCompose(
             result -> {
-              if (result.failedAt() == 0 && result.code() == Code.NONODE) {
+              if (result.failedOpIndex() == 0 && result.code() == Code.NONODE) {
                 String parent = NodePaths.parent(ops.get(0).getPath());
                 if (parent.isEmpty()) {
                   throw CallException.refused(
@@ -407,13 +407,13 @@ public final class SessionCalls {
                 }
                 List<Op> extended = new ArrayList<>(ops);
                 extended.add(0, create(parent, "", CreateMode.CONTAINER));
-                return multiWithParents(extended, parents + 1, deadlineNanos);
+                return multiWithParents(extended, addedParents + 1, deadlineNanos);
               }
-              return result.failedAt() == 0 && parents > 0
-                  ? multiWithParents(ops.subList(1, ops.size()), parents - 1, deadlineNanos)
+              return result.failedOpIndex() == 0 && addedParents > 0
+                  ? multiWithParents(ops.subList(1, ops.size()), addedParents - 1, deadlineNanos)
                   : completedFuture(
-                      new WriteResult(
-                          result.code(), result.results().subList(parents, ops.size())));
+                      new MultiResult(
+                          result.code(), result.results().subList(addedParents, ops.size())));
             });
   }
 

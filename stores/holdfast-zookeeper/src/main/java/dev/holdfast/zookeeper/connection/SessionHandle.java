@@ -121,9 +121,9 @@ public final class SessionHandle {
         .refresh()
         .exceptionallyCompose(
             failure -> {
-              boolean lost =
+              boolean connectionLost =
                   Futures.cause(failure) instanceof KeeperException.ConnectionLossException;
-              if (lost && options.sasl().isPresent()) {
+              if (connectionLost && options.sasl().isPresent()) {
                 throw errors.unavailable(
                     "closed the connection during SASL authentication; check the JAAS section '"
                         + options.sasl().get()
@@ -131,7 +131,7 @@ public final class SessionHandle {
                     "");
               }
               // The Apache client queues the retry until it has reconnected.
-              return lost && !stopping.get()
+              return connectionLost && !stopping.get()
                   ? checkAccess()
                   : CompletableFuture.failedFuture(failure);
             });

@@ -49,7 +49,7 @@ final class ZooKeeperDoctor {
             found ->
                 healthy.isEmpty()
                     ? found
-                    : Stream.concat(found.stream(), Stream.of(replication(), acl())).toList(),
+                    : Stream.concat(found.stream(), Stream.of(checkReplication(), checkAcl())).toList(),
             Connector.BLOCKING_EXECUTOR)
         .thenCompose(
             found ->
@@ -80,7 +80,7 @@ final class ZooKeeperDoctor {
                       (latency, status) -> {
                         healthy.add(handle);
                         return List.of(
-                            version(server, status), sessionTimeout(server, handle), latency);
+                            checkVersion(server, status), checkSessionTimeout(server, handle), latency);
                       });
             })
         .exceptionally(
@@ -113,7 +113,7 @@ final class ZooKeeperDoctor {
     return result;
   }
 
-  private static StoreFinding version(String server, ServerProbe.Reply reply) {
+  private static StoreFinding checkVersion(String server, ServerProbe.Reply reply) {
     StoreCheck check = new StoreCheck("version", server);
     return reply.version().isEmpty()
         ? check.problem(
@@ -124,7 +124,7 @@ final class ZooKeeperDoctor {
         : check.ok(reply.version() + ", " + reply.mode());
   }
 
-  private StoreFinding sessionTimeout(String server, SessionHandle handle) {
+  private StoreFinding checkSessionTimeout(String server, SessionHandle handle) {
     StoreCheck check = new StoreCheck("session", server);
     String granted = "granted a timeout of " + DurationText.of(handle.sessionTimeout());
     return handle.sessionTimeout().toMillis() == ttl.toMillis()
@@ -136,7 +136,7 @@ final class ZooKeeperDoctor {
             "Change the TTL, or minSessionTimeout and maxSessionTimeout on every server.");
   }
 
-  private StoreFinding replication() {
+  private StoreFinding checkReplication() {
     StoreCheck check = new StoreCheck("replication", "");
     try {
       if (!serversShareData()) {
@@ -197,7 +197,7 @@ final class ZooKeeperDoctor {
     return true;
   }
 
-  private StoreFinding acl() {
+  private StoreFinding checkAcl() {
     StoreCheck check = new StoreCheck("acl", "");
     boolean open =
         healthy.get(0).acl().stream()

@@ -69,7 +69,7 @@ public final class LatchOperation {
 
   private CompletableFuture<LatchAnswer> setCount(
       LatchRequest.SetCount set, Optional<LatchRound> latestRound, LatchState state) {
-    if (latestRound.filter(round -> round.text().startedBy().equals(set.id())).isPresent()) {
+    if (latestRound.filter(round -> round.value().startedBy().equals(set.id())).isPresent()) {
       return applied(state);
     }
     if (state.round() != set.round() || state.count() > 0) {

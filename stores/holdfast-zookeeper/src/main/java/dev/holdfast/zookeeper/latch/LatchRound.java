@@ -50,11 +50,11 @@ public record LatchRound(Node node) {
    * The operations that begin a round. The result of the last operation carries the zxid, which is
    * the round number.
    */
-  static List<Op> createOps(SessionCalls calls, ResourceId latch, LatchValue text) {
+  static List<Op> createOps(SessionCalls calls, ResourceId latch, LatchValue value) {
     String parent = calls.paths().of(latch);
     String marker = UUID.randomUUID().toString();
     return List.of(
-        calls.create(parent + "/state", text.format() + " marker=" + marker, CreateMode.PERSISTENT),
+        calls.create(parent + "/state", value.format() + " marker=" + marker, CreateMode.PERSISTENT),
         calls.create(parent + "/round~" + marker, "", CreateMode.PERSISTENT),
         SessionCalls.touch(parent));
   }
@@ -63,16 +63,16 @@ public record LatchRound(Node node) {
     return node.stat().getCzxid();
   }
 
-  LatchValue text() {
+  LatchValue value() {
     return LatchValue.parse(node.text());
   }
 
   LatchState state() {
-    LatchValue text = text();
+    LatchValue value = value();
     return new LatchState(
         number(),
-        text.earliestKnownRound() == 0 ? number() : text.earliestKnownRound(),
-        Math.max(0, text.count() - Integer.toUnsignedLong(node.version())));
+        value.earliestKnownRound() == 0 ? number() : value.earliestKnownRound(),
+        Math.max(0, value.count() - Integer.toUnsignedLong(node.version())));
   }
 
   boolean isOpen() {
@@ -157,7 +157,7 @@ public record LatchRound(Node node) {
                 Futures.forEach(
                     names.stream().filter(this::isObsolete).toList(),
                     name ->
-                        calls.background(
+                        calls.runInBackground(
                             deadlineNanos ->
                                 calls.delete(
                                     bucket + "/" + name,

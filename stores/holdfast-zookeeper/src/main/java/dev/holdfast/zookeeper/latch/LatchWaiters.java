@@ -9,7 +9,7 @@ import dev.holdfast.spi.ResourceId;
 import dev.holdfast.spi.SessionListener;
 import dev.holdfast.zookeeper.client.Node;
 import dev.holdfast.zookeeper.client.SessionCalls;
-import dev.holdfast.zookeeper.client.WriteResult;
+import dev.holdfast.zookeeper.client.MultiResult;
 import dev.holdfast.zookeeper.queue.NodeBudget;
 import java.util.List;
 import java.util.Map;
@@ -31,7 +31,7 @@ import org.apache.zookeeper.Watcher.Event.EventType;
  * Thread-safe.
  */
 public final class LatchWaiters implements Watcher {
-  private record Registration(long round, String statePath, String marker, String path) {}
+  private record Registration(long round, String statePath, String markerPath, String waiterPath) {}
 
   private final SessionCalls calls;
   private final NodeBudget budget;
@@ -52,9 +52,9 @@ public final class LatchWaiters implements Watcher {
    * Registers a request as a waiter of the open round, if there is one, replacing any earlier
    * registration. Returns false if that round has ended meanwhile.
    */
-  CompletableFuture<Boolean> await(RequestId id, Optional<LatchRound> open, long deadlineNanos) {
+  CompletableFuture<Boolean> await(RequestId id, Optional<LatchRound> openRound, long deadlineNanos) {
     Registration registration =
-        open.map(
+        openRound.map(
                 round ->
                     new Registration(
                         round.number(),
@@ -65,17 +65,17 @@ public final class LatchWaiters implements Watcher {
     Registration before = registrations.get(id);
     if (before != null && !before.equals(registration)) {
       return remove(id, before, deadlineNanos)
-          .thenCompose(removed -> await(id, open, deadlineNanos));
+          .thenCompose(removed -> await(id, openRound, deadlineNanos));
     }
     if (registration == null) {
       return completedFuture(true);
     }
-    if (before == null && !budget.reserve(id, registration.path())) {
+    if (before == null && !budget.reserve(id, registration.waiterPath())) {
       return CompletableFuture.failedFuture(budget.exhaustedFailure());
     }
     registrations.put(id, registration);
     byMarker.compute(
-        registration.marker(),
+        registration.markerPath(),
         (marker, existingIds) -> {
           Set<RequestId> ids = existingIds == null ? ConcurrentHashMap.newKeySet() : existingIds;
           ids.add(id);
@@ -84,12 +84,12 @@ public final class LatchWaiters implements Watcher {
     // The watch is set before the waiter's node is created, so that a registered waiter cannot miss
     // the end of the round.
     return calls
-        .get(registration.marker(), this, deadlineNanos)
+        .get(registration.markerPath(), this, deadlineNanos)
         .thenCompose(
             marker ->
                 marker.filter(node -> node.version() == 0).isPresent()
                     ? calls
-                        .get(registration.path(), deadlineNanos)
+                        .get(registration.waiterPath(), deadlineNanos)
                         .thenCompose(
                             node -> createOrTakeOverNode(registration, node, deadlineNanos))
                     : completedFuture(false));
@@ -101,15 +101,15 @@ public final class LatchWaiters implements Watcher {
     if (isOwn(existing)) {
       return completedFuture(true);
     }
-    Op open = Op.check(registration.marker(), 0);
-    Op create = calls.create(registration.path(), "", CreateMode.EPHEMERAL);
+    Op checkRoundOpen = Op.check(registration.markerPath(), 0);
+    Op create = calls.create(registration.waiterPath(), "", CreateMode.EPHEMERAL);
     return calls
         .multi(
             existing.isEmpty()
-                ? List.of(open, create)
-                : List.of(open, Op.delete(registration.path(), SessionCalls.ANY_VERSION), create),
+                ? List.of(checkRoundOpen, create)
+                : List.of(checkRoundOpen, Op.delete(registration.waiterPath(), SessionCalls.ANY_VERSION), create),
             deadlineNanos)
-        .thenApply(WriteResult::ok);
+        .thenApply(MultiResult::ok);
   }
 
   private boolean isOwn(Optional<Node> node) {
@@ -141,13 +141,13 @@ public final class LatchWaiters implements Watcher {
   private CompletableFuture<Boolean> remove(
       RequestId id, Registration registration, long deadlineNanos) {
     return calls
-        .delete(registration.path(), SessionCalls.ANY_VERSION, deadlineNanos)
+        .delete(registration.waiterPath(), SessionCalls.ANY_VERSION, deadlineNanos)
         .thenApply(
             deleted -> {
               if (registrations.remove(id, registration)) {
                 budget.unreserve(id);
                 byMarker.computeIfPresent(
-                    registration.marker(),
+                    registration.markerPath(),
                     (marker, ids) -> ids.remove(id) && ids.isEmpty() ? null : ids);
               }
               return deleted;
@@ -162,9 +162,9 @@ public final class LatchWaiters implements Watcher {
     calls.recordWatchEvent();
     for (RequestId id : byMarker.getOrDefault(event.getPath(), Set.of())) {
       Registration registration = registrations.get(id);
-      if (registration != null && registration.marker().equals(event.getPath())) {
+      if (registration != null && registration.markerPath().equals(event.getPath())) {
         var unused =
-            calls.background(
+            calls.runInBackground(
                 deadlineNanos ->
                     determineOutcome(registration, event, deadlineNanos)
                         .thenCompose(end -> deliver(id, registration, end)));
@@ -192,7 +192,7 @@ public final class LatchWaiters implements Watcher {
 
   private CompletableFuture<Void> deliver(RequestId id, Registration registration, LatchEnd end) {
     return calls
-        .get(registration.path(), calls.deadline())
+        .get(registration.waiterPath(), calls.deadline())
         .thenCompose(
             node ->
                 isOwn(node)

@@ -14,16 +14,16 @@ import org.apache.zookeeper.common.PathUtils;
  * Maps resources and sessions to paths below the chroot.
  *
  * @param root the prefix with a leading slash, or empty
- * @param curator whether a lock's name is its path, as in Curator
+ * @param curatorLayout whether a lock's name is its path, as in Curator
  */
-public record NodePaths(String root, boolean curator) {
+public record NodePaths(String root, boolean curatorLayout) {
   /** ZooKeeper lists all children in one reply, so names are spread over this many parents. */
   public static final int BUCKETS = 256;
 
   /** The parent of a resource's nodes. */
   public String of(ResourceId resource) {
     String name = resource.name();
-    return curator
+    return curatorLayout
         ? root + (name.startsWith("/") ? name : "/" + name)
         : of(resource.kind()) + "/" + bucket(name) + "/" + escape(name);
   }
@@ -40,10 +40,10 @@ public record NodePaths(String root, boolean curator) {
 
   /** The parent of the session nodes. */
   public String sessions() {
-    return root + (curator ? "/hf:session" : "/session");
+    return root + (curatorLayout ? "/hf:session" : "/session");
   }
 
-  /** The node with a session's {@link SessionText}. */
+  /** The node with a session's {@link SessionData}. */
   public String session(long id) {
     return sessions() + "/" + sessionId(id);
   }
@@ -63,7 +63,7 @@ public record NodePaths(String root, boolean curator) {
 
   /** Rejects a name that Curator could not use as a path, or that collides with other nodes. */
   public void checkName(String name, String chroot) {
-    if (!curator) {
+    if (!curatorLayout) {
       return;
     }
     String path = of(new ResourceId(ResourceKind.LOCK, name));

@@ -37,7 +37,7 @@ final class CachedListing {
   // If more entries than this were deleted without a watch event, a new listing is faster than
   // probing.
   private static final int PROBE_DEPTH_MAX = 128;
-  private static final int CHANGES_MAX = 128;
+  private static final int POSSIBLY_DELETED_PER_PROBE_MAX = 128;
   private static final int OP_OVERHEAD_BYTES = 20;
 
   private final QueueListing listing;
@@ -54,9 +54,9 @@ final class CachedListing {
    * The nodes that one probe checks.
    *
    * @param entries the paths of the queue entries
-   * @param reported the number of leading entries for which a watch has fired
+   * @param notifiedCount the number of leading entries for which a watch has fired
    */
-  record Probe(List<String> entries, int reported) {
+  record Probe(List<String> entries, int notifiedCount) {
     /** The entries and their minimum holds. */
     List<String> nodes() {
       List<String> nodes = new ArrayList<>(entries);
@@ -105,8 +105,8 @@ final class CachedListing {
   /** Chooses what to check next, so that the request stays well below {@code maxBytes}. */
   Probe nextProbe(Predicate<String> watched, int maxBytes) {
     Set<String> entries = new LinkedHashSet<>();
-    possiblyDeleted.stream().limit(CHANGES_MAX).forEach(entries::add);
-    int reported = entries.size();
+    possiblyDeleted.stream().limit(POSSIBLY_DELETED_PER_PROBE_MAX).forEach(entries::add);
+    int notifiedCount = entries.size();
     int last = entries.stream().mapToInt(path -> indexes.getOrDefault(path, 0)).max().orElse(0);
     for (Collection<String> candidates :
         List.of(paths.values(), paths.headMap(last, false).descendingMap().values())) {
@@ -130,16 +130,16 @@ final class CachedListing {
       fitting.add(path);
       possiblyDeleted.remove(path);
     }
-    return new Probe(fitting, Math.min(reported, fitting.size()));
+    return new Probe(fitting, Math.min(notifiedCount, fitting.size()));
   }
 
   /** Removes the entries that a probe did not find; false if the queue must be listed again. */
-  boolean apply(Probe probe, SessionCalls.Children found) {
+  boolean apply(Probe probe, SessionCalls.NodeList found) {
     if (!lastWriteZxid(found.node()).equals(lastWriteZxid(listing.permits()))) {
       return false;
     }
     Set<String> existing = new HashSet<>(found.names());
-    int unreportedDeletions = 0;
+    int unnotifiedDeletions = 0;
     for (int i = 0; i < probe.entries().size(); i++) {
       String path = probe.entries().get(i);
       if (!existing.contains(path)) {
@@ -148,10 +148,10 @@ final class CachedListing {
         }
         paths.remove(indexes.remove(path));
         possiblyDeleted.remove(path);
-        unreportedDeletions += i < probe.reported() ? 0 : 1;
+        unnotifiedDeletions += i < probe.notifiedCount() ? 0 : 1;
       }
     }
-    probeDepth = Math.max(PROBE_DEPTH_MIN, 2 * unreportedDeletions);
+    probeDepth = Math.max(PROBE_DEPTH_MIN, 2 * unnotifiedDeletions);
     return true;
   }
 

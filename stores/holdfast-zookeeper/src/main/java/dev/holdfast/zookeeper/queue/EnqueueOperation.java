@@ -13,7 +13,7 @@ import dev.holdfast.store.ordered.QueueSnapshot;
 import dev.holdfast.zookeeper.client.CallException;
 import dev.holdfast.zookeeper.client.Node;
 import dev.holdfast.zookeeper.client.SessionCalls;
-import dev.holdfast.zookeeper.client.WriteResult;
+import dev.holdfast.zookeeper.client.MultiResult;
 import dev.holdfast.zookeeper.layout.EntryName;
 import dev.holdfast.zookeeper.layout.NodePaths;
 import dev.holdfast.zookeeper.queue.QueueHistory.OnlyChild;
@@ -72,7 +72,7 @@ final class EnqueueOperation {
     this.parent = calls.paths().of(resource);
     this.prefix = parent + "/" + EntryName.prefix(calls.session(), value.units(), id);
     // Curator's layout needs the listing to detect an overflow of the sequence counter.
-    this.needsListing = needsListing || calls.paths().curator();
+    this.needsListing = needsListing || calls.paths().curatorLayout();
     this.deadlineNanos = deadlineNanos;
   }
 
@@ -92,11 +92,11 @@ final class EnqueueOperation {
     }
     // In Curator's layout, the parent's data belongs to the application, so the parent must not be
     // touched.
-    if (calls.paths().curator() || history.wasContended(resource)) {
+    if (calls.paths().curatorLayout() || history.wasContended(resource)) {
       return createAndList();
     }
     OnlyChild previousNode = history.pollDeletedOnlyChild(resource);
-    return previousNode != null && previousNode.repeated()
+    return previousNode != null && previousNode.followsOnlyChild()
         ? createWithoutTransaction(previousNode)
         : createAndCount(previousNode);
   }
@@ -114,7 +114,7 @@ final class EnqueueOperation {
         : calls
             .countChildren(parent, deadlineNanos)
             .thenCombine(
-                reader().capacity(),
+                reader().readCapacity(),
                 (children, queue) -> positionWithoutListing(ownNode, children, queue));
   }
 
@@ -147,7 +147,7 @@ final class EnqueueOperation {
               return needsListing
                   ? findPosition(node)
                   : reader()
-                      .capacity()
+                      .readCapacity()
                       .thenApply(queue -> positionWithoutListing(node, children, queue));
             });
   }
@@ -173,9 +173,9 @@ final class EnqueueOperation {
             });
   }
 
-  private CompletableFuture<Position> grantAsOnlyChild(Node node, boolean repeated) {
+  private CompletableFuture<Position> grantAsOnlyChild(Node node, boolean followsOnlyChild) {
     QueueEntry ownNode = entry(node);
-    history.recordCreated(resource, new OnlyChild(node.path(), ownNode.sequence(), repeated));
+    history.recordCreated(resource, new OnlyChild(node.path(), ownNode.sequence(), followsOnlyChild));
     return completedFuture(
         new Position(
             Optional.of(ownNode), QueueSnapshot.of(resource, Optional.empty(), List.of(ownNode))));
@@ -199,15 +199,15 @@ final class EnqueueOperation {
    */
   private CompletableFuture<Position> createSemaphoreEntry() {
     Op checkPermitsExist = Op.check(calls.paths().permits(resource), SessionCalls.ANY_VERSION);
-    CompletableFuture<WriteResult> written =
+    CompletableFuture<MultiResult> written =
         calls.multi(
             List.of(createOp(), checkPermitsExist, SessionCalls.touch(parent)), deadlineNanos);
-    Function<WriteResult, CompletableFuture<Position>> position;
+    Function<MultiResult, CompletableFuture<Position>> position;
     if (needsListing) {
       CompletableFuture<QueueListing> listing = reader().list();
       position = result -> findPosition(createdNode(result), listing);
     } else {
-      CompletableFuture<QueueSnapshot> capacity = reader().capacity();
+      CompletableFuture<QueueSnapshot> capacity = reader().readCapacity();
       position =
           result ->
               capacity.thenApply(
@@ -230,13 +230,13 @@ final class EnqueueOperation {
         .thenCompose(
             listing -> {
               checkLimits(ownNode, listing.names().size());
-              if (calls.paths().curator() && listing.overflowed()) {
+              if (calls.paths().curatorLayout() && listing.overflowed()) {
                 throw CallException.refused(
                     "the sequence counter of "
                         + parent
                         + " has overflowed, so Curator cannot order its children; delete that node while the lock is free");
               }
-              return reader().resolve(listing, Map.of(ownNode.path(), ownNode), id);
+              return reader().loadSnapshot(listing, Map.of(ownNode.path(), ownNode), id);
             })
         .thenApply(queue -> new Position(queue.find(id), queue));
   }
@@ -268,13 +268,13 @@ final class EnqueueOperation {
    * Rebuilds the path from the node name, because the paths in a transaction's results include the
    * chroot.
    */
-  private String createdPath(WriteResult result) {
+  private String createdPath(MultiResult result) {
     return parent
         + "/"
         + NodePaths.name(((OpResult.CreateResult) result.results().get(0)).getPath());
   }
 
-  private Node createdNode(WriteResult result) {
+  private Node createdNode(MultiResult result) {
     Stat stat = new Stat();
     stat.setCzxid(result.lastStat().getMzxid());
     stat.setEphemeralOwner(calls.session());

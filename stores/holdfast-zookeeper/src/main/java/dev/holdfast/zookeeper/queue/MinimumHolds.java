@@ -9,7 +9,7 @@ import dev.holdfast.spi.Scheduler;
 import dev.holdfast.store.codec.EntryValue;
 import dev.holdfast.store.ordered.QueueEntry;
 import dev.holdfast.zookeeper.client.SessionCalls;
-import dev.holdfast.zookeeper.client.WriteResult;
+import dev.holdfast.zookeeper.client.MultiResult;
 import dev.holdfast.zookeeper.layout.EntryName;
 import dev.holdfast.zookeeper.layout.NodePaths;
 import java.time.Duration;
@@ -72,7 +72,7 @@ public final class MinimumHolds {
               if (node.isEmpty()) {
                 return completedFuture(HoldAnswer.NOT_HOLDING);
               }
-              EntryValue text = EntryValue.parse(node.get().text());
+              EntryValue value = EntryValue.parse(node.get().text());
               QueueEntry current =
                   new QueueEntry(
                       entry.id(),
@@ -80,8 +80,8 @@ public final class MinimumHolds {
                       entry.session(),
                       entry.sequence(),
                       node.get().version(),
-                      text);
-              return rewrite(calls, current, text.withMinimumHold(minimum), deadlineNanos)
+                      value);
+              return rewrite(calls, current, value.withMinimumHold(minimum), deadlineNanos)
                   .thenCompose(
                       written ->
                           written
@@ -94,34 +94,34 @@ public final class MinimumHolds {
    * Replaces a holder's data and updates its hold node to match; false if the entry has changed.
    */
   public static CompletableFuture<Boolean> rewrite(
-      SessionCalls calls, QueueEntry entry, EntryValue text, long deadlineNanos) {
+      SessionCalls calls, QueueEntry entry, EntryValue value, long deadlineNanos) {
     String holdPath = EntryName.minimumHoldPath(entry.key());
     List<Op> ops = new ArrayList<>();
-    ops.add(SessionCalls.set(entry.key(), text.format(), (int) entry.version()));
+    ops.add(SessionCalls.set(entry.key(), value.format(), (int) entry.version()));
     return calls
         .get(holdPath, deadlineNanos)
         .thenCompose(
             existing -> {
               existing.ifPresent(node -> ops.add(Op.delete(holdPath, SessionCalls.ANY_VERSION)));
-              text.minimumHold()
+              value.minimumHold()
                   .ifPresent(
                       hold ->
                           ops.add(
                               calls.create(
                                   holdPath,
-                                  text.minimumHoldOnly(hold.sequence(), hold.endsMillis()).format(),
+                                  value.minimumHoldOnly(hold.sequence(), hold.endsMillis()).format(),
                                   CreateMode.PERSISTENT)));
               return calls.multi(ops, deadlineNanos);
             })
-        .thenApply(WriteResult::ok);
+        .thenApply(MultiResult::ok);
   }
 
   /**
    * The end time of a minimum hold on the leader's clock; {@code Long.MAX_VALUE} if the data has
    * none.
    */
-  public static long endMillis(EntryValue text) {
-    return text.minimumHold().map(EntryValue.StoredMinimumHold::endsMillis).orElse(Long.MAX_VALUE);
+  public static long endMillis(EntryValue value) {
+    return value.minimumHold().map(EntryValue.StoredMinimumHold::endsMillis).orElse(Long.MAX_VALUE);
   }
 
   /**
@@ -147,7 +147,7 @@ public final class MinimumHolds {
                       cleanups.remove(id);
                       if (calls.clock().hasPassed(end)) {
                         var unused =
-                            calls.background(
+                            calls.runInBackground(
                                 deadlineNanos ->
                                     new QueueReader(calls, resource, deadlineNanos)
                                         .deleteExpiredMinimumHolds());

@@ -10,7 +10,7 @@ import dev.holdfast.store.ordered.QueueEntry;
 import dev.holdfast.store.ordered.QueueSnapshot;
 import dev.holdfast.zookeeper.client.Node;
 import dev.holdfast.zookeeper.client.SessionCalls;
-import dev.holdfast.zookeeper.client.WriteResult;
+import dev.holdfast.zookeeper.client.MultiResult;
 import dev.holdfast.zookeeper.layout.NodePaths;
 import java.util.ArrayList;
 import java.util.List;
@@ -77,7 +77,7 @@ public final class PermitsWriter {
       return completedFuture(earlyResult.get());
     }
     Optional<Node> stored = listing.permits();
-    CompletableFuture<WriteResult> written;
+    CompletableFuture<MultiResult> written;
     if (stored.isEmpty()) {
       String marker =
           listing.parent() + "/" + QueueListing.INSTANCE_MARKER_PREFIX + UUID.randomUUID();
@@ -137,11 +137,11 @@ public final class PermitsWriter {
 
   private List<Op> permitsOnlyOps(PermitsUpdate update, int version) {
     boolean reduces = update.permits() < update.queue().capacity();
-    PermitsValue text =
+    PermitsValue value =
         reduces
             ? update.newValue().withUncertainUpTo(QueueListing.WRITE_ZXID_PLACEHOLDER)
             : update.newValue();
-    return List.of(SessionCalls.set(path, text.format(), version));
+    return List.of(SessionCalls.set(path, value.format(), version));
   }
 
   private boolean fitsInOneRequest(List<Op> ops) {

@@ -20,10 +20,10 @@ final class QueueHistory {
    *
    * @param path the node's path
    * @param czxid the transaction that created it
-   * @param repeated whether the previous child was also an only child of this session, which
+   * @param followsOnlyChild whether the previous child was also an only child of this session, which
    *     suggests that no other client uses the lock
    */
-  record OnlyChild(String path, long czxid, boolean repeated) {
+  record OnlyChild(String path, long czxid, boolean followsOnlyChild) {
     /**
      * Whether the given node is the next child of the same parent, with no other child created in
      * between. Every create advances the parent's counter, so the counters must be consecutive. A

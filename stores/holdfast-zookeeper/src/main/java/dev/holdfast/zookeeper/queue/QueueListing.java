@@ -115,17 +115,17 @@ record QueueListing(
   }
 
   static PermitsValue permitsOf(Node node) {
-    PermitsValue text = PermitsValue.parse(node.text());
-    return text.uncertainUpTo() == WRITE_ZXID_PLACEHOLDER
-        ? text.withUncertainUpTo(node.stat().getMzxid())
-        : text;
+    PermitsValue value = PermitsValue.parse(node.text());
+    return value.uncertainUpTo() == WRITE_ZXID_PLACEHOLDER
+        ? value.withUncertainUpTo(node.stat().getMzxid())
+        : value;
   }
 
   static QueueEntry entry(EntryName name, String path, @Nullable Node node) {
     if (node == null) {
       return QueueEntry.unloaded(name.id(), path, name.session(), name.units());
     }
-    EntryValue text = EntryValue.parse(node.text());
+    EntryValue value = EntryValue.parse(node.text());
     long czxid = node.stat().getCzxid();
     if (name.isMinimumHold()) {
       // A minimum hold has no session. Its czxid serves as the session ID, under which inspection
@@ -134,19 +134,19 @@ record QueueListing(
           new RequestId("hold:" + name.id()),
           path,
           czxid,
-          text.minimumHold().map(EntryValue.StoredMinimumHold::sequence).orElse(czxid),
+          value.minimumHold().map(EntryValue.StoredMinimumHold::sequence).orElse(czxid),
           node.version(),
-          text);
+          value);
     }
     // Servers with an ID above 127 issue negative session IDs, which EntryValue parses as having no
     // owner, so the owner comes from the node's metadata.
     long owner = node.stat().getEphemeralOwner();
     Optional<EntryValue.StoredMinimumHold> minimum =
-        text.minimumHold()
+        value.minimumHold()
             .map(
                 hold ->
                     new EntryValue.StoredMinimumHold(hold.sequence(), owner, hold.endsMillis()));
     return new QueueEntry(
-        name.id(), path, owner, czxid, node.version(), text.withMinimumHold(minimum));
+        name.id(), path, owner, czxid, node.version(), value.withMinimumHold(minimum));
   }
 }

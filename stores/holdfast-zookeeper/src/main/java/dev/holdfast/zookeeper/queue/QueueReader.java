@@ -58,7 +58,7 @@ public final class QueueReader {
   }
 
   /** Reads only a semaphore's permits. */
-  CompletableFuture<QueueSnapshot> capacity() {
+  CompletableFuture<QueueSnapshot> readCapacity() {
     return resource.kind() == ResourceKind.SEMAPHORE
         ? calls
             .get(calls.paths().permits(resource), deadlineNanos)
@@ -68,7 +68,7 @@ public final class QueueReader {
 
   /** Deletes the minimum holds that have ended. */
   public CompletableFuture<Void> deleteExpiredMinimumHolds() {
-    return list().thenCompose(listing -> resolve(listing, Map.of(), null)).thenAccept(queue -> {});
+    return list().thenCompose(listing -> loadSnapshot(listing, Map.of(), null)).thenAccept(queue -> {});
   }
 
   /**
@@ -117,12 +117,12 @@ public final class QueueReader {
    * @param loadedNodes nodes that were read before the listing
    * @param request the request whose state must be exact, if any
    */
-  CompletableFuture<QueueSnapshot> resolve(
+  CompletableFuture<QueueSnapshot> loadSnapshot(
       QueueListing listing, Map<String, Node> loadedNodes, @Nullable RequestId request) {
-    return resolve(listing, listing, loadedNodes, request);
+    return loadSnapshot(listing, listing, loadedNodes, request);
   }
 
-  private CompletableFuture<QueueSnapshot> resolve(
+  private CompletableFuture<QueueSnapshot> loadSnapshot(
       QueueListing firstListing,
       QueueListing listing,
       Map<String, Node> loadedNodes,
@@ -158,7 +158,7 @@ public final class QueueReader {
         .thenCompose(done -> calls.getAll(pathsToLoad, deadlineNanos))
         .thenAccept(loaded::putAll)
         .thenCompose(done -> list())
-        .thenCompose(next -> resolve(firstListing, next, loaded, request));
+        .thenCompose(next -> loadSnapshot(firstListing, next, loaded, request));
   }
 
   /**

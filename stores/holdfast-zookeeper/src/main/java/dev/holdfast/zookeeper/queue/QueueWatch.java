@@ -40,7 +40,7 @@ final class QueueWatch {
   private static final int SHORT_QUEUE_MAX = 32;
   private static final long RETRY_NANOS = Duration.ofMillis(200).toNanos();
   // Polls that arrive within this time after a listing do not trigger another listing.
-  private static final long POLL_GAP_NANOS = Duration.ofSeconds(2).toNanos();
+  private static final long MIN_RELIST_INTERVAL_NANOS = Duration.ofSeconds(2).toNanos();
 
   private record ListingResult(QueueListing listing, QueueSnapshot queue) {}
 
@@ -82,7 +82,7 @@ final class QueueWatch {
     this.watcher = watcher;
     this.resource = resource;
     this.observer = observer;
-    this.listedNanos = now() - POLL_GAP_NANOS;
+    this.listedNanos = now() - MIN_RELIST_INTERVAL_NANOS;
   }
 
   boolean isLong() {
@@ -102,7 +102,7 @@ final class QueueWatch {
     if (!snapshot.isUnread()) {
       updateIsLong(snapshot);
       reportAndWatch(snapshot, true, !snapshot.partial());
-    } else if (before != null && now() - listedNanos >= POLL_GAP_NANOS) {
+    } else if (before != null && now() - listedNanos >= MIN_RELIST_INTERVAL_NANOS) {
       listedNanos = now();
       relist();
     } else if (watchedWaiter == null || waiter.sequence() < watchedWaiter.sequence()) {
@@ -159,9 +159,9 @@ final class QueueWatch {
    * Reports a snapshot to the observer, and watches the entries that block the oldest waiter. If
    * the snapshot is outdated, the reads that set the watches detect this and trigger an update.
    *
-   * @param ordered whether the snapshot has no gaps between its entries
+   * @param contiguous whether the snapshot has no gaps between its entries
    */
-  private void reportAndWatch(QueueSnapshot queue, boolean upToDate, boolean ordered) {
+  private void reportAndWatch(QueueSnapshot queue, boolean upToDate, boolean contiguous) {
     observer.onQueue(queue, upToDate);
     watchedWaiter = null;
     int index = 0;
@@ -173,7 +173,7 @@ final class QueueWatch {
       QueueEntry own = waiters.getOrDefault(listed.id(), listed);
       watchedWaiter = own;
       // Only a holder that had to wait sends a release signal, so the predecessor must be a waiter.
-      if (index > 0 && ordered && own.isSame(listed)) {
+      if (index > 0 && contiguous && own.isSame(listed)) {
         watchReleaseSignal(queue.waiters().get(index - 1), own);
       }
     } else if (!upToDate && queue.permits().isPresent() && !queue.waiters().isEmpty()) {
@@ -220,7 +220,7 @@ final class QueueWatch {
 
   private void watchReleaseSignal(QueueEntry predecessor, QueueEntry waiter) {
     ReleaseSignal next = new ReleaseSignal(predecessor.key(), waiter);
-    if (!calls.paths().curator()
+    if (!calls.paths().curatorLayout()
         && QueueReader.isExclusive(resource, predecessor)
         && QueueReader.isExclusive(resource, waiter)
         && !next.equals(signal)) {
@@ -242,7 +242,7 @@ final class QueueWatch {
     for (QueueEntry holder : queue.holders()) {
       // An entry without an owner is a minimum hold that has outlived its holder.
       if (holder.owner() == 0) {
-        end = Math.min(end, MinimumHolds.endMillis(holder.text()));
+        end = Math.min(end, MinimumHolds.endMillis(holder.value()));
       }
     }
     if (end != Long.MAX_VALUE) {
@@ -266,7 +266,7 @@ final class QueueWatch {
     CompletableFuture<Optional<Node>> read =
         pending != null
             ? pending
-            : calls.background(
+            : calls.runInBackground(
                 deadlineNanos ->
                     ended
                         ? completedFuture(Optional.empty())
@@ -330,7 +330,7 @@ final class QueueWatch {
             : Optional.empty();
     var unused =
         calls
-            .background(deadlineNanos -> calls.findExisting(probe.nodes(), permits, deadlineNanos))
+            .runInBackground(deadlineNanos -> calls.findExisting(probe.nodes(), permits, deadlineNanos))
             .whenComplete(
                 (found, failure) -> serial.run(() -> onProbed(cached, probe, found, loadedNodes)));
   }
@@ -338,7 +338,7 @@ final class QueueWatch {
   private void onProbed(
       CachedListing cached,
       CachedListing.Probe probe,
-      SessionCalls.@Nullable Children found,
+      SessionCalls.@Nullable NodeList found,
       Map<String, Node> loadedNodes) {
     readInFlight = false;
     if (found == null) {
@@ -368,7 +368,7 @@ final class QueueWatch {
     CompletableFuture<Optional<ListingResult>> read =
         isLong
             ? longListings.submit(() -> read(loadedNodes, calls.deadline() + extraTimeoutNanos))
-            : calls.background(deadlineNanos -> read(loadedNodes, deadlineNanos));
+            : calls.runInBackground(deadlineNanos -> read(loadedNodes, deadlineNanos));
     var unused =
         read.exceptionally(failure -> Optional.empty())
             .thenAccept(result -> serial.run(() -> onListed(result, expected)));
@@ -386,7 +386,7 @@ final class QueueWatch {
         .thenCompose(
             names ->
                 reader
-                    .resolve(names, loadedNodes, null)
+                    .loadSnapshot(names, loadedNodes, null)
                     .thenApply(queue -> Optional.of(new ListingResult(names, queue))));
   }
 

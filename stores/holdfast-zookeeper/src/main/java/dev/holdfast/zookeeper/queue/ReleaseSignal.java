@@ -8,7 +8,7 @@ import dev.holdfast.store.ordered.QueueEntry;
 import dev.holdfast.store.ordered.QueueSnapshot;
 import dev.holdfast.zookeeper.client.CallException;
 import dev.holdfast.zookeeper.client.SessionCalls;
-import dev.holdfast.zookeeper.client.WriteResult;
+import dev.holdfast.zookeeper.client.MultiResult;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -44,7 +44,7 @@ record ReleaseSignal(String predecessor, QueueEntry waiter) {
             Op.delete(holder.key(), 0));
     return calls
         .multi(ops, deadlineNanos)
-        .thenApply(WriteResult::ok)
+        .thenApply(MultiResult::ok)
         .exceptionallyCompose(
             failure ->
                 CallException.isDenied(failure) ? completedFuture(false) : failedFuture(failure));

@@ -5,7 +5,7 @@ import dev.holdfast.spi.TimeSource;
 import dev.holdfast.store.ordered.SessionGoneException;
 import dev.holdfast.zookeeper.client.CallException;
 import dev.holdfast.zookeeper.client.SessionCalls;
-import dev.holdfast.zookeeper.client.WriteResult;
+import dev.holdfast.zookeeper.client.MultiResult;
 import dev.holdfast.zookeeper.layout.NodePaths;
 import java.time.Duration;
 import java.util.List;
@@ -75,11 +75,11 @@ final class Heartbeat {
   }
 
   CompletableFuture<Void> send(long deadlineNanos) {
-    long reconnectNanos = proof.connectionOpenedAfterNanos();
+    long connectedAfterNanos = proof.connectionOpenedAfterNanos();
     long sentNanos = time.nanos();
     lastSentNanos = sentNanos;
     NodePaths paths = calls.paths();
-    Supplier<CompletableFuture<WriteResult>> write =
+    Supplier<CompletableFuture<MultiResult>> write =
         () ->
             calls.multi(
                 List.of(
@@ -104,7 +104,7 @@ final class Heartbeat {
               if (!result.ok()) {
                 throw new SessionGoneException();
               }
-              proof.recordCommit(sentNanos, reconnectNanos, result.lastStat().getMzxid());
+              proof.recordCommit(sentNanos, connectedAfterNanos, result.lastStat().getMzxid());
             });
   }
 }

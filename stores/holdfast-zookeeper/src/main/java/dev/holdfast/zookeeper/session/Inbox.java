@@ -6,7 +6,7 @@ import dev.holdfast.store.ordered.OrderedSession;
 import dev.holdfast.store.ordered.SessionGoneException;
 import dev.holdfast.zookeeper.client.Node;
 import dev.holdfast.zookeeper.client.SessionCalls;
-import dev.holdfast.zookeeper.layout.SessionText;
+import dev.holdfast.zookeeper.layout.SessionData;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -76,7 +76,7 @@ final class Inbox implements Watcher {
   }
 
   private void deliverNotices(Node node) {
-    for (SessionText.Notice notice : SessionText.parse(node.text()).notices()) {
+    for (SessionData.Notice notice : SessionData.parse(node.text()).notices()) {
       if (notice.version() > noticesVersion) {
         session.revocations().onWritten(notice.id(), notice.text(), notice.version());
       }
@@ -106,7 +106,7 @@ final class Inbox implements Watcher {
                   List.of(
                       SessionCalls.set(
                           sessionPath,
-                          SessionText.parse(node.text()).without(id).format(),
+                          SessionData.parse(node.text()).without(id).format(),
                           node.version())),
                   deadlineNanos);
             })

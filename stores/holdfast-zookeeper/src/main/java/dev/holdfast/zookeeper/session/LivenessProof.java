@@ -59,15 +59,15 @@ final class LivenessProof {
   }
 
   /**
-   * Records a committed write. {@code reconnectNanos} is the value of {@link
+   * Records a committed write. {@code connectedAfterNanos} is the value of {@link
    * #connectionOpenedAfterNanos} from before the write was sent.
    */
-  synchronized void recordCommit(long sentNanos, long reconnectNanos, long zxid) {
+  synchronized void recordCommit(long sentNanos, long connectedAfterNanos, long zxid) {
     if (isStandalone(zxid)) {
       provenNanos = later(provenNanos, sentNanos);
       return;
     }
-    provenNanos = later(provenNanos, reconnectNanos);
+    provenNanos = later(provenNanos, connectedAfterNanos);
     CommittedWrite now = new CommittedWrite(sentNanos, time.nanos(), time.wallMillis());
     while (!notYetKnownToLeader.isEmpty()
         && sentNanos - notYetKnownToLeader.getFirst().repliedNanos() >= timeoutNanos / 4) {

@@ -14,8 +14,8 @@ import dev.holdfast.zookeeper.connection.Connector;
 import dev.holdfast.zookeeper.connection.SessionHandle;
 import dev.holdfast.zookeeper.connection.ZooKeeperOptions;
 import dev.holdfast.zookeeper.layout.NodePaths;
-import dev.holdfast.zookeeper.layout.SessionText;
-import dev.holdfast.zookeeper.queue.ZooKeeperEntries;
+import dev.holdfast.zookeeper.layout.SessionData;
+import dev.holdfast.zookeeper.queue.ZooKeeperEntryStore;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -73,7 +73,7 @@ public final class Sessions {
                           consecutiveExpiries.set(0);
                           ZooKeeperSession session =
                               new ZooKeeperSession(
-                                  calls, new ZooKeeperEntries(calls), this, listener, zxid);
+                                  calls, new ZooKeeperEntryStore(calls), this, listener, zxid);
                           warnIfShortened(ttl, calls.handle().sessionTimeout());
                           open.add(session);
                           session.start();
@@ -110,7 +110,7 @@ public final class Sessions {
 
   private static CompletableFuture<Long> register(SessionCalls calls) {
     NodePaths paths = calls.paths();
-    String text = SessionText.of(calls.context(), calls.handle().sessionTimeout()).format();
+    String text = SessionData.of(calls.context(), calls.handle().sessionTimeout()).format();
     return calls
         .multiWithParents(
             List.of(

@@ -31,7 +31,7 @@ import dev.holdfast.zookeeper.latch.LatchWaiters;
 import dev.holdfast.zookeeper.layout.NodePaths;
 import dev.holdfast.zookeeper.queue.MinimumHolds;
 import dev.holdfast.zookeeper.queue.PermitsWriter;
-import dev.holdfast.zookeeper.queue.ZooKeeperEntries;
+import dev.holdfast.zookeeper.queue.ZooKeeperEntryStore;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -53,7 +53,7 @@ public final class ZooKeeperSession extends OrderedSession {
 
   private final SessionCalls calls;
   private final Sessions sessions;
-  private final ZooKeeperEntries entries;
+  private final ZooKeeperEntryStore entries;
   private final boolean standalone;
   private final Heartbeat heartbeat;
   private final Inbox inbox;
@@ -67,7 +67,7 @@ public final class ZooKeeperSession extends OrderedSession {
 
   ZooKeeperSession(
       SessionCalls calls,
-      ZooKeeperEntries entries,
+      ZooKeeperEntryStore entries,
       Sessions sessions,
       SessionListener listener,
       long zxid) {
@@ -165,7 +165,7 @@ public final class ZooKeeperSession extends OrderedSession {
   }
 
   @Override
-  public CompletionStage<RenewAnswer> renew(List<SessionListener.Known> held) {
+  public CompletionStage<RenewAnswer> renew(List<SessionListener.Known> heldRequests) {
     return call(
         "",
         RenewAnswer.GONE,
@@ -174,7 +174,7 @@ public final class ZooKeeperSession extends OrderedSession {
           CompletableFuture<Void> renewed = heartbeat.send(deadlineNanos);
           inbox.watch();
           CompletableFuture<Void> checked =
-              checkHeld(held, own -> entries.missing(own, deadlineNanos))
+              reportMissingHolders(heldRequests, own -> entries.missing(own, deadlineNanos))
                   .exceptionally(failure -> null);
           return renewed.thenCombine(
               checked,
@@ -187,7 +187,7 @@ public final class ZooKeeperSession extends OrderedSession {
 
   @Override
   public CompletionStage<RequestAnswer> request(Request request) {
-    return calls.paths().curator() && !ExclusiveOnlySession.isExclusiveLock(request)
+    return calls.paths().curatorLayout() && !ExclusiveOnlySession.isExclusiveLock(request)
         ? refuseInCuratorLayout(request.resource())
         : super.request(request);
   }
@@ -224,27 +224,27 @@ public final class ZooKeeperSession extends OrderedSession {
     entries.beforeUpdate(id);
     // A minimum hold is a persistent node, which Curator would never delete and would wait behind
     // forever.
-    return calls.paths().curator()
+    return calls.paths().curatorLayout()
         ? completedFuture(HoldAnswer.UNSUPPORTED)
         : call(
             resource.name(),
             HoldAnswer.NOT_HOLDING,
             () ->
-                held(id)
+                grantedEntry(id)
                     .map(entry -> minimumHolds.set(entry, minimum))
                     .orElseGet(() -> completedFuture(HoldAnswer.NOT_HOLDING)));
   }
 
   @Override
   public CompletionStage<ShrinkAnswer> shrink(ResourceId resource, RequestId id, int units) {
-    return calls.paths().curator()
+    return calls.paths().curatorLayout()
         ? refuseInCuratorLayout(resource)
         : super.shrink(resource, id, units);
   }
 
   @Override
   public CompletionStage<PermitsAnswer> changePermits(PermitsChange change) {
-    return calls.paths().curator()
+    return calls.paths().curatorLayout()
         ? refuseInCuratorLayout(change.semaphore())
         : call(
             change.semaphore().name(),
@@ -254,7 +254,7 @@ public final class ZooKeeperSession extends OrderedSession {
 
   @Override
   public CompletionStage<LatchAnswer> latch(LatchRequest request) {
-    return calls.paths().curator()
+    return calls.paths().curatorLayout()
         ? refuseInCuratorLayout(request.latch())
         : call(
             request.latch().name(),
@@ -300,7 +300,7 @@ public final class ZooKeeperSession extends OrderedSession {
     return resource.kind() == ResourceKind.LATCH
         ? completedFuture(false)
         : sessions.query(
-            resource.name(), other -> ZooKeeperEntries.isHeld(other, resource, other.deadline()));
+            resource.name(), other -> ZooKeeperEntryStore.isHeld(other, resource, other.deadline()));
   }
 
   @Override

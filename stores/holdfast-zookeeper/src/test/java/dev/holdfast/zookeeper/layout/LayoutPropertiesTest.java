@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.holdfast.spi.Request;
 import dev.holdfast.spi.RequestId;
 import dev.holdfast.store.codec.KeyValueCodec;
-import dev.holdfast.zookeeper.layout.SessionText.Notice;
+import dev.holdfast.zookeeper.layout.SessionData.Notice;
 import java.util.List;
 import java.util.Locale;
 import net.jqwik.api.Arbitraries;
@@ -60,10 +60,10 @@ class LayoutPropertiesTest {
       @ForAll("ids") RequestId id,
       @ForAll @IntRange(max = 999_999_999) int version,
       @ForAll String noise) {
-    SessionText text = new SessionText("v=1 ttl=5", List.of(new Notice(id, version, "a=b c=d")));
+    SessionData data = new SessionData("v=1 ttl=5", List.of(new Notice(id, version, "a=b c=d")));
     String malformed = "\nr2 ?" + noise.replaceAll("\\R", "") + " a=b";
 
-    assertThat(SessionText.parse(text.format() + malformed)).isEqualTo(text);
+    assertThat(SessionData.parse(data.format() + malformed)).isEqualTo(data);
   }
 
   @Provide
@@ -78,9 +78,9 @@ class LayoutPropertiesTest {
   @Provide
   Arbitrary<String> malformedFields() {
     return Arbitraries.oneOf(
-        Arbitraries.strings().filter(text -> !text.startsWith("v1~")),
-        Arbitraries.strings().map(text -> "v1~?" + text + "~1~r1"),
-        Arbitraries.strings().map(text -> "v1~a~?" + text + "~r1"),
+        Arbitraries.strings().filter(data -> !data.startsWith("v1~")),
+        Arbitraries.strings().map(data -> "v1~?" + data + "~1~r1"),
+        Arbitraries.strings().map(data -> "v1~a~?" + data + "~r1"),
         Arbitraries.integers().lessOrEqual(0).map(units -> "v1~a~" + units + "~r1"));
   }
 

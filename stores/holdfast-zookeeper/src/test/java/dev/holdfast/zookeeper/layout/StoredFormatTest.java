@@ -37,10 +37,10 @@ class StoredFormatTest {
   @Test
   void sessionData() {
     String stored = "v=1 ttl=9000\na.1 2 v=1 name=k";
-    SessionText text = SessionText.parse(stored);
-    assertThat(text.timeout()).hasSeconds(9);
-    assertThat(text.notices())
-        .containsExactly(new SessionText.Notice(new RequestId("a.1"), 2, "v=1 name=k"));
-    assertThat(text.format()).isEqualTo(stored);
+    SessionData data = SessionData.parse(stored);
+    assertThat(data.timeout()).hasSeconds(9);
+    assertThat(data.notices())
+        .containsExactly(new SessionData.Notice(new RequestId("a.1"), 2, "v=1 name=k"));
+    assertThat(data.format()).isEqualTo(stored);
   }
 }

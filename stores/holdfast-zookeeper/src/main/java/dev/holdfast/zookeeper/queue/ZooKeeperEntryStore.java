@@ -13,7 +13,7 @@ import dev.holdfast.store.ordered.EntryStore;
 import dev.holdfast.store.ordered.QueueEntry;
 import dev.holdfast.store.ordered.QueueSnapshot;
 import dev.holdfast.zookeeper.client.SessionCalls;
-import dev.holdfast.zookeeper.client.WriteResult;
+import dev.holdfast.zookeeper.client.MultiResult;
 import dev.holdfast.zookeeper.layout.NodePaths;
 import java.util.List;
 import java.util.Map;
@@ -31,7 +31,7 @@ import org.apache.zookeeper.Op;
  * one connection execute in order, and the leader rejects those from a server that the session has
  * left.
  */
-public final class ZooKeeperEntries implements EntryStore {
+public final class ZooKeeperEntryStore implements EntryStore {
   private final SessionCalls calls;
   private final NodeBudget budget;
   private final QueueWatches watches;
@@ -43,7 +43,7 @@ public final class ZooKeeperEntries implements EntryStore {
   private final Set<RequestId> pendingNotifications = ConcurrentHashMap.newKeySet();
 
   /** Creates the entry store of a session. */
-  public ZooKeeperEntries(SessionCalls calls) {
+  public ZooKeeperEntryStore(SessionCalls calls) {
     this.calls = calls;
     this.budget = new NodeBudget(calls.options());
     this.watches = new QueueWatches(calls);
@@ -66,8 +66,8 @@ public final class ZooKeeperEntries implements EntryStore {
 
   @Override
   public CompletableFuture<Position> enqueue(
-      ResourceId resource, EntryValue text, long condition, long deadlineNanos) {
-    RequestId id = new RequestId(text.request());
+      ResourceId resource, EntryValue value, long condition, long deadlineNanos) {
+    RequestId id = new RequestId(value.request());
     if (budget.path(id).isEmpty()) {
       signalOnRelease.add(id);
     }
@@ -75,7 +75,7 @@ public final class ZooKeeperEntries implements EntryStore {
     boolean needsListing = !mayWait || !watches.isLong(resource);
     EnqueueOperation enqueue =
         new EnqueueOperation(
-            calls, budget, history, resource, id, text, needsListing, deadlineNanos);
+            calls, budget, history, resource, id, value, needsListing, deadlineNanos);
     CompletableFuture<Position> position =
         findOwnNode(id, deadlineNanos)
             .thenCompose(path -> path.map(enqueue::resume).orElseGet(enqueue::create));
@@ -159,7 +159,7 @@ public final class ZooKeeperEntries implements EntryStore {
     QueueReader reader = new QueueReader(calls, resource, deadlineNanos);
     return calls
         .syncThenRead(deadlineNanos, reader::list)
-        .thenCompose(listing -> reader.resolve(listing, Map.of(), id));
+        .thenCompose(listing -> reader.loadSnapshot(listing, Map.of(), id));
   }
 
   @Override
@@ -173,7 +173,7 @@ public final class ZooKeeperEntries implements EntryStore {
     return calls
         .get(entry.key(), deadlineNanos)
         .thenCombine(
-            new QueueReader(calls, resource, deadlineNanos).capacity(),
+            new QueueReader(calls, resource, deadlineNanos).readCapacity(),
             (node, queue) -> new Position(node.map(found -> entry), queue));
   }
 
@@ -186,22 +186,22 @@ public final class ZooKeeperEntries implements EntryStore {
   }
 
   @Override
-  public CompletableFuture<Boolean> update(QueueEntry entry, EntryValue text, long deadlineNanos) {
+  public CompletableFuture<Boolean> update(QueueEntry entry, EntryValue value, long deadlineNanos) {
     beforeUpdate(entry.id());
-    return entry.text().minimumHold().isPresent()
-        ? MinimumHolds.rewrite(calls, entry, text, deadlineNanos)
+    return entry.value().minimumHold().isPresent()
+        ? MinimumHolds.rewrite(calls, entry, value, deadlineNanos)
         : calls
             .multi(
-                List.of(SessionCalls.set(entry.key(), text.format(), (int) entry.version())),
+                List.of(SessionCalls.set(entry.key(), value.format(), (int) entry.version())),
                 deadlineNanos)
-            .thenApply(WriteResult::ok);
+            .thenApply(MultiResult::ok);
   }
 
   @Override
   public CompletableFuture<ReleaseAnswer> release(
       ResourceId resource, QueueEntry holder, long deadlineNanos) {
     if (!signalOnRelease.remove(holder.id())
-        || calls.paths().curator()
+        || calls.paths().curatorLayout()
         || !QueueReader.isExclusive(resource, holder)) {
       return delete(resource, holder, deadlineNanos);
     }
@@ -257,7 +257,7 @@ public final class ZooKeeperEntries implements EntryStore {
 
   @Override
   public boolean notifiesHolders() {
-    return !calls.paths().curator();
+    return !calls.paths().curatorLayout();
   }
 
   @Override
@@ -270,7 +270,7 @@ public final class ZooKeeperEntries implements EntryStore {
               SessionCalls.ANY_VERSION);
       // If the notification fails, the waiter's next poll sends it again.
       var unused =
-          calls.background(
+          calls.runInBackground(
               deadlineNanos -> {
                 pendingNotifications.remove(holder.id());
                 return calls.multi(List.of(write), deadlineNanos);

@@ -16,7 +16,7 @@ import java.util.stream.Stream;
  * @param header the client's identity and its session timeout, as {@code key=value} pairs
  * @param notices the revocations
  */
-public record SessionText(String header, List<Notice> notices) {
+public record SessionData(String header, List<Notice> notices) {
   /**
    * A revocation notice.
    *
@@ -28,14 +28,14 @@ public record SessionText(String header, List<Notice> notices) {
   public record Notice(RequestId id, int version, String text) {}
 
   /** The data of a new session. */
-  public static SessionText of(StoreContext context, Duration timeout) {
+  public static SessionData of(StoreContext context, Duration timeout) {
     EntryValue client =
-        new EntryValue(context.time().wallMillis(), EntryValue.partyOf(context, "", ""));
-    return new SessionText(client.format() + " ttl=" + timeout.toMillis(), List.of());
+        new EntryValue(context.time().wallMillis(), EntryValue.clientIdentity(context));
+    return new SessionData(client.format() + " ttl=" + timeout.toMillis(), List.of());
   }
 
   /** Parses node data, skipping malformed lines. */
-  public static SessionText parse(String text) {
+  public static SessionData parse(String text) {
     List<Notice> notices =
         text.lines()
             .skip(1)
@@ -45,7 +45,7 @@ public record SessionText(String header, List<Notice> notices) {
                 fields ->
                     new Notice(new RequestId(fields[0]), Integer.parseInt(fields[1]), fields[2]))
             .toList();
-    return new SessionText(text.lines().findFirst().orElse(""), notices);
+    return new SessionData(text.lines().findFirst().orElse(""), notices);
   }
 
   /** The session timeout that the server granted. */
@@ -54,14 +54,14 @@ public record SessionText(String header, List<Notice> notices) {
   }
 
   /** Removes a request's notice. */
-  public SessionText without(RequestId id) {
-    return new SessionText(
+  public SessionData without(RequestId id) {
+    return new SessionData(
         header, notices.stream().filter(notice -> !notice.id().equals(id)).toList());
   }
 
   /** Adds or replaces a request's notice. */
-  public SessionText with(Notice notice) {
-    return new SessionText(
+  public SessionData with(Notice notice) {
+    return new SessionData(
         header, Stream.concat(without(notice.id()).notices.stream(), Stream.of(notice)).toList());
   }
 

@@ -11,7 +11,7 @@ import org.apache.zookeeper.data.Stat;
  * @param code {@code OK}, or the conflict that aborted it
  * @param results one result per operation
  */
-public record WriteResult(Code code, List<OpResult> results) {
+public record MultiResult(Code code, List<OpResult> results) {
   /** Whether the transaction was committed. */
   public boolean ok() {
     return code == Code.OK;
@@ -23,7 +23,7 @@ public record WriteResult(Code code, List<OpResult> results) {
   }
 
   /** The index of the operation that aborted the transaction; -1 if none did. */
-  public int failedAt() {
+  public int failedOpIndex() {
     for (int i = 0; i < results.size(); i++) {
       if (results.get(i) instanceof OpResult.ErrorResult error && error.getErr() != 0) {
         return i;
