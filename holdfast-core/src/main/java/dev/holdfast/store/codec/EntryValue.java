@@ -14,11 +14,12 @@ import java.util.Optional;
  * request for all units.
  *
  * @param request the request id; empty if the value describes a session or is foreign
- * @param units the permits or lock shares requested or held
+ * @param units the permits or lock shares requested or held; {@link Request#ALL} for an exclusive
+ *     lock
  * @param sinceMillis the creation time on the client's wall clock; 0 if unknown
- * @param leaseTime the lease time, if there is one
+ * @param leaseTime how long the request may hold the resource, if that is limited
  * @param endsMillis the end of the lease time on the client's wall clock; for display only
- * @param party the requester's identity
+ * @param party the requester's identity: client, host, process, thread and note
  * @param minimumHold the minimum hold, if there is one
  */
 public record EntryValue(
@@ -55,7 +56,10 @@ public record EntryValue(
     this(request.value(), units, sinceMillis, Optional.empty(), 0, party, Optional.empty());
   }
 
-  /** Describes this client, with the thread name and note truncated for storage. */
+  /**
+   * Identifies a requesting thread of this client, with the thread name and note truncated for
+   * storage.
+   */
   public static Party requesterIdentity(StoreContext context, String thread, String note) {
     return new Party(
         context.clientName(), context.host(), context.pid(), truncate(thread), truncate(note));
@@ -79,8 +83,8 @@ public record EntryValue(
   }
 
   /**
-   * Returns an entry that represents only the minimum hold. It has a different ID, so that a
-   * retried release does not delete it.
+   * Returns the value that remains after the holder is gone and only its minimum hold is left. It
+   * has a different request ID, so that a retried release does not delete it.
    */
   public EntryValue minimumHoldOnly(long sequence, long untilMillis) {
     return new EntryValue(

@@ -7,8 +7,8 @@ import java.util.Map;
  * The value that etcd or ZooKeeper stores for one round of a latch. A round is one countdown, and
  * is open until the count reaches zero.
  *
- * @param round the round number; 0 while the round is open, in which case the sequence number that
- *     the store assigned when it created this value serves as the round number
+ * @param round the round number; 0 while the round is open. An open round is numbered by the
+ *     revision (or zxid) at which this value was created
  * @param earliestKnownRound the first round since the latch was last created; 0 if that is this
  *     round
  * @param count the initial count

@@ -11,25 +11,28 @@ import java.util.List;
  * oldest entries that fit into the capacity are the holders.
  *
  * @param permits the capacity
- * @param grantedUpTo entries up to this sequence are holders regardless of the capacity, because
- *     they were holders when it was last changed
+ * @param grantedUpTo entries up to this sequence number are holders even if they exceed the
+ *     capacity, because they were granted before the capacity last changed
  * @param recentChanges the IDs of recent changes, newest first, which make retries idempotent
- * @param uncertainUpTo entries up to this sequence may have been granted although they appear to be
- *     waiting, so only their own clients may remove them; 0 if there are none
- * @param deleted whether this is a tombstone, which blocks waiters until they are removed
+ * @param uncertainUpTo entries up to this sequence number may have been granted under the old
+ *     capacity even if they now appear to be waiting, so only their own clients may remove them; 0
+ *     if there are none
+ * @param deleted whether this is the tombstone of a deleted semaphore. It keeps the remaining
+ *     waiters from being granted until they are removed
  */
 public record PermitsValue(
-    int permits, long grantedUpTo, List<RequestId> recentChanges, long uncertainUpTo, boolean deleted) {
+    int permits,
+    long grantedUpTo,
+    List<RequestId> recentChanges,
+    long uncertainUpTo,
+    boolean deleted) {
 
   /** Creates a value that is not a tombstone and marks no entries as uncertain. */
   public PermitsValue(int permits, long grantedUpTo, List<RequestId> recentChanges) {
     this(permits, grantedUpTo, recentChanges, 0, false);
   }
 
-  /**
-   * A copy in which entries up to the given revision may have been granted although they appear to
-   * be waiting.
-   */
+  /** A copy with another {@link #uncertainUpTo}. */
   public PermitsValue withUncertainUpTo(long revision) {
     return new PermitsValue(permits, grantedUpTo, recentChanges, revision, deleted);
   }
@@ -44,7 +47,8 @@ public record PermitsValue(
   public PermitsValue withChange(int newPermits, long lastHolderSequence, RequestId change) {
     List<RequestId> history = new ArrayList<>();
     history.add(change);
-    history.addAll(recentChanges.subList(0, Math.min(recentChanges.size(), PermitsChange.REMEMBERED - 1)));
+    history.addAll(
+        recentChanges.subList(0, Math.min(recentChanges.size(), PermitsChange.REMEMBERED - 1)));
     return new PermitsValue(
         newPermits,
         Math.max(grantedUpTo, lastHolderSequence),
@@ -92,6 +96,7 @@ public record PermitsValue(
         }
       }
     }
-    return new PermitsValue(permits, grantedUpTo, List.copyOf(recentChanges), uncertainUpTo, deleted);
+    return new PermitsValue(
+        permits, grantedUpTo, List.copyOf(recentChanges), uncertainUpTo, deleted);
   }
 }

@@ -16,9 +16,10 @@ import java.util.OptionalLong;
  * @param resource the held resource
  * @param token the token of the lease, if only one lease is revoked
  * @param force whether the resource is freed without waiting for the holder
- * @param operator the operator
+ * @param operator the identity of the client that revokes the lease
  */
-public record RevocationValue(ResourceId resource, OptionalLong token, boolean force, Party operator) {
+public record RevocationValue(
+    ResourceId resource, OptionalLong token, boolean force, Party operator) {
 
   /** The text to store. */
   public String format() {

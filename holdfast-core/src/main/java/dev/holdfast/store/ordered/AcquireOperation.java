@@ -108,11 +108,15 @@ final class AcquireOperation {
             });
   }
 
-  /** Builds the response for an existing entry. Only the first response applies the lease time. */
+  /**
+   * Builds the response for an existing entry: granted, refused or queued. Only an immediate grant
+   * starts the lease time here; after a wait, the lock engine starts it.
+   */
   private CompletableFuture<RequestAnswer> buildResponse(Position position, boolean firstResponse) {
     QueueEntry ownEntry = position.own().orElseThrow();
     QueueSnapshot queue = position.queue();
     boolean mustRefuse = queue.isUnsatisfiable(request.units()) || (firstResponse && !mayWait);
+    // The second condition is true if a watch has granted the request in the meantime.
     if (position.holds() || !session.table.updateUnlessGranted(ownEntry, !mustRefuse)) {
       if (!firstResponse) {
         session.waiters.remove(resource, request.id());
@@ -136,6 +140,7 @@ final class AcquireOperation {
   private CompletableFuture<RequestAnswer> refuse(QueueSnapshot queue) {
     store.discardLocalState(request.id());
     if (!queue.isInitialized()) {
+      // The semaphore's permits are not set.
       return completedFuture(new RequestAnswer.NotSet());
     }
     return completedFuture(

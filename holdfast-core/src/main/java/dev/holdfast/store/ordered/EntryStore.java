@@ -14,8 +14,9 @@ import java.util.concurrent.CompletableFuture;
  * resource's capacity are its holders.
  *
  * <p>No method blocks. Futures complete on any thread, by their deadline, and fail with {@link
- * SessionGoneException} if the session has ended. An {@link #enqueue} whose outcome is unknown must
- * not take effect after a later enqueue, read or delete has completed.
+ * SessionGoneException} if the session has ended. If the outcome of an {@link #enqueue} is unknown,
+ * the store must ensure that it cannot take effect once a later enqueue, read or delete has
+ * completed.
  *
  * <p>Snapshots may contain {@linkplain QueueEntry#unloaded unloaded} entries (whose key is known
  * but whose value was not read), provided that keys are never reused and the missing values do not
@@ -45,8 +46,8 @@ public interface EntryStore {
   /** Receives the changes of one resource's queue, on any thread. */
   interface Observer {
     /**
-     * Reports a current or past state of the queue. Watched entries that are holders in this
-     * snapshot are granted, and the lease times of its loaded holders are enforced.
+     * Reports a current or past state of the queue. The observer grants each watched entry that the
+     * snapshot shows as a holder, and enforces the lease time of each holder whose value is loaded.
      *
      * @param upToDate true for the result of a read; false for a cache that may lag without bound
      */
@@ -63,8 +64,8 @@ public interface EntryStore {
   long deadline();
 
   /**
-   * Appends an entry, unless the request already has one or the semaphore's permits are not set,
-   * and reads the queue.
+   * Appends an entry and reads the queue. Appends nothing if the request already has an entry, or
+   * if the semaphore's permits are not set.
    *
    * @param condition {@link #ALWAYS}, {@link #IF_EMPTY}, or a {@link QueueSnapshot#revision} to
    *     append only if the queue has not changed since. A store may ignore the condition; the
@@ -78,7 +79,8 @@ public interface EntryStore {
 
   /**
    * Rereads an existing entry. Called periodically for one of the session's waiters in each queue.
-   * If the result omits the queue, the following {@link #watch} must check the other waiters.
+   * If the result omits the queue, the next call of {@link #watch} must check the session's other
+   * waiters.
    */
   default CompletableFuture<Position> refresh(
       ResourceId resource, QueueEntry entry, long deadlineNanos) {
@@ -93,7 +95,8 @@ public interface EntryStore {
   CompletableFuture<Boolean> update(QueueEntry entry, EntryValue value, long deadlineNanos);
 
   /**
-   * Deletes an entry of any session, in any version, but never a newer entry that reuses its key.
+   * Deletes an entry of any session, even if its value has changed. Never deletes a newer entry
+   * that reuses the key.
    */
   CompletableFuture<ReleaseAnswer> delete(
       ResourceId resource, QueueEntry entry, long deadlineNanos);
@@ -128,8 +131,8 @@ public interface EntryStore {
 
   /**
    * Watches a queue until {@link #unwatch}. Reports every change since {@code snapshot} that may
-   * make the waiter a holder, and the lease times of the holders that block it. Called again after
-   * each refresh. Calls of this method and {@code unwatch} never overlap.
+   * make the waiter a holder. Also reports the lease times of the holders that block the waiter.
+   * Called again after each refresh. Calls of this method and {@code unwatch} never overlap.
    */
   void watch(ResourceId resource, QueueEntry waiter, QueueSnapshot snapshot, Observer observer);
 
@@ -139,7 +142,10 @@ public interface EntryStore {
   /** Whether holders are notified of new waiters. If not, every grant is reported as contended. */
   boolean notifiesHolders();
 
-  /** Causes {@link OrderedSession#reportContention} in the holder's session. Best effort. */
+  /**
+   * Tells a holder that it has a waiter; the holder's session then calls {@link
+   * OrderedSession#reportContention}. Best effort.
+   */
   void notifyHolder(ResourceId resource, QueueEntry holder);
 
   /** Drops local state of a request that has no entry and will not get one. */

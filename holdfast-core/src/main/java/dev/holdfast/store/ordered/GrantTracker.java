@@ -22,9 +22,9 @@ import org.jspecify.annotations.Nullable;
  * holders. Each request is an entry in the store's queue for its resource.
  *
  * <p>A cached queue may not yet show that the waiter's own entry was deleted. Before granting from
- * a cache, the entry is therefore read again. That read is skipped if a call sent within the last
- * {@link #FRESH_OBSERVATION_NANOS} saw the entry, because the response to a new read could be
- * equally stale by the time it arrives.
+ * a cache, the entry is therefore read again. That read is skipped if the entry was seen less than
+ * {@link #FRESH_OBSERVATION_NANOS} ago, because the response to a new read could be just as old
+ * when it arrives.
  *
  * <p>The client polls only one or two waiters per queue, so the result of each poll is used to
  * check all of the queue's waiters.
@@ -34,14 +34,14 @@ import org.jspecify.annotations.Nullable;
 final class GrantTracker {
   private static final long FRESH_OBSERVATION_NANOS = Duration.ofMillis(100).toNanos();
   private static final long RETRY_NANOS = Duration.ofMillis(50).toNanos();
-  // The delay before retrying a waiter whose entry was deleted. The usual cause is that its session
-  // has ended, which is reported within this time.
+  // The delay before retrying a waiter whose entry was deleted. Usually the waiter's session has
+  // ended, and the store reports that within this time.
   private static final long DELETED_WAITER_RETRY_NANOS = Duration.ofSeconds(1).toNanos();
   private static final int CONFIRM_BATCH_SIZE = 100;
 
   /**
-   * A waiting request's entry. It was last observed by a call that was sent at or after {@code
-   * observedNanos} and completed by {@code addedNanos}.
+   * A waiting request's entry. The store call that last saw the entry ran between {@code
+   * observedNanos} and {@code addedNanos}.
    */
   private record Waiter(QueueEntry entry, long observedNanos, long addedNanos) {}
 
@@ -53,8 +53,7 @@ final class GrantTracker {
   private final Serial serial = new Serial();
   private final Map<ResourceId, WaitQueue> queues = new HashMap<>();
 
-  // For each waiter: whether a contention notification from a later waiter arrived before its
-  // grant.
+  // For each waiter: whether another session has already reported that it waits behind this one.
   private final Map<RequestId, Boolean> contentionReported = new HashMap<>();
 
   GrantTracker(
@@ -71,8 +70,8 @@ final class GrantTracker {
   }
 
   /**
-   * Adds or refreshes a waiter, whose entry was observed by a call sent at or after {@code
-   * observedNanos}.
+   * Adds a waiter. If the waiter is already registered, the call is a poll. {@code snapshot} was
+   * read at or after {@code observedNanos}.
    */
   void add(ResourceId resource, QueueEntry entry, QueueSnapshot snapshot, long observedNanos) {
     serial.run(
@@ -114,6 +113,7 @@ final class GrantTracker {
     private final Map<RequestId, Waiter> waiters = new LinkedHashMap<>();
     private final LeaseExpiry expiry = new LeaseExpiry(store, context.scheduler(), backgroundCalls);
     private QueueSnapshot latestSnapshot;
+    // Whether a read is in flight to confirm that the entries about to be granted still exist.
     private boolean confirming;
 
     WaitQueue(ResourceId resource) {
@@ -143,7 +143,10 @@ final class GrantTracker {
           });
     }
 
-    /** Prompts the engine to repeat a request, which is then enqueued again or refused. */
+    /**
+     * Makes the lock engine resend a request, which is then enqueued again or refused. Despite its
+     * name, {@code onRefused} only triggers that resend.
+     */
     private void promptRetry(QueueEntry waiter, QueueSnapshot queue) {
       drop(waiter.id());
       if (queue.isUnsatisfiable(waiter.units())) {
@@ -179,6 +182,7 @@ final class GrantTracker {
         }
       }
       for (Waiter waiter : unresolved.values()) {
+        // A waiter that was added after the poll began may be too new for the snapshot.
         if (waiter.addedNanos() - observedNanos < 0) {
           promptRetry(waiter.entry(), snapshot);
         }
@@ -186,8 +190,8 @@ final class GrantTracker {
     }
 
     /**
-     * Notifies a lock's holders of contention. The first waiter from a session other than the
-     * holder's sends the notification when it is added, and again on each poll.
+     * Notifies a lock's holders of contention. For each holder, the first waiter from a different
+     * session is responsible: it notifies when it is added, and again on each poll.
      */
     void notifyHolders(QueueSnapshot queue, QueueEntry added, boolean isPoll) {
       if (resource.kind() == ResourceKind.LOCK && store.notifiesHolders()) {
@@ -241,6 +245,7 @@ final class GrantTracker {
       }
     }
 
+    /** Handles the confirming read; {@code missing} is null if the read failed. */
     private void onConfirmed(List<QueueEntry> entries, @Nullable List<QueueEntry> missing) {
       confirming = false;
       if (missing == null) {

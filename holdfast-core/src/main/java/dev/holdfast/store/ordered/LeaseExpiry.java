@@ -16,8 +16,8 @@ import java.util.function.Supplier;
 /**
  * Deletes a holder's queue entry once its lease time has passed, which etcd and ZooKeeper cannot do
  * themselves. The holder's client deletes its own entry, and waiting clients also delete it in case
- * the holder is paused. Both timers start after the holder has started counting its lease time, so
- * the holder regards the lease as expired before the entry disappears. Thread-safe.
+ * the holder is paused. Both timers start later than the holder's own countdown, so the holder
+ * treats its lease as expired before the entry disappears. Thread-safe.
  */
 final class LeaseExpiry {
   private static final Duration LEASE_TIME_MAX = Duration.ofDays(36_500);
@@ -49,8 +49,8 @@ final class LeaseExpiry {
   }
 
   /**
-   * Schedules the deletion of the current holders that have a lease time, and cancels it for
-   * entries that are no longer holders.
+   * Schedules a deletion for each holder that has a lease time. Cancels the deletions of entries
+   * that are no longer holders.
    */
   void expireHolders(List<QueueEntry> holders) {
     Set<RequestId> stale = new HashSet<>(deletions.keySet());

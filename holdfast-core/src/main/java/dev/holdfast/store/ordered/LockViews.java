@@ -29,7 +29,7 @@ public final class LockViews {
    * Builds the snapshot that {@code inspect} returns for a lock or semaphore.
    *
    * @param remainingSessionTtl maps a session ID to its remaining TTL; returns empty if the session
-   *     has ended or the ID is 0
+   *     has ended, or for 0 (the owner of a minimum hold whose holder is gone)
    */
   public static LockView of(
       ResourceId resource,
@@ -65,7 +65,7 @@ public final class LockViews {
         : Optional.empty();
   }
 
-  /** A page of those resources that are in use. */
+  /** Builds a page that lists only the resources in use. */
   public static ListPage page(List<LockView> views, Optional<String> next) {
     return new ListPage(views.stream().filter(LockView::inUse).map(LockSummary::of).toList(), next);
   }
@@ -77,6 +77,7 @@ public final class LockViews {
         DisplayText.escape(entry.value().party()), since, entry.id().value(), entry.units());
   }
 
+  /** The grant's sequence number. A separate minimum-hold entry stores that of its holder. */
   private static long grantSequence(QueueEntry entry) {
     return entry
         .value()

@@ -52,7 +52,10 @@ public abstract class OrderedSession implements StoreSession {
   private final PendingRevocations revocations;
   private final LeaseExpiry expiry;
 
-  /** Creates a session. All sessions of a client share {@code releases}. */
+  /**
+   * Creates a session. {@code releases} tracks the releases in flight, and may be shared by all
+   * sessions of a client.
+   */
   protected OrderedSession(
       EntryStore store,
       StoreContext context,
@@ -142,6 +145,7 @@ public abstract class OrderedSession implements StoreSession {
     expiry.cancel(id);
   }
 
+  /** Starts the lease time of a request that was granted after waiting. */
   @Override
   public CompletionStage<SettleAnswer> settle(
       ResourceId resource, RequestId id, Duration leaseTime) {
@@ -166,6 +170,7 @@ public abstract class OrderedSession implements StoreSession {
             });
   }
 
+  /** Reduces a holder's units, to downgrade a write lock or to return some permits. */
   @Override
   public CompletionStage<ShrinkAnswer> shrink(ResourceId resource, RequestId id, int units) {
     return call(
@@ -178,10 +183,14 @@ public abstract class OrderedSession implements StoreSession {
                     entry -> entry.isPresent() ? ShrinkAnswer.SHRUNK : ShrinkAnswer.NOT_HOLDING));
   }
 
-  /** Applies an idempotent change to a holder's value. The first attempt needs no read. */
+  /**
+   * Applies an idempotent change to a holder's value. The first attempt uses the cached entry; if
+   * that is outdated, the entry is read and the change is retried.
+   */
   private CompletableFuture<Optional<QueueEntry>> updateHolderValue(
       ResourceId resource, RequestId id, UnaryOperator<EntryValue> change) {
-    return updateHolderValue(resource, id, change, grantedEntry(id), ATTEMPTS_MAX, store.deadline());
+    return updateHolderValue(
+        resource, id, change, grantedEntry(id), ATTEMPTS_MAX, store.deadline());
   }
 
   private CompletableFuture<Optional<QueueEntry>> updateHolderValue(
@@ -211,7 +220,7 @@ public abstract class OrderedSession implements StoreSession {
                     : readHolderEntry(resource, id, deadlineNanos).thenCompose(retry));
   }
 
-  /** The entry of a granted request as it was at the grant. */
+  /** Returns a request's cached entry from the time of its grant; empty if it was not granted. */
   public final Optional<QueueEntry> grantedEntry(RequestId id) {
     return table.grantedEntry(id);
   }
@@ -226,11 +235,13 @@ public abstract class OrderedSession implements StoreSession {
                 queue
                     .find(id)
                     .filter(
-                        entry -> queue.holds(id) || grantedEntry(id).filter(entry::isSame).isPresent()));
+                        entry ->
+                            queue.holds(id) || grantedEntry(id).filter(entry::isSame).isPresent()));
   }
 
   /**
-   * Reports those granted requests whose entries {@code findMissing} does not find in the store.
+   * Checks that the requests that the client holds still have entries in the store, and reports the
+   * others as lost. {@code findMissing} returns the entries that no longer exist.
    */
   protected final CompletableFuture<Void> reportMissingHolders(
       List<Known> heldRequests,
@@ -245,7 +256,11 @@ public abstract class OrderedSession implements StoreSession {
   private void reportMissing(List<QueueEntry> missing) {
     Set<RequestId> lost = new HashSet<>();
     missing.forEach(
-        entry -> grantedEntry(entry.id()).filter(entry::isSame).map(QueueEntry::id).ifPresent(lost::add));
+        entry ->
+            grantedEntry(entry.id())
+                .filter(entry::isSame)
+                .map(QueueEntry::id)
+                .ifPresent(lost::add));
     if (!lost.isEmpty()) {
       events.onMissing(lost);
     }
@@ -261,7 +276,7 @@ public abstract class OrderedSession implements StoreSession {
     table.ids().stream().filter(id -> grantedEntry(id).isPresent()).forEach(this::reportContention);
   }
 
-  /** The session's events and life cycle. */
+  /** The dispatcher that delivers the session's events and records whether it has ended. */
   public final SessionEventDispatcher events() {
     return events;
   }

@@ -7,9 +7,9 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
 
 /**
- * A client's releases in flight. Calls may execute in any order, so a non-waiting request or a
- * query first waits for these releases; otherwise it could see a just-released lock as still held.
- * Thread-safe.
+ * A client's releases in flight. The store may execute calls in any order. A query or a try-lock
+ * therefore lets these releases finish first; otherwise it could see a just-released lock as still
+ * held. Thread-safe.
  */
 public final class PendingReleases {
   private record Release(ResourceId resource, CompletableFuture<?> response) {}

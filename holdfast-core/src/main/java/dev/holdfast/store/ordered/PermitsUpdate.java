@@ -17,7 +17,10 @@ import org.jspecify.annotations.Nullable;
  * @param queue the whole queue before the change, with the values of all entries
  */
 public record PermitsUpdate(PermitsChange change, QueueSnapshot queue) {
-  /** The result, if the change needs no write. */
+  /**
+   * Returns the result if the change is rejected or was already applied; empty if it must be
+   * written.
+   */
   public Optional<PermitsAnswer> answerWithoutWrite() {
     return Optional.ofNullable(outcomeWithoutWrite())
         .map(result -> new PermitsAnswer(result, queue.capacity()));
@@ -36,7 +39,8 @@ public record PermitsUpdate(PermitsChange change, QueueSnapshot queue) {
     if (change.action() == Action.SET) {
       return Outcome.ALREADY_SET;
     }
-    if (previousValue().recentChanges().size() >= PermitsChange.REMEMBERED && !change.age().isZero()) {
+    if (previousValue().recentChanges().size() >= PermitsChange.REMEMBERED
+        && !change.age().isZero()) {
       // This is a retry and the history of change IDs is full, so an earlier attempt may have been
       // applied and evicted from it.
       return Outcome.UNKNOWN;

@@ -12,7 +12,7 @@ import dev.holdfast.store.codec.EntryValue;
  * @param session the ZooKeeper session or etcd lease that keeps it alive
  * @param sequence the sequence number of its grant, which increases along the queue; 0 if only the
  *     key has been read
- * @param version changes with every update
+ * @param version a number that changes with every update
  * @param value its parsed value
  */
 public record QueueEntry(

@@ -7,9 +7,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.IntFunction;
 
 /**
- * The oldest entries (requests) of a lock's or semaphore's queue, read instead of the whole queue
- * to bound the cost. Because entries are granted in FIFO order, a prefix that contains a waiter
- * also contains every holder.
+ * The oldest entries (requests) of a lock's or semaphore's queue. Reading only these bounds the
+ * cost of inspecting a long queue. Because entries are granted in FIFO order, a prefix that
+ * contains a waiter also contains every holder.
  *
  * @param queue the entries that were read
  * @param unread how many entries follow them
@@ -18,7 +18,10 @@ public record QueuePrefix(QueueSnapshot queue, int unread) {
   private static final int INITIAL_PREFIX_LENGTH = 2 * QueueHead.LISTED_MAX;
   private static final int GROWTH_FACTOR = 8;
 
-  /** The most entries that are read for a {@link QueueHead}. */
+  /**
+   * The maximum number of entries to read for a {@link QueueHead}, the summary that lists only the
+   * first holders and waiters.
+   */
   public static final int HEAD_ENTRIES_MAX = INITIAL_PREFIX_LENGTH * GROWTH_FACTOR;
 
   /**
@@ -63,8 +66,8 @@ public record QueuePrefix(QueueSnapshot queue, int unread) {
   }
 
   /**
-   * Builds a {@link QueueHead} from the {@link LockView} of {@link #withTruncatedHolders} and the
-   * counts of the omitted entries.
+   * Adds the counts of the omitted entries to a view that was built from {@link
+   * #withTruncatedHolders}.
    */
   public QueueHead toQueueHead(LockView truncatedView) {
     List<QueueEntry> omitted = queue.holders().subList(listedHolderCount(), queue.holders().size());

@@ -13,16 +13,17 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A snapshot of a resource's queue, split into holders and waiters. Each entry is one request for
- * units (permits, or shares of a lock). Entries are holders in FIFO order, up to the first entry
- * for which too few units are left. Reducing a semaphore's permits does not displace holders (see
- * {@link PermitsValue#grantedUpTo}), so a holder remains one until its entry is deleted.
+ * units (permits, or shares of a lock). Units are assigned in FIFO order: the first entry that does
+ * not fit, and every entry after it, is a waiter. Reducing a semaphore's permits does not displace
+ * holders (see {@link PermitsValue#grantedUpTo}), so a holder remains one until its entry is
+ * deleted.
  *
  * @param capacity the total number of units; 0 if no permits are set
  * @param permits the stored capacity of a semaphore
  * @param holders the holders, oldest first
  * @param waiters the waiters, oldest first
  * @param free the units that are not held; negative after a reduction
- * @param partial whether entries at the tail, possibly all, are omitted
+ * @param partial whether the snapshot may omit entries at the tail, or even all entries
  * @param revision the store's revision, for {@link EntryStore#enqueue}; 0 if it has none
  */
 public record QueueSnapshot(
@@ -119,8 +120,8 @@ public record QueueSnapshot(
   }
 
   /**
-   * The entry that stores the minimum hold (a time for which the lock stays held even after
-   * release) of the grant with this sequence number.
+   * Finds the entry that stores a grant's minimum hold, given the grant's sequence number. A
+   * minimum hold keeps a lock held for a set time, even after its release.
    */
   public Optional<QueueEntry> minimumHoldEntry(long sequence) {
     return entries()

@@ -7,9 +7,8 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * A local cache of the store's queue entries for one session's requests, with whether each was
- * granted. A granted entry stays granted, even if a delayed read still shows it as waiting.
- * Thread-safe.
+ * Caches the queue entries of one session's requests, and records which of them were granted. A
+ * granted entry stays granted, even if a delayed read still shows it as waiting. Thread-safe.
  */
 final class RequestTable {
   private record TrackedRequest(QueueEntry entry, boolean granted) {}
@@ -21,7 +20,9 @@ final class RequestTable {
   }
 
   Optional<QueueEntry> grantedEntry(RequestId id) {
-    return Optional.ofNullable(requests.get(id)).filter(TrackedRequest::granted).map(TrackedRequest::entry);
+    return Optional.ofNullable(requests.get(id))
+        .filter(TrackedRequest::granted)
+        .map(TrackedRequest::entry);
   }
 
   Set<RequestId> ids() {
@@ -37,11 +38,15 @@ final class RequestTable {
     TrackedRequest tracked =
         requests.computeIfPresent(
             entry.id(),
-            (id, existing) -> existing.entry().isSame(entry) ? new TrackedRequest(entry, true) : existing);
+            (id, existing) ->
+                existing.entry().isSame(entry) ? new TrackedRequest(entry, true) : existing);
     return tracked != null && tracked.entry().isSame(entry);
   }
 
-  /** Keeps or removes a waiting request; false if it was granted first. */
+  /**
+   * Stores the entry as waiting if {@code keepsWaiting}, and otherwise removes it. If the entry was
+   * already granted, changes nothing and returns false.
+   */
   boolean updateUnlessGranted(QueueEntry entry, boolean keepsWaiting) {
     TrackedRequest next = keepsWaiting ? new TrackedRequest(entry, false) : null;
     TrackedRequest tracked =

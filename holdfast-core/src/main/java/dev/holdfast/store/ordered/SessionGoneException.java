@@ -5,7 +5,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Signals that an operation's session has ended. {@link OrderedSession} converts it into a normal
- * response.
+ * result, such as {@code RequestAnswer.Gone}.
  */
 public final class SessionGoneException extends RuntimeException {
   private static final long serialVersionUID = 1L;

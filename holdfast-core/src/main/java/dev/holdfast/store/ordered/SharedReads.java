@@ -22,12 +22,12 @@ public final class SharedReads<K, V> {
   // if no caller awaits one.
   private final Map<K, @Nullable CompletableFuture<V>> inFlight = new HashMap<>();
 
-  /** Starts without reads. */
+  /** Creates an instance with no reads in flight. */
   public SharedReads() {}
 
   /**
-   * Reads a key. Any caller's {@code read} may run on behalf of the others, so all must be
-   * equivalent, and must compute their deadline when they start.
+   * Reads a key. One caller's {@code read} may run on behalf of the others. All suppliers for a key
+   * must therefore be equivalent, and each must compute its deadline only when it is invoked.
    */
   public CompletableFuture<V> read(K key, Supplier<CompletableFuture<V>> read) {
     synchronized (this) {
@@ -55,7 +55,7 @@ public final class SharedReads<K, V> {
                 }
                 return;
               }
-              // Complete the result first, so that callers that immediately read again share the
+              // Complete the result first: a caller that reads again immediately can then share the
               // next read.
               result.complete(value);
               CompletableFuture<V> next = removeNext(key, true);

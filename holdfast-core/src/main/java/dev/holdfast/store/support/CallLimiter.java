@@ -11,11 +11,12 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Limits how many background calls of a store are in flight, so that session renewals do not queue
- * behind them. Calls beyond the limit wait in a FIFO backlog. The backlog is unbounded, so callers
- * must deduplicate calls by key, or submit one call at a time per queue entry or watch.
+ * behind them. Calls beyond the limit wait in a FIFO backlog. The backlog has no limit of its own.
+ * Callers must bound it, either by deduplicating calls by key or by submitting one call at a time
+ * per queue entry or watch.
  *
- * <p>Any thread may call. All state is confined to the serial executor. A call starts on a thread
- * that submits or completes one, and must not block.
+ * <p>Any thread may call. All state is confined to the serial executor. A call may start on any
+ * thread that submits or completes a call, so it must not block.
  */
 public final class CallLimiter {
   private static final int DEFAULT_LIMIT = 32;

@@ -20,6 +20,7 @@ public abstract class ForwardingSessionListener extends AbstractSessionListener 
     event.accept(listener);
   }
 
+  /** Returns the requests that the client holds or waits for. */
   @Override
   public List<Known> known() {
     return listener.known();

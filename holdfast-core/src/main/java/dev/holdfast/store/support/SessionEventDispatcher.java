@@ -46,7 +46,7 @@ public final class SessionEventDispatcher extends ForwardingSessionListener impl
     }
   }
 
-  /** Runs a task in order with the events, even after the session has ended. */
+  /** Queues a task behind the pending events. The task runs even after the session has ended. */
   @Override
   public void execute(Runnable task) {
     executor.execute(task);
@@ -60,8 +60,8 @@ public final class SessionEventDispatcher extends ForwardingSessionListener impl
   }
 
   /**
-   * Calls {@link #known}, which lists the requests that the client holds or waits for, in order
-   * with the events. The result is empty once delivery has stopped.
+   * Lists the requests that the client holds or waits for, after the events queued so far have been
+   * delivered. The result is empty once delivery has stopped.
    */
   public CompletableFuture<List<Known>> trackedRequestsInOrder() {
     return CompletableFuture.supplyAsync(

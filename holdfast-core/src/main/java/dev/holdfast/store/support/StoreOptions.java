@@ -12,8 +12,8 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 
 /**
- * The parts of a validated address that all network stores have: servers, login, TLS and timeouts.
- * Subclasses add and validate their own options. Immutable; {@code toString} omits the secrets.
+ * The address settings that all network stores share: servers, login, TLS and timeouts. Subclasses
+ * add and validate their own options. Immutable; {@code toString} omits the secrets.
  */
 public abstract class StoreOptions {
 

@@ -9,8 +9,8 @@ import java.util.Objects;
 import java.util.Optional;
 
 /**
- * The etcd key that holds a lease. A transaction on the same etcd can compare its create revision
- * to write only while the lease is held:
+ * The etcd key that represents a held lock (a Holdfast {@link Lease}). A transaction on the same
+ * etcd can compare its create revision to write only while the lease is held:
  *
  * <pre>{@code
  * If(createRevision(key) == revision) Then(put(…))
@@ -27,9 +27,9 @@ import java.util.Optional;
 public record EtcdEntry(String key, long createRevision) {
 
   /**
-   * Returns the entry of a lease, without a call to etcd. This disables local handoff (passing the
-   * lock to another thread of this client without releasing it in etcd) for the lease, because that
-   * thread would get the same entry.
+   * Returns the entry of a lease, without a call to etcd. This disables local handoff for the
+   * lease. Local handoff passes a lock to another thread of this client without releasing it in
+   * etcd, so that thread would get the same entry.
    *
    * @param lease a lease of a single etcd lock, in any key layout; for a multi-lock, the lease of
    *     one of its locks

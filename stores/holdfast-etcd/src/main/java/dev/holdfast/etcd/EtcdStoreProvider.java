@@ -12,10 +12,10 @@ import java.util.Set;
  *
  * <p>Addresses: {@code etcd://host1:2379,host2:2379,host3:2379}, {@code etcds://…} with TLS, and
  * {@code etcd://user:password@…} with authentication. Options: {@code ttl} (of the session), {@code
- * layout} ({@code concurrency} to share locks with etcd's own clients), {@code timeout} (per call,
- * default 2s), {@code connectTimeout} (for the first connection, default 5s) and {@code prefix}
- * (for all keys, default hf). With TLS: {@code ca} (a PEM file of trusted issuers), and {@code
- * cert} and {@code key} (the client's PEM files).
+ * layout} ({@code concurrency} to share locks with {@code etcdctl lock} and etcd's Go client),
+ * {@code timeout} (per call, default 2s), {@code connectTimeout} (for the first connection, default
+ * 5s) and {@code prefix} (for all keys, default hf). With TLS: {@code ca} (a PEM file of trusted
+ * issuers), and {@code cert} and {@code key} (the client's PEM files).
  */
 public final class EtcdStoreProvider implements LockStoreProvider {
 

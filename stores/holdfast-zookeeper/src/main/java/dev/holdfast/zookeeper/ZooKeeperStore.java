@@ -34,9 +34,7 @@ import java.util.concurrent.CompletionStage;
 /**
  * A ZooKeeper server or ensemble as a lock store. Thread-safe.
  *
- * <p>With {@code layout=curator}, it supports only exclusive locks: {@link #sharesUnits}, which
- * reports support for shared locks, semaphores and latches, is false, and {@link #elsewhere}
- * supplies the advice for the resulting error message.
+ * <p>With {@code layout=curator}, it supports only exclusive locks.
  */
 final class ZooKeeperStore implements LockStore {
   private final ZooKeeperOptions options;
@@ -92,11 +90,13 @@ final class ZooKeeperStore implements LockStore {
     return !options.curatorLayout();
   }
 
+  /** Whether shared locks, semaphores and latches are supported. */
   @Override
   public boolean sharesUnits() {
     return !paths.curatorLayout();
   }
 
+  /** Returns the advice to show when shared locks, semaphores or latches are unsupported. */
   @Override
   public String elsewhere() {
     return paths.curatorLayout() ? "an address without layout=curator has them" : "";

@@ -19,9 +19,9 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Lists locks in the concurrency layout (the key layout of {@code etcdctl lock}), where a lock
- * request is any key that ends with its own lease id. Each lock found is then read separately,
- * because the keys of different locks may be interleaved.
+ * Lists locks in the concurrency layout (the key layout of {@code etcdctl lock}). A scan finds the
+ * lock requests: keys that end with the id of their own lease. The queue of each lock is then read
+ * separately, because the keys of different locks may be interleaved.
  */
 public final class ConcurrencyLayoutLister {
 

@@ -80,7 +80,7 @@ public final class LockLister {
     return Optional.of(cluster.keys().rangeOf(next).first());
   }
 
-  /** Builds the page for a resource whose keys fill a whole page. */
+  /** Lists a single resource that has too many keys for one range read. */
   private CompletableFuture<ListPage> longQueuePage(ResourceId resource) {
     Optional<String> next = Optional.of(cluster.keys().rangeOf(resource).end());
     return pattern.matches(resource.name())

@@ -106,7 +106,8 @@ public final class QueueInspector {
   }
 
   private CompletableFuture<List<LockView>> views(Map<ResourceId, QueueSnapshot> queues) {
-    // An entry's lease differs from its owner's session lease while it has a minimum hold time.
+    // An entry with a minimum hold may be attached to a separate lease, so query both that lease
+    // and the owner's session lease.
     List<Long> leases =
         queues.values().stream()
             .flatMap(queue -> queue.holders().stream())

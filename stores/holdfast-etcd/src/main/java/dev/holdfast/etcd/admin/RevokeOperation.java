@@ -37,8 +37,8 @@ public final class RevokeOperation {
   }
 
   /**
-   * Revokes the grant whose queue entry has the create revision {@code sequence}, after ending any
-   * minimum hold on it.
+   * Revokes a grant, identified by the create revision ({@code sequence}) of its queue entry. If
+   * the grant has a minimum hold, that is ended first.
    */
   public CompletableFuture<RevokeAnswer> run(long sequence, OptionalLong token, boolean force) {
     RevocationValue notice =
@@ -61,7 +61,8 @@ public final class RevokeOperation {
               if (holder.isEmpty()) {
                 return CompletableFuture.completedFuture(new RevokeAnswer.NotHeld());
               }
-              return cluster.keys().isConcurrencyLayout() && holder.get().value().request().isEmpty()
+              return cluster.keys().isConcurrencyLayout()
+                      && holder.get().value().request().isEmpty()
                   ? revokeForeignHolder(holder.get(), force)
                   : writeNotice(holder.get(), notice.format());
             });

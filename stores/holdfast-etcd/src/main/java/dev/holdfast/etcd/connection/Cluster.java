@@ -78,7 +78,7 @@ public final class Cluster {
     return rpcClient.callWithRetry(rpc, rpcClient.deadline());
   }
 
-  /** Runs an operation that no caller waits for. The number in flight is limited. */
+  /** Runs a background operation. It is queued if too many are already in flight. */
   public <T> CompletableFuture<T> runInBackground(Supplier<CompletableFuture<T>> operation) {
     return backgroundCalls.submit(operation);
   }

@@ -166,8 +166,8 @@ final class Connector {
         abort();
         return;
       }
-      // The deadline starts after the lookup, so that lookups do not pile up behind a slow
-      // resolver.
+      // The timeout starts only after the DNS lookup. Otherwise a slow resolver would make attempts
+      // time out, and their lookups would pile up.
       whenDoneIfPending(routes.resolve(), this::race, this::fail);
     }
 
@@ -273,8 +273,7 @@ final class Connector {
       if (replaced != null) {
         replaced.shutdown();
       }
-      // The next attempt happens only if this route fails, so move this route to the end of the
-      // order.
+      // There is another attempt only if this route fails, so that attempt should try it last.
       firstRouteIndex += startedChannels.indexOf(channel) + 1;
       startedChannels.remove(channel);
       end();

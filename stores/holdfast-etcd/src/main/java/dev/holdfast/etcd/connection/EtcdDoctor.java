@@ -22,8 +22,8 @@ import java.util.concurrent.TimeoutException;
 import java.util.stream.Stream;
 
 /**
- * Runs the health checks of {@code LockClient.diagnose}: on every cluster member that the store
- * address lists, and on the cluster as a whole. Each instance is used once. Runs on the network,
+ * Runs the health checks of {@code LockClient.diagnose}: for each cluster member in the store
+ * address, and for the cluster as a whole. Each instance is used once. Runs on the network,
  * resolver and timer threads.
  */
 final class EtcdDoctor {

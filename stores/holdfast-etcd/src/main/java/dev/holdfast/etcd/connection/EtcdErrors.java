@@ -100,7 +100,10 @@ public final class EtcdErrors {
     return refused(messageOf(failed) + advice(failed), lockName, failed);
   }
 
-  /** Like {@link #translate}, for the first call, which has the connect timeout. */
+  /**
+   * Like {@link #translate}, but for the client's first call: a timeout message quotes the connect
+   * timeout.
+   */
   HoldfastException translateInitialCall(Throwable failure) {
     CallFailedException failed = CallFailedException.from(failure);
     return failed != null && failed.status().getCode() == Status.Code.DEADLINE_EXCEEDED
@@ -111,8 +114,9 @@ public final class EtcdErrors {
   /**
    * The reason for a failed TLS handshake; empty for any other failure to connect.
    *
-   * @param usesTls whether the endpoint is known to use TLS. A dropped connection then counts too:
-   *     with TLS 1.3, it often hides the alert that rejects a client certificate
+   * @param usesTls whether the endpoint is known to use TLS. If so, a dropped connection also
+   *     counts as a handshake failure: when a TLS 1.3 server rejects a client certificate, the
+   *     client often sees only the disconnect
    */
   static Optional<String> tlsProblem(Throwable failure, boolean usesTls) {
     return Optional.ofNullable(CallFailedException.from(failure))
@@ -206,9 +210,7 @@ public final class EtcdErrors {
         "etcd at " + hosts + " refused: " + detail, lockName, options.address(), cause);
   }
 
-  /**
-   * Returns the error for a request that the client rejects itself, without a refusal from etcd.
-   */
+  /** Returns the error for a request that is rejected by the client rather than by etcd. */
   public StoreRefusedException invalidRequest(String detail, String lockName) {
     return new StoreRefusedException(detail, lockName, options.address(), null);
   }

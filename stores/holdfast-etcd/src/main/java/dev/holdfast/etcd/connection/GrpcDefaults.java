@@ -6,8 +6,8 @@ import io.grpc.NameResolverProvider;
 import io.grpc.NameResolverRegistry;
 
 /**
- * Registers gRPC's default name resolver and load balancer, whose service files may have been
- * overwritten in a merged jar.
+ * Registers gRPC's default name resolver and load balancer. Building an uber jar can overwrite the
+ * service files through which gRPC normally finds them.
  */
 final class GrpcDefaults {
 

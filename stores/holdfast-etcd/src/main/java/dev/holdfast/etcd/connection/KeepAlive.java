@@ -26,9 +26,10 @@ public final class KeepAlive {
   }
 
   /**
-   * Creates a keep-alive that stays open for a while after it times out.
+   * Creates a keep-alive whose call stays open for a while after it times out, so that a late
+   * response still counts.
    *
-   * @param onLateRenewal run on the network thread if etcd then confirms the renewal
+   * @param onLateRenewal runs on the network thread if a late response confirms the renewal
    */
   public KeepAlive(Cluster cluster, long lease, Runnable onLateRenewal) {
     this.cluster = cluster;

@@ -51,8 +51,8 @@ final class Login {
   }
 
   /**
-   * Returns the auth token, which is empty for an anonymous client. Logs in at the member if
-   * necessary, and completes within the timeout.
+   * Returns the auth token, which is empty for an anonymous client. Logs in through the given
+   * cluster member if necessary, and completes within the timeout.
    */
   CompletableFuture<String> token(Member member, long timeoutNanos) {
     if (isAnonymous()) {

@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 /** One cluster member and its recent health. Thread-safe. */
 final class Member {
 
-  /** How long other members are preferred after this one has failed. */
+  /** How long calls avoid this member after a failure. */
   private static final long AVOID_AFTER_FAILURE_NANOS = Duration.ofSeconds(5).toNanos();
 
   /**
@@ -77,9 +77,9 @@ final class Member {
   }
 
   /**
-   * Whether the member is still replying to earlier calls: its last reply arrived after {@code
-   * sinceNanos}, for a call sent before {@code sentNanos}. A message sent at {@code sentNanos} is
-   * then probably delayed by a backlog rather than lost.
+   * Whether the member is still replying to earlier calls: its latest reply arrived after {@code
+   * sinceNanos} and belongs to a call that was sent before {@code sentNanos}. A message sent at
+   * {@code sentNanos} is then probably delayed by a backlog rather than lost.
    */
   boolean isDrainingBacklog(long sentNanos, long sinceNanos) {
     Reply last = lastReply;
@@ -89,10 +89,11 @@ final class Member {
   }
 
   /**
-   * Sends a call without retries. The timeout restarts with each reply to an earlier call.
+   * Sends a call without retries. The timeout restarts whenever the member replies to an earlier
+   * call, because this call is then only waiting behind a backlog.
    *
-   * @param onLateResponse if not null, a call that times out fails but stays open, and a response
-   *     that still arrives is passed to this consumer on the network thread
+   * @param onLateResponse receives a response that arrives after the timeout, on the network
+   *     thread. If null, the timeout cancels the call
    * @return the response, or a {@link CallFailedException}; completes on the network, resolver or
    *     timer thread
    */

@@ -15,8 +15,8 @@ import java.util.logging.Level;
 import java.util.logging.Logger;
 
 /**
- * The members of a cluster, and the choice of a member for each call. All connections share one
- * network thread. A second thread resolves host names and reads certificates, which may block.
+ * Holds the members of a cluster, and chooses one for each call. All connections share one network
+ * thread. A second thread resolves host names and reads certificates, which may block.
  */
 final class Members {
 

@@ -27,8 +27,8 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Resolves an endpoint into <i>routes</i>: one channel builder for each of its current addresses,
- * configured with the current certificate files.
+ * Resolves an endpoint into <i>routes</i>: one gRPC channel builder for each of its current IP
+ * addresses, configured with the current certificate files.
  */
 final class Routes {
 

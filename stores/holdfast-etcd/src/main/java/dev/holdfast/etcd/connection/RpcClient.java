@@ -87,7 +87,7 @@ public final class RpcClient {
     return callWithRetry(rpc, deadlineNanos, attemptTimeoutNanos(), members.size());
   }
 
-  /** Sends the client's first call, which may take until the connect timeout. */
+  /** Sends the client's first call, using the connect timeout instead of the call timeout. */
   <T> CompletableFuture<T> callInitial(Rpc<T> rpc) {
     Duration timeout = options.connectTimeout();
     long deadlineNanos = context.time().nanos() + timeout.toNanos();
@@ -123,7 +123,10 @@ public final class RpcClient {
     return callRoundRobin(rpc, timeout, null);
   }
 
-  /** Also accepts a response after the timeout: see {@link Member#call}. */
+  /**
+   * Sends a call round-robin, and also accepts a response after the timeout: see {@link
+   * Member#call}.
+   */
   <T> CompletableFuture<T> callRoundRobin(
       Rpc<T> rpc, Duration timeout, @Nullable Consumer<T> onLateResponse) {
     return callMember(members.chooseForRenewal(), rpc, timeout.toNanos(), onLateResponse, true);

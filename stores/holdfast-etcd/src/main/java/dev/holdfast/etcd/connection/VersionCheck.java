@@ -45,7 +45,10 @@ final class VersionCheck {
 
   private VersionCheck() {}
 
-  /** An unsupported version is {@code FAILED}; an empty one is {@code UNKNOWN}. */
+  /**
+   * Returns the finding for a version: {@code FAILED} if it is too old, and {@code UNKNOWN} if it
+   * cannot be parsed.
+   */
   static StoreFinding of(String server, String version) {
     StoreCheck check = new StoreCheck("version", server);
     Matcher parts = VERSION.matcher(version);

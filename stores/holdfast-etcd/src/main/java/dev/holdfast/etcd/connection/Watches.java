@@ -22,9 +22,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Multiplexes all watches of a client over one stream to one member. A watch starts at the current
- * revision and replays no history, so its watcher must read once after each start to miss nothing.
- * When the stream closes or stops responding, a new one is opened at another member and every watch
- * restarts.
+ * revision and replays no history, so after each start its watcher must read the keys to catch up
+ * on missed changes. When the stream closes or stops responding, a new one is opened at another
+ * member and every watch restarts.
  *
  * <p>The callbacks of all watches run one at a time, on the network thread or the timer thread.
  */
@@ -33,8 +33,8 @@ public final class Watches {
   private static final Logger LOGGER = System.getLogger(Watches.class.getName());
 
   /**
-   * An idle stream is sent a progress request after this time, and must respond within the same
-   * time.
+   * After this much idle time, the client sends a progress request as a heartbeat. The response
+   * must arrive within the same time.
    */
   private static final long IDLE_CHECK_NANOS = Duration.ofSeconds(2).toNanos();
 
@@ -201,8 +201,9 @@ public final class Watches {
   }
 
   /**
-   * etcd checks each new watch against the token that opened the stream, and 3.4 reports an expired
-   * token as a missing permission. So any refusal needs a new token and stream. The other watches
+   * Replaces the stream after etcd has refused a watch. etcd authorizes each new watch with the
+   * auth token that opened the stream, and etcd 3.4 reports an expired token as a missing
+   * permission. Every refusal therefore leads to a new login and a new stream. The other watches
    * keep working during the back-off.
    */
   private void onWatchRefused(WatchStream source, String reason) {
@@ -278,8 +279,8 @@ public final class Watches {
       return;
     }
     if (message.canceled()) {
-      // The server cancelled this watch (a watch that the client cancels is no longer in the map),
-      // so restart it.
+      // Restart the watch. The server must have cancelled it, because the client removes a watch
+      // from the map before cancelling it.
       watches.remove(watch.id);
       watch.watcher.onInterrupted();
       assignId(watch);

@@ -31,8 +31,9 @@ import java.util.function.LongFunction;
 
 /**
  * Stores the queue entries of one session. An entry is the etcd key of a holding or waiting
- * request; it is attached to the session's lease, and queues are ordered by create revision.
- * Transactions that create entries are fenced by a {@link SessionEpoch}. Thread-safe.
+ * request; it is attached to the session's lease, and queues are ordered by create revision. A
+ * {@link SessionEpoch} keeps a delayed transaction from creating an entry after the client has
+ * given up on it. Thread-safe.
  */
 public final class EtcdEntryStore implements EntryStore {
   private final Cluster cluster;
@@ -43,7 +44,7 @@ public final class EtcdEntryStore implements EntryStore {
   private final KeySlots slots;
   private final QueueWatches watches;
   private final SharedReads<ResourceId, QueueSnapshot> reads = new SharedReads<>();
-  // The holders whose waiter notification is queued but not yet sent.
+  // The holders that will be told of a new waiter, until that notification is sent.
   private final Set<RequestId> pendingNotifications = ConcurrentHashMap.newKeySet();
 
   /**
@@ -109,8 +110,8 @@ public final class EtcdEntryStore implements EntryStore {
       QueueLayout layout, EntryValue value, long condition, long deadlineNanos) {
     RequestId id = new RequestId(value.request());
     String key = slots.assign(layout.resource(), id);
-    // Skip reading a long queue: the waiter gets its position from the watch's local copy, the
-    // {@code QueueMirror}.
+    // Skip reading a long queue: the queue's watch keeps a local copy (QueueMirror), and reports
+    // the grant from that.
     boolean isLongQueue = condition == ALWAYS && watches.isLongQueue(layout.resource());
     Op queueRead = isLongQueue ? Op.get(layout.permitsKey()) : layout.limitedRead().get(0);
     long[] sentEpoch = new long[1];
@@ -164,8 +165,12 @@ public final class EtcdEntryStore implements EntryStore {
     return all;
   }
 
-  /** Decodes the session's key, the request's entry, and the queue or only its permits. */
-  private static Position decodePosition(QueueLayout layout, TxnResult response, boolean permitsOnly) {
+  /**
+   * Decodes three read results: the session's key, the request's entry, and either the queue or
+   * only its permits key.
+   */
+  private static Position decodePosition(
+      QueueLayout layout, TxnResult response, boolean permitsOnly) {
     List<OpResult> results = response.results();
     SessionEpoch.requireAlive(results.get(0));
     return new Position(
@@ -185,7 +190,8 @@ public final class EtcdEntryStore implements EntryStore {
   public CompletableFuture<Position> refresh(
       ResourceId resource, QueueEntry entry, long deadlineNanos) {
     QueueLayout layout = layout(resource);
-    // After a reconnect every waiter is refreshed, so a long queue is read only by its watch.
+    // After a reconnect, every waiter is refreshed. Reading a long queue for each would be too
+    // expensive, so that is left to the watch.
     boolean isLongQueue = watches.isLongQueue(resource);
     Op session = Op.getMetadata(sessionKey);
     Op ownEntry = Op.get(entry.key());
@@ -214,8 +220,8 @@ public final class EtcdEntryStore implements EntryStore {
   }
 
   /**
-   * Reads only the request's assigned key if it has one, because its entry cannot be stored under
-   * another key.
+   * If the request has an assigned key, reads only that key instead of the whole queue, because the
+   * entry cannot be anywhere else.
    */
   @Override
   public CompletableFuture<ReleaseAnswer> findAndDelete(
@@ -263,7 +269,8 @@ public final class EtcdEntryStore implements EntryStore {
 
   @Override
   public CompletableFuture<Boolean> update(QueueEntry entry, EntryValue value, long deadlineNanos) {
-    return applyIfUnchanged(entry, Op.put(entry.key(), value.format(), entry.session()), deadlineNanos);
+    return applyIfUnchanged(
+        entry, Op.put(entry.key(), value.format(), entry.session()), deadlineNanos);
   }
 
   @Override
@@ -312,8 +319,8 @@ public final class EtcdEntryStore implements EntryStore {
   }
 
   /**
-   * Whether a new waiter notifies the holder. False in the concurrency layout, where waiters in
-   * other programs do not.
+   * Whether a new waiter notifies the holder. False in the concurrency layout, because waiters in
+   * other programs would not send the notification.
    */
   @Override
   public boolean notifiesHolders() {

@@ -10,8 +10,9 @@ import java.util.concurrent.ConcurrentHashMap;
 
 /**
  * Assigns etcd keys to a session's lock requests. Each key ends with a <i>slot number</i>, which is
- * reused once the key is known to be deleted. etcd keeps deleted keys in its index until compaction
- * and range reads scan them, so unique keys would slow a lock down with every acquisition.
+ * reused once the key is known to be deleted. Unique keys would make a lock slower with every
+ * acquisition: etcd keeps deleted keys in its index until compaction, and range reads have to scan
+ * them.
  *
  * <p>A key alone therefore does not identify a request: every update or deletion also compares a
  * revision.
@@ -63,8 +64,8 @@ public final class KeySlots {
   }
 
   /**
-   * Transfers a key to another request id, so that a repeated release of the old id does not make
-   * the key reusable.
+   * Transfers a key to another request id, so that a retried {@link #release} of the old id cannot
+   * free a key that is still in use.
    */
   public void transfer(RequestId from, RequestId to) {
     Slot slot = assigned.remove(from);

@@ -47,7 +47,10 @@ public final class MultiLockAcquire {
   private final boolean allOrNone;
   private final long deadlineNanos;
 
-  /** Prepares one call of {@link StoreSession#requestTogether}. */
+  /**
+   * Prepares one multi-lock acquisition ({@link StoreSession#requestTogether}). Unless {@code
+   * allOrNone} is set, it keeps the locks that precede the first busy one.
+   */
   public MultiLockAcquire(
       Cluster cluster,
       OrderedSession session,
@@ -156,7 +159,8 @@ public final class MultiLockAcquire {
       OpResult found = response.results().get(i);
       QueueEntry created =
           new QueueEntry(request.id(), key(i), lease, revision, revision, entryValues.get(i));
-      // Only the two oldest keys were read, so any further key may belong to another session.
+      // For a lock from an earlier attempt, the result has the two oldest keys; for a new one it is
+      // empty. Any further key may be another session's waiter.
       boolean contended =
           found.count() > 2 || found.keys().stream().anyMatch(stored -> stored.lease() != lease);
       results.add(
@@ -187,8 +191,8 @@ public final class MultiLockAcquire {
     if (leadingFreeCount < requests.size() && (allOrNone || leadingFreeCount == 0)) {
       return rollBack(leadingFreeCount, held);
     }
-    // Release the locks that an earlier attempt acquired but that come after a lock that is now
-    // busy.
+    // An earlier attempt may have acquired locks that come after the first busy lock. Release
+    // those.
     List<Request> heldAfterBusyLock =
         requests.stream().skip(leadingFreeCount).filter(held::contains).toList();
     heldAfterBusyLock.forEach(held::remove);

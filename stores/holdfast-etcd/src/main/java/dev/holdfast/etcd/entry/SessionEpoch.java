@@ -26,9 +26,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Prevents a session's delayed transactions from taking effect. Every transaction that enqueues a
  * request compares the <i>epoch</i>: the revision at which the session's key was last written. A
- * transaction with an unknown outcome leaves the epoch <i>in doubt</i>. The key is then rewritten
- * before anything else is sent, which <i>raises</i> the epoch, so that the comparison fails for any
- * transaction still in transit. Thread-safe.
+ * transaction with an unknown outcome leaves the epoch <i>in doubt</i>. Before it sends anything
+ * else, the session then <i>raises</i> the epoch by rewriting its key. Any transaction that is
+ * still in transit now fails its comparison. Thread-safe.
  */
 public final class SessionEpoch {
 
@@ -50,8 +50,7 @@ public final class SessionEpoch {
 
   /** Returns the value to store in a session's key: the current time and the client's identity. */
   public static String sessionRecord(StoreContext context) {
-    return new EntryValue(context.time().wallMillis(), EntryValue.clientIdentity(context))
-        .format();
+    return new EntryValue(context.time().wallMillis(), EntryValue.clientIdentity(context)).format();
   }
 
   /** Fails unless a read has found the session's key. */
@@ -85,7 +84,10 @@ public final class SessionEpoch {
                         }));
   }
 
-  /** The epoch, raised first if it is in doubt. Fails if the session has ended. */
+  /**
+   * Returns the epoch. If it is in doubt, raises it first, which fences off any delayed
+   * transactions. Fails if the session has ended.
+   */
   public CompletableFuture<Long> current(long deadlineNanos) {
     return raiseIfInDoubt(deadlineNanos)
         .thenCompose(

@@ -34,13 +34,13 @@ import java.util.function.UnaryOperator;
 /**
  * Keeps one granted lock held for a minimum time, even after a release or crash. An etcd key can
  * have only one lease, so the request's queue entry (its key) is attached to whichever ends later:
- * the session's lease, or a <i>hold lease</i> that lasts for the minimum hold time. A session
- * renewal that extends past the hold lease's expiry succeeds only after the entry has moved back to
- * the session's lease.
+ * the session's lease, or a <i>hold lease</i> that lasts for the minimum hold time. When a renewal
+ * would make the session outlast the hold lease, the entry must move back to the session's lease
+ * before that renewal succeeds.
  *
- * <p>When etcd has reached its storage quota, it refuses to move entries between leases. A request
- * that cannot return to the session's lease is then lost, and a released request keeps its entry
- * until the minimum hold ends.
+ * <p>When etcd has reached its storage quota, it refuses to move entries between leases. A holder
+ * then loses its lock if its entry cannot move back to the session's lease, and a release is
+ * postponed until the minimum hold ends.
  *
  * <p>Operations run sequentially, on the connection's threads. Each write compares the entry's
  * revision, so that a delayed duplicate of an earlier write has no effect.
@@ -113,7 +113,8 @@ public final class MinimumHold {
 
   private CompletableFuture<Boolean> moveToHoldLease(
       MinimumHoldLeases leases, Duration minimum, UnaryOperator<EntryValue> rewrite) {
-    // Set first, so that a concurrent renewal does not assume validity beyond the new lease.
+    // Record the new expiry before the move, so that a concurrent session renewal does not assume
+    // that the entry outlasts the new hold lease.
     OptionalLong before = holdLeaseExpiryNanos;
     if (!holdLeaseExpiresBefore(endNanos)) {
       holdLeaseExpiryNanos = OptionalLong.of(endNanos);
@@ -176,7 +177,10 @@ public final class MinimumHold {
     return expiry.isPresent() && expiry.getAsLong() - nanos < 0;
   }
 
-  /** Completes when the entry lasts as long as the renewed session, or is reported missing. */
+  /**
+   * Makes the entry last as long as the renewed session, by moving it back to the session's lease
+   * if necessary. Reports the lock as lost if the entry is gone or cannot be moved.
+   */
   public CompletableFuture<?> onSessionRenewed(long validUntilNanos, Duration timeout) {
     if (releaseDelayed) {
       // Retry the delayed release: the scheduled attempt may have failed, and the session's lease

@@ -79,7 +79,10 @@ public final class MinimumHoldLeases {
         .thenApply(TxnResult::succeeded);
   }
 
-  /** Revokes the hold lease that an entry no longer uses; if that fails, the lease expires. */
+  /**
+   * Revokes the hold lease that an entry no longer uses. Best effort, because the lease expires
+   * anyway.
+   */
   void revokeVacatedLease(QueueEntry previousEntry) {
     boolean wasOnHoldLease = previousEntry.session() != previousEntry.owner();
     if (wasOnHoldLease) {

@@ -19,11 +19,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Implements a session's minimum holds (which keep a lock held for a minimum time, even after its
- * release) in the concurrency layout, the key layout of {@code etcdctl lock}. A key in that layout
- * is named after its lease and cannot move to another lease, so a minimum hold is a second key that
- * queues behind its holder. That key cannot overtake earlier waiters; if there are any, {@link
- * #set} returns {@code UNSUPPORTED}, and the client's lock engine must also delay the release.
+ * Implements a session's minimum holds in the concurrency layout (the key layout of {@code etcdctl
+ * lock}). A minimum hold keeps a lock held for a minimum time, even after its release. A key in
+ * that layout is named after its lease and cannot move to another lease, so a minimum hold is a
+ * second key that queues behind its holder. That key cannot overtake earlier waiters; if there are
+ * any, {@link #set} returns {@code UNSUPPORTED}, and the client's lock engine must also delay the
+ * release.
  *
  * <p>Calls for one request never overlap, so its list of leases needs no synchronization.
  */
@@ -31,8 +32,8 @@ public final class QueuedMinimumHolds {
 
   private final Cluster cluster;
   private final OrderedSession session;
-  // For each request, the etcd leases that may carry its minimum hold, including those of writes
-  // with an unknown outcome.
+  // For each request, the etcd leases to which its minimum-hold key may be attached. A lease is
+  // listed even if the outcome of its write is unknown.
   private final Map<RequestId, List<Long>> holdLeases = new ConcurrentHashMap<>();
 
   public QueuedMinimumHolds(Cluster cluster, OrderedSession session) {

@@ -25,8 +25,8 @@ import java.util.concurrent.CompletableFuture;
 public final class LatchInspector {
 
   /**
-   * Each key on a page may belong to a different latch and so need its own count read, and a
-   * transaction has at most 128 operations by default.
+   * Stays below etcd's default limit of 128 operations per transaction. Each key on a page may
+   * belong to a different latch, and each latch needs one operation to read its count.
    */
   private static final int KEYS_PER_PAGE = 100;
 

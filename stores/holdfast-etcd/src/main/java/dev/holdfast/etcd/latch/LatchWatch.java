@@ -25,9 +25,9 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Notifies this client's waiters when a <i>round</i> of one latch (the time from setting its count
- * until it reaches zero) ends. The latch is read after each start of the watch, to detect missed
- * events. All state is confined to the serial executor.
+ * Watches one latch, and notifies this client's waiters when their <i>round</i> ends. A round lasts
+ * from setting the count until it reaches zero. The latch is read after each start of the watch, to
+ * detect missed events. All state is confined to the serial executor.
  */
 final class LatchWatch implements Watches.Watcher {
 
@@ -154,8 +154,8 @@ final class LatchWatch implements Watches.Watcher {
   public void onEvents(long revision, List<Event> events) {
     serial.run(
         () -> {
-          // Writes are handled first: completing a round writes the "ended" key and deletes the
-          // state key in one transaction, which must not be reported as a deletion of the latch.
+          // Handle writes first. Completing a round both writes the "ended" key and deletes the
+          // state key, and that deletion must not be mistaken for a deletion of the latch.
           events.stream().filter(event -> !event.deleted()).forEach(this::onWritten);
           events.stream().filter(Event::deleted).forEach(event -> onStateKeyDeleted(event.key()));
           events.stream().filter(Event::deleted).forEach(event -> onWaiterKeyDeleted(event.key()));

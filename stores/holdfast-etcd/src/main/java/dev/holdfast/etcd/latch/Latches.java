@@ -9,8 +9,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * A client's state for count-down latches: one watch per awaited latch, and the etcd lease under
- * which the results of completed latches are retained. Thread-safe.
+ * A client's state for count-down latches: one watch per awaited latch, and the etcd lease that
+ * retains the results of completed latches. Thread-safe.
  */
 public final class Latches {
 

@@ -14,9 +14,8 @@ import dev.holdfast.spi.ResourceId;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Completes a latch's round (one use of the latch, from setting its count) once the count has
- * reached zero. One transaction stores the result and deletes the round's keys; waiters observe
- * that through their watches.
+ * Completes a round (one countdown of a latch) once its count has reached zero. One transaction
+ * stores the result and deletes the round's keys; waiters observe that through their watches.
  */
 final class RoundCompletion {
 

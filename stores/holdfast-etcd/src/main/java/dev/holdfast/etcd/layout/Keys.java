@@ -15,7 +15,7 @@ import java.util.Locale;
  *
  * <pre>
  * hf/session/SESSION                 the session's record, attached to its lease
- * hf/session/SESSION/wait            names a held request that now has a waiter
+ * hf/session/SESSION/wait            the id of a holder that has a new waiter
  * hf/session/SESSION/revoke/REQUEST  a revocation notice for the request
  * hf/lock/NAME/SESSION.N             a lock request, holding or waiting
  * hf/semaphore/NAME/SESSION.N        a request for permits
@@ -31,7 +31,7 @@ import java.util.Locale;
  *
  * <pre>
  * NAME/LEASE           a lock request; the lease id is hexadecimal
- * hf:session:SESSION…  like hf/session/SESSION…; without a '/' it is in no lock's range
+ * hf:session:SESSION…  as hf/session/SESSION…; the ':' keeps it out of every lock's range
  * </pre>
  */
 public final class Keys {
@@ -103,12 +103,12 @@ public final class Keys {
     return new KeyRange(sessionKey, sessionKey + "0");
   }
 
-  /** All requests for a resource. */
+  /** The range of a resource's keys. */
   public KeyRange rangeOf(ResourceId resource) {
     return KeyRange.startingWith(keyPrefix(resource));
   }
 
-  /** All requests for resources of a kind. */
+  /** The range of the keys of all resources of one kind. */
   public KeyRange rangeOf(ResourceKind kind) {
     return KeyRange.startingWith(
         switch (kind) {

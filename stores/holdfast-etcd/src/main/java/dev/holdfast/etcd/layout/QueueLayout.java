@@ -18,7 +18,7 @@ import java.util.Optional;
 import java.util.stream.IntStream;
 
 /**
- * Builds the reads of one resource's queue, and decodes their results. The queue has one
+ * Builds the read operations for one resource's queue, and decodes their results. The queue has one
  * <i>entry</i> (etcd key) per holder or waiter. A semaphore also has a <i>permits key</i>, which
  * stores its number of permits.
  *
@@ -76,14 +76,17 @@ public record QueueLayout(Keys keys, ResourceId resource, KeyRange range) {
   }
 
   /**
-   * Reads any one entry; the '!' starts the range just after the permits key. If there is an entry,
-   * there is a holder.
+   * Returns an operation that reads an arbitrary entry, to test whether the resource is held: a
+   * non-empty queue always has a holder. Appending '!' starts the range just after the permits key.
    */
   public Op readAnyEntry() {
     return Op.getAny(new KeyRange(range.first() + '!', range.end()));
   }
 
-  /** Decodes the result of {@link #limitedRead} or {@link #fullRead}, which starts at an index. */
+  /**
+   * Decodes the result of {@link #limitedRead} or {@link #fullRead}, found at {@code index}. If the
+   * read was truncated, the order is unknown, so only the permits are decoded.
+   */
   public QueueSnapshot snapshot(List<OpResult> ops, int index) {
     OpResult found = ops.get(index);
     // The permits key sorts first, so a limited read includes it.

@@ -71,8 +71,9 @@ public final class PermitsOperation {
   }
 
   /**
-   * Deletes the tombstone: the key of a deleted semaphore, which stays until its waiters are
-   * removed. Best effort, because a remaining tombstone is treated as "permits not set".
+   * Deletes the tombstone: the permits key of a deleted semaphore, which is kept until the
+   * semaphore's waiters are removed. Best effort, because a remaining tombstone is treated as
+   * "permits not set".
    */
   private CompletableFuture<Void> removeTombstone(int attemptsLeft) {
     return read()

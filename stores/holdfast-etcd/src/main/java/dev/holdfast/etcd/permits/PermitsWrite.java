@@ -22,9 +22,9 @@ import java.util.function.Function;
  * One attempt to write a semaphore's number of permits, and to remove the waiters whose requests
  * can no longer be satisfied.
  *
- * <p>A holder that releases after the queue was read can turn a waiter into a holder, whose key
- * must then not be removed. etcd's range comparisons do not detect deletions, so a transaction that
- * reduces the permits compares each holder's key.
+ * <p>If a holder releases after the queue was read, a waiter may become a holder, and must then not
+ * be removed. etcd's range comparisons do not detect deletions, so a transaction that reduces the
+ * permits checks that each holder's key still exists.
  *
  * <p>If those comparisons do not fit into one transaction, the write takes two steps: the first
  * atomically writes the number and reads the queue, and the second records the holders at that
@@ -134,8 +134,8 @@ final class PermitsWrite {
   }
 
   /**
-   * The second step of a two-step write. If another change comes first, refused waiters remove
-   * themselves at their next check.
+   * The second step of a two-step write. If the permits have changed again in between, this step is
+   * skipped, and waiters that need too many permits remove themselves at their next poll.
    */
   private CompletableFuture<Void> recordHolders(TxnResult firstStepResponse) {
     PermitsUpdate exactUpdate =
@@ -149,8 +149,8 @@ final class PermitsWrite {
   }
 
   /**
-   * Each waiter's revision is compared, because it may have been cancelled and its key reused by a
-   * newer request.
+   * Deletes waiters in batches. Each deletion compares the create revision, because the waiter may
+   * have been cancelled and a newer request may have reused its key.
    */
   private CompletableFuture<Void> removeWaiters(List<QueueEntry> waiters, long permitsRevision) {
     if (waiters.isEmpty()) {

@@ -57,6 +57,7 @@ final class ConcurrencyLayoutSession implements EntrySession, ExclusiveOnlySessi
     return session.ttl();
   }
 
+  /** Returns the time from which the TTL counts after a renewal. */
   @Override
   public long renewedFrom(long sentNanos) {
     return session.renewedFrom(sentNanos);
@@ -140,8 +141,8 @@ final class ConcurrencyLayoutSession implements EntrySession, ExclusiveOnlySessi
     if (lockQueue.requests.remove(id) == null || lockQueue.requests.isEmpty()) {
       return;
     }
-    // Sent without its lease time (the limit on how long it may hold the lock): the lock engine
-    // sets that with settle() when it receives the grant.
+    // Omit the lease time (the limit on how long the request may hold the lock). The lock engine
+    // starts it when it receives the grant.
     Request next = lockQueue.requests.values().iterator().next().withoutLeaseTime();
     runSequentially(
             resource,
@@ -164,6 +165,7 @@ final class ConcurrencyLayoutSession implements EntrySession, ExclusiveOnlySessi
     }
   }
 
+  /** Starts the lease time of a request that was granted after waiting. */
   @Override
   public CompletionStage<SettleAnswer> settle(
       ResourceId resource, RequestId id, Duration leaseTime) {
@@ -205,7 +207,8 @@ final class ConcurrencyLayoutSession implements EntrySession, ExclusiveOnlySessi
   @Override
   public CompletionStage<HoldAnswer> holdAtLeast(
       ResourceId resource, RequestId id, Duration minimum) {
-    return session.writeHoldIfGranted(resource, id, entry -> minimumHolds.set(resource, id, minimum));
+    return session.writeHoldIfGranted(
+        resource, id, entry -> minimumHolds.set(resource, id, minimum));
   }
 
   @Override

@@ -116,11 +116,15 @@ final class EtcdSession extends OrderedSession implements EntrySession {
 
   @Override
   public String keyOf(ResourceId resource, RequestId id) {
-    // A finished request no longer has a key. Any key will do then, because the caller's comparison
-    // of its create revision fails.
-    return entries.slots().find(id).orElseGet(() -> cluster.keys().requestKey(resource, lease(), 0));
+    // A finished request no longer has a key. Any key can be returned for it, because the caller
+    // compares the create revision, which cannot match.
+    return entries
+        .slots()
+        .find(id)
+        .orElseGet(() -> cluster.keys().requestKey(resource, lease(), 0));
   }
 
+  /** Returns the time from which the TTL counts after a renewal. */
   @Override
   public long renewedFrom(long sentNanos) {
     return renewer.renewedFrom(sentNanos);
@@ -135,7 +139,8 @@ final class EtcdSession extends OrderedSession implements EntrySession {
     Duration timeout =
         Collections.min(List.of(ttl.dividedBy(RENEWAL_ATTEMPTS_PER_TTL), rpcClient.timeout()));
     long validUntilNanos = cluster.context().time().nanos() + ttl.toNanos();
-    CompletableFuture<Void> checked = reportMissingHolders(heldRequests, granted -> findMissing(granted, timeout));
+    CompletableFuture<Void> checked =
+        reportMissingHolders(heldRequests, granted -> findMissing(granted, timeout));
     return renewer
         .renew(timeout)
         .thenCombine(checked, (alive, done) -> alive)
@@ -156,7 +161,8 @@ final class EtcdSession extends OrderedSession implements EntrySession {
    * Finds held entries that were deleted. If the check fails, the renewal still succeeds and the
    * next renewal checks again.
    */
-  private CompletableFuture<List<QueueEntry>> findMissing(List<QueueEntry> holders, Duration timeout) {
+  private CompletableFuture<List<QueueEntry>> findMissing(
+      List<QueueEntry> holders, Duration timeout) {
     return rpcClient
         .txnLimit()
         .read(QueueLayout.existenceChecks(holders), rpc -> rpcClient.callRoundRobin(rpc, timeout))
@@ -174,6 +180,7 @@ final class EtcdSession extends OrderedSession implements EntrySession {
             });
   }
 
+  /** Acquires the locks of a multi-lock, in one transaction if possible. */
   @Override
   public CompletionStage<List<RequestAnswer>> requestTogether(
       List<Request> requests, boolean allOrNone) {
@@ -205,6 +212,8 @@ final class EtcdSession extends OrderedSession implements EntrySession {
     if (minimumHold == null) {
       return delete(resource, id);
     }
+    // Fence off delayed transactions first. At the storage quota that write fails, and is skipped;
+    // see delete().
     ReleaseAnswer released = new ReleaseAnswer(Outcome.RELEASED, false);
     return entries
         .epoch()
@@ -290,7 +299,9 @@ final class EtcdSession extends OrderedSession implements EntrySession {
       ResourceId resource, RequestId id, Function<QueueEntry, CompletionStage<HoldAnswer>> write) {
     HoldAnswer notHolding = HoldAnswer.NOT_HOLDING;
     return call(
-        resource.name(), notHolding, () -> grantedEntry(id).map(write).orElse(completedFuture(notHolding)));
+        resource.name(),
+        notHolding,
+        () -> grantedEntry(id).map(write).orElse(completedFuture(notHolding)));
   }
 
   @Override
@@ -331,8 +342,8 @@ final class EtcdSession extends OrderedSession implements EntrySession {
   }
 
   /**
-   * Revokes the session's lease. If it still keeps a lock held for a minimum hold time, it is left
-   * to expire instead.
+   * Revokes the session's lease. If a minimum hold still depends on the lease, lets it expire
+   * instead.
    */
   private CompletableFuture<Void> revokeLeaseUnlessNeeded() {
     return minimumHolds.values().stream().anyMatch(MinimumHold::needsSessionLease)

@@ -11,11 +11,13 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Renews a session's etcd lease, and also accepts responses that arrive after their timeout.
- * Otherwise a connection with a backlog of watch events would lose a session that etcd keeps alive.
+ * Renews a session's etcd lease, and also accepts responses that arrive after their timeout. A
+ * backlog of watch events can delay every response; the client would otherwise give up a session
+ * that is still alive in etcd.
  *
- * <p>A renewal fails on time, so that its retry can go to another member. Its late response then
- * completes a later renewal, for which {@link #renewedFrom} returns the earlier send time.
+ * <p>A renewal still fails at its timeout, so that the retry can go to another member. If its
+ * response arrives late, it completes a later renewal instead. {@link #renewedFrom} then returns
+ * the send time of the earlier renewal.
  *
  * <p>Thread-safe. State is written only on the serial executor.
  */
@@ -76,6 +78,7 @@ final class LeaseRenewer {
     }
   }
 
+  /** Fails a renewal, unless an unreported late confirmation can complete it instead. */
   private void onFailed(CompletableFuture<Boolean> alive, Throwable failure) {
     if (confirmationUnreported && CallFailedException.isTransient(failure) && !alive.isDone()) {
       confirmationUnreported = false;
@@ -85,7 +88,7 @@ final class LeaseRenewer {
     }
   }
 
-  /** See {@link StoreSession#renewedFrom}. */
+  /** Returns the time from which the TTL counts; see {@link StoreSession#renewedFrom}. */
   long renewedFrom(long sentNanos) {
     long confirmedNanos = confirmedSentNanos;
     return confirmedNanos - sentNanos < 0 ? confirmedNanos : sentNanos;

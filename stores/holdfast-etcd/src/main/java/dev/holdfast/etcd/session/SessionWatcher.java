@@ -12,8 +12,8 @@ import dev.holdfast.spi.RequestId;
 import java.util.List;
 
 /**
- * Watches a session's keys. Detects the session's expiry, and the notices that other clients write
- * there when they start to wait for one of its locks or revoke one.
+ * Watches a session's keys. Detects the session's expiry, and receives notices from other clients:
+ * that one of the session's locks has a new waiter, or has been revoked.
  */
 final class SessionWatcher implements Watches.Watcher {
 

@@ -21,16 +21,16 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Notifies a single waiter that is queued behind an exclusive request. It watches only that
- * predecessor's key, so a release wakes one client instead of all. Each change of the key costs a
- * read of the queue, since the predecessor may have been cancelled without holding the lock. A
+ * predecessor's key, so a release wakes one client instead of all. When the key changes, the queue
+ * is read again, because the predecessor may have been a cancelled waiter rather than the holder. A
  * session reuses its key for successive requests, so the watch stays open while two clients take
  * turns on a lock. Confined to the serial executor of {@link QueueWatches}.
  */
 final class PredecessorWatch {
   /**
-   * Only a waiter that has waited less than this uses a serializable read (served from one member's
-   * possibly stale state). After a longer wait, the grant would need a second, linearizable read to
-   * confirm it.
+   * A waiter uses serializable reads (served from one member's possibly stale state) only during
+   * this initial period. Later, {@code GrantTracker} would have to confirm the grant with a second,
+   * linearizable read, so nothing would be saved.
    */
   private static final long SERIALIZABLE_READ_MAX_WAIT_NANOS = Duration.ofMillis(80).toNanos();
 

@@ -84,7 +84,10 @@ final class QueueMirror {
     return Optional.ofNullable(deleted);
   }
 
-  /** Whether an entry that was created at a revision has been deleted since. */
+  /**
+   * Whether an entry is known to be deleted: the mirror has caught up with its creation, but does
+   * not contain it.
+   */
   boolean wasDeleted(String key, long createRevision) {
     return revision >= createRevision && !contains(key, createRevision);
   }

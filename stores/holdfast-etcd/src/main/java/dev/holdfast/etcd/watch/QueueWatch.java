@@ -21,10 +21,10 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps a local copy (the <i>mirror</i>) of a resource's queue while a session waits for it, unless
- * watching the preceding request's key suffices (see {@link PredecessorWatch}). The watch starts at
- * the current revision, so the queue is read once after each start or reconnect. Confined to the
- * serial executor of {@link QueueWatches}.
+ * Watches a resource's queue while a session waits in it. If one key is enough to watch, it
+ * delegates to {@link PredecessorWatch}; otherwise it keeps a local copy of the queue, the
+ * <i>mirror</i>. The watch starts at the current revision, so the queue is read once after each
+ * start or reconnect. Confined to the serial executor of {@link QueueWatches}.
  */
 final class QueueWatch implements Watches.Watcher {
   private static final long RETRY_NANOS = Duration.ofMillis(50).toNanos();
@@ -72,7 +72,7 @@ final class QueueWatch implements Watches.Watcher {
     observer = newObserver;
     usedSinceSweep = true;
     // The concurrency layout (that of etcdctl lock) always needs the mirror: the first waiter may
-    // be another program, which does not enforce the holder's time limit.
+    // be another program, which would not delete a holder whose lease time has passed.
     if (isIdle() && !layout.isSemaphore() && !layout.keys().isConcurrencyLayout()) {
       predecessorWatch.add(waiter, snapshot, newObserver);
     } else {
@@ -162,7 +162,10 @@ final class QueueWatch implements Watches.Watcher {
     read();
   }
 
-  /** Keeps one read in flight, however often the watch restarts while that read is queued. */
+  /**
+   * Requests a read of the queue. At most one read is in flight, even if the watch restarts
+   * repeatedly.
+   */
   private void read() {
     requestedGeneration = generation;
     if (!readInFlight && watch != null) {
@@ -200,7 +203,8 @@ final class QueueWatch implements Watches.Watcher {
   }
 
   private void load(int forGeneration, @Nullable TxnResult response) {
-    consecutiveReadFailures = response == null && forGeneration == generation ? consecutiveReadFailures + 1 : 0;
+    consecutiveReadFailures =
+        response == null && forGeneration == generation ? consecutiveReadFailures + 1 : 0;
     if (response == null) {
       cluster.schedule(() -> serial.run(this::readIfRequested), RETRY_NANOS);
     } else if (forGeneration != generation) {

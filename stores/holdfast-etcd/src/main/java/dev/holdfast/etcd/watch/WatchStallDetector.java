@@ -11,13 +11,13 @@ import java.util.Random;
 import java.util.function.BooleanSupplier;
 
 /**
- * Detects a watch that has stopped delivering events. While none arrive, it periodically checks
- * that the holders in the <i>mirror</i> (the local copy of the watched queue) still exist in etcd,
- * and reloads the mirror if one does not. Confined to the watch's serial executor.
+ * Detects a watch that has stopped delivering events. While no events arrive, it periodically
+ * checks that the holders in the <i>mirror</i> (the local copy of the watched queue) still exist in
+ * etcd, and reloads the mirror if one does not. Confined to the watch's serial executor.
  */
 final class WatchStallDetector {
 
-  /** The interval, which is jittered up to twice this value. */
+  /** The minimum interval between checks; jitter extends it to at most twice this value. */
   private static final long CHECK_INTERVAL_NANOS = Duration.ofSeconds(5).toNanos();
 
   private static final int PROBED_HOLDERS_MAX = 100;

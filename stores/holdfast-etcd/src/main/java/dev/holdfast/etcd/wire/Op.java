@@ -38,9 +38,7 @@ public final class Op {
     return new Op(1, range(range).number(3, limit));
   }
 
-  /**
-   * As {@link #getRange}, from the member's own state, which may be stale (a serializable read).
-   */
+  /** Like {@link #getRange}, but served from the member's local state, which may be stale. */
   public static Op serializableRead(KeyRange range, int limit) {
     return new Op(1, range(range).number(3, limit).flag(7, true));
   }
@@ -55,7 +53,7 @@ public final class Op {
     return new Op(1, range(range).flag(9, true));
   }
 
-  /** Writes a key under a lease. */
+  /** Writes a key and attaches it to a lease. */
   public static Op put(String key, String value, long lease) {
     return new Op(2, new ProtoWriter().text(1, key).text(2, value).number(3, lease));
   }

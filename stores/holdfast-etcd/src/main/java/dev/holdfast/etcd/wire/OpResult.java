@@ -12,7 +12,7 @@ import java.util.Optional;
  */
 public record OpResult(List<KeyValue> keys, long count) {
 
-  /** Whether these are all keys of the range. */
+  /** Whether the read returned every key in the range. */
   public boolean isComplete() {
     return count <= keys.size();
   }

@@ -7,7 +7,7 @@ import java.util.List;
  * The response to a transaction.
  *
  * @param succeeded whether all its conditions held
- * @param revision the store revision at which it ran, which is also that of its writes
+ * @param revision the store revision after it ran; its writes have this revision
  * @param results the result of each operation, in order
  */
 public record TxnResult(boolean succeeded, long revision, List<OpResult> results) {

@@ -91,8 +91,8 @@ public final class Inspector {
   /**
    * Builds the inspection result, with each holder's remaining lease time. ZooKeeper does not
    * reveal when a session expires, so the full session timeout is shown as the remaining time. For
-   * another program's session, this client's timeout is shown. An entry with owner 0 is a minimum
-   * hold that has outlived its holder; the time until it ends is shown.
+   * another program's session, this client's timeout is shown. For a minimum hold that has outlived
+   * its holder (owner 0), the time until the hold ends is shown.
    */
   private LockView buildView(ResourceId resource, QueueSnapshot queue, Map<String, Node> sessions) {
     long now = calls.clock().millis();

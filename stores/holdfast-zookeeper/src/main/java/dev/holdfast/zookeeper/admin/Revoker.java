@@ -19,8 +19,8 @@ import java.util.concurrent.CompletableFuture;
 import org.apache.zookeeper.Op;
 
 /**
- * Revokes one grant: ends its minimum hold, if any, and writes a revocation notice into the node
- * that its holder's session watches. Starts over if one of these nodes changes concurrently.
+ * Revokes one grant: ends its minimum hold, if any, and adds a revocation notice to the holder's
+ * session node, which the holder watches. Starts over if one of these nodes changes concurrently.
  */
 public final class Revoker {
   private final SessionCalls calls;
@@ -89,7 +89,8 @@ public final class Revoker {
         .thenCompose(result -> result.ok() ? revocationRecorded(holder, alreadyPending) : run());
   }
 
-  private static CompletableFuture<RevokeAnswer> revocationRecorded(QueueEntry holder, boolean alreadyPending) {
+  private static CompletableFuture<RevokeAnswer> revocationRecorded(
+      QueueEntry holder, boolean alreadyPending) {
     return completedFuture(new RevokeAnswer.Noted(holder.id(), alreadyPending));
   }
 
@@ -103,6 +104,10 @@ public final class Revoker {
                     : forceOrRefuse(holder, "is another program, such as Curator"));
   }
 
+  /**
+   * Handles a holder that cannot be notified. A forced revocation is reported as recorded, although
+   * nothing is written; any other revocation fails.
+   */
   private CompletableFuture<RevokeAnswer> forceOrRefuse(QueueEntry holder, String reason) {
     return revocation.force()
         ? revocationRecorded(holder, /* alreadyPending= */ false)

@@ -20,10 +20,11 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Supplier;
 
 /**
- * Deletes nodes that ZooKeeper cannot expire and that no later request cleans up: minimum holds of
- * closed clients, and ended latches. Resource names are spread over hash buckets (see {@link
- * NodePaths#BUCKETS}). The sweeper visits one bucket per minute, on the timer thread, while the
- * client has a session. A failed deletion is retried in the next pass.
+ * Deletes leftover persistent nodes: the minimum holds of closed clients, and ended latches.
+ * ZooKeeper cannot expire them, and no later request may come to clean them up. Resource names are
+ * spread over hash buckets (see {@link NodePaths#BUCKETS}). The sweeper visits one bucket per
+ * minute, on the timer thread, while the client has a session. A failed deletion is retried in the
+ * next pass.
  */
 public final class Sweeper {
   private static final long INTERVAL_NANOS = Duration.ofMinutes(1).toNanos();

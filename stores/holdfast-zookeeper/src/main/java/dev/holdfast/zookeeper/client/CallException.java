@@ -13,7 +13,7 @@ public final class CallException extends RuntimeException {
 
   // Null if the client rejected the request without a server error.
   final @Nullable Code code;
-  // The path, or the reason for a refusal.
+  // The node's path or, if the code is null, the reason for the rejection.
   final String detail;
 
   CallException(@Nullable Code code, String detail) {

@@ -10,8 +10,8 @@ import org.apache.zookeeper.KeeperException.Code;
 
 /**
  * Times out requests with one periodic check, because a timer per request would wake the timer
- * thread each time. Replies arrive in order, so while replies keep arriving, an overdue request is
- * only behind a backlog and does not time out. Thread-safe.
+ * thread each time. ZooKeeper replies in order. As long as replies keep arriving, an overdue
+ * request is merely waiting behind a backlog, so it does not time out. Thread-safe.
  */
 final class Deadlines {
   private static final long PERIOD_NANOS = Duration.ofMillis(50).toNanos();

@@ -42,6 +42,7 @@ final class ListingGuard {
                   earlierLosses.count() >= CONNECTION_LOSSES_MAX
                       && calls.context().time().nanos() - earlierLosses.lastNanos()
                           < LOSS_RETENTION_NANOS;
+              // After repeated connection losses, assume that the names are long.
               long bytes =
                   (long) children * (failsRepeatedly ? LONGEST_NAME_BYTES : TYPICAL_NAME_BYTES);
               if (bytes > calls.options().maxBuffer()) {

@@ -6,8 +6,8 @@ import org.apache.zookeeper.data.Stat;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A lower bound of the ZooKeeper leader's wall clock, from the timestamps of this session's writes.
- * Thread-safe.
+ * Computes a lower bound on the ZooKeeper leader's wall clock from the timestamps of this session's
+ * writes. Thread-safe.
  */
 public final class ServerClock {
   // 1% more than a millisecond, in case the local clock runs faster than the leader's.

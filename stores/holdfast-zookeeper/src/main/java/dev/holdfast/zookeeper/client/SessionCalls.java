@@ -52,9 +52,10 @@ public final class SessionCalls {
       EnumSet.of(Code.OK, Code.NONODE, Code.NODEEXISTS, Code.BADVERSION);
 
   /**
-   * A list of nodes and the data of one additional node, read atomically.
+   * The result of an atomic read: a list of nodes, and the data of one more node.
    *
-   * @param names the names of the children, or the paths that exist
+   * @param names the child names from {@link #getWithSiblings}, or the existing paths from {@link
+   *     #findExisting}
    * @param node the additional node, if it exists
    */
   public record NodeList(List<String> names, Optional<Node> node) {}
@@ -130,8 +131,8 @@ public final class SessionCalls {
   }
 
   /**
-   * Records a watch event as activity on the connection. Replies may be queued behind further
-   * events, and must not time out meanwhile.
+   * Records a watch event as activity on the connection, so that a request does not time out while
+   * its reply is queued behind a burst of events.
    */
   public void recordWatchEvent() {
     deadlines.recordActivity();
@@ -315,7 +316,7 @@ public final class SessionCalls {
                 shared.read(path, () -> listings.list(path, deadline(), withoutDeadline))));
   }
 
-  /** The name of an ephemeral node of this session whose path starts with a prefix. */
+  /** Searches this session's ephemeral nodes by path prefix, and returns the name of a match. */
   public CompletableFuture<Optional<String>> findEphemeral(String prefix, long deadlineNanos) {
     CompletableFuture<Optional<String>> absolute =
         queryEphemeral(options.chroot() + prefix, deadlineNanos);
@@ -387,8 +388,8 @@ public final class SessionCalls {
 
   /**
    * Runs a transaction whose first operation creates a node. Missing ancestors are created as
-   * containers in the same transaction, because ZooKeeper never removes a container that has had no
-   * child.
+   * containers in the same transaction, because ZooKeeper would never remove a container that was
+   * created alone and then got no child.
    */
   public CompletableFuture<MultiResult> multiWithParents(List<Op> ops, long deadlineNanos) {
     return multiWithParents(ops, 0, deadlineNanos);
@@ -409,6 +410,7 @@ public final class SessionCalls {
                 extended.add(0, create(parent, "", CreateMode.CONTAINER));
                 return multiWithParents(extended, addedParents + 1, deadlineNanos);
               }
+              // If an added parent could not be created, it exists by now, so retry without it.
               return result.failedOpIndex() == 0 && addedParents > 0
                   ? multiWithParents(ops.subList(1, ops.size()), addedParents - 1, deadlineNanos)
                   : completedFuture(

@@ -40,8 +40,8 @@ final class ClientConfig extends ZKClientConfig {
     if (tls != null) {
       setProperty(SECURE_CLIENT, "true");
       setProperty(ZOOKEEPER_CLIENT_CNXN_SOCKET, "org.apache.zookeeper.ClientCnxnSocketNetty");
-      // An invalid location: if the client ignores the context supplier, it must fail rather than
-      // use the JVM's default trust store.
+      // The location is deliberately invalid: if the client ignores the context supplier, it must
+      // fail rather than use the JVM's default trust store.
       setProperty("zookeeper.ssl.trustStore.location", "unused");
     }
   }

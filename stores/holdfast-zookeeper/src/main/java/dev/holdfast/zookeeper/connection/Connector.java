@@ -24,7 +24,10 @@ import org.jspecify.annotations.Nullable;
 /** Opens the sessions of one store. Thread-safe; no method blocks. */
 public final class Connector {
 
-  /** A short-lived thread per task: only connecting and disconnecting block, and both are rare. */
+  /**
+   * Runs each blocking task on a new thread. Only connecting and disconnecting block, and both are
+   * rare.
+   */
   static final Executor BLOCKING_EXECUTOR =
       task -> {
         Thread thread = new Thread(null, task, "holdfast-zookeeper-connect", 0, false);

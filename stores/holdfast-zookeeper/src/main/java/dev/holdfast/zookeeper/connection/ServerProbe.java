@@ -86,8 +86,8 @@ final class ServerProbe implements AutoCloseable {
   }
 
   /**
-   * Reads only up to the last line needed, because the server may reset the connection when it
-   * closes it.
+   * Reads the reply, but stops after the last line that is needed. Reading to the end could fail,
+   * because the server may close the connection with a reset.
    */
   private static String read(InputStream in) throws IOException {
     byte[] bytes = new byte[REPLY_MAX];

@@ -26,7 +26,7 @@ final class ServerRotation implements HostProvider {
   private static final long ROUND_DELAY_MILLIS = 50;
 
   // Limits a connection attempt to a third of the session timeout. A session is renewed three times
-  // per timeout, so its leases then outlast one stalled attempt.
+  // per timeout, so its locks survive one stalled attempt.
   private static final int ATTEMPTS_PER_SESSION_TIMEOUT_MIN = 3;
 
   private final StaticHostProvider allServers;
@@ -56,8 +56,8 @@ final class ServerRotation implements HostProvider {
   /**
    * Returns a value that may exceed the number of servers. The Apache client uses it only to
    * compute the timeout of a connection attempt: the session timeout divided by this value. With
-   * the real number, one unanswered handshake, as from a server that is starting, could last until
-   * the session expires.
+   * the real number, a single unanswered handshake could take until the session expires. That
+   * happens, for example, while a server is starting.
    */
   @Override
   public int size() {
@@ -70,8 +70,9 @@ final class ServerRotation implements HostProvider {
   }
 
   /**
-   * Waits for {@link #useSessionTimeout}, because the first handshake can finish just before the
-   * Apache client's constructor returns.
+   * Returns the session timeout that the server granted, or 0 if it is unknown. Waits for {@link
+   * #useSessionTimeout}, because the first handshake can finish just before the Apache client's
+   * constructor returns.
    */
   private int grantedMillis() {
     try {
@@ -95,8 +96,8 @@ final class ServerRotation implements HostProvider {
   }
 
   /**
-   * Fixes the host name of an address. Otherwise SASL's reverse lookup of an IP address would
-   * change the name that TLS verifies.
+   * Pins the host name of an address. Otherwise SASL's reverse lookup of an IP address would change
+   * the name that TLS verifies.
    */
   private static InetSocketAddress withFixedName(InetSocketAddress server) {
     if (server.isUnresolved()) {

@@ -82,7 +82,7 @@ public final class SessionHandle {
       if (state == KeeperState.SyncConnected
           && event.getType() == Watcher.Event.EventType.None
           && abandoned) {
-        // A handshake that races with disconnect() revives the client.
+        // A handshake that raced with disconnect() has revived the client, so disconnect it again.
         Connector.BLOCKING_EXECUTOR.execute(client::disconnect);
       }
       return;

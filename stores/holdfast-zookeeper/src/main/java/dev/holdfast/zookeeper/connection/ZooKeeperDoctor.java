@@ -49,7 +49,8 @@ final class ZooKeeperDoctor {
             found ->
                 healthy.isEmpty()
                     ? found
-                    : Stream.concat(found.stream(), Stream.of(checkReplication(), checkAcl())).toList(),
+                    : Stream.concat(found.stream(), Stream.of(checkReplication(), checkAcl()))
+                        .toList(),
             Connector.BLOCKING_EXECUTOR)
         .thenCompose(
             found ->
@@ -80,7 +81,9 @@ final class ZooKeeperDoctor {
                       (latency, status) -> {
                         healthy.add(handle);
                         return List.of(
-                            checkVersion(server, status), checkSessionTimeout(server, handle), latency);
+                            checkVersion(server, status),
+                            checkSessionTimeout(server, handle),
+                            latency);
                       });
             })
         .exceptionally(
@@ -88,7 +91,7 @@ final class ZooKeeperDoctor {
                 List.of(new StoreCheck("connection", server).unusable(errors.of(failure, ""))));
   }
 
-  /** A round trip through the leader. */
+  /** Sends a {@code sync}, which makes a round trip through the leader. */
   private CompletableFuture<Void> sync(SessionHandle handle) {
     CompletableFuture<Void> result = new CompletableFuture<>();
     Scheduler.Timer timer =

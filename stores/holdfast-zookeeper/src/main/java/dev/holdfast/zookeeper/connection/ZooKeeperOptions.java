@@ -125,12 +125,15 @@ public final class ZooKeeperOptions extends StoreOptions {
     return "ZooKeeper at " + hosts();
   }
 
-  /** Empty, or a path with a leading slash. */
+  /** The chroot path with a leading slash; empty if there is none. */
   public String chroot() {
     return chroot;
   }
 
-  /** The path of all nodes below the chroot, without a slash at either end; may be empty. */
+  /**
+   * The common parent of all nodes, relative to the chroot and without a slash at either end; may
+   * be empty.
+   */
   public String prefix() {
     return options.text("prefix").orElse(curatorLayout() ? "" : "hf");
   }

@@ -76,9 +76,10 @@ public final class LatchOperation {
       return roundMismatch(state);
     }
     List<Op> ops = new ArrayList<>(latestRound.map(LatchRound::deleteOps).orElse(List.of()));
+    long earliestKnownRound = state.unbrokenFrom();
     ops.addAll(
         LatchRound.createOps(
-            calls, set.latch(), new LatchValue(0, state.unbrokenFrom(), set.count(), set.id())));
+            calls, set.latch(), new LatchValue(0, earliestKnownRound, set.count(), set.id())));
     return (latestRound.isPresent()
             ? calls.multi(ops, deadlineNanos)
             : calls.multiWithParents(ops, deadlineNanos))
@@ -90,7 +91,7 @@ public final class LatchOperation {
               long round = result.lastStat().getMzxid();
               return applied(
                   new LatchState(
-                      round, latestRound.isPresent() ? state.unbrokenFrom() : round, set.count()));
+                      round, latestRound.isPresent() ? earliestKnownRound : round, set.count()));
             });
   }
 
@@ -103,6 +104,7 @@ public final class LatchOperation {
         List.of(
             calls.create(round.countDownPath(request.id()), "", CreateMode.PERSISTENT),
             Op.check(round.markerPath(), SessionCalls.ANY_VERSION),
+            // Rewriting the same data increments the version, which counts the count-downs.
             SessionCalls.set(node.path(), node.text(), SessionCalls.ANY_VERSION));
     return calls
         .multiWithParents(ops, deadlineNanos)

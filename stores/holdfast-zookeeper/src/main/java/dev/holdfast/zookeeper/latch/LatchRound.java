@@ -24,9 +24,10 @@ import org.apache.zookeeper.Op;
  * The latest round of a latch. A round is one use of the latch, from setting its count until the
  * count reaches zero.
  *
- * <p>The round number is the czxid (the ID of the creating transaction) of the latch's state node,
- * and that node's version is the number of count-downs. A transaction cannot compare a czxid, so it
- * identifies the round by checking for the round's marker, an empty node with a unique name.
+ * <p>The latch has a state node. That node's czxid (the ID of the transaction that created it) is
+ * the round number, and its version is the number of count-downs. A transaction cannot compare a
+ * czxid, so it identifies the round by checking for the round's marker, an empty node with a unique
+ * name.
  *
  * @param node the state node
  */
@@ -41,7 +42,7 @@ public record LatchRound(Node node) {
         .thenApply(found -> found.map(LatchRound::new));
   }
 
-  /** The state of a latch whose latest round is the given one, or that has no round. */
+  /** Returns a latch's state, given its latest round; {@link LatchState#NONE} if it has none. */
   public static LatchState stateOf(Optional<LatchRound> round) {
     return round.map(LatchRound::state).orElse(LatchState.NONE);
   }
@@ -54,7 +55,8 @@ public record LatchRound(Node node) {
     String parent = calls.paths().of(latch);
     String marker = UUID.randomUUID().toString();
     return List.of(
-        calls.create(parent + "/state", value.format() + " marker=" + marker, CreateMode.PERSISTENT),
+        calls.create(
+            parent + "/state", value.format() + " marker=" + marker, CreateMode.PERSISTENT),
         calls.create(parent + "/round~" + marker, "", CreateMode.PERSISTENT),
         SessionCalls.touch(parent));
   }

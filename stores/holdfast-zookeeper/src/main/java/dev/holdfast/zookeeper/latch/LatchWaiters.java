@@ -7,9 +7,9 @@ import dev.holdfast.spi.LatchState;
 import dev.holdfast.spi.RequestId;
 import dev.holdfast.spi.ResourceId;
 import dev.holdfast.spi.SessionListener;
+import dev.holdfast.zookeeper.client.MultiResult;
 import dev.holdfast.zookeeper.client.Node;
 import dev.holdfast.zookeeper.client.SessionCalls;
-import dev.holdfast.zookeeper.client.MultiResult;
 import dev.holdfast.zookeeper.queue.NodeBudget;
 import java.util.List;
 import java.util.Map;
@@ -24,7 +24,7 @@ import org.apache.zookeeper.Watcher;
 import org.apache.zookeeper.Watcher.Event.EventType;
 
 /**
- * Notifies a session's latch waiters when their round, the current count-down to zero, ends.
+ * Notifies a session's latch waiters when their round ends. A round is one count-down to zero.
  * Waiters watch the round's marker node, which is written when the count reaches zero and deleted
  * with the round. Each waiter has an ephemeral node, which a later session of the client can take
  * over. If a notification fails, the lock client's polling detects the end of the round.
@@ -52,9 +52,11 @@ public final class LatchWaiters implements Watcher {
    * Registers a request as a waiter of the open round, if there is one, replacing any earlier
    * registration. Returns false if that round has ended meanwhile.
    */
-  CompletableFuture<Boolean> await(RequestId id, Optional<LatchRound> openRound, long deadlineNanos) {
+  CompletableFuture<Boolean> await(
+      RequestId id, Optional<LatchRound> openRound, long deadlineNanos) {
     Registration registration =
-        openRound.map(
+        openRound
+            .map(
                 round ->
                     new Registration(
                         round.number(),
@@ -87,6 +89,7 @@ public final class LatchWaiters implements Watcher {
         .get(registration.markerPath(), this, deadlineNanos)
         .thenCompose(
             marker ->
+                // Version 0 means that the marker was never written, so the round is still open.
                 marker.filter(node -> node.version() == 0).isPresent()
                     ? calls
                         .get(registration.waiterPath(), deadlineNanos)
@@ -95,7 +98,10 @@ public final class LatchWaiters implements Watcher {
                     : completedFuture(false));
   }
 
-  /** Creates the waiter's node or takes it over, unless the watch has already fired. */
+  /**
+   * Creates the waiter's node, or takes it over from an earlier session. Returns false if the round
+   * has ended or the node has changed meanwhile.
+   */
   private CompletableFuture<Boolean> createOrTakeOverNode(
       Registration registration, Optional<Node> existing, long deadlineNanos) {
     if (isOwn(existing)) {
@@ -107,7 +113,10 @@ public final class LatchWaiters implements Watcher {
         .multi(
             existing.isEmpty()
                 ? List.of(checkRoundOpen, create)
-                : List.of(checkRoundOpen, Op.delete(registration.waiterPath(), SessionCalls.ANY_VERSION), create),
+                : List.of(
+                    checkRoundOpen,
+                    Op.delete(registration.waiterPath(), SessionCalls.ANY_VERSION),
+                    create),
             deadlineNanos)
         .thenApply(MultiResult::ok);
   }
@@ -116,7 +125,7 @@ public final class LatchWaiters implements Watcher {
     return node.isPresent() && node.get().stat().getEphemeralOwner() == calls.session();
   }
 
-  /** Cancels a wait, which an earlier session may have begun; false if there is none. */
+  /** Cancels a wait, even one that an earlier session began. Returns false if there is none. */
   public CompletableFuture<Boolean> cancel(ResourceId latch, RequestId id) {
     long deadlineNanos = calls.deadline();
     Registration registration = registrations.get(id);
@@ -173,8 +182,9 @@ public final class LatchWaiters implements Watcher {
   }
 
   /**
-   * Determines how the round ended. After a disconnect, only the marker's deletion may be reported,
-   * even if the count reached zero first, so a deletion is checked against the state node.
+   * Determines how the round ended. After a disconnect, ZooKeeper may report only that the marker
+   * was deleted, even if the count reached zero first. On a deletion, the state node therefore
+   * decides.
    */
   private CompletableFuture<LatchEnd> determineOutcome(
       Registration registration, WatchedEvent event, long deadlineNanos) {

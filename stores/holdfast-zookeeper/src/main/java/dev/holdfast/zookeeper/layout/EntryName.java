@@ -18,7 +18,7 @@ import java.util.Optional;
  * @param name the whole name
  * @param id the request ID
  * @param session the owning session; 0 for a minimum hold or an unknown format
- * @param units the units requested; the node's data may specify fewer
+ * @param units the units requested; after a downgrade or partial release, the node's data has fewer
  * @param counter the suffix that ZooKeeper appended
  */
 public record EntryName(String name, RequestId id, long session, int units, int counter) {
@@ -98,7 +98,10 @@ public record EntryName(String name, RequestId id, long session, int units, int 
     return name.startsWith(MINIMUM_HOLD_PREFIX);
   }
 
-  /** Whether the counter has overflowed. ZooKeeper then repeats its maximum or negative values. */
+  /**
+   * Whether the counter has overflowed. ZooKeeper then assigns either the maximum value repeatedly,
+   * or negative values.
+   */
   public boolean overflowed() {
     return counter < 0 || counter == Integer.MAX_VALUE;
   }

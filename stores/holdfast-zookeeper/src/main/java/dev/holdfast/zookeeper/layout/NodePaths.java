@@ -17,7 +17,10 @@ import org.apache.zookeeper.common.PathUtils;
  * @param curatorLayout whether a lock's name is its path, as in Curator
  */
 public record NodePaths(String root, boolean curatorLayout) {
-  /** ZooKeeper lists all children in one reply, so names are spread over this many parents. */
+  /**
+   * ZooKeeper lists all children in one reply, so resources are spread over this many parent nodes
+   * (hash buckets).
+   */
   public static final int BUCKETS = 256;
 
   /** The parent of a resource's nodes. */
@@ -49,8 +52,8 @@ public record NodePaths(String root, boolean curatorLayout) {
   }
 
   /**
-   * The path of the node that waiters write to, to notify a session that one of its locks is
-   * contended.
+   * The path of a session's contention node. A waiter writes to it to tell the session that one of
+   * its locks is contended.
    */
   public String contention(long session) {
     return session(session) + "~wait";
@@ -95,7 +98,10 @@ public record NodePaths(String root, boolean curatorLayout) {
     return HexFormat.of().toHexDigits((byte) crc.getValue());
   }
 
-  /** Percent-encodes any text as one path segment without the separator {@code ~}. */
+  /**
+   * Percent-encodes text so that it forms one path segment and contains no {@code ~}, the field
+   * separator in node names.
+   */
   public static String escape(String text) {
     if (needsNoEscape(text)) {
       return text;

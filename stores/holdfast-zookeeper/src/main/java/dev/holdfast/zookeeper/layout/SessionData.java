@@ -21,8 +21,8 @@ public record SessionData(String header, List<Notice> notices) {
    * A revocation notice.
    *
    * @param id the request to revoke
-   * @param version the node version that added the notice, which lets a repeated revocation be
-   *     delivered again
+   * @param version the version of the session node at which the notice was added. A repeated
+   *     revocation has a higher version, so it is delivered again
    * @param text the encoded revocation
    */
   public record Notice(RequestId id, int version, String text) {}

@@ -21,14 +21,13 @@ import java.util.TreeMap;
 import java.util.function.Predicate;
 
 /**
- * The listing of a long lock or semaphore queue, kept up to date by checking whether a few nodes
- * still exist (a probe) instead of listing the queue again.
+ * A cached listing of a long lock or semaphore queue. Instead of listing the queue again, it is
+ * updated by <i>probes</i>: requests that check whether a few nodes still exist.
  *
- * <p>New entries join at the tail, so the cache, minus the entries known to be deleted, contains
- * every entry that is ahead of a cached waiter. If the cache shows a waiter as granted, it is
- * therefore also granted in the real queue. There are two exceptions, and each probe checks for
- * both: a deleted holder has left a minimum hold (a node that keeps the lock reserved after its
- * release), or the permits have changed.
+ * <p>New entries join at the tail, so the cache contains every entry that is ahead of a cached
+ * waiter. If the cache shows a waiter as granted, it is therefore also granted in the real queue.
+ * There are two exceptions, and each probe checks for both: a deleted holder has left a minimum
+ * hold (a node that keeps the lock reserved after its release), or the permits have changed.
  *
  * <p>Confined to the serial executor of {@link QueueWatches}.
  */
@@ -47,17 +46,19 @@ final class CachedListing {
   private final Map<String, Integer> indexes = new HashMap<>();
   // Entries that may have been deleted since their last probe.
   private final Set<String> possiblyDeleted = new LinkedHashSet<>();
-  // How many unwatched entries to probe at the head, and ahead of a changed entry.
+  // How many unwatched entries a probe checks in each of two places: at the head of the queue, and
+  // just ahead of the last possibly deleted entry.
   private int probeDepth = PROBE_DEPTH_MIN;
 
   /**
    * The nodes that one probe checks.
    *
    * @param entries the paths of the queue entries
-   * @param notifiedCount the number of leading entries for which a watch has fired
+   * @param notifiedCount how many of the first {@code entries} were marked as possibly deleted,
+   *     usually by a watch event
    */
   record Probe(List<String> entries, int notifiedCount) {
-    /** The entries and their minimum holds. */
+    /** The paths of the entries and of their minimum-hold nodes. */
     List<String> nodes() {
       List<String> nodes = new ArrayList<>(entries);
       entries.forEach(path -> nodes.add(EntryName.minimumHoldPath(path)));
@@ -151,6 +152,7 @@ final class CachedListing {
         unnotifiedDeletions += i < probe.notifiedCount() ? 0 : 1;
       }
     }
+    // Deletions that no watch reported suggest that there are more, so probe deeper next time.
     probeDepth = Math.max(PROBE_DEPTH_MIN, 2 * unnotifiedDeletions);
     return true;
   }
@@ -165,8 +167,8 @@ final class CachedListing {
   }
 
   /**
-   * Returns the head of the queue. For a lock, the result extends at least to one of this session's
-   * waiters, because the entry that blocks that waiter may be at any position.
+   * Returns the head of the queue. For a lock, the result includes at least one of this session's
+   * waiters, however far back it is, so that the entry that blocks it can be found.
    *
    * @param loadedNodes nodes that were read before the last probe
    */

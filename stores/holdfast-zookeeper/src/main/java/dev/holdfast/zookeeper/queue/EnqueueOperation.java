@@ -11,9 +11,9 @@ import dev.holdfast.store.ordered.EntryStore.Position;
 import dev.holdfast.store.ordered.QueueEntry;
 import dev.holdfast.store.ordered.QueueSnapshot;
 import dev.holdfast.zookeeper.client.CallException;
+import dev.holdfast.zookeeper.client.MultiResult;
 import dev.holdfast.zookeeper.client.Node;
 import dev.holdfast.zookeeper.client.SessionCalls;
-import dev.holdfast.zookeeper.client.MultiResult;
 import dev.holdfast.zookeeper.layout.EntryName;
 import dev.holdfast.zookeeper.layout.NodePaths;
 import dev.holdfast.zookeeper.queue.QueueHistory.OnlyChild;
@@ -90,8 +90,8 @@ final class EnqueueOperation {
     if (!needsListing) {
       return createAndCount(null);
     }
-    // In Curator's layout, the parent's data belongs to the application, so the parent must not be
-    // touched.
+    // createAndCount overwrites the parent's data, which in Curator's layout belongs to the
+    // application.
     if (calls.paths().curatorLayout() || history.wasContended(resource)) {
       return createAndList();
     }
@@ -101,7 +101,9 @@ final class EnqueueOperation {
         : createAndCount(previousNode);
   }
 
-  /** Continues with an existing node of the request. */
+  /**
+   * Continues with the node that an earlier attempt created, or creates a new one if it is gone.
+   */
   CompletableFuture<Position> resume(String path) {
     return calls
         .get(path, deadlineNanos)
@@ -129,8 +131,8 @@ final class EnqueueOperation {
   }
 
   /**
-   * Acquires a free lock in one round trip: the transaction also touches the parent, which returns
-   * the zxid and the number of children.
+   * Acquires a free lock in one round trip: the transaction also writes empty data to the parent,
+   * and the result of that write has the zxid and the number of children.
    */
   private CompletableFuture<Position> createAndCount(@Nullable OnlyChild previousNode) {
     return calls
@@ -153,9 +155,9 @@ final class EnqueueOperation {
   }
 
   /**
-   * Creates the node without a transaction, which costs the server less. If the new node directly
-   * follows this session's previous, already deleted node, no other request is queued and the lock
-   * is granted.
+   * Creates the node without a transaction, which costs the server less. This session's previous
+   * node was the only child and has been deleted. If the new node directly follows it, no other
+   * request is queued, so the lock is granted.
    */
   private CompletableFuture<Position> createWithoutTransaction(OnlyChild previousNode) {
     return calls
@@ -175,7 +177,8 @@ final class EnqueueOperation {
 
   private CompletableFuture<Position> grantAsOnlyChild(Node node, boolean followsOnlyChild) {
     QueueEntry ownNode = entry(node);
-    history.recordCreated(resource, new OnlyChild(node.path(), ownNode.sequence(), followsOnlyChild));
+    history.recordCreated(
+        resource, new OnlyChild(node.path(), ownNode.sequence(), followsOnlyChild));
     return completedFuture(
         new Position(
             Optional.of(ownNode), QueueSnapshot.of(resource, Optional.empty(), List.of(ownNode))));
@@ -194,8 +197,8 @@ final class EnqueueOperation {
   }
 
   /**
-   * Creates a semaphore entry. Touching the parent increments its version, so that a concurrent
-   * change of permits detects the new entry.
+   * Creates a semaphore entry. The transaction also writes to the parent to increment its version,
+   * so that a concurrent change of permits detects the new entry.
    */
   private CompletableFuture<Position> createSemaphoreEntry() {
     Op checkPermitsExist = Op.check(calls.paths().permits(resource), SessionCalls.ANY_VERSION);

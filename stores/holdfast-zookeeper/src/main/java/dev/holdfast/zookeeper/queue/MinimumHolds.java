@@ -8,8 +8,8 @@ import dev.holdfast.spi.ResourceId;
 import dev.holdfast.spi.Scheduler;
 import dev.holdfast.store.codec.EntryValue;
 import dev.holdfast.store.ordered.QueueEntry;
-import dev.holdfast.zookeeper.client.SessionCalls;
 import dev.holdfast.zookeeper.client.MultiResult;
+import dev.holdfast.zookeeper.client.SessionCalls;
 import dev.holdfast.zookeeper.layout.EntryName;
 import dev.holdfast.zookeeper.layout.NodePaths;
 import java.time.Duration;
@@ -32,7 +32,7 @@ import org.apache.zookeeper.Op;
 public final class MinimumHolds {
   private final SessionCalls calls;
   private final Map<RequestId, Scheduler.Timer> cleanups = new ConcurrentHashMap<>();
-  // The end time of each minimum hold whose request is not released yet.
+  // The end time of each request's minimum hold, until the request is released.
   private final Map<RequestId, Long> endMillisByRequest = new ConcurrentHashMap<>();
 
   /** Manages the minimum holds of one session. */
@@ -47,6 +47,7 @@ public final class MinimumHolds {
       return store(entry, Optional.empty(), deadlineNanos);
     }
     return calls
+        // This empty write reads the leader's clock: its result has the modification time.
         .multi(List.of(SessionCalls.touch(NodePaths.parent(entry.key()))), deadlineNanos)
         .thenCompose(
             touchResult -> {
@@ -103,13 +104,16 @@ public final class MinimumHolds {
         .thenCompose(
             existing -> {
               existing.ifPresent(node -> ops.add(Op.delete(holdPath, SessionCalls.ANY_VERSION)));
-              value.minimumHold()
+              value
+                  .minimumHold()
                   .ifPresent(
                       hold ->
                           ops.add(
                               calls.create(
                                   holdPath,
-                                  value.minimumHoldOnly(hold.sequence(), hold.endsMillis()).format(),
+                                  value
+                                      .minimumHoldOnly(hold.sequence(), hold.endsMillis())
+                                      .format(),
                                   CreateMode.PERSISTENT)));
               return calls.multi(ops, deadlineNanos);
             })

@@ -12,8 +12,8 @@ import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * Limits the total path length of one session's ephemeral nodes. ZooKeeper deletes all of a
- * session's nodes in one transaction, which its servers cannot read if the paths exceed {@code
- * jute.maxbuffer}. Thread-safe.
+ * session's nodes in one transaction when the session ends. If the paths exceed {@code
+ * jute.maxbuffer}, the servers cannot read that transaction. Thread-safe.
  */
 public final class NodeBudget {
   // The bytes added to each path by its sequence counter and its length field.
@@ -27,7 +27,10 @@ public final class NodeBudget {
     this.options = options;
   }
 
-  /** The path, or its prefix, under which a request last tried to create its node. */
+  /**
+   * Returns the path that a request last tried to create. For a sequential node, it lacks the
+   * counter.
+   */
   Optional<String> path(RequestId id) {
     return Optional.ofNullable(paths.get(id));
   }

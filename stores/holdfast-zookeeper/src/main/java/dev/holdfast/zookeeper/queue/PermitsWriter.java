@@ -8,9 +8,9 @@ import dev.holdfast.store.codec.PermitsValue;
 import dev.holdfast.store.ordered.PermitsUpdate;
 import dev.holdfast.store.ordered.QueueEntry;
 import dev.holdfast.store.ordered.QueueSnapshot;
+import dev.holdfast.zookeeper.client.MultiResult;
 import dev.holdfast.zookeeper.client.Node;
 import dev.holdfast.zookeeper.client.SessionCalls;
-import dev.holdfast.zookeeper.client.MultiResult;
 import dev.holdfast.zookeeper.layout.NodePaths;
 import java.util.ArrayList;
 import java.util.List;
@@ -22,10 +22,10 @@ import org.apache.zookeeper.CreateMode;
 import org.apache.zookeeper.Op;
 
 /**
- * Applies one change of a semaphore's permits, if possible in one transaction that also removes the
- * waiters that need more permits than remain. If the queue is too busy or too long for that, only
- * the permits node is written, with a note that the existing entries were not checked against the
- * new count. Waiters that need too many permits then remove themselves.
+ * Changes a semaphore's permits. If possible, the same transaction removes the waiters that need
+ * more permits than remain. If the queue is too busy or too long for that, only the permits node is
+ * written, with a note that the existing entries were not checked against the new count. Waiters
+ * that need too many permits then remove themselves.
  */
 public final class PermitsWriter {
   private static final int ATOMIC_ATTEMPTS = 5;

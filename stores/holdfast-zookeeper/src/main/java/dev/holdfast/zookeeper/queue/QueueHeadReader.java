@@ -23,7 +23,7 @@ public final class QueueHeadReader {
     this.reader = new QueueReader(calls, resource, deadlineNanos);
   }
 
-  /** Loads the holders and the first waiters, up to a number of nodes. */
+  /** Loads the holders and the first waiters, reading about {@code nodesMax} nodes at most. */
   public CompletableFuture<QueuePrefix> read(int nodesMax) {
     return read(nodesMax, ATTEMPTS);
   }

@@ -9,8 +9,9 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A session's last observation of each lock's queue, from which it picks the cheapest way to
- * enqueue. Thread-safe; a missing or outdated observation costs at most one more round trip.
+ * Remembers how each lock's queue looked when this session last used it, so that {@link
+ * EnqueueOperation} can choose the cheapest way to enqueue. Thread-safe; a missing or outdated
+ * observation costs at most one more round trip.
  */
 final class QueueHistory {
   private static final int QUEUES_MAX = 1024;
@@ -20,15 +21,16 @@ final class QueueHistory {
    *
    * @param path the node's path
    * @param czxid the transaction that created it
-   * @param followsOnlyChild whether the previous child was also an only child of this session, which
-   *     suggests that no other client uses the lock
+   * @param followsOnlyChild whether the previous child was also an only child of this session,
+   *     which suggests that no other client uses the lock
    */
   record OnlyChild(String path, long czxid, boolean followsOnlyChild) {
     /**
      * Whether the given node is the next child of the same parent, with no other child created in
      * between. Every create advances the parent's counter, so the counters must be consecutive. A
-     * parent that was deleted and recreated could reach the same counter, but only after two
-     * deletions and one transaction per child, which the zxid difference rules out.
+     * parent that was deleted and recreated could reach the same counter. However, that would take
+     * two deletions plus one transaction per child, and the zxid difference shows that fewer
+     * transactions have run.
      */
     boolean isFollowedBy(Node node) {
       long counter = EntryName.counterOf(path);

@@ -24,7 +24,8 @@ import org.jspecify.annotations.Nullable;
  * @param parent its path
  * @param names its queue nodes, ordered by counter
  * @param permits the node with a semaphore's capacity
- * @param markers the paths of the nodes that distinguish a semaphore from others of the same name
+ * @param markers the paths of the uniquely named nodes that distinguish a semaphore from a deleted
+ *     one of the same name
  */
 record QueueListing(
     ResourceId resource,
@@ -128,8 +129,8 @@ record QueueListing(
     EntryValue value = EntryValue.parse(node.text());
     long czxid = node.stat().getCzxid();
     if (name.isMinimumHold()) {
-      // A minimum hold has no session. Its czxid serves as the session ID, under which inspection
-      // finds its remaining time.
+      // A minimum hold has no session. Its czxid stands in as a unique session ID, because
+      // Inspector keys the remaining times by session.
       return new QueueEntry(
           new RequestId("hold:" + name.id()),
           path,
@@ -138,11 +139,12 @@ record QueueListing(
           node.version(),
           value);
     }
-    // Servers with an ID above 127 issue negative session IDs, which EntryValue parses as having no
-    // owner, so the owner comes from the node's metadata.
+    // Servers with an ID above 127 issue negative session IDs, which EntryValue parses as 0 (no
+    // owner). The owner therefore comes from the node's metadata.
     long owner = node.stat().getEphemeralOwner();
     Optional<EntryValue.StoredMinimumHold> minimum =
-        value.minimumHold()
+        value
+            .minimumHold()
             .map(
                 hold ->
                     new EntryValue.StoredMinimumHold(hold.sequence(), owner, hold.endsMillis()));

@@ -68,7 +68,9 @@ public final class QueueReader {
 
   /** Deletes the minimum holds that have ended. */
   public CompletableFuture<Void> deleteExpiredMinimumHolds() {
-    return list().thenCompose(listing -> loadSnapshot(listing, Map.of(), null)).thenAccept(queue -> {});
+    return list()
+        .thenCompose(listing -> loadSnapshot(listing, Map.of(), null))
+        .thenAccept(queue -> {});
   }
 
   /**
@@ -111,8 +113,9 @@ public final class QueueReader {
 
   /**
    * Builds a snapshot that is safe for granting requests. Whenever nodes are loaded, the queue is
-   * listed again afterwards. Node data older than the listing is safe, because an entry's units
-   * only shrink; newer data could be combined with a capacity that no longer applies.
+   * listed again afterwards. Node data may safely be older than the listing, because an entry's
+   * units only shrink. It must not be newer, because the capacity that was read with the listing
+   * might no longer apply.
    *
    * @param loadedNodes nodes that were read before the listing
    * @param request the request whose state must be exact, if any
@@ -137,8 +140,8 @@ public final class QueueReader {
       addRelevantPaths(queue, request, pathsToLoad);
     }
     if (!pathsToLoad.isEmpty()) {
-      // Entries created after the first listing cannot affect the result, and loading them too
-      // might never end.
+      // Skip entries that were created after the first listing. They cannot affect the result, and
+      // in a busy queue, loading them could go on forever.
       pathsToLoad.retainAll(
           firstListing.names().stream().map(firstListing::path).collect(Collectors.toSet()));
     }

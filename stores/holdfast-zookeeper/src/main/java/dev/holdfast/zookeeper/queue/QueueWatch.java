@@ -39,7 +39,7 @@ import org.jspecify.annotations.Nullable;
 final class QueueWatch {
   private static final int SHORT_QUEUE_MAX = 32;
   private static final long RETRY_NANOS = Duration.ofMillis(200).toNanos();
-  // Polls that arrive within this time after a listing do not trigger another listing.
+  // A waiter's poll triggers a new listing only if the last one is at least this old.
   private static final long MIN_RELIST_INTERVAL_NANOS = Duration.ofSeconds(2).toNanos();
 
   private record ListingResult(QueueListing listing, QueueSnapshot queue) {}
@@ -159,7 +159,7 @@ final class QueueWatch {
    * Reports a snapshot to the observer, and watches the entries that block the oldest waiter. If
    * the snapshot is outdated, the reads that set the watches detect this and trigger an update.
    *
-   * @param contiguous whether the snapshot has no gaps between its entries
+   * @param contiguous whether no entry is missing between the entries of the snapshot
    */
   private void reportAndWatch(QueueSnapshot queue, boolean upToDate, boolean contiguous) {
     observer.onQueue(queue, upToDate);
@@ -178,7 +178,7 @@ final class QueueWatch {
       }
     } else if (!upToDate && queue.permits().isPresent() && !queue.waiters().isEmpty()) {
       // This session's waiters are beyond the loaded head of a semaphore's queue. All waiters of a
-      // semaphore have the same blockers, so those of the first are watched.
+      // semaphore have the same blockers, so watch the blockers of the first waiter.
       watchedWaiter = bySequence.firstEntry().getValue();
       index = 0;
     } else {
@@ -214,6 +214,7 @@ final class QueueWatch {
         return index == 0 ? ahead : List.of(ahead.get(i));
       }
     }
+    // No exclusive request is involved: return all holders and the first waiter.
     ahead.add(queue.waiters().get(index));
     return ahead.subList(0, queue.holders().size() + 1);
   }
@@ -261,6 +262,9 @@ final class QueueWatch {
         : node.version() == 0 && resource.kind() == ResourceKind.LOCK;
   }
 
+  /**
+   * Watches a node, and reads the queue again if the node is missing or not as {@code expected}.
+   */
   private void watchNode(String path, Predicate<Node> expected) {
     CompletableFuture<Optional<Node>> pending = watchedReads.get(path);
     CompletableFuture<Optional<Node>> read =
@@ -330,7 +334,8 @@ final class QueueWatch {
             : Optional.empty();
     var unused =
         calls
-            .runInBackground(deadlineNanos -> calls.findExisting(probe.nodes(), permits, deadlineNanos))
+            .runInBackground(
+                deadlineNanos -> calls.findExisting(probe.nodes(), permits, deadlineNanos))
             .whenComplete(
                 (found, failure) -> serial.run(() -> onProbed(cached, probe, found, loadedNodes)));
   }

@@ -12,8 +12,8 @@ import dev.holdfast.store.codec.EntryValue;
 import dev.holdfast.store.ordered.EntryStore;
 import dev.holdfast.store.ordered.QueueEntry;
 import dev.holdfast.store.ordered.QueueSnapshot;
-import dev.holdfast.zookeeper.client.SessionCalls;
 import dev.holdfast.zookeeper.client.MultiResult;
+import dev.holdfast.zookeeper.client.SessionCalls;
 import dev.holdfast.zookeeper.layout.NodePaths;
 import java.util.List;
 import java.util.Map;
@@ -28,18 +28,18 @@ import org.apache.zookeeper.Op;
  * Thread-safe.
  *
  * <p>A create whose response was lost cannot take effect after a later {@code sync}: requests on
- * one connection execute in order, and the leader rejects those from a server that the session has
- * left.
+ * one connection execute in order, and once a session has moved to another server, the leader
+ * rejects its requests from the old one.
  */
 public final class ZooKeeperEntryStore implements EntryStore {
   private final SessionCalls calls;
   private final NodeBudget budget;
   private final QueueWatches watches;
   private final QueueHistory history = new QueueHistory();
-  // Requests whose release sends a ReleaseSignal, which saves the next waiter a listing. They had
-  // to wait, or may still have to, and their nodes are unchanged. Only an optimization hint.
+  // Requests whose release sends a ReleaseSignal, which saves the next waiter a listing. A request
+  // is removed if it is granted immediately or its node is updated. This is only an optimization.
   private final Set<RequestId> signalOnRelease = ConcurrentHashMap.newKeySet();
-  // Holders for which a notification that a waiter has arrived is queued but not sent yet.
+  // The holders that will be told of a new waiter, until that notification is sent.
   private final Set<RequestId> pendingNotifications = ConcurrentHashMap.newKeySet();
 
   /** Creates the entry store of a session. */
@@ -49,7 +49,7 @@ public final class ZooKeeperEntryStore implements EntryStore {
     this.watches = new QueueWatches(calls);
   }
 
-  /** The limit on this session's nodes, which latch waiters share. */
+  /** The limit on this session's ephemeral nodes. Latch waiters count against it too. */
   public NodeBudget budget() {
     return budget;
   }
@@ -148,7 +148,10 @@ public final class ZooKeeperEntryStore implements EntryStore {
     signalOnRelease.remove(id);
   }
 
-  /** Records that a holder's node is about to change, after which a release signal would fail. */
+  /**
+   * Disables the {@link ReleaseSignal} for a holder whose node is about to change, because the
+   * signal requires an unchanged node.
+   */
   public void beforeUpdate(RequestId id) {
     signalOnRelease.remove(id);
   }

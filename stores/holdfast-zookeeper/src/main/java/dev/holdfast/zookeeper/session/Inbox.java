@@ -17,9 +17,9 @@ import org.apache.zookeeper.Watcher.Event.EventType;
 
 /**
  * Watches the two nodes through which other clients notify a session: the session node receives
- * revocation notices, and the contention node the ID of a holder that has a new waiter. If several
- * writes to the contention node are merged into one event, any of the session's locks may be
- * contended.
+ * revocation notices, and the contention node receives the request ID of a holder that has a new
+ * waiter. If several writes to the contention node are merged into one event, any of the session's
+ * locks may be contended.
  *
  * <p>A read that fails is retried with the next renewal. Any thread may call; the serial executor
  * guards the fields.

@@ -13,11 +13,11 @@ import java.util.concurrent.TimeUnit;
  * its clients' activity only when the leader pings it, every half tick. A session timeout is at
  * least two ticks, so the leader pings at least once per quarter of the timeout.
  *
- * <p>A renewal is a sync followed by a write, on the FIFO channel that also carries the pings. The
- * sync returns after the follower has responded to all earlier pings, and the write commits after
- * the leader has received those responses. A renewal therefore proves that the leader knows of all
- * requests that completed at least a quarter of the timeout before the renewal began. A reconnect
- * restarts the timeout at the leader directly.
+ * <p>A renewal is a sync followed by a write, on the FIFO connection between follower and leader
+ * that also carries the pings. The sync returns after the follower has responded to all earlier
+ * pings, and the write commits after the leader has received those responses. A renewal therefore
+ * proves that the leader knows of all requests that completed at least a quarter of the timeout
+ * before the renewal began. A reconnect restarts the timeout at the leader directly.
  *
  * <p>Called on the event thread and the timer thread; the monitor guards all state.
  */
@@ -45,7 +45,7 @@ final class LivenessProof {
     return zxid >>> 32 == 0;
   }
 
-  /** A lower bound on when the connection used by later writes was opened. */
+  /** Any later write uses a connection that was opened after the returned time. */
   synchronized long connectionOpenedAfterNanos() {
     return connectionOpenedAfterNanos;
   }

@@ -48,7 +48,7 @@ public final class Sessions {
   private @Nullable CompletableFuture<SessionCalls> spare;
   private int spareUsers;
 
-  /** Starts without a session. */
+  /** Creates the set of sessions, without opening one. */
   public Sessions(
       Connector connector, ZooKeeperOptions options, NodePaths paths, StoreContext context) {
     this.connector = connector;
@@ -135,8 +135,8 @@ public final class Sessions {
   }
 
   /**
-   * Runs an operation that needs no session of its own, on up-to-date data, and translates its
-   * failure.
+   * Runs an operation on any open session, or on the spare session. Syncs first, so that it reads
+   * up-to-date data, and translates its failure.
    */
   public <T> CompletableFuture<T> query(
       String lockName, Function<SessionCalls, CompletableFuture<T>> operation) {

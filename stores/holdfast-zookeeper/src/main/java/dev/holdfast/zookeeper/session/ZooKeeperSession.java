@@ -60,7 +60,8 @@ public final class ZooKeeperSession extends OrderedSession {
   private final MinimumHolds minimumHolds;
   private final LatchWaiters latches;
   private final Duration ttl;
-  // Set when the locks may be released immediately, without waiting for the timeout.
+  // Set when the ZooKeeper session is closed explicitly, which releases its locks at once.
+  // Otherwise onEnd leaves it to time out.
   private volatile boolean closing;
   // Written by the client's event thread.
   private volatile OptionalLong disconnectedNanos = OptionalLong.empty();
@@ -134,7 +135,8 @@ public final class ZooKeeperSession extends OrderedSession {
     }
     heartbeat.onReconnected();
     inbox.watch();
-    events().onAttached(heartbeat.provenNanos(), false, Set.of());
+    events()
+        .onAttached(heartbeat.provenNanos(), /* processChanged= */ false, /* missing= */ Set.of());
   }
 
   private void expireIdle() {
@@ -222,7 +224,7 @@ public final class ZooKeeperSession extends OrderedSession {
   public CompletionStage<HoldAnswer> holdAtLeast(
       ResourceId resource, RequestId id, Duration minimum) {
     entries.beforeUpdate(id);
-    // A minimum hold is a persistent node, which Curator would never delete and would wait behind
+    // A minimum hold is a persistent node. Curator would never delete it, and would wait behind it
     // forever.
     return calls.paths().curatorLayout()
         ? completedFuture(HoldAnswer.UNSUPPORTED)
@@ -235,6 +237,7 @@ public final class ZooKeeperSession extends OrderedSession {
                     .orElseGet(() -> completedFuture(HoldAnswer.NOT_HOLDING)));
   }
 
+  /** Reduces a holder's units, to downgrade a write lock or to return some permits. */
   @Override
   public CompletionStage<ShrinkAnswer> shrink(ResourceId resource, RequestId id, int units) {
     return calls.paths().curatorLayout()
@@ -300,7 +303,8 @@ public final class ZooKeeperSession extends OrderedSession {
     return resource.kind() == ResourceKind.LATCH
         ? completedFuture(false)
         : sessions.query(
-            resource.name(), other -> ZooKeeperEntryStore.isHeld(other, resource, other.deadline()));
+            resource.name(),
+            other -> ZooKeeperEntryStore.isHeld(other, resource, other.deadline()));
   }
 
   @Override
