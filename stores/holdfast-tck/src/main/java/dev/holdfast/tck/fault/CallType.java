@@ -20,11 +20,10 @@ public enum CallType {
   REQUEST_TOGETHER,
   /** {@code StoreSession.release}. */
   RELEASE,
-  /**
-   * {@code StoreSession.settle}, which starts a grant's fixed lease time, and {@code
-   * StoreSession.holdAtLeast}, which sets its minimum hold time.
-   */
-  SETTLE,
+  /** {@code StoreSession.settle}, which starts a grant's fixed lease time. */
+  START_LEASE_TIME,
+  /** {@code StoreSession.holdAtLeast}, which sets a grant's minimum hold time. */
+  SET_MINIMUM_HOLD,
   /** {@code StoreSession.shrink}, which releases part of a grant, such as some of its permits. */
   SHRINK,
   /** {@code StoreSession.changePermits}. */

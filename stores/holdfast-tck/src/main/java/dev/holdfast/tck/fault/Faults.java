@@ -26,9 +26,9 @@ public final class Faults {
   private final Map<CallType, Integer> callCounts = new EnumMap<>(CallType.class);
   private double requestLossRate;
   private double responseLossRate;
-  private double messageLossRate;
-  private double messageDuplicationRate;
-  private double lateArrivalRate;
+  private double notificationLossRate;
+  private double notificationDuplicationRate;
+  private double deliveryAfterDisconnectRate;
   private Duration maxDelay = Duration.ZERO;
   private @Nullable Predicate<CallType> dropFilter;
 
@@ -69,15 +69,15 @@ public final class Faults {
   /**
    * Drops or duplicates notifications at random.
    *
-   * @param lost the probability that a notification is lost, from 0 to 1
-   * @param duplicated the probability that a notification is delivered twice, from 0 to 1
+   * @param lossRate the probability that a notification is lost, from 0 to 1
+   * @param duplicationRate the probability that a notification is delivered twice, from 0 to 1
    * @return this
    */
-  public Faults loseOrDuplicateMessages(double lost, double duplicated) {
+  public Faults loseOrDuplicateNotifications(double lossRate, double duplicationRate) {
     withMutex(
         () -> {
-          messageLossRate = lost;
-          messageDuplicationRate = duplicated;
+          notificationLossRate = lossRate;
+          notificationDuplicationRate = duplicationRate;
         });
     return this;
   }
@@ -99,8 +99,8 @@ public final class Faults {
    * @param probability the probability for each call, from 0 to 1
    * @return this
    */
-  public Faults arriveLate(double probability) {
-    withMutex(() -> lateArrivalRate = probability);
+  public Faults deliverAfterDisconnect(double probability) {
+    withMutex(() -> deliveryAfterDisconnectRate = probability);
     return this;
   }
 
@@ -131,9 +131,9 @@ public final class Faults {
           dropFilter = null;
           requestLossRate = 0;
           responseLossRate = 0;
-          messageLossRate = 0;
-          messageDuplicationRate = 0;
-          lateArrivalRate = 0;
+          notificationLossRate = 0;
+          notificationDuplicationRate = 0;
+          deliveryAfterDisconnectRate = 0;
           maxDelay = Duration.ZERO;
         });
   }
@@ -169,32 +169,30 @@ public final class Faults {
       return new DeliveryFault(
           !randomChanceLocked(requestLossRate),
           !randomChanceLocked(responseLossRate),
-          delay(),
-          delay());
+          randomDelay(), randomDelay());
     } finally {
       mutex.unlock();
     }
   }
 
   /** Chooses how often and how late a notification is delivered. */
-  MessageDelivery chooseMessageDelivery() {
+  NotificationDelivery chooseNotificationDelivery() {
     mutex.lock();
     try {
-      return new MessageDelivery(
-          randomChanceLocked(messageLossRate)
+      return new NotificationDelivery(
+          randomChanceLocked(notificationLossRate)
               ? 0
-              : randomChanceLocked(messageDuplicationRate) ? 2 : 1,
-          delay());
+              : randomChanceLocked(notificationDuplicationRate) ? 2 : 1, randomDelay());
     } finally {
       mutex.unlock();
     }
   }
 
   /** Chooses whether a call that was in flight at a disconnect reaches the store. */
-  boolean arrivesLate() {
+  boolean chooseDeliveryAfterDisconnect() {
     mutex.lock();
     try {
-      return randomChanceLocked(lateArrivalRate);
+      return randomChanceLocked(deliveryAfterDisconnectRate);
     } finally {
       mutex.unlock();
     }
@@ -210,13 +208,13 @@ public final class Faults {
     }
   }
 
-  record MessageDelivery(int copies, Duration delay) {}
+  record NotificationDelivery(int copies, Duration delay) {}
 
   private boolean randomChanceLocked(double probability) {
     return probability > 0 && random.nextDouble() < probability;
   }
 
-  private Duration delay() {
+  private Duration randomDelay() {
     long max = maxDelay.toNanos();
     return max == 0 ? Duration.ZERO : Duration.ofNanos((long) (random.nextDouble() * max));
   }

@@ -250,7 +250,7 @@ final class FaultyConnection {
   private boolean arrivesAfterDisconnect() {
     mutex.lock();
     try {
-      return !closed && socket.state() == SimulatedSocket.State.DOWN && faults.arrivesLate();
+      return !closed && socket.state() == SimulatedSocket.State.DOWN && faults.chooseDeliveryAfterDisconnect();
     } finally {
       mutex.unlock();
     }

@@ -30,7 +30,7 @@ final class FaultyListener extends ForwardingSessionListener {
     if (socket.state() != SimulatedSocket.State.UP) {
       return;
     }
-    Faults.MessageDelivery delivery = store.faults().chooseMessageDelivery();
+    Faults.NotificationDelivery delivery = store.faults().chooseNotificationDelivery();
     for (int copy = 0; copy < delivery.copies(); copy++) {
       socket.sendToClient(() -> deliver(event), delivery.delay());
     }

@@ -65,7 +65,7 @@ final class FaultySession implements StoreSession {
    * The fraction of requests that the next attach treats as lost; negative if no server restart is
    * being simulated.
    */
-  private volatile double lostFraction = -1;
+  private volatile double pendingLossFraction = -1;
 
   /** Set once, before the session is published. */
   private volatile @Nullable StoreSession delegate;
@@ -73,7 +73,7 @@ final class FaultySession implements StoreSession {
   private volatile boolean attached;
 
   /** Loss reports that arrived during a reattachment. Thread-safe. */
-  private final Queue<Set<RequestId>> deferredMissing = new ConcurrentLinkedQueue<>();
+  private final Queue<Set<RequestId>> deferredLossReports = new ConcurrentLinkedQueue<>();
 
   /** Set when the session is closed or its end is reported. The listener gets no further events. */
   private volatile boolean ended;
@@ -120,14 +120,14 @@ final class FaultySession implements StoreSession {
   }
 
   @Override
-  public CompletionStage<RenewAnswer> renew(List<Known> held) {
+  public CompletionStage<RenewAnswer> renew(List<Known> heldRequests) {
     Duration sixthOfTtl = ttl().dividedBy(6);
     Duration commandTimeout = store.commandTimeout();
     return call(
         CallType.RENEW,
         "",
         sixthOfTtl.compareTo(commandTimeout) < 0 ? sixthOfTtl : commandTimeout,
-        () -> delegate().renew(held));
+        () -> delegate().renew(heldRequests));
   }
 
   @Override
@@ -211,7 +211,7 @@ final class FaultySession implements StoreSession {
   public CompletionStage<SettleAnswer> settle(
       ResourceId resource, RequestId id, Duration leaseTime) {
     return call(
-        CallType.SETTLE,
+        CallType.START_LEASE_TIME,
         resource.name(),
         store.commandTimeout(),
         () -> delegate().settle(resource, id, leaseTime));
@@ -224,7 +224,7 @@ final class FaultySession implements StoreSession {
       return StoreSession.super.holdAtLeast(resource, id, minimum);
     }
     return call(
-        CallType.SETTLE,
+        CallType.SET_MINIMUM_HOLD,
         resource.name(),
         store.commandTimeout(),
         () -> delegate().holdAtLeast(resource, id, minimum));
@@ -309,33 +309,33 @@ final class FaultySession implements StoreSession {
    * Called with the connection's mutex held.
    */
   void scheduleDataLoss(double fraction) {
-    lostFraction = fraction;
+    pendingLossFraction = fraction;
   }
 
   /** Verifies the session over a new socket. Called with the connection's mutex held. */
   void attach(SimulatedSocket socket) {
-    socket.sendToClient(() -> verify(socket), Duration.ZERO);
+    socket.sendToClient(() -> verifyAfterReconnect(socket), Duration.ZERO);
   }
 
-  private void verify(SimulatedSocket socket) {
+  private void verifyAfterReconnect(SimulatedSocket socket) {
     if (ended) {
       return;
     }
-    boolean processChanged = lostFraction >= 0;
-    List<Known> trackedRequests = processChanged ? listener.known() : List.of();
-    CompletionStage<?> dataLossApplied = applyDataLoss(processChanged, trackedRequests);
-    Set<RequestId> missing = findMissing(trackedRequests);
+    boolean serverRestarted = pendingLossFraction >= 0;
+    List<Known> trackedRequests = serverRestarted ? listener.known() : List.of();
+    CompletionStage<?> dataLossApplied = applyDataLoss(serverRestarted, trackedRequests);
+    Set<RequestId> missing = findLostRequests(trackedRequests);
     long sentNanos = store.context().time().nanos();
     dataLossApplied
         .thenCompose(done -> delegate().renew())
         .whenComplete(
             (answer, failure) ->
                 socket.sendToClient(
-                    () -> onVerified(socket, sentNanos, processChanged, missing, answer),
-                    store.faults().chooseMessageDelivery().delay()));
+                    () -> onVerified(socket, sentNanos, serverRestarted, missing, answer),
+                    store.faults().chooseNotificationDelivery().delay()));
   }
 
-  private Set<RequestId> findMissing(List<Known> trackedRequests) {
+  private Set<RequestId> findLostRequests(List<Known> trackedRequests) {
     Set<RequestId> missing = new HashSet<>();
     withMutex(
         () ->
@@ -350,8 +350,8 @@ final class FaultySession implements StoreSession {
    * Simulates a server restart by releasing, in the real store, a random fraction of the client's
    * requests and all requests that the client no longer tracks.
    */
-  private CompletableFuture<?> applyDataLoss(boolean processChanged, List<Known> trackedRequests) {
-    if (!processChanged) {
+  private CompletableFuture<?> applyDataLoss(boolean serverRestarted, List<Known> trackedRequests) {
+    if (!serverRestarted) {
       return CompletableFuture.completedFuture(null);
     }
     Set<RequestId> survivingIds = new HashSet<>();
@@ -362,7 +362,7 @@ final class FaultySession implements StoreSession {
             if (unreportedLosses.contains(request.id())) {
               continue;
             }
-            if (store.faults().randomChance(lostFraction)) {
+            if (store.faults().randomChance(pendingLossFraction)) {
               if (request.held()) {
                 unreportedLosses.add(request.id());
               }
@@ -386,7 +386,7 @@ final class FaultySession implements StoreSession {
   private void onVerified(
       SimulatedSocket socket,
       long sentNanos,
-      boolean processChanged,
+      boolean serverRestarted,
       Set<RequestId> missing,
       @Nullable RenewAnswer answer) {
     if (answer == null) {
@@ -395,10 +395,10 @@ final class FaultySession implements StoreSession {
       end();
     } else if (!ended) {
       withMutex(unreportedLosses::clear);
-      lostFraction = -1;
+      pendingLossFraction = -1;
       attached = true;
-      listener.onAttached(sentNanos, processChanged, missing);
-      deliverDeferredMissing();
+      listener.onAttached(sentNanos, serverRestarted, missing);
+      deliverDeferredLossReports();
     }
   }
 
@@ -407,13 +407,13 @@ final class FaultySession implements StoreSession {
    * revocation that explains them, which only the reattachment repeats.
    */
   void reportMissing(Set<RequestId> missing) {
-    deferredMissing.add(missing);
-    deliverDeferredMissing();
+    deferredLossReports.add(missing);
+    deliverDeferredLossReports();
   }
 
-  private void deliverDeferredMissing() {
+  private void deliverDeferredLossReports() {
     while (attached) {
-      Set<RequestId> missing = deferredMissing.poll();
+      Set<RequestId> missing = deferredLossReports.poll();
       if (missing == null) {
         return;
       }

@@ -122,7 +122,7 @@ final class LatchFaultContract {
   @Test
   void lostNotification_isRecoveredByPolling() throws Exception {
     directLatch.trySetCount(1);
-    network.faults().loseOrDuplicateMessages(1, 0);
+    network.faults().loseOrDuplicateNotifications(1, 0);
     CompletableFuture<Void> awaited = fixture.track(latch.awaitAsync());
     fixture.awaitLatchWaiters(1);
     directLatch.countDown();

@@ -106,11 +106,11 @@ final class MinimumHoldContract {
   @Test
   void waiterOfTheSameClient_alsoWaitsForTheMinimumHold() throws Exception {
     Lease first = lock.acquire(WAIT);
-    CompletableFuture<Lease> job = lock.atLeast(ONE_SECOND).acquireAsync(WAIT);
+    CompletableFuture<Lease> withMinimumHold = lock.atLeast(ONE_SECOND).acquireAsync(WAIT);
     CompletableFuture<Lease> next = lock.acquireAsync(WAIT);
     long start = System.nanoTime();
     first.close();
-    job.get().close();
+    withMinimumHold.get().close();
     next.get().close();
     assertElapsed(ONE_SECOND, start);
   }
@@ -119,13 +119,13 @@ final class MinimumHoldContract {
   @Needs(Capability.QUEUE)
   void queuedWaiter_acquiresWhenTheMinimumHoldEnds() throws Exception {
     Lease first = fixture.client().lock(name).acquire(WAIT);
-    CompletableFuture<Lease> job = lock.fair().atLeast(ONE_SECOND).acquireAsync(WAIT);
+    CompletableFuture<Lease> withMinimumHold = lock.fair().atLeast(ONE_SECOND).acquireAsync(WAIT);
     fixture.awaitQueue(1);
     CompletableFuture<Lease> next = operatorLock.fair().acquireAsync(WAIT);
     fixture.awaitQueue(2);
     long start = System.nanoTime();
     first.close();
-    job.get().close();
+    withMinimumHold.get().close();
     next.get().close();
     assertElapsed(ONE_SECOND, start);
   }
@@ -147,9 +147,9 @@ final class MinimumHoldContract {
   void minimumHold_outlivesAnExpiredSession() throws Exception {
     Duration minimum = ContractFixture.SHORT_TTL.plus(ONE_SECOND).plus(ONE_SECOND);
     FaultyNetwork network = fixture.network();
-    DistributedLock job = fixture.client(network).lock(name).atLeast(minimum);
+    DistributedLock withMinimumHold = fixture.client(network).lock(name).atLeast(minimum);
     long start = System.nanoTime();
-    Lease lease = job.acquire(WAIT);
+    Lease lease = withMinimumHold.acquire(WAIT);
     network.store().disconnect();
     operatorLock.acquire(WAIT).close();
     assertElapsed(minimum, start);
@@ -192,13 +192,13 @@ final class MinimumHoldContract {
 
   @Test
   void acquireCancelledAfterTheGrant_removesTheMinimumHold() throws Exception {
-    CompletableFuture<Runnable> delivery = new CompletableFuture<>();
-    LockClient paused = fixture.client(options -> options.callbackExecutor(delivery::complete));
-    CompletableFuture<Lease> job = paused.lock(name).atLeast(HOUR).acquireAsync(WAIT);
-    assertThat(delivery).succeedsWithin(WAIT);
+    CompletableFuture<Runnable> heldCallback = new CompletableFuture<>();
+    LockClient paused = fixture.client(options -> options.callbackExecutor(heldCallback::complete));
+    CompletableFuture<Lease> withMinimumHold = paused.lock(name).atLeast(HOUR).acquireAsync(WAIT);
+    assertThat(heldCallback).succeedsWithin(WAIT);
     assertThat(holder().remaining()).isGreaterThan(HOUR.dividedBy(2));
-    assertThat(job.cancel(false)).isTrue();
-    fixture.thread().run(delivery.get()::run);
+    assertThat(withMinimumHold.cancel(false)).isTrue();
+    fixture.thread().run(heldCallback.get()::run);
     operatorLock.acquire(WAIT).close();
   }
 
@@ -284,15 +284,15 @@ final class MinimumHoldContract {
   @Needs(Capability.OPERATOR)
   void revoke_waitsForTheHoldersLossCallback() throws Exception {
     Lease lease = lock.atLeast(HOUR).acquire(WAIT);
-    CompletableFuture<Boolean> stopped = new CompletableFuture<>();
-    lease.onLost(stopped::join);
+    CompletableFuture<Boolean> callbackMayFinish = new CompletableFuture<>();
+    lease.onLost(callbackMayFinish::join);
     try {
       assertThat(operator.revoke(name, lease.fencingToken(), RevokeMode.LEASE, Duration.ZERO))
           .isEqualTo(RevokeOutcome.PENDING);
       await("the loss").until(() -> !lease.isHeld());
       assertThat(operatorLock.tryLock()).isFalse();
     } finally {
-      stopped.complete(true);
+      callbackMayFinish.complete(true);
     }
     operatorLock.acquire(WAIT).close();
   }
@@ -321,11 +321,7 @@ final class MinimumHoldContract {
   @Test
   @Needs({Capability.OPERATOR, Capability.UNITS})
   void writersMinimumHold_isDowngradedWithTheLock() throws Exception {
-    DistributedReadWriteLock both = client.readWriteLock(name);
-    both.writeLock().atLeast(HOUR).lock();
-    both.readLock().lock();
-    both.writeLock().unlock();
-    both.readLock().unlock();
+    DistributedReadWriteLock readWriteLock = client.readWriteLock(name); readWriteLock.writeLock().atLeast(HOUR).lock(); readWriteLock.readLock().lock(); readWriteLock.writeLock().unlock(); readWriteLock.readLock().unlock();
     assertOnlyWritersAreExcluded();
   }
 

@@ -53,8 +53,7 @@ final class MultiLockContract {
         client.multiLock(memberLock(client, "c"), memberLock(client, "a"), memberLock(client, "b"));
   }
 
-  private DistributedLock memberLock(LockClient holder, String suffix) {
-    return holder.lock(fixture.name() + "-" + suffix);
+  private DistributedLock memberLock(LockClient lockClient, String suffix) { return lockClient.lock(fixture.name() + "-" + suffix);
   }
 
   private void awaitQueue(String suffix, int count) {

@@ -175,7 +175,7 @@ final class RevocationContract {
   void lostNotification_isRedeliveredWithTheNextRenewal() throws Exception {
     FaultyNetwork network = fixture.network();
     Lease lease = fixture.client(network).lock(fixture.name()).acquire(LONG_WAIT);
-    network.faults().loseOrDuplicateMessages(1, 0);
+    network.faults().loseOrDuplicateNotifications(1, 0);
     assertThat(
             operator.revoke(fixture.name(), lease.fencingToken(), RevokeMode.LEASE, Duration.ZERO))
         .isEqualTo(RevokeOutcome.PENDING);

@@ -128,7 +128,7 @@ final class ShutdownContract {
 
   @Test
   void leaseHandleStaysOpen_waitersAreRejectedBeforeTheGracePeriodEnds() throws Exception {
-    Lease term = client.lock(name).acquire(LONG_WAIT);
+    Lease handle = client.lock(name).acquire(LONG_WAIT);
     try (Lease busy = otherClient.lock(name + "-busy").acquire(LONG_WAIT)) {
       CompletableFuture<Boolean> waiting = fixture.thread().start(client.lock(busy.name())::lock);
       CompletableFuture<Boolean> shutdown =
@@ -138,8 +138,7 @@ final class ShutdownContract {
           .failsWithin(LONG_WAIT)
           .withThrowableThat()
           .withCauseInstanceOf(ClientClosedException.class);
-      assertThat(term.isHeld()).isTrue();
-      term.close();
+      assertThat(handle.isHeld()).isTrue(); handle.close();
       assertThat(shutdown).succeedsWithin(LONG_WAIT);
     }
   }

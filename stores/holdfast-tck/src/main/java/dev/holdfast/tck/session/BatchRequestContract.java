@@ -144,8 +144,7 @@ final class BatchRequestContract {
     List<Request> deadHolderRequests = requests(dying);
     requestOne(dying, deadHolderRequests.get(1));
     requestOne(dying, deadHolderRequests.get(2));
-    Request initial = requests(waiting).get(2);
-    requestOne(waiting, withWait(initial));
+    Request queued = requests(waiting).get(2); requestOne(waiting, withWait(queued));
     fixture.store().endSession(dying.storeSession().id());
     List<Request> requests = requests(session);
     List<RequestAnswer> answers = requestBatch(session, requests, ALLOW_PARTIAL);
@@ -153,9 +152,9 @@ final class BatchRequestContract {
     assertThat(answers.subList(0, 2)).allMatch(Granted.class::isInstance);
     assertThat(answers.get(2)).isInstanceOf(Refused.class);
     await("the waiter to be served")
-        .until(() -> waiting.log().grants().stream().anyMatch(g -> g.id().equals(initial.id())));
+        .until(() -> waiting.log().grants().stream().anyMatch(g -> g.id().equals(queued.id())));
     release(session, requests);
-    release(waiting, List.of(initial));
+    release(waiting, List.of(queued));
   }
 
   private static Request withWait(Request request) {
@@ -171,10 +170,10 @@ final class BatchRequestContract {
         .until(
             () -> {
               List<Request> laterRequests = requests(otherSession);
-              boolean free = requestBatch(otherSession, laterRequests, ALL_OR_NONE).size() == 3;
+              boolean answeredAll = requestBatch(otherSession, laterRequests, ALL_OR_NONE).size() == 3;
               boolean granted = requestOne(otherSession, laterRequests.get(0)) instanceof Granted;
               release(otherSession, laterRequests);
-              return free && granted;
+              return answeredAll && granted;
             });
     release(session, requests);
   }

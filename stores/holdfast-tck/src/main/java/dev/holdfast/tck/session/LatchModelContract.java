@@ -68,10 +68,10 @@ final class LatchModelContract {
       compareNotifications();
     }
     int lastSession = sessions.size() - 1;
-    long last = readState(lastSession, newId(lastSession)).round();
-    if (last != 0) {
+    long lastRound = readState(lastSession, newId(lastSession)).round();
+    if (lastRound != 0) {
       sendAndCompare(
-          lastSession, new LatchRequest.Delete(newId(lastSession), fixture.latch(), last));
+          lastSession, new LatchRequest.Delete(newId(lastSession), fixture.latch(), lastRound));
     }
     compareNotifications();
   }

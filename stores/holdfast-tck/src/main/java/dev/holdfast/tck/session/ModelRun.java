@@ -152,13 +152,13 @@ final class ModelRun {
         TestSession.await(sessions.get(sessionIndex).storeSession().request(request));
     history.add("request " + request.id() + " for " + request.units() + " -> " + actual);
     assertThat(actual.getClass()).as(this::formatHistory).isEqualTo(expected.getClass());
-    if (expected instanceof Granted expectedValue && actual instanceof Granted actualValue) {
+    if (expected instanceof Granted expectedGrant && actual instanceof Granted actualGrant) {
       // A store that does not know whether there are waiters must report that there are.
-      assertThat(actualValue.grant().othersWait() || !expectedValue.grant().othersWait())
+      assertThat(actualGrant.grant().othersWait() || !expectedGrant.grant().othersWait())
           .as(this::formatHistory)
           .isTrue();
-      assertThat(actualValue.units()).as(this::formatHistory).isEqualTo(expectedValue.units());
-      checkSequenceNumber(request.id(), actualValue.grant().sequence());
+      assertThat(actualGrant.units()).as(this::formatHistory).isEqualTo(expectedGrant.units());
+      checkSequenceNumber(request.id(), actualGrant.grant().sequence());
     } else if (expected instanceof RequestAnswer.TooLarge) {
       assertThat(actual).as(this::formatHistory).isEqualTo(expected);
     }
@@ -169,11 +169,11 @@ final class ModelRun {
    * commands.
    */
   private void checkSequenceNumber(RequestId id, long sequence) {
-    RequestId before = requestBySequenceNumber.putIfAbsent(sequence, id);
-    if (before == null) {
+    RequestId earlierOwner = requestBySequenceNumber.putIfAbsent(sequence, id);
+    if (earlierOwner == null) {
       assertThat(sequence).as(this::formatHistory).isGreaterThan(highestSequenceNumber);
     } else {
-      assertThat(before).as(this::formatHistory).isEqualTo(id);
+      assertThat(earlierOwner).as(this::formatHistory).isEqualTo(id);
     }
   }
 
@@ -194,11 +194,11 @@ final class ModelRun {
   }
 
   private void startLeaseTime(int sessionIndex, RequestId id) {
-    var expected = model.settle(sessionId(sessionIndex), id, LEASE_TIME);
+    var expected = model.startLeaseTime(sessionId(sessionIndex), id, LEASE_TIME);
     var actual =
         TestSession.await(
             sessions.get(sessionIndex).storeSession().settle(resource, id, LEASE_TIME));
-    history.add("settle " + id + " -> " + actual);
+    history.add("start lease time of " + id + " -> " + actual);
     assertThat(actual).as(this::formatHistory).isEqualTo(expected);
   }
 
@@ -288,19 +288,19 @@ final class ModelRun {
           .forEach(event -> checkSequenceNumber(event.id(), event.grant().sequence()));
     }
     highestSequenceNumber = requestBySequenceNumber.keySet().stream().max(Long::compare).orElse(0L);
-    LockView expectedValue = model.inspect();
-    LockView actualValue = sessions.get(sessions.size() - 1).inspect();
-    assertThat(actualValue.capacity()).as(this::formatHistory).isEqualTo(expectedValue.capacity());
-    assertThat(actualValue.holders())
+    LockView expectedView = model.inspect();
+    LockView actualView = sessions.get(sessions.size() - 1).inspect();
+    assertThat(actualView.capacity()).as(this::formatHistory).isEqualTo(expectedView.capacity());
+    assertThat(actualView.holders())
         .as(this::formatHistory)
         .extracting(LockView.Holder::units)
         .containsExactlyInAnyOrderElementsOf(
-            expectedValue.holders().stream().map(LockView.Holder::units).toList());
-    assertThat(actualValue.queue())
+            expectedView.holders().stream().map(LockView.Holder::units).toList());
+    assertThat(actualView.queue())
         .as(this::formatHistory)
         .extracting(LockView.Waiter::requestId)
         .containsExactlyElementsOf(
-            expectedValue.queue().stream().map(LockView.Waiter::requestId).toList());
+            expectedView.queue().stream().map(LockView.Waiter::requestId).toList());
     if (isSemaphore()) {
       assertThat(sessions.get(sessions.size() - 1).permits())
           .as(this::formatHistory)

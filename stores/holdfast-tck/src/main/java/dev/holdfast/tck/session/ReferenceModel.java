@@ -103,7 +103,7 @@ final class ReferenceModel implements SessionNotifier {
     return lockSpace.latch(NOW, session, 0, request);
   }
 
-  SettleAnswer settle(String session, RequestId id, Duration leaseTime) {
+  SettleAnswer startLeaseTime(String session, RequestId id, Duration leaseTime) {
     return lockSpace.startLeaseTime(NOW, session, resource, id, leaseTime);
   }
 

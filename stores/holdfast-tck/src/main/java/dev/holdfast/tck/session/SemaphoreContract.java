@@ -111,7 +111,7 @@ final class SemaphoreContract {
   void drain_acquiresAllAvailable_andNeverQueues() {
     session.request(1).assertGranted();
     TestRequest drained = newSession().request(Request.WHAT_IS_FREE);
-    assertThat(drained.units()).isEqualTo(3);
+    assertThat(drained.grantedUnits()).isEqualTo(3);
     assertThat(drained.resend()).isEqualTo(new Granted(drained.assertGranted(), 3));
     assertThat(availablePermits()).isZero();
     assertThat(newSession().request(Request.WHAT_IS_FREE).firstAnswer()).isEqualTo(new Refused());

@@ -84,7 +84,7 @@ final class SessionContract {
     assertThat(session.renew()).isEqualTo(RenewAnswer.GONE);
     assertThat(request.resend()).isEqualTo(new Gone());
     assertThat(session.request().firstAnswer()).isEqualTo(new Gone());
-    assertThat(request.settle(Duration.ofSeconds(1))).isEqualTo(SettleAnswer.NOT_HOLDING);
+    assertThat(request.startLeaseTime(Duration.ofSeconds(1))).isEqualTo(SettleAnswer.NOT_HOLDING);
     assertThat(session.renew()).isEqualTo(RenewAnswer.GONE);
     await("the listener to be notified").until(() -> session.log().count(Event.Gone.class) == 1);
     assertThat(session.log().events()).endsWith(new Event.Gone());

@@ -33,7 +33,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 final class SharedLockContract {
 
   private static final int READ_UNITS = 1;
-  private static final Duration SHORT = Duration.ofSeconds(1);
+  private static final Duration SHORT_LEASE_TIME = Duration.ofSeconds(1);
 
   private final ContractFixture fixture;
 
@@ -53,7 +53,7 @@ final class SharedLockContract {
     TestRequest third = fixture.session().request(READ_UNITS);
     assertThat(first.assertGranted().sequence()).isLessThan(second.assertGranted().sequence());
     assertThat(second.assertGranted().sequence()).isLessThan(third.assertGranted().sequence());
-    assertThat(first.units()).isEqualTo(READ_UNITS);
+    assertThat(first.grantedUnits()).isEqualTo(READ_UNITS);
     assertThat(unitsHeld(session)).isEqualTo(3);
   }
 
@@ -72,7 +72,7 @@ final class SharedLockContract {
   @Test
   void writerAndReaders_excludeEachOther() {
     TestRequest writer = fixture.session().request();
-    assertThat(writer.units()).isEqualTo(Request.ALL);
+    assertThat(writer.grantedUnits()).isEqualTo(Request.ALL);
     assertThat(fixture.session().requestNoWait(READ_UNITS).firstAnswer()).isEqualTo(new Refused());
     writer.release();
     TestRequest reader = fixture.session().requestNoWait(READ_UNITS);
@@ -208,11 +208,11 @@ final class SharedLockContract {
   void readers_haveIndependentLeaseTimes() {
     TestSession session = fixture.session();
     TestRequest untimedReader = session.request(READ_UNITS);
-    TestRequest timedReader = fixture.session().requestWithLeaseTime(READ_UNITS, SHORT);
+    TestRequest timedReader = fixture.session().requestWithLeaseTime(READ_UNITS, SHORT_LEASE_TIME);
     timedReader.assertGranted();
     TestRequest writer = fixture.session().request();
     await("the bounded lease to end").until(() -> session.inspect().holders().size() == 1);
-    assertThat(timedReader.settle(SHORT)).isEqualTo(SettleAnswer.NOT_HOLDING);
+    assertThat(timedReader.startLeaseTime(SHORT_LEASE_TIME)).isEqualTo(SettleAnswer.NOT_HOLDING);
     assertThat(writer.resend()).isNotInstanceOf(Granted.class);
     untimedReader.assertGrantedOnResend();
     assertThat(untimedReader.release().outcome()).isEqualTo(Outcome.RELEASED);
@@ -220,15 +220,15 @@ final class SharedLockContract {
   }
 
   @Test
-  void queuedReader_startsItsLeaseTimeAtSettle() {
+  void queuedReader_leaseTimeIsStartedByTheClient() {
     TestRequest writer = fixture.session().request();
     TestSession session = fixture.session();
-    TestRequest reader = session.requestWithLeaseTime(READ_UNITS, SHORT);
+    TestRequest reader = session.requestWithLeaseTime(READ_UNITS, SHORT_LEASE_TIME);
     TestRequest other = session.request(READ_UNITS);
     writer.release();
     reader.awaitGrant();
     other.awaitGrant();
-    assertThat(reader.settle(SHORT)).isEqualTo(SettleAnswer.SETTLED);
+    assertThat(reader.startLeaseTime(SHORT_LEASE_TIME)).isEqualTo(SettleAnswer.SETTLED);
     await("the bounded lease to end").until(() -> unitsHeld(session) == 1);
     assertThat(reader.release().outcome()).isEqualTo(Outcome.NOT_HOLDING);
     assertThat(other.release().outcome()).isEqualTo(Outcome.RELEASED);

@@ -110,7 +110,7 @@ class FaultyStoreTest {
 
   @Test
   void callsOfABrokenConnection_mayArriveOnlyBeforeTheReconnect() {
-    network.faults().arriveLate(1);
+    network.faults().deliverAfterDisconnect(1);
     network
         .faults()
         .injectNext(CallType.REQUEST, DeliveryFault.delayRequest(Duration.ofMillis(100)));
@@ -144,11 +144,11 @@ class FaultyStoreTest {
   void notifications_canBeLostOrDuplicated() {
     b.send("b1");
     a.send("a1");
-    network.faults().loseOrDuplicateMessages(0, 1);
+    network.faults().loseOrDuplicateNotifications(0, 1);
     b.await(b.session.release(resource("k"), B1));
     assertThat(a.log.grants()).hasSize(2);
 
-    network.faults().loseOrDuplicateMessages(1, 0);
+    network.faults().loseOrDuplicateNotifications(1, 0);
     b.send("b2");
     assertThat(a.log.count(Event.OthersWait.class)).isZero();
   }

@@ -360,7 +360,7 @@ class FlowControlTest {
     List<CompletableFuture<Lease>> readers =
         startCalls(500, i -> client.readWriteLock("k").readLock().acquireAsync(LONG));
     time.advance(SHORT);
-    faults.loseOrDuplicateMessages(1, 0);
+    faults.loseOrDuplicateNotifications(1, 0);
 
     time.advance(Duration.ofSeconds(15));
 

@@ -16,8 +16,7 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Tests the minimum hold when the store is slow, fails, or does not support it. A minimum hold
- * ({@code atLeast}) keeps a lock held for a given time, even if it is released earlier. The store
- * calls that set it are counted as {@code CallType.SETTLE}.
+ * ({@code atLeast}) keeps a lock held for a given time, even if it is released earlier.
  */
 class MinimumHoldFaultTest {
 
@@ -67,7 +66,7 @@ class MinimumHoldFaultTest {
         .faults()
         .dropCalls(
             call -> {
-              if (call == CallType.SETTLE && calls.incrementAndGet() == nth) {
+              if (call == CallType.SET_MINIMUM_HOLD && calls.incrementAndGet() == nth) {
                 action.run();
               }
               return false;

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Tests what callers observe while the store has not confirmed a release, a renewal or a minimum
- * hold ({@code atLeast}, sent as {@code CallType.SETTLE}).
+ * hold ({@code atLeast}).
  *
  * <p>A step of the wall clock may mean that the machine was suspended, so the client trusts its
  * session again only after a renewal.
@@ -105,8 +105,8 @@ class UnconfirmedOperationsTest {
 
   @Test
   void unconfirmedMinimumHold_failsTheAcquisition_andIsRemoved() {
-    network.faults().injectNext(CallType.SETTLE, DeliveryFault.RESPONSE_LOST);
-    network.faults().dropCalls(call -> call == CallType.SETTLE);
+    network.faults().injectNext(CallType.SET_MINIMUM_HOLD, DeliveryFault.RESPONSE_LOST);
+    network.faults().dropCalls(call -> call == CallType.SET_MINIMUM_HOLD);
     CompletableFuture<Lease> job = client.lock("k").atLeast(Duration.ofDays(1)).acquireAsync();
     assertThat(time.runUntil(job::isDone, LONG)).isTrue();
     assertThatThrownBy(job::join).hasCauseInstanceOf(StoreUnavailableException.class);
@@ -147,7 +147,7 @@ class UnconfirmedOperationsTest {
         DeliveryFault.delayResponse(network.store().commandTimeout().minusMillis(1));
     List<FutureTask<Boolean>> calls = new ArrayList<>();
     for (int i = 0; i < 4; i++) {
-      network.faults().injectNext(CallType.SETTLE, slow);
+      network.faults().injectNext(CallType.SET_MINIMUM_HOLD, slow);
       calls.add(new FutureTask<>(() -> lease.holdAtLeast(LONG)));
       Thread caller = new Thread(calls.get(i));
       caller.start();

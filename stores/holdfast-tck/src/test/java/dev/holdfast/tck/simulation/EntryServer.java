@@ -73,7 +73,7 @@ final class EntryServer implements SimulatedStore {
   private final Map<ResourceId, LockView> views = new HashMap<>();
   private long revision = 1;
   private long maxDelayNanos;
-  private double messageLossRate;
+  private double notificationLossRate;
 
   EntryServer(String name, VirtualTime time, long seed) {
     this.name = name;
@@ -85,7 +85,7 @@ final class EntryServer implements SimulatedStore {
 
   void setFaults(Duration maxDelay, double lossRate) {
     maxDelayNanos = maxDelay.toNanos();
-    messageLossRate = lossRate;
+    notificationLossRate = lossRate;
     partitionedUntilNanos.clear();
     keepsCallOrder = false;
     losesWatchEvents = false;
@@ -109,7 +109,7 @@ final class EntryServer implements SimulatedStore {
   private void send(String client, boolean inOrder, Runnable message) {
     if (client.equals("operator")) {
       var unused = time.schedule(message, 0);
-    } else if (random.nextDouble() >= messageLossRate
+    } else if (random.nextDouble() >= notificationLossRate
         && time.elapsedNanos() >= partitionedUntilNanos.getOrDefault(client, 0L)) {
       long nowNanos = time.elapsedNanos();
       long arrivalNanos = nowNanos + (long) (maxDelayNanos * Math.pow(random.nextDouble(), 3));

@@ -83,7 +83,7 @@ final class LatchSimulation {
       faults.delay(randomDuration(Duration.ofMillis(withProbability(0.6) ? 20 : 900)));
     }
     if (withProbability(0.7)) {
-      faults.loseCalls(0.1, 0.1).loseOrDuplicateMessages(0.2, 0.1).arriveLate(0.5);
+      faults.loseCalls(0.1, 0.1).loseOrDuplicateNotifications(0.2, 0.1).deliverAfterDisconnect(0.5);
     }
   }
 

@@ -212,7 +212,7 @@ class RoundTripsTest {
   @Test
   void lostNotification_delaysAWaiterUntilTheTimeEnds() {
     cycle(client("lockCache=500ms").lock("a"));
-    faults.loseOrDuplicateMessages(1, 0);
+    faults.loseOrDuplicateNotifications(1, 0);
     CompletableFuture<Lease> waiter = remoteLock.acquireAsync(TTL);
     advance(Duration.ofMillis(499));
     assertThat(waiter).isNotDone();
@@ -224,7 +224,7 @@ class RoundTripsTest {
   void lostNotification_doesNotLetABusyClientKeepTheLock() {
     DistributedLock lock = client("lockCache=500ms&release=async").lock("a");
     cycle(lock);
-    faults.loseOrDuplicateMessages(1, 0);
+    faults.loseOrDuplicateNotifications(1, 0);
     CompletableFuture<Lease> waiter = remoteLock.acquireAsync(TTL);
     long start = time.nanos();
     advance(Duration.ofMillis(100));

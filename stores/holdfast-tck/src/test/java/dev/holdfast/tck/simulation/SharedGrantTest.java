@@ -99,7 +99,7 @@ class SharedGrantTest {
   @Test
   void writerWhoseNotificationIsLost_isOvertakenForAtMostAThirdOfTheTtl() {
     Lease first = acquire(readLock);
-    network.faults().loseOrDuplicateMessages(1, 0);
+    network.faults().loseOrDuplicateNotifications(1, 0);
     CompletableFuture<Lease> writer = remoteWriteLock.acquireAsync(TTL);
     advance(TTL.dividedBy(3));
     assertWriterIsNext(first, writer);

@@ -290,7 +290,7 @@ final class SimulatedClient {
 
   /** Makes the listener receive every notification of its session, some of them twice. */
   void stopLosingNotifications() {
-    network.faults().loseOrDuplicateMessages(0, 0.2);
+    network.faults().loseOrDuplicateNotifications(0, 0.2);
   }
 
   void clearFaults() {

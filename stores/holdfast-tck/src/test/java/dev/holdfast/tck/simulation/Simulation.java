@@ -116,9 +116,9 @@ final class Simulation {
                 Duration.ofMillis(notificationFaultsOnly || withProbability(0.6) ? 20 : 900)));
       }
       if (notificationFaultsOnly) {
-        faults.loseOrDuplicateMessages(0.5, 0.2);
+        faults.loseOrDuplicateNotifications(0.5, 0.2);
       } else if (!useEntryServer && withProbability(0.5)) {
-        faults.loseCalls(0.03, 0.03).loseOrDuplicateMessages(0.1, 0.1).arriveLate(0.5);
+        faults.loseCalls(0.03, 0.03).loseOrDuplicateNotifications(0.1, 0.1).deliverAfterDisconnect(0.5);
       }
       SkewedTime clock =
           new SkewedTime(time, randomInt(9) - 4, Duration.ofMinutes(randomInt(7) - 3));

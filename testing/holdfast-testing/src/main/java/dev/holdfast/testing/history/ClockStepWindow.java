@@ -24,7 +24,7 @@ public record ClockStepWindow(long fromNanos, long untilNanos) {
     if (lease.requestNanos() > untilNanos || lease.lastValidNanos() < fromNanos) {
       return Optional.of(lease);
     }
-    if (lease.enterNanos() < fromNanos) {
+    if (lease.acquiredNanos() < fromNanos) {
       return Optional.of(lease.truncatedAt(fromNanos));
     }
     boolean handedOffLocally = lease.tokenKnown() && (lease.token() & LOCAL_HANDOFF_MASK) != 0;

@@ -14,7 +14,7 @@ public record ForcedSessionEnd(String client, long endNanos, long detectionDeadl
 
   /** Whether a lease from before the termination was still reported as held after the deadline. */
   boolean wasHeldPastDetectionDeadline(ObservedLease lease) {
-    return lease.enterNanos() < endNanos && lease.lastValidNanos() > detectionDeadlineNanos;
+    return lease.acquiredNanos() < endNanos && lease.lastValidNanos() > detectionDeadlineNanos;
   }
 
   /**
@@ -22,10 +22,10 @@ public record ForcedSessionEnd(String client, long endNanos, long detectionDeadl
    * been issued by the terminated session.
    */
   Optional<ObservedLease> checkablePartOf(ObservedLease lease) {
-    if (lease.lastValidNanos() <= endNanos || lease.enterNanos() > detectionDeadlineNanos) {
+    if (lease.lastValidNanos() <= endNanos || lease.acquiredNanos() > detectionDeadlineNanos) {
       return Optional.of(lease);
     }
-    return lease.enterNanos() < endNanos
+    return lease.acquiredNanos() < endNanos
         ? Optional.of(lease.truncatedAt(endNanos))
         : Optional.empty();
   }

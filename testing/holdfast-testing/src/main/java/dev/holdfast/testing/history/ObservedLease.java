@@ -6,7 +6,7 @@ import java.util.List;
 /**
  * A lease as its process observed it.
  *
- * <p>It was certainly valid from {@code enterNanos} to {@code lastValidNanos}, the time just before
+ * <p>It was certainly valid from {@code acquiredNanos} to {@code lastValidNanos}, the time just before
  * its last successful validity check or release. Nothing is known about later times, because the
  * process may have been paused.
  *
@@ -14,8 +14,8 @@ import java.util.List;
  * @param spec the kind of access
  * @param token the fencing token, or {@link HistoryLog#UNKNOWN_TOKEN}
  * @param requestNanos a time before it was requested
- * @param enterNanos a time after it was acquired
- * @param enterSource the log line of {@code enterNanos}
+ * @param acquiredNanos a time after it was acquired
+ * @param acquiredSource the log line of {@code acquiredNanos}
  * @param lastValidNanos the last time at which it was certainly valid
  * @param lastValidSource the log line of {@code lastValidNanos}
  * @param confirmed whether any check or release succeeded; if not, its validity is unknown
@@ -25,8 +25,8 @@ record ObservedLease(
     RequestSpec spec,
     long token,
     long requestNanos,
-    long enterNanos,
-    String enterSource,
+    long acquiredNanos,
+    String acquiredSource,
     long lastValidNanos,
     String lastValidSource,
     boolean confirmed) {
@@ -34,7 +34,7 @@ record ObservedLease(
   static List<ObservedLease> confirmedInOrder(List<ObservedLease> leases) {
     return leases.stream()
         .filter(ObservedLease::confirmed)
-        .sorted(Comparator.comparingLong(ObservedLease::enterNanos))
+        .sorted(Comparator.comparingLong(ObservedLease::acquiredNanos))
         .toList();
   }
 
@@ -53,8 +53,8 @@ record ObservedLease(
         spec,
         token,
         requestNanos,
-        enterNanos,
-        enterSource,
+        acquiredNanos,
+        acquiredSource,
         Math.min(nanos, lastValidNanos),
         lastValidSource,
         confirmed);
@@ -67,8 +67,8 @@ record ObservedLease(
         spec,
         token,
         requestNanos,
-        enterNanos,
-        enterSource,
+        acquiredNanos,
+        acquiredSource,
         lastValidNanos,
         lastValidSource,
         false);
@@ -76,6 +76,6 @@ record ObservedLease(
 
   @Override
   public String toString() {
-    return "%s token %d (%s to %s)".formatted(spec, token, enterSource, lastValidSource);
+    return "%s token %d (%s to %s)".formatted(spec, token, acquiredSource, lastValidSource);
   }
 }

@@ -9,10 +9,10 @@ import java.util.Optional;
  * A lease that began while other leases of the same lock or semaphore were still valid. Also used
  * for the intervals in which their holders worked.
  *
- * @param open the earlier leases that were still valid; not empty
+ * @param stillValid the earlier leases that were still valid; not empty
  * @param later the lease that began
  */
-record Overlap(List<ObservedLease> open, ObservedLease later) {
+record Overlap(List<ObservedLease> stillValid, ObservedLease later) {
 
   /**
    * Finds all overlaps, legal or not, among the intervals of one lock or semaphore. Ignores leases
@@ -20,13 +20,13 @@ record Overlap(List<ObservedLease> open, ObservedLease later) {
    */
   static List<Overlap> findAll(List<ObservedLease> intervals) {
     List<Overlap> found = new ArrayList<>();
-    List<ObservedLease> open = new ArrayList<>();
+    List<ObservedLease> stillValid = new ArrayList<>();
     for (ObservedLease later : ObservedLease.confirmedInOrder(intervals)) {
-      open.removeIf(other -> other.lastValidNanos() <= later.enterNanos());
-      if (!open.isEmpty()) {
-        found.add(new Overlap(List.copyOf(open), later));
+      stillValid.removeIf(other -> other.lastValidNanos() <= later.acquiredNanos());
+      if (!stillValid.isEmpty()) {
+        found.add(new Overlap(List.copyOf(stillValid), later));
       }
-      open.add(later);
+      stillValid.add(later);
     }
     return found;
   }
@@ -35,10 +35,10 @@ record Overlap(List<ObservedLease> open, ObservedLease later) {
   Optional<Rule> conflict() {
     RequestSpec spec = later.spec();
     if (spec.primitive() == Primitive.SEMAPHORE) {
-      int held = spec.permits() + open.stream().mapToInt(other -> other.spec().permits()).sum();
+      int held = spec.permits() + stillValid.stream().mapToInt(other -> other.spec().permits()).sum();
       return held > spec.capacity() ? Optional.of(Rule.PERMITS) : Optional.empty();
     }
-    boolean writer = open.stream().anyMatch(ObservedLease::exclusive);
+    boolean writer = stillValid.stream().anyMatch(ObservedLease::exclusive);
     if (writer && later.exclusive()) {
       return Optional.of(Rule.EXCLUSION);
     }
@@ -47,6 +47,6 @@ record Overlap(List<ObservedLease> open, ObservedLease later) {
 
   @Override
   public String toString() {
-    return "%s: %s overlaps %s".formatted(later.lock(), later, open);
+    return "%s: %s overlaps %s".formatted(later.lock(), later, stillValid);
   }
 }

@@ -23,7 +23,7 @@ final class RequestTrace {
   private final HistoryEvent requested;
 
   private @Nullable Outcome outcome;
-  private @Nullable HistoryEvent entered;
+  private @Nullable HistoryEvent acquired;
   private @Nullable HistoryEvent lastValid;
   private @Nullable HistoryEvent lost;
   private @Nullable HistoryEvent released;
@@ -44,12 +44,12 @@ final class RequestTrace {
     if (!event.lock().equals(requested.lock())) {
       report(Rule.ORDER, "lock name differs from " + requested.source(), event);
     }
-    if (entered != null && event.token() != entered.token()) {
-      report(Rule.ORDER, "token differs from " + entered.source(), event);
+    if (acquired != null && event.token() != acquired.token()) {
+      report(Rule.ORDER, "token differs from " + acquired.source(), event);
     }
     switch (event.kind()) {
-      case OUTCOME -> outcome(event);
-      case ENTER -> onEnter(event);
+      case OUTCOME -> onOutcome(event);
+      case ENTER -> onAcquired(event);
       case HELD -> onHeld(event);
       case WORKED -> onWorked(event);
       case LOST -> onLost(event);
@@ -58,22 +58,22 @@ final class RequestTrace {
     }
   }
 
-  private void outcome(HistoryEvent event) {
+  private void onOutcome(HistoryEvent event) {
     if (outcome != null) {
       report(Rule.ONE_OUTCOME, "a second outcome", event);
     }
     outcome = Outcome.valueOf(event.detail());
   }
 
-  private void onEnter(HistoryEvent event) {
-    if (outcome != Outcome.GRANTED || entered != null) {
+  private void onAcquired(HistoryEvent event) {
+    if (outcome != Outcome.GRANTED || acquired != null) {
       report(Rule.ORDER, "entered without a grant, or twice", event);
     }
-    entered = event;
+    acquired = event;
   }
 
   private void onHeld(HistoryEvent event) {
-    requireEntered(event);
+    requireAcquired(event);
     if (lost != null) {
       report(Rule.LOSS_IS_FINAL, "held again after it was lost at " + lost.source(), event);
     }
@@ -81,19 +81,19 @@ final class RequestTrace {
   }
 
   private void onWorked(HistoryEvent event) {
-    requireEntered(event);
+    requireAcquired(event);
     worked = event;
     validWorkEndNanos =
         Math.max(validWorkEndNanos, Math.min(event.nanos(), Long.parseLong(event.detail())));
   }
 
   private void onLost(HistoryEvent event) {
-    requireEntered(event);
+    requireAcquired(event);
     lost = event;
   }
 
   private void onRelease(HistoryEvent event) {
-    requireEntered(event);
+    requireAcquired(event);
     if (released != null) {
       report(Rule.ORDER, "released twice", event);
     }
@@ -106,8 +106,8 @@ final class RequestTrace {
     }
   }
 
-  private void requireEntered(HistoryEvent event) {
-    if (entered == null) {
+  private void requireAcquired(HistoryEvent event) {
+    if (acquired == null) {
       report(Rule.ORDER, "without a preceding ENTER event", event);
     }
   }
@@ -119,7 +119,7 @@ final class RequestTrace {
     }
     if (outcome == null) {
       report(Rule.ONE_OUTCOME, "no outcome", requested);
-    } else if (outcome == Outcome.GRANTED && entered == null) {
+    } else if (outcome == Outcome.GRANTED && acquired == null) {
       report(Rule.ORDER, "granted and never entered", requested);
     }
   }
@@ -144,7 +144,7 @@ final class RequestTrace {
   }
 
   private Optional<ObservedLease> intervalTo(@Nullable HistoryEvent end) {
-    HistoryEvent start = entered;
+    HistoryEvent start = acquired;
     if (start == null) {
       return Optional.empty();
     }

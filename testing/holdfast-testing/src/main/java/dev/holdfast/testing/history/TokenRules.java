@@ -59,13 +59,13 @@ final class TokenRules {
    */
   private void checkIncreasingAfterEarlierGrants() {
     List<ObservedLease> byAcquireTime =
-        withToken.stream().sorted(Comparator.comparingLong(ObservedLease::enterNanos)).toList();
+        withToken.stream().sorted(Comparator.comparingLong(ObservedLease::acquiredNanos)).toList();
     List<ObservedLease> byRequestTime =
         withToken.stream().sorted(Comparator.comparingLong(ObservedLease::requestNanos)).toList();
     HighestTokens highest = new HighestTokens();
     int next = 0;
     for (ObservedLease lease : byRequestTime) {
-      while (byAcquireTime.get(next).enterNanos() < lease.requestNanos()) {
+      while (byAcquireTime.get(next).acquiredNanos() < lease.requestNanos()) {
         highest.add(byAcquireTime.get(next));
         next++;
       }

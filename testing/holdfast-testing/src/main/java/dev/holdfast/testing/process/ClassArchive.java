@@ -84,21 +84,21 @@ public final class ClassArchive {
     return folder.resolve("archived");
   }
 
-  private Path mergedClassList(int build) {
-    return folder.resolve("merged-" + build);
+  private Path mergedClassList(int buildIndex) {
+    return folder.resolve("merged-" + buildIndex);
   }
 
   private void buildIfThresholdReached(String jars) throws IOException {
     List<Path> lists = classListsOfExitedJvms();
-    int build =
+    int buildIndex =
         (int) BUILD_THRESHOLDS.stream().filter(needed -> needed <= lists.size()).count() - 1;
-    if (build < 0 || !mergedClassList(build).toFile().createNewFile()) {
+    if (buildIndex < 0 || !mergedClassList(buildIndex).toFile().createNewFile()) {
       return;
     }
-    Files.write(mergedClassList(build), merge(lists), StandardCharsets.ISO_8859_1);
+    Files.write(mergedClassList(buildIndex), merge(lists), StandardCharsets.ISO_8859_1);
     // The archive is rebuilt only if the class list has grown by more than 5%.
-    if (Files.size(mergedClassList(build)) > archivedClassList().toFile().length() * 1.05) {
-      dump(mergedClassList(build), jars, folder.resolve("partial-" + build));
+    if (Files.size(mergedClassList(buildIndex)) > archivedClassList().toFile().length() * 1.05) {
+      dump(mergedClassList(buildIndex), jars, folder.resolve("partial-" + buildIndex));
     }
   }
 

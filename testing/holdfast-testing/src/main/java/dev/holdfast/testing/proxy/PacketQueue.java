@@ -25,7 +25,7 @@ final class PacketQueue {
         return difference == 0 ? Long.compare(a.sequence, b.sequence) : Long.signum(difference);
       };
 
-  private final BooleanSupplier open;
+  private final BooleanSupplier mayDeliver;
   private final ReentrantLock lock = new ReentrantLock();
   private final Condition changed = lock.newCondition();
 
@@ -37,10 +37,9 @@ final class PacketQueue {
   /**
    * Creates a queue.
    *
-   * @param open whether packets may be delivered now; evaluated again after {@link #wake}
+   * @param mayDeliver whether packets may be delivered now; evaluated again after {@link #wake}
    */
-  PacketQueue(BooleanSupplier open) {
-    this.open = open;
+  PacketQueue(BooleanSupplier mayDeliver) { this.mayDeliver = mayDeliver;
   }
 
   /** Adds a packet; waits while the queue is full. No effect once it is closed. */
@@ -67,7 +66,7 @@ final class PacketQueue {
     try {
       while (!closed) {
         Entry head = entries.peek();
-        if (head == null || !open.getAsBoolean()) {
+        if (head == null || !mayDeliver.getAsBoolean()) {
           changed.await();
           continue;
         }

@@ -68,8 +68,8 @@ public final class ZooKeeperEnsemble implements AutoCloseable {
               new PeerLink(
                   from,
                   to,
-                  TcpProxy.ofBytes(HOST, ports[to]),
-                  TcpProxy.ofBytes(HOST, ports[SIZE + to])));
+                  TcpProxy.ofBytes(HOST, quorumPort(to)),
+                  TcpProxy.ofBytes(HOST, electionPort(to))));
         }
       }
     }
@@ -77,7 +77,7 @@ public final class ZooKeeperEnsemble implements AutoCloseable {
     // to that address and bypass the proxy. The announcement is therefore rewritten to the proxy's
     // address. All ports have five digits, so the message keeps its length.
     for (PeerLink link : links) {
-      String direct = HOST + ":" + ports[SIZE + link.from];
+      String direct = HOST + ":" + electionPort(link.from);
       String proxied = HOST + ":" + link(link.to, link.from).orElseThrow().election.port();
       // Followers may connect to a new leader before it is listening, so the proxy waits for the
       // leader's port.
@@ -88,6 +88,14 @@ public final class ZooKeeperEnsemble implements AutoCloseable {
                   .replace(direct, proxied)
                   .getBytes(StandardCharsets.ISO_8859_1));
     }
+  }
+
+  private int quorumPort(int member) {
+    return ports[member];
+  }
+
+  private int electionPort(int member) {
+    return ports[SIZE + member];
   }
 
   private Optional<PeerLink> link(int from, int to) {
@@ -102,7 +110,7 @@ public final class ZooKeeperEnsemble implements AutoCloseable {
       String route =
           link(member, to)
               .map(link -> link.quorum.port() + ":" + link.election.port())
-              .orElse(ports[to] + ":" + ports[SIZE + to]);
+              .orElse(quorumPort(to) + ":" + electionPort(to));
       config.add("server." + (to + 1) + "=" + HOST + ":" + route);
     }
     config.addAll(List.of(settings));

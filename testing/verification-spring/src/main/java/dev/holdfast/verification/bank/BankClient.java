@@ -45,7 +45,7 @@ final class BankClient {
   private final AtomicLong lastId = new AtomicLong();
   private final Map<Long, Outcome> outcomes = new ConcurrentHashMap<>();
 
-  Call transfer(Instance instance, int payer, int payee, int amount, Breakpoint breakpoint) {
+  Call transfer(ServiceInstance instance, int payer, int payee, int amount, Breakpoint breakpoint) {
     long id = lastId.incrementAndGet();
     String path =
         "/transfers?id=%s&payer=%s&payee=%s&amount=%s&breakpoint=%s"
@@ -70,14 +70,14 @@ final class BankClient {
   }
 
   /** Whether the instance reports that all connections are back in its pool. */
-  boolean hasIdlePool(Instance instance) {
+  boolean hasIdlePool(ServiceInstance instance) {
     return send(instance, "GET", "/connections-in-use")
         .handle((response, failure) -> failure == null && response.body().equals("0"))
         .join();
   }
 
   private CompletableFuture<HttpResponse<String>> send(
-      Instance instance, String method, String path) {
+      ServiceInstance instance, String method, String path) {
     URI uri = instance.uri(path).orElse(null);
     if (uri == null) {
       return CompletableFuture.failedFuture(new IllegalStateException(instance + " is down"));

@@ -27,7 +27,7 @@ final class BankRun {
   private final Path logs;
   private final Random random;
   private final BankClient client = new BankClient();
-  private final List<Instance> instances = new ArrayList<>();
+  private final List<ServiceInstance> instances = new ArrayList<>();
   private final Map<Fault, Integer> injectionCounts = new EnumMap<>(Fault.class);
   private final List<String> violations = new ArrayList<>();
 
@@ -41,19 +41,19 @@ final class BankRun {
   List<String> run() throws IOException, SQLException {
     try (RedisServer redis = options.sqlStore ? null : RedisServer.start();
         DatabaseServer server = DatabaseServer.start(options.database.program);
-        Database database = new Database(options, server.jdbcUrl())) {
+        DatabaseAuditor database = new DatabaseAuditor(options, server.jdbcUrl())) {
       database.createTables();
       try {
         for (int i = 0; i < options.processes; i++) {
-          instances.add(new Instance(i, options, redis, server.jdbcUrl(), logs));
+          instances.add(new ServiceInstance(i, options, redis, server.jdbcUrl(), logs));
         }
-        instances.forEach(Instance::awaitReady);
-        try (Load load = new Load(options, client, instances, random)) {
+        instances.forEach(ServiceInstance::awaitReady);
+        try (LoadGenerator load = new LoadGenerator(options, client, instances, random)) {
           injectFaults(load, database);
           checkForLeaks(load, database);
         }
       } finally {
-        instances.forEach(Instance::close);
+        instances.forEach(ServiceInstance::close);
       }
       audit(database);
     }
@@ -61,7 +61,7 @@ final class BankRun {
   }
 
   /** Injects the faults in shuffled rounds until the time is over or a check fails. */
-  private void injectFaults(Load load, Database database) throws IOException {
+  private void injectFaults(LoadGenerator load, DatabaseAuditor database) throws IOException {
     var injector = new FaultInjector(options, client, load, instances, random, violations);
     injector.requireAllServing("before the first fault");
     List<Fault> round = new ArrayList<>(options.faults);
@@ -96,19 +96,19 @@ final class BankRun {
    * Suspends the load, and checks that the running instances hold no transactions, row locks or
    * pooled connections.
    */
-  private void checkForLeaks(Load load, Database database) {
+  private void checkForLeaks(LoadGenerator load, DatabaseAuditor database) {
     if (!load.suspend()) {
       violations.add("BLOCKED: requests did not end although no fault was active");
     }
     violations.addAll(database.findLeaks());
-    for (Instance instance : instances) {
+    for (ServiceInstance instance : instances) {
       if (!Poll.eventually(() -> client.hasIdlePool(instance))) {
         violations.add("LEFTOVER: " + instance + " has not returned all connections to its pool");
       }
     }
   }
 
-  private void audit(Database database) {
+  private void audit(DatabaseAuditor database) {
     Map<Long, Outcome> outcomes = client.outcomes();
     System.out.println("faults: " + injectionCounts);
     database.summarize(outcomes).forEach(System.out::println);

@@ -38,16 +38,16 @@ final class FaultInjector {
 
   private final BankOptions options;
   private final BankClient client;
-  private final Load load;
-  private final List<Instance> instances;
+  private final LoadGenerator load;
+  private final List<ServiceInstance> instances;
   private final Random random;
   private final List<String> violations;
 
   FaultInjector(
       BankOptions options,
       BankClient client,
-      Load load,
-      List<Instance> instances,
+      LoadGenerator load,
+      List<ServiceInstance> instances,
       Random random,
       List<String> violations) {
     this.options = options;
@@ -60,9 +60,9 @@ final class FaultInjector {
 
   /** Injects the fault, ends it, awaits recovery, and returns a line about what happened. */
   String inject(Fault fault) {
-    Instance victim = instances.get(random.nextInt(instances.size()));
-    List<Instance> healthy = instances.stream().filter(other -> other != victim).toList();
-    Instance successorInstance = healthy.get(random.nextInt(healthy.size()));
+    ServiceInstance victim = instances.get(random.nextInt(instances.size()));
+    List<ServiceInstance> healthy = instances.stream().filter(other -> other != victim).toList();
+    ServiceInstance successorInstance = healthy.get(random.nextInt(healthy.size()));
     Duration expiryWait = options.ttl.multipliedBy(random.nextInt(110, 150)).dividedBy(100);
     String description = fault + " of " + victim;
 
@@ -74,7 +74,7 @@ final class FaultInjector {
         runSuccessors(successorInstance, stalled.size(), expectation(fault), description);
     // Check progress only now, when the successors hold all the locks and connections that they
     // will use.
-    for (Instance instance : healthy) {
+    for (ServiceInstance instance : healthy) {
       requireServing(
           () -> load.privateAcknowledged(instance),
           instance + " did not serve other accounts during the " + description);
@@ -93,7 +93,7 @@ final class FaultInjector {
   }
 
   void requireAllServing(String when) {
-    for (Instance instance : instances) {
+    for (ServiceInstance instance : instances) {
       requireServing(() -> load.privateAcknowledged(instance), instance + " did not serve " + when);
     }
     requireServing(load::sharedAcknowledged, "the shared accounts were not served " + when);
@@ -107,11 +107,11 @@ final class FaultInjector {
     }
   }
 
-  private long privateAcknowledgedCount(List<Instance> selected) {
+  private long privateAcknowledgedCount(List<ServiceInstance> selected) {
     return selected.stream().mapToLong(load::privateAcknowledged).sum();
   }
 
-  private List<Call> stall(Instance victim, Breakpoint breakpoint, String description) {
+  private List<Call> stall(ServiceInstance victim, Breakpoint breakpoint, String description) {
     List<Call> calls = new ArrayList<>();
     int count = breakpoint == Breakpoint.NONE ? 0 : options.stalled;
     for (int i = 0; i < count; i++) {
@@ -135,7 +135,7 @@ final class FaultInjector {
     return calls;
   }
 
-  private Call stalledTransfer(Instance victim, int index, Breakpoint breakpoint) {
+  private Call stalledTransfer(ServiceInstance victim, int index, Breakpoint breakpoint) {
     int payer = Accounts.firstForStalledTransfer(index);
     return client.transfer(victim, payer, payer + 1, 10, breakpoint);
   }
@@ -144,7 +144,7 @@ final class FaultInjector {
    * Sends a successor transfer. Its payee differs from the stalled transfer's, so that a lost
    * update changes the total balance and further lost updates cannot cancel it out.
    */
-  private Call successor(Instance successorInstance, int index) {
+  private Call successor(ServiceInstance successorInstance, int index) {
     int payer = Accounts.firstForStalledTransfer(index);
     return client.transfer(successorInstance, payer, payer + 2, 1, Breakpoint.NONE);
   }
@@ -165,14 +165,14 @@ final class FaultInjector {
   }
 
   private List<Call> runSuccessors(
-      Instance successorInstance, int count, Expectation expectation, String description) {
+      ServiceInstance successorInstance, int count, Expectation expectation, String description) {
     List<Call> calls = new ArrayList<>();
     for (int i = 0; i < count; i++) {
       calls.add(successor(successorInstance, i));
     }
     boolean expectationMet =
         Poll.within(
-            expectation == Expectation.NONE ? Instance.LOCK_WAIT : Poll.TIMEOUT,
+            expectation == Expectation.NONE ? ServiceInstance.LOCK_WAIT : Poll.TIMEOUT,
             () -> {
               if (expectation != Expectation.COMMIT) {
                 return calls.stream().allMatch(Call::isDone);
@@ -192,7 +192,7 @@ final class FaultInjector {
     return calls;
   }
 
-  private void begin(Fault fault, Instance victim) {
+  private void begin(Fault fault, ServiceInstance victim) {
     switch (fault) {
       case PAUSE, PAUSE_BEFORE_FLUSH, PAUSE_AFTER_FLUSH, PAUSE_BEFORE_COMMIT -> victim.pause();
       case KILL -> victim.kill();
@@ -209,7 +209,7 @@ final class FaultInjector {
     }
   }
 
-  private void end(Fault fault, Instance victim) {
+  private void end(Fault fault, ServiceInstance victim) {
     switch (fault) {
       case PAUSE, PAUSE_BEFORE_FLUSH, PAUSE_AFTER_FLUSH, PAUSE_BEFORE_COMMIT -> {
         victim.resumeTransfersUpTo(client.lastId());

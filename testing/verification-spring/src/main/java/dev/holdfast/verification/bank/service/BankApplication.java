@@ -22,10 +22,10 @@ public class BankApplication {
   public static void main(String[] arguments) throws IOException {
     ApplicationContext context = SpringApplication.run(BankApplication.class, arguments);
     System.out.println(READY + context.getEnvironment().getProperty("local.server.port"));
-    Breakpoints breakpoints = context.getBean(Breakpoints.class);
+    BreakpointGate gate = context.getBean(BreakpointGate.class);
     var input = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
     for (String line = input.readLine(); line != null; line = input.readLine()) {
-      breakpoints.resumeUpTo(Long.parseLong(line));
+      gate.resumeUpTo(Long.parseLong(line));
     }
   }
 }

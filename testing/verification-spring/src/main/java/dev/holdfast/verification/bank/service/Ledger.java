@@ -9,12 +9,12 @@ class Ledger {
 
   private final AccountRepository accounts;
   private final EntityManager entityManager;
-  private final Breakpoints breakpoints;
+  private final BreakpointGate gate;
 
-  Ledger(AccountRepository accounts, EntityManager entityManager, Breakpoints breakpoints) {
+  Ledger(AccountRepository accounts, EntityManager entityManager, BreakpointGate gate) {
     this.accounts = accounts;
     this.entityManager = entityManager;
-    this.breakpoints = breakpoints;
+    this.gate = gate;
   }
 
   void book(TransferRequest request) {
@@ -24,7 +24,7 @@ class Ledger {
     payee.add(request.amount());
     entityManager.persist(new Transfer(request));
 
-    Runnable wait = () -> breakpoints.await(request.id());
+    Runnable wait = () -> gate.await(request.id());
     switch (request.breakpoint()) {
       case NONE -> {}
       case BEFORE_FLUSH -> wait.run();

@@ -22,14 +22,14 @@ import org.junit.jupiter.api.extension.ExtendWith;
  * client starts it after the grant, by calling {@code settle}.
  */
 @ExtendWith(ContractExtension.class)
-final class SettleContract {
+final class LeaseTimeStartContract {
 
   private static final Duration SHORT_LEASE_TIME = Duration.ofSeconds(1);
   private static final Duration LONG_LEASE_TIME = Duration.ofSeconds(20);
 
   private final ContractFixture fixture;
 
-  SettleContract(ContractFixture fixture) {
+  LeaseTimeStartContract(ContractFixture fixture) {
     this.fixture = fixture;
   }
 
@@ -62,7 +62,7 @@ final class SettleContract {
         .untilAsserted(() -> assertThat(remaining(session)).isLessThan(lowerThreshold));
     timedRequest.assertGrantedOnResend();
     assertThat(remaining(session)).isLessThan(before);
-    assertThat(timedRequest.settle(LONG_LEASE_TIME)).isEqualTo(SettleAnswer.SETTLED);
+    assertThat(timedRequest.startLeaseTime(LONG_LEASE_TIME)).isEqualTo(SettleAnswer.SETTLED);
     assertThat(remaining(session)).isLessThan(before);
   }
 
@@ -85,7 +85,7 @@ final class SettleContract {
 
   @Test
   @Needs(Capability.QUEUE)
-  void queuedGrant_startsTheLeaseTimeAtTheFirstSettle() {
+  void queuedGrant_leaseTimeIsStartedByTheClient_onlyOnce() {
     TestRequest holder = fixture.session().request();
     TestSession session = fixture.session();
     TestRequest timedRequest = session.requestWithLeaseTime(SHORT_LEASE_TIME);
@@ -93,21 +93,21 @@ final class SettleContract {
     holder.release();
     timedRequest.awaitGrant();
     assertThat(remaining(session)).isGreaterThan(SHORT_LEASE_TIME);
-    assertThat(timedRequest.settle(LONG_LEASE_TIME)).isEqualTo(SettleAnswer.SETTLED);
+    assertThat(timedRequest.startLeaseTime(LONG_LEASE_TIME)).isEqualTo(SettleAnswer.SETTLED);
     assertThat(remaining(session)).isLessThanOrEqualTo(LONG_LEASE_TIME);
-    assertThat(timedRequest.settle(Duration.ofSeconds(25))).isEqualTo(SettleAnswer.SETTLED);
+    assertThat(timedRequest.startLeaseTime(Duration.ofSeconds(25))).isEqualTo(SettleAnswer.SETTLED);
     assertThat(remaining(session)).isLessThanOrEqualTo(LONG_LEASE_TIME);
   }
 
   @Test
   @Needs(Capability.QUEUE)
-  void settle_ofAQueuedOrReleasedRequest_returnsNotHolding() {
+  void startLeaseTime_ofAQueuedOrReleasedRequest_returnsNotHolding() {
     TestRequest holder = fixture.session().request();
     TestRequest waiter = fixture.session().request();
-    assertThat(waiter.settle(LONG_LEASE_TIME)).isEqualTo(SettleAnswer.NOT_HOLDING);
+    assertThat(waiter.startLeaseTime(LONG_LEASE_TIME)).isEqualTo(SettleAnswer.NOT_HOLDING);
     waiter.release();
     holder.release();
-    assertThat(holder.settle(LONG_LEASE_TIME)).isEqualTo(SettleAnswer.NOT_HOLDING);
+    assertThat(holder.startLeaseTime(LONG_LEASE_TIME)).isEqualTo(SettleAnswer.NOT_HOLDING);
     assertThat(fixture.store().leftovers()).isEmpty();
   }
 }

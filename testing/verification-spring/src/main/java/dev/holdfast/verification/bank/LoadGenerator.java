@@ -14,7 +14,7 @@ import java.util.stream.Stream;
  * each. For each service instance, one thread uses two accounts private to that instance, and the
  * others use the accounts that all instances share.
  */
-final class Load implements AutoCloseable {
+final class LoadGenerator implements AutoCloseable {
 
   private final BankClient client;
   private final Duration meanIdleTime;
@@ -25,11 +25,11 @@ final class Load implements AutoCloseable {
   private volatile boolean suspended;
   private volatile boolean closed;
 
-  Load(BankOptions options, BankClient client, List<Instance> instances, Random seeds) {
+  LoadGenerator(BankOptions options, BankClient client, List<ServiceInstance> instances, Random seeds) {
     this.client = client;
     this.meanIdleTime = options.pace;
     this.privateAcknowledged = Stream.generate(AtomicLong::new).limit(instances.size()).toList();
-    for (Instance instance : instances) {
+    for (ServiceInstance instance : instances) {
       AtomicLong acknowledged = privateAcknowledged.get(instance.index);
       start(instance, Accounts.firstPrivateTo(instance.index), 2, acknowledged, seeds.nextLong());
       for (int i = 0; i < options.threads; i++) {
@@ -39,7 +39,7 @@ final class Load implements AutoCloseable {
   }
 
   private void start(
-      Instance instance, int firstAccount, int accountCount, AtomicLong acknowledged, long seed) {
+      ServiceInstance instance, int firstAccount, int accountCount, AtomicLong acknowledged, long seed) {
     Thread thread =
         new Thread(
             () -> run(instance, firstAccount, accountCount, acknowledged, new Random(seed)),
@@ -50,7 +50,7 @@ final class Load implements AutoCloseable {
   }
 
   private void run(
-      Instance instance,
+      ServiceInstance instance,
       int firstAccount,
       int accountCount,
       AtomicLong acknowledged,
@@ -78,7 +78,7 @@ final class Load implements AutoCloseable {
     return sharedAcknowledged.get();
   }
 
-  long privateAcknowledged(Instance instance) {
+  long privateAcknowledged(ServiceInstance instance) {
     return privateAcknowledged.get(instance.index).get();
   }
 

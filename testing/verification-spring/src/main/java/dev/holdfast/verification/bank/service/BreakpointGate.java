@@ -6,7 +6,7 @@ import org.springframework.stereotype.Component;
 
 /** Blocks transfers at their {@link Breakpoint} until the chaos test resumes them. */
 @Component
-class Breakpoints {
+class BreakpointGate {
 
   private static final Duration MAX_WAIT = Duration.ofMinutes(5);
 

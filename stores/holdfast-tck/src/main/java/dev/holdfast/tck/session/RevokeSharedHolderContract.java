@@ -29,14 +29,14 @@ import org.junit.jupiter.api.extension.ExtendWith;
  */
 @ExtendWith(ContractExtension.class)
 @Needs({Capability.UNITS, Capability.QUEUE, Capability.HANDOFF_MESSAGE})
-final class RevokeSharedContract {
+final class RevokeSharedHolderContract {
 
   private static final int CAPACITY = 4;
 
   private final ContractFixture fixture;
   private final LockClient operator;
 
-  RevokeSharedContract(ContractFixture fixture) {
+  RevokeSharedHolderContract(ContractFixture fixture) {
     this.fixture = fixture;
     this.operator = fixture.client();
   }

@@ -29,7 +29,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
  */
 @ExtendWith(ContractExtension.class)
 @Needs(Capability.OPERATOR)
-final class RevokedWorkContract {
+final class RevocationCallbackContract {
 
   private static final Duration LONG_WAIT = Duration.ofSeconds(10);
   private static final Duration TTL = Duration.ofMinutes(1);
@@ -39,7 +39,7 @@ final class RevokedWorkContract {
   private final CountDownLatch callbackStarted = new CountDownLatch(1);
   private final CountDownLatch callbackMayFinish = new CountDownLatch(1);
 
-  RevokedWorkContract(ContractFixture fixture) {
+  RevocationCallbackContract(ContractFixture fixture) {
     this.fixture = fixture;
     this.operator = fixture.client();
   }

@@ -29,7 +29,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 /** Setting, changing and deleting a semaphore's capacity in the store. */
 @ExtendWith(ContractExtension.class)
 @Needs({Capability.UNITS, Capability.QUEUE, Capability.HANDOFF_MESSAGE})
-final class PermitsContract {
+final class SemaphoreCapacityContract {
 
   /**
    * A store may limit how many waiters it refuses in one operation. This number exceeds that limit,
@@ -40,7 +40,7 @@ final class PermitsContract {
   private final ContractFixture fixture;
   private final TestSession session;
 
-  PermitsContract(ContractFixture fixture) {
+  SemaphoreCapacityContract(ContractFixture fixture) {
     this.fixture = fixture;
     this.session = newSession();
   }
@@ -162,7 +162,7 @@ final class PermitsContract {
     TestRequest small = newSession().request(1);
     small.assertQueued();
     session.changePermits(Action.ADD, -1);
-    assertThat(large.awaitRefusal()).isEqualTo(new TooLarge(2));
+    assertThat(large.awaitRefusalAndResend()).isEqualTo(new TooLarge(2));
     two.release();
     small.awaitGrant();
     assertThat(session.inspect().queue()).isEmpty();
@@ -175,7 +175,7 @@ final class PermitsContract {
     TestRequest waiter = newSession().request(1);
     waiter.assertQueued();
     assertThat(session.changePermits(Action.DELETE, 0)).isEqualTo(new PermitsAnswer(CHANGED, 0));
-    assertThat(waiter.awaitRefusal()).isEqualTo(new NotSet());
+    assertThat(waiter.awaitRefusalAndResend()).isEqualTo(new NotSet());
     assertThat(session.permits()).isEmpty();
     holder.assertGrantedOnResend();
     assertThat(session.changePermits(Action.SET, 1)).isEqualTo(new PermitsAnswer(CHANGED, 1));

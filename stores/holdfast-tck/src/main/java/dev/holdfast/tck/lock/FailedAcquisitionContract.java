@@ -25,7 +25,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
  * that attempt.
  */
 @ExtendWith(ContractExtension.class)
-final class NotAcquiredContract {
+final class FailedAcquisitionContract {
 
   private static final Duration LONG_WAIT = Duration.ofSeconds(20);
   private static final Duration SHORT_WAIT = Duration.ofMillis(100);
@@ -36,7 +36,7 @@ final class NotAcquiredContract {
   private final LockClient client;
   private final String name;
 
-  NotAcquiredContract(ContractFixture fixture) {
+  FailedAcquisitionContract(ContractFixture fixture) {
     this.fixture = fixture;
     this.otherClient = fixture.client();
     this.network = fixture.network();

@@ -31,7 +31,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
  * STORE_SAID} means that the store reported the loss.
  */
 @ExtendWith(ContractExtension.class)
-final class MultiHandleContract {
+final class MultiLockHandleContract {
 
   private static final Duration LONG_WAIT = Duration.ofSeconds(20);
   private static final Duration SHORT_WAIT = Duration.ofMillis(150);
@@ -43,7 +43,7 @@ final class MultiHandleContract {
   private final String nameB;
   private final DistributedLock multiLock;
 
-  MultiHandleContract(ContractFixture fixture) {
+  MultiLockHandleContract(ContractFixture fixture) {
     this.fixture = fixture;
     this.nameA = fixture.name() + "-a";
     this.nameB = fixture.name() + "-b";

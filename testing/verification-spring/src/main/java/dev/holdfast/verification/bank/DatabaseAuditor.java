@@ -19,7 +19,7 @@ import org.springframework.jdbc.datasource.SingleConnectionDataSource;
  * Creates the tables of the bank chaos test and audits them, through a direct connection that no
  * injected fault affects.
  */
-final class Database implements AutoCloseable {
+final class DatabaseAuditor implements AutoCloseable {
 
   private static final long OPENING_BALANCE = 1_000_000;
   private static final int MAX_EXAMPLES = 10;
@@ -35,7 +35,7 @@ final class Database implements AutoCloseable {
   private final JdbcTemplate jdbc;
   private final BankOptions options;
 
-  Database(BankOptions options, String jdbcUrl) throws SQLException {
+  DatabaseAuditor(BankOptions options, String jdbcUrl) throws SQLException {
     this.options = options;
     connection = DriverManager.getConnection(jdbcUrl);
     jdbc = new JdbcTemplate(new SingleConnectionDataSource(connection, true));

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
  */
 @ExtendWith(ContractExtension.class)
 @Needs(Capability.LATCHES)
-final class RoundContract {
+final class LatchRoundContract {
 
   private static final Duration LONG_WAIT = Duration.ofSeconds(20);
 
@@ -29,7 +29,7 @@ final class RoundContract {
   private final DistributedCountDownLatch latch;
   private final DistributedCountDownLatch otherClientLatch;
 
-  RoundContract(ContractFixture fixture) {
+  LatchRoundContract(ContractFixture fixture) {
     this.fixture = fixture;
     this.latch = fixture.client().countDownLatch(fixture.name());
     this.otherClientLatch = fixture.client().countDownLatch(fixture.name());

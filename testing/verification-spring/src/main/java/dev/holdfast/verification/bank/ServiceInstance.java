@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * One process of the bank service under test, with its own fault-injecting TCP proxies to the lock
  * store and to the database.
  */
-final class Instance implements AutoCloseable {
+final class ServiceInstance implements AutoCloseable {
 
   /** How long a transfer waits for each of its locks. */
   static final Duration LOCK_WAIT = Duration.ofSeconds(1);
@@ -38,7 +38,7 @@ final class Instance implements AutoCloseable {
   private volatile int port;
 
   /** Starts the process; see {@link #awaitReady}. Without Redis, the locks are in the database. */
-  Instance(int index, BankOptions options, @Nullable RedisServer redis, String jdbcUrl, Path logs) {
+  ServiceInstance(int index, BankOptions options, @Nullable RedisServer redis, String jdbcUrl, Path logs) {
     this.index = index;
     URI server = URI.create(jdbcUrl.substring("jdbc:".length()));
     storeProxy =
