@@ -8,11 +8,11 @@ public enum Capability {
   /** Waiters queue in the store in FIFO order. */
   QUEUE,
   /**
-   * Each request has its own entry in the store's queue, even if several come from one session, and
-   * holders are notified when a waiter arrives.
+   * Each request has its own place in the store's queue, even if several requests come from one
+   * session. The store also notifies holders when a waiter arrives.
    */
   PLACES,
-  /** A release sends a message that notifies the next waiter, so waiters need not poll. */
+  /** The store notifies the next waiter when a lock is released, so waiters need not poll. */
   HANDOFF_MESSAGE,
   /** The store tracks sessions, so any client can identify a holder. */
   SESSIONS,
@@ -21,8 +21,8 @@ public enum Capability {
   /** Tests can end a session without notifying its client: {@link StoreUnderTest#endSession}. */
   END_SESSION,
   /**
-   * When a session ends, the store immediately grants its locks to the next waiters, which need not
-   * poll.
+   * When a session ends, the store immediately grants that session's locks to the next waiters. The
+   * waiters need not poll.
    */
   SERVES_AT_END,
   /**

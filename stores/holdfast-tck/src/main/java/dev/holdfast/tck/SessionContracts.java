@@ -10,8 +10,8 @@ import org.junit.platform.suite.api.Suite;
 
 /**
  * Runs only the contract tests in {@code dev.holdfast.tck.session}, which call the store SPI
- * directly, without a lock client. Use it for a variant of a store that already passes the full
- * {@link StoreContracts} suite, if only the SPI implementation differs. As with {@link
+ * directly, without a lock client. Use it for a variant of a store when only the SPI implementation
+ * differs and the original already passes the full {@link StoreContracts} suite. As with {@link
  * StoreContracts}, the annotated class is empty and names the store in a configuration parameter.
  */
 @Target(ElementType.TYPE)

@@ -11,10 +11,9 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides which network faults occur between clients and a store. A call first uses any fault that
- * {@link #injectNext} has scripted for its type. Other calls fail at random, with probabilities
- * that are initially zero. A "message" is a notification that the store pushes to a client.
- * Thread-safe.
+ * Decides which network faults occur between clients and a store. Faults scripted with {@link
+ * #injectNext} take precedence. Other calls fail at random, with probabilities that are initially
+ * zero. A notification is a message that the store pushes to a client. Thread-safe.
  */
 public final class Faults {
 
@@ -94,7 +93,8 @@ public final class Faults {
   }
 
   /**
-   * Lets calls that were in flight at a disconnect still reach the store, before the reconnect.
+   * Lets a call reach the store even though its connection broke while the call was in flight. Such
+   * a call can arrive only until the client reconnects.
    *
    * @param probability the probability for each call, from 0 to 1
    * @return this
@@ -169,7 +169,8 @@ public final class Faults {
       return new DeliveryFault(
           !randomChanceLocked(requestLossRate),
           !randomChanceLocked(responseLossRate),
-          randomDelay(), randomDelay());
+          randomDelay(),
+          randomDelay());
     } finally {
       mutex.unlock();
     }
@@ -182,7 +183,8 @@ public final class Faults {
       return new NotificationDelivery(
           randomChanceLocked(notificationLossRate)
               ? 0
-              : randomChanceLocked(notificationDuplicationRate) ? 2 : 1, randomDelay());
+              : randomChanceLocked(notificationDuplicationRate) ? 2 : 1,
+          randomDelay());
     } finally {
       mutex.unlock();
     }

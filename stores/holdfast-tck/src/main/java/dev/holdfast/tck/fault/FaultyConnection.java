@@ -142,8 +142,8 @@ final class FaultyConnection {
   }
 
   /**
-   * Reconnects after a session renewal timed out, unless the unresponsive socket has already been
-   * replaced.
+   * Replaces a socket on which a session renewal timed out. Does nothing if that socket has already
+   * been replaced.
    */
   private void reconnectIfCurrent(SimulatedSocket unresponsive) {
     mutex.lock();
@@ -188,6 +188,7 @@ final class FaultyConnection {
       DeliveryFault fault = faults.chooseCallFault(type);
       long callId = callSocket.addCall(response);
       boolean lost = !fault.requestArrives() || !fault.responseArrives();
+      // A lost call always times out, so shorten its timeout to keep tests fast.
       Duration effectiveTimeout =
           lost && timeout.compareTo(FaultyStore.LOST_CALL_TIMEOUT) > 0
               ? FaultyStore.LOST_CALL_TIMEOUT
@@ -250,7 +251,9 @@ final class FaultyConnection {
   private boolean arrivesAfterDisconnect() {
     mutex.lock();
     try {
-      return !closed && socket.state() == SimulatedSocket.State.DOWN && faults.chooseDeliveryAfterDisconnect();
+      return !closed
+          && socket.state() == SimulatedSocket.State.DOWN
+          && faults.chooseDeliveryAfterDisconnect();
     } finally {
       mutex.unlock();
     }

@@ -72,8 +72,8 @@ final class FaultyListener extends ForwardingSessionListener {
 
   @Override
   public void onGone() {
-    // onGone means that the store has ended the session. If a disconnect drops this event,
-    // the session check after the reconnect detects the end instead.
+    // The store has ended the session. If a disconnect drops this event, the renewal that verifies
+    // the session after the reconnect detects the end instead.
     SimulatedSocket socket = store.connection().socket();
     if (socket.state() == SimulatedSocket.State.UP) {
       socket.sendToClient(session::end, Duration.ZERO);

@@ -33,8 +33,10 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A store session whose calls and events pass through a {@link FaultyStore}'s simulated connection.
- * A disconnect detaches the session, and its calls fail until it is attached again, that is,
- * verified by a renewal over the new socket. The listener runs on the scheduler's thread.
+ * A disconnect detaches the session, and its calls then fail. After the reconnect, a successful
+ * renewal verifies the session and attaches it again. The listener runs on the scheduler's thread.
+ *
+ * <p>A {@link Known} is a request that the client tracks as held or waiting.
  */
 final class FaultySession implements StoreSession {
 
@@ -48,8 +50,8 @@ final class FaultySession implements StoreSession {
   private final Map<RequestId, ResourceId> possiblyStoredRequests = new LinkedHashMap<>();
 
   /**
-   * Held requests that a simulated data loss has removed from the store, not yet reported to the
-   * client. Guarded by the mutex.
+   * Held requests that were removed by a simulated data loss. The client has not been told yet.
+   * Guarded by the mutex.
    */
   private final Set<RequestId> unreportedLosses = new HashSet<>();
 
@@ -57,13 +59,14 @@ final class FaultySession implements StoreSession {
   private final Set<RequestId> inFlight = new HashSet<>();
 
   /**
-   * Requests that the store has lost and that were not resent. Their in-flight grants are dropped.
+   * Requests that the store has lost and the client has not resent. A grant notification that is
+   * still in flight for one of them is dropped.
    */
   private final Set<RequestId> discardedRequests = ConcurrentHashMap.newKeySet();
 
   /**
-   * The fraction of requests that the next attach treats as lost; negative if no server restart is
-   * being simulated.
+   * The fraction of requests to lose in a simulated server restart, which takes effect at the next
+   * {@link #attach}. Negative if no restart is pending.
    */
   private volatile double pendingLossFraction = -1;
 
@@ -121,6 +124,7 @@ final class FaultySession implements StoreSession {
 
   @Override
   public CompletionStage<RenewAnswer> renew(List<Known> heldRequests) {
+    // A short timeout leaves time to reconnect and retry before the session expires.
     Duration sixthOfTtl = ttl().dividedBy(6);
     Duration commandTimeout = store.commandTimeout();
     return call(
@@ -288,7 +292,9 @@ final class FaultySession implements StoreSession {
     return store.call(type, lockName, timeout, send);
   }
 
-  /** Whether the store has lost the request, so that an in-flight grant is void. */
+  /**
+   * Whether the store has lost the request, which invalidates any grant that is still in flight.
+   */
   boolean wasDiscarded(RequestId id) {
     return discardedRequests.contains(id);
   }
@@ -305,8 +311,8 @@ final class FaultySession implements StoreSession {
   }
 
   /**
-   * Makes the next attach simulate a server restart that loses this fraction of the requests.
-   * Called with the connection's mutex held.
+   * Schedules a simulated server restart for the next {@link #attach}. The restart loses the given
+   * fraction of the requests. Called with the connection's mutex held.
    */
   void scheduleDataLoss(double fraction) {
     pendingLossFraction = fraction;
@@ -347,8 +353,8 @@ final class FaultySession implements StoreSession {
   }
 
   /**
-   * Simulates a server restart by releasing, in the real store, a random fraction of the client's
-   * requests and all requests that the client no longer tracks.
+   * Simulates a server restart by releasing requests in the real store. It releases a random
+   * fraction of the tracked requests, and every request that the client no longer tracks.
    */
   private CompletableFuture<?> applyDataLoss(boolean serverRestarted, List<Known> trackedRequests) {
     if (!serverRestarted) {
@@ -403,8 +409,9 @@ final class FaultySession implements StoreSession {
   }
 
   /**
-   * Reports missing requests once the session is attached. The disconnect may have dropped the
-   * revocation that explains them, which only the reattachment repeats.
+   * Reports requests that the store no longer has, but waits until the session is attached. A
+   * request may be missing because it was revoked. If the disconnect dropped that revocation, the
+   * client receives it only during the reattachment.
    */
   void reportMissing(Set<RequestId> missing) {
     deferredLossReports.add(missing);

@@ -29,8 +29,8 @@ import java.util.function.Supplier;
 public final class FaultyStore implements LockStore {
 
   /**
-   * The longest time after which a call whose request or response is lost times out. It is short
-   * because tests wait for it.
+   * The maximum timeout for a call whose request or response is lost. It is short because tests
+   * wait for it.
    */
   static final Duration LOST_CALL_TIMEOUT = Duration.ofMillis(500);
 
@@ -102,21 +102,25 @@ public final class FaultyStore implements LockStore {
     return delegate.notifiesHolders();
   }
 
+  /** Whether the store supports read locks, semaphores and latches. */
   @Override
   public boolean sharesUnits() {
     return delegate.sharesUnits();
   }
 
+  /** Whether the store supports fair locks. */
   @Override
   public boolean keepsOrder() {
     return delegate.keepsOrder();
   }
 
+  /** Advice on which store to use for a feature that this store lacks. */
   @Override
   public String elsewhere() {
     return delegate.elsewhere();
   }
 
+  /** Whether the store can acquire several locks in one call. */
   @Override
   public boolean takesTogether() {
     return delegate.takesTogether();
@@ -190,7 +194,7 @@ public final class FaultyStore implements LockStore {
   }
 
   /**
-   * Returns the caller's violations of the SPI contract.
+   * Returns the violations of the SPI contract that the client has committed.
    *
    * @return a description of each
    */
@@ -203,8 +207,8 @@ public final class FaultyStore implements LockStore {
   }
 
   /**
-   * Checks whether the client has a response to every call. The store's state may be ahead of the
-   * responses.
+   * Checks whether the client has received a response to every call. The store may apply a call
+   * some time before its response arrives.
    *
    * @return false while a call is in flight
    */
@@ -233,8 +237,8 @@ public final class FaultyStore implements LockStore {
 
   /**
    * Simulates a reconnect to a server that has lost some of this client's requests. Those requests
-   * are released in the real store, and the held ones are reported as missing when the sessions are
-   * verified after the reconnect.
+   * are released in the real store. After the reconnect, the client is told which of its held
+   * requests are missing.
    *
    * @param fraction the probability that each request is lost, from 0 to 1
    */

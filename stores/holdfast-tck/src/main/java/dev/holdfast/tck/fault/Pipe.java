@@ -8,8 +8,8 @@ import java.util.Queue;
 import java.util.concurrent.locks.ReentrantLock;
 
 /**
- * One direction of a connection: a FIFO queue with latency. Thread-safe; messages run on the
- * scheduler's thread.
+ * One direction of a connection: a FIFO queue with latency. Thread-safe. A message is a task, and
+ * delivering it runs the task on the scheduler's thread.
  */
 final class Pipe {
 

@@ -21,8 +21,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
- * Latches under lost requests, responses, notifications, connections and sessions. A round is one
- * countdown, from {@code trySetCount} to zero.
+ * Tests latches when requests, responses, notifications, connections or sessions are lost. A round
+ * is one countdown, from {@code trySetCount} to zero.
  */
 @ExtendWith(ContractExtension.class)
 @Needs(Capability.LATCHES)
@@ -86,8 +86,8 @@ final class LatchFaultContract {
   void countDown_firstArrivingInTheNextRound_countsInThatRound() throws Exception {
     directLatch.trySetCount(1);
     Duration requestDelay = Duration.ofSeconds(1);
-    // Use a longer TTL: a renewal that timed out behind the delayed call would cause a reconnect
-    // and a retry.
+    // Use a longer TTL. Otherwise a renewal could time out while it is queued behind the delayed
+    // call, which would cause a reconnect and a retry.
     var client =
         fixture.client(network.uri(), options -> options.sessionTtl(ContractFixture.DEFAULT_TTL));
     DistributedCountDownLatch delayed = client.countDownLatch(fixture.name());
@@ -122,7 +122,7 @@ final class LatchFaultContract {
   @Test
   void lostNotification_isRecoveredByPolling() throws Exception {
     directLatch.trySetCount(1);
-    network.faults().loseOrDuplicateNotifications(1, 0);
+    network.faults().loseOrDuplicateNotifications(/* lossRate= */ 1, /* duplicationRate= */ 0);
     CompletableFuture<Void> awaited = fixture.track(latch.awaitAsync());
     fixture.awaitLatchWaiters(1);
     directLatch.countDown();

@@ -18,8 +18,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
- * Awaiting a latch that was deleted, or whose stored state (its record) the store lost. A round is
- * one countdown, from {@code trySetCount} to zero.
+ * Tests waiting on a latch after it was deleted or the store lost its record (its stored state). A
+ * round is one countdown, from {@code trySetCount} to zero.
  */
 @ExtendWith(ContractExtension.class)
 @Needs(Capability.LATCHES)

@@ -19,7 +19,8 @@ import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
  * How latches appear in {@code LockClient.list} and {@code LockClient.inspect}. Both report the
- * remaining count as the capacity. A round is one countdown, from {@code trySetCount} to zero.
+ * remaining count in their {@code capacity} field. A round is one countdown, from {@code
+ * trySetCount} to zero.
  */
 @ExtendWith(ContractExtension.class)
 @Needs({Capability.LATCHES, Capability.UNITS})

@@ -70,7 +70,7 @@ final class ElectionContract {
   }
 
   @Test
-  @Needs(Capability.PLACES)
+  @Needs(Capability.PLACES) // PLACES: each request has its own entry in the store's queue.
   void candidates_areElectedInFifoOrder() throws Exception {
     local.campaign();
     List<LeaderElection> candidates = new ArrayList<>();
@@ -102,6 +102,7 @@ final class ElectionContract {
     Leader leader = remote.leader().orElseThrow();
     assertThat(leader.candidate()).isEqualTo("local");
     assertThat(leader.fencingToken()).isEqualTo(term.fencingToken());
+    // party() describes the leader: its client, thread and note.
     assertThat(leader.party().client()).isEqualTo(client.name());
     assertThat(client.lock(fixture.name()).tryLock()).isFalse();
     term.close();

@@ -21,8 +21,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
- * When an acquisition reports failure, the store has already released or dequeued every request of
- * that attempt.
+ * A failed acquisition leaves nothing behind. By the time it returns, the store has released or
+ * dequeued all of its requests.
  */
 @ExtendWith(ContractExtension.class)
 final class FailedAcquisitionContract {

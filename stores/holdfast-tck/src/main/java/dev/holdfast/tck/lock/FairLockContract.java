@@ -75,13 +75,14 @@ final class FairLockContract {
   }
 
   @Test
-  @Needs(Capability.PLACES)
+  @Needs(Capability.PLACES) // PLACES: each request has its own entry in the store's queue.
   void eachFairWaiter_hasItsOwnQueueEntry_evenWithinOneClient() throws Exception {
     try (Lease held = otherClientLock.acquire()) {
       List<CompletableFuture<Boolean>> waiting = new ArrayList<>();
       for (String label : List.of("first", "second", "third")) {
         waiting.add(enqueue(fixture.thread(), fair.note(label), label));
       }
+      // A Party describes a waiter: its client, thread and note.
       assertThat(fair.inspect().queue())
           .extracting(LockView.Waiter::party)
           .extracting(LockView.Party::note)

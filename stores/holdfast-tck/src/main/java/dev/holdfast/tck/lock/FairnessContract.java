@@ -47,7 +47,7 @@ final class FairnessContract {
   }
 
   @Test
-  @Needs(Capability.PLACES)
+  @Needs(Capability.PLACES) // PLACES: each request has its own entry in the store's queue.
   void fairRequests_areServedInFifoOrder_acrossClients() throws Exception {
     List<LockClient> clients = List.of(fixture.client(), fixture.client(), fixture.client());
     DistributedLock held = clients.get(0).fairLock(fixture.name());

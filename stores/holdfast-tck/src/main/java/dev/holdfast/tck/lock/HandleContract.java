@@ -22,8 +22,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
- * Lease handles: the {@code Lease} objects that {@code acquire} returns, which no thread owns. They
- * can be acquired asynchronously, and closed idempotently from any thread.
+ * Tests lease handles, the {@code Lease} objects returned by {@code acquire}. A handle is not owned
+ * by any thread. It can be acquired asynchronously, and closed idempotently from any thread.
  */
 @ExtendWith(ContractExtension.class)
 final class HandleContract {

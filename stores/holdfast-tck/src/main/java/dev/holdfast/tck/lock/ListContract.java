@@ -60,6 +60,7 @@ final class ListContract {
       assertThat(summary.waiting()).isZero();
       LockView.Holder holder = summary.holder().orElseThrow();
       assertThat(holder.fencingToken()).isEqualTo(lease.fencingToken());
+      // party() describes the holder: its client, thread and note.
       assertThat(holder.party().client()).isEqualTo(client.name());
       assertThat(holder.party().note()).isEqualTo("nightly import");
       assertThat(holder.remaining()).isPositive();

@@ -27,8 +27,8 @@ import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
  * With lock caching, a client keeps a lock's grant in the store after an unlock, and reacquires it
- * without a store call. It releases the grant when the cache time ends or another client waits.
- * Each reacquisition uses one of the grant's limited number of fencing tokens.
+ * without a store call. It releases the grant when the cache time ends or another client waits. A
+ * grant provides a limited number of fencing tokens, and each reacquisition uses one.
  */
 @ExtendWith(ContractExtension.class)
 final class LockCacheContract {
@@ -111,6 +111,7 @@ final class LockCacheContract {
     assertThat(lock.isLocked()).isFalse();
     assertThat(client.status().held()).isEmpty();
     assertThat(otherClientLock.tryLock()).isFalse();
+    // party() describes the holder: its client, thread and note.
     assertThat(otherClientLock.inspect().holders())
         .singleElement()
         .satisfies(holder -> assertThat(holder.party().note()).contains("cached for 10m"));
@@ -124,6 +125,7 @@ final class LockCacheContract {
   void grantWithExhaustedTokens_isReplacedByANewGrant() throws Exception {
     DistributedLock lock = cachedLock();
     List<Long> tokens = new ArrayList<>();
+    // A grant provides 1,024 tokens, so this needs two grants: two requests and two releases.
     for (int i = 0; i < 2048; i++) {
       tokens.add(acquireAndRelease(lock));
     }

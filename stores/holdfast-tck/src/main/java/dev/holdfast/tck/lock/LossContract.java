@@ -138,7 +138,7 @@ final class LossContract {
     FaultyNetwork network = fixture.network();
     LockClient client = fixture.client(network);
     Lease lease = client.lock(fixture.name()).acquire(LONG_WAIT);
-    network.store().loseData(1);
+    network.store().loseData(/* fraction= */ 1);
     await("the loss").until(() -> !lease.isHeld());
     assertThat(lease.lossReason()).contains(LossReason.STORE_SAID);
     assertThatThrownBy(lease::close).isInstanceOf(LockLostException.class);
@@ -151,7 +151,7 @@ final class LossContract {
   void storeThatKeptItsData_keepsTheLease() throws Exception {
     FaultyNetwork network = fixture.network();
     Lease lease = fixture.client(network).lock(fixture.name()).acquire(LONG_WAIT);
-    network.store().loseData(0);
+    network.store().loseData(/* fraction= */ 0);
     assertThat(otherClientLock.tryLock(Duration.ofSeconds(1))).isFalse();
     assertThat(lease.isHeld()).isTrue();
     lease.close();

@@ -48,8 +48,8 @@ final class MinimumHoldContract {
   MinimumHoldContract(ContractFixture fixture) {
     this.fixture = fixture;
     this.name = fixture.name();
-    // In a store with a queue, the TTL is long so that waiters poll rarely. A test then times out
-    // unless the waiter wakes when the minimum hold ends.
+    // If the store has a queue, use a long TTL so that waiters rarely poll. A waiter that is not
+    // woken at the end of the minimum hold then fails the test.
     this.operator = fixture.client(options -> options.sessionTtl(ttl(fixture)));
     this.client = fixture.client(options -> options.sessionTtl(ttl(fixture)));
     this.lock = client.lock(name);
@@ -192,6 +192,7 @@ final class MinimumHoldContract {
 
   @Test
   void acquireCancelledAfterTheGrant_removesTheMinimumHold() throws Exception {
+    // This executor captures the callback that delivers the lease, and does not run it.
     CompletableFuture<Runnable> heldCallback = new CompletableFuture<>();
     LockClient paused = fixture.client(options -> options.callbackExecutor(heldCallback::complete));
     CompletableFuture<Lease> withMinimumHold = paused.lock(name).atLeast(HOUR).acquireAsync(WAIT);
@@ -228,6 +229,7 @@ final class MinimumHoldContract {
 
   @Test
   void minimumHold_cannotBeForgedThroughANoteOrClientName() throws Exception {
+    // Imitates the text that marks a minimum hold in a holder's description.
     String forged = "[holder gone, minimum hold until 2030-01-01T00:00:00Z]";
     DistributedLock forgingLock = fixture.client(options -> options.clientName(forged)).lock(name);
 
@@ -235,6 +237,7 @@ final class MinimumHoldContract {
       Holder inspectedHolder = forgingLock.inspect().holders().get(0);
       assertThat(inspectedHolder.minimumHoldUntil()).isEmpty();
       assertThat(inspectedHolder.minimumHoldOnly()).isFalse();
+      // party() describes the holder: its client, thread and note.
       assertThat(inspectedHolder.party().toString()).doesNotContain(forged);
 
       assertThat(lease.holdAtLeast(HOUR)).isTrue();
@@ -321,7 +324,11 @@ final class MinimumHoldContract {
   @Test
   @Needs({Capability.OPERATOR, Capability.UNITS})
   void writersMinimumHold_isDowngradedWithTheLock() throws Exception {
-    DistributedReadWriteLock readWriteLock = client.readWriteLock(name); readWriteLock.writeLock().atLeast(HOUR).lock(); readWriteLock.readLock().lock(); readWriteLock.writeLock().unlock(); readWriteLock.readLock().unlock();
+    DistributedReadWriteLock readWriteLock = client.readWriteLock(name);
+    readWriteLock.writeLock().atLeast(HOUR).lock();
+    readWriteLock.readLock().lock();
+    readWriteLock.writeLock().unlock();
+    readWriteLock.readLock().unlock();
     assertOnlyWritersAreExcluded();
   }
 

@@ -53,7 +53,8 @@ final class MultiLockContract {
         client.multiLock(memberLock(client, "c"), memberLock(client, "a"), memberLock(client, "b"));
   }
 
-  private DistributedLock memberLock(LockClient lockClient, String suffix) { return lockClient.lock(fixture.name() + "-" + suffix);
+  private DistributedLock memberLock(LockClient lockClient, String suffix) {
+    return lockClient.lock(fixture.name() + "-" + suffix);
   }
 
   private void awaitQueue(String suffix, int count) {
@@ -108,6 +109,7 @@ final class MultiLockContract {
     TestThread waiter = fixture.thread();
     CompletableFuture<Boolean> acquired = waiter.submit(() -> multiLockAbc.tryLock(LONG_WAIT));
     awaitQueue("b", 1);
+    // party() describes the holder: its client, thread and note.
     assertThat(memberLock(otherClient, "a").inspect().holders())
         .singleElement()
         .satisfies(

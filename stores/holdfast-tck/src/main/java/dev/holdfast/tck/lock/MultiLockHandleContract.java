@@ -26,9 +26,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
- * A multi-lock acquired with {@code acquire}, which returns one {@code Lease} handle that no thread
- * owns. The multi-lock's members are the individual locks that it combines. The loss reason {@code
- * STORE_SAID} means that the store reported the loss.
+ * Tests multi-locks that are acquired with {@code acquire}. That method returns one {@code Lease}
+ * handle, which is not owned by any thread. The multi-lock's members are the individual locks that
+ * it combines. The loss reason {@code STORE_SAID} means that the store reported the loss.
  */
 @ExtendWith(ContractExtension.class)
 final class MultiLockHandleContract {

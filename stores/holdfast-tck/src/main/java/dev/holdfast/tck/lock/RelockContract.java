@@ -42,7 +42,7 @@ final class RelockContract {
   }
 
   private void loseLeasesInStore() {
-    network.store().loseData(1);
+    network.store().loseData(/* fraction= */ 1);
     await("the loss").until(() -> client.status().held().isEmpty());
   }
 

@@ -70,8 +70,9 @@ final class RenewalContract {
   }
 
   /**
-   * On a busy machine a renewal can come too late for this short TTL, so the test accepts a loss,
-   * but only at the lease's deadline. {@code SessionRenewerTest} checks the timing of renewals.
+   * With this short TTL, a renewal can come too late on a busy machine. The test therefore accepts
+   * a loss, provided that it does not occur before the lease's deadline. {@code SessionRenewerTest}
+   * checks the timing of renewals.
    */
   @Test
   void leaseWithTheMinimumTtl_isNeverLostBeforeItsDeadline() throws Exception {
@@ -79,7 +80,7 @@ final class RenewalContract {
     Lease lease = client.lock(fixture.name()).acquire(Waits.TIMEOUT);
     long endNanos = System.nanoTime() + MIN_TTL.multipliedBy(3).toNanos();
     AtomicLong deadlineNanos = new AtomicLong(System.nanoTime());
-    await("three TTLs, or a loss")
+    await("three TTLs to pass, or the lease to be lost")
         .until(
             () -> {
               long now = System.nanoTime();
@@ -89,7 +90,7 @@ final class RenewalContract {
     boolean acquired = otherClientLock.tryLock();
     if (lease.isHeld()) {
       assertThat(acquired).isFalse();
-      // Releases asynchronously, because the response may take longer than the lease has left.
+      // Release asynchronously, because the lease may expire before the response arrives.
       var unused = lease.closeAfter(Duration.ZERO);
     } else {
       assertThat(Duration.ofNanos(deadlineNanos.get() - System.nanoTime()))
@@ -118,9 +119,10 @@ final class RenewalContract {
 
     // Wait until no call is in flight: a cancelled request may still reach the store and write data
     // before it is released.
-    await("every record to be gone").until(() -> network.store().isIdle() && nothingIsLeft(client));
+    await("the store and the client to be empty")
+        .until(() -> network.store().isIdle() && nothingIsLeft(client));
     long endNanos = System.nanoTime() + 2 * ttl.toNanos();
-    await("two TTLs, or a record")
+    await("two TTLs to pass, or leaked data to appear")
         .until(() -> !nothingIsLeft(client) || System.nanoTime() - endNanos > 0);
 
     assertThat(fixture.store().leftovers()).as("records that reappeared").isEmpty();

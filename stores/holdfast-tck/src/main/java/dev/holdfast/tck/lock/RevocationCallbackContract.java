@@ -24,8 +24,8 @@ import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
  * After a revocation, the lock is released only when the holder's {@code onLost} callbacks have
- * finished, so that the holder can stop its work first. Closing the lease, a forced revocation, or
- * a timeout of half the session TTL ends that wait.
+ * finished, so that the holder can stop its work first. The lock is released earlier if the lease
+ * is closed, the revocation is forced, or half the session TTL has passed.
  */
 @ExtendWith(ContractExtension.class)
 @Needs(Capability.OPERATOR)

@@ -37,9 +37,9 @@ final class RevocationContract {
   private static final Duration LONG_WAIT = Duration.ofSeconds(10);
 
   /**
-   * In a local handoff, a client passes a lock to its own next waiter without a store call. It does
-   * so for up to a third of the session TTL if no other client waits, so a long TTL ensures a local
-   * handoff.
+   * A long TTL ensures a local handoff, in which a client passes a lock to its own next waiter
+   * without a store call. If no other client waits, local handoffs continue for up to a third of
+   * the session TTL.
    */
   private static final Duration LONG_TTL = Duration.ofMinutes(1);
 
@@ -121,7 +121,7 @@ final class RevocationContract {
   }
 
   @Test
-  @Needs(Capability.PLACES)
+  @Needs(Capability.PLACES) // PLACES: each request has its own entry in the store's queue.
   void afterLocalHandoff_leaseModeRevokesNothing_andHolderModeRevokesTheSuccessor()
       throws Exception {
     DistributedLock lock = lockWithLongHandoffWindow();
@@ -140,8 +140,10 @@ final class RevocationContract {
   void unknownToken_isNotHeld() throws Exception {
     Lease lease = lock.acquire(LONG_WAIT);
     long token = lease.fencingToken();
-    assertThat(revoke(token - (1 << 10), RevokeMode.LEASE)).isEqualTo(RevokeOutcome.NOT_HELD);
-    assertThat(revoke(token - (1 << 10), RevokeMode.FORCE)).isEqualTo(RevokeOutcome.NOT_HELD);
+    // The low 10 bits of a token count local handoffs; the other bits identify the grant.
+    long earlierGrantToken = token - (1 << 10);
+    assertThat(revoke(earlierGrantToken, RevokeMode.LEASE)).isEqualTo(RevokeOutcome.NOT_HELD);
+    assertThat(revoke(earlierGrantToken, RevokeMode.FORCE)).isEqualTo(RevokeOutcome.NOT_HELD);
     assertThat(lease.isHeld()).isTrue();
     lease.close();
     assertThat(revoke(token, RevokeMode.HOLDER)).isEqualTo(RevokeOutcome.NOT_HELD);
@@ -175,7 +177,7 @@ final class RevocationContract {
   void lostNotification_isRedeliveredWithTheNextRenewal() throws Exception {
     FaultyNetwork network = fixture.network();
     Lease lease = fixture.client(network).lock(fixture.name()).acquire(LONG_WAIT);
-    network.faults().loseOrDuplicateNotifications(1, 0);
+    network.faults().loseOrDuplicateNotifications(/* lossRate= */ 1, /* duplicationRate= */ 0);
     assertThat(
             operator.revoke(fixture.name(), lease.fencingToken(), RevokeMode.LEASE, Duration.ZERO))
         .isEqualTo(RevokeOutcome.PENDING);

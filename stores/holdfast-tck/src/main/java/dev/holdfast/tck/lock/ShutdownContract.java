@@ -138,7 +138,8 @@ final class ShutdownContract {
           .failsWithin(LONG_WAIT)
           .withThrowableThat()
           .withCauseInstanceOf(ClientClosedException.class);
-      assertThat(handle.isHeld()).isTrue(); handle.close();
+      assertThat(handle.isHeld()).isTrue();
+      handle.close();
       assertThat(shutdown).succeedsWithin(LONG_WAIT);
     }
   }

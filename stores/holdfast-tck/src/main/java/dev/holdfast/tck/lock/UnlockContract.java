@@ -29,8 +29,8 @@ final class UnlockContract {
   private static final Duration LONG_WAIT = Duration.ofSeconds(20);
 
   /**
-   * Tests that acquire with this lease time must allow a wait: if the lease expires before the
-   * response arrives, the client has to retry.
+   * A lease this short can expire before its grant arrives, and the client then retries. Tests that
+   * use it must therefore pass a nonzero wait time.
    */
   private static final Duration SHORT_LEASE_TIME = Duration.ofMillis(200);
 

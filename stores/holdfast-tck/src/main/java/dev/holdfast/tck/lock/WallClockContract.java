@@ -73,7 +73,7 @@ final class WallClockContract {
       lease.onLost(notifications::incrementAndGet);
       for (int hours : new int[] {1, 0, -1}) {
         offsetMillis.set(TimeUnit.HOURS.toMillis(hours));
-        await("the store to confirm after the step").until(lease::isHeld);
+        await("a renewal to confirm the lease after the clock step").until(lease::isHeld);
       }
       assertThat(notifications).hasValue(0);
       lease.close();

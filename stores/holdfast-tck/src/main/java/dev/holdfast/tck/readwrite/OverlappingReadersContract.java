@@ -20,8 +20,8 @@ import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
  * Readers of one client that hold the read lock at the same time. If the store notifies holders of
- * new waiters, the client lets these readers share one grant from the store. The fencing tokens of
- * a shared grant have the same sequence number.
+ * new waiters, the client lets these readers share one grant from the store. Their fencing tokens
+ * then contain the same sequence number.
  */
 @ExtendWith(ContractExtension.class)
 @Needs({Capability.UNITS, Capability.QUEUE})
@@ -90,6 +90,7 @@ final class OverlappingReadersContract {
     try {
       operator.revoke(fixture.name(), second.fencingToken(), RevokeMode.LEASE, Duration.ZERO);
       notified.get(30, TimeUnit.SECONDS);
+      // If the readers share a grant, the revocation applies to both.
       if (Token.sequence(first.fencingToken()) == Token.sequence(second.fencingToken())) {
         assertThatThrownBy(first::close).hasMessageContaining("revoked");
       } else {

@@ -151,6 +151,7 @@ final class ReadWriteContract {
       assertThat(otherClientLock.readLock().remaining()).isPositive();
       assertThat(otherClientLock.writeLock().isLocked()).isFalse();
       assertThat(otherClientLock.writeLock().remaining()).isZero();
+      // party() describes the holder: its client, thread and note.
       assertThat(otherClientLock.readLock().inspect().holders())
           .singleElement()
           .satisfies(holder -> assertThat(holder.party().note()).isEqualTo("reads"));

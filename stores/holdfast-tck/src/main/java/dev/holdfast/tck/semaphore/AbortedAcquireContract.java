@@ -33,8 +33,8 @@ final class AbortedAcquireContract {
   private static final Duration WAIT = Duration.ofSeconds(5);
 
   /**
-   * How long each permit is held: long enough that, if the store granted too many permits, their
-   * holders would overlap and be counted.
+   * How long each permit is held. It is long enough for holders to overlap, so the test notices if
+   * the store grants too many permits.
    */
   private static final long WORK_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 

@@ -187,8 +187,8 @@ final class CapacityContract {
         .pollInterval(Duration.ofMillis(40))
         .until(
             () -> {
-              // At most one disconnect for each change, so that a busy machine still makes
-              // progress.
+              // Disconnect at most once per change, so that the test makes progress even on a busy
+              // machine.
               if (applied.get() >= nextDisconnect.get()) {
                 nextDisconnect.set(applied.get() + 1);
                 network.store().disconnect(Duration.ofMillis(5));

@@ -182,6 +182,7 @@ final class PermitsAcquireContract {
       awaitQueue(1);
       LockView view = otherClientSemaphore.inspect();
       assertThat(view.capacity()).isEqualTo(3);
+      // party() describes the holder: its client, thread and note.
       assertThat(view.holders())
           .singleElement()
           .satisfies(

@@ -51,7 +51,14 @@ final class BatchRequestContract {
       ResourceId resource = new ResourceId(ResourceKind.LOCK, fixture.name() + "-" + i);
       if (sender.store().shardOf(resource) == shard) {
         requests.add(
-            new Request(sender.newId(), resource, false, false, leaseTime, "main", "a note"));
+            new Request(
+                sender.newId(),
+                resource,
+                /* mayWait= */ false,
+                /* fair= */ false,
+                leaseTime,
+                "main",
+                "a note"));
       }
     }
     return requests;
@@ -144,7 +151,8 @@ final class BatchRequestContract {
     List<Request> deadHolderRequests = requests(dying);
     requestOne(dying, deadHolderRequests.get(1));
     requestOne(dying, deadHolderRequests.get(2));
-    Request queued = requests(waiting).get(2); requestOne(waiting, withWait(queued));
+    Request queued = requests(waiting).get(2);
+    requestOne(waiting, withWait(queued));
     fixture.store().endSession(dying.storeSession().id());
     List<Request> requests = requests(session);
     List<RequestAnswer> answers = requestBatch(session, requests, ALLOW_PARTIAL);
@@ -159,7 +167,13 @@ final class BatchRequestContract {
 
   private static Request withWait(Request request) {
     return new Request(
-        request.id(), request.resource(), true, false, request.leaseTime(), "main", "");
+        request.id(),
+        request.resource(),
+        /* mayWait= */ true,
+        /* fair= */ false,
+        request.leaseTime(),
+        "main",
+        "");
   }
 
   @Test
@@ -170,7 +184,8 @@ final class BatchRequestContract {
         .until(
             () -> {
               List<Request> laterRequests = requests(otherSession);
-              boolean answeredAll = requestBatch(otherSession, laterRequests, ALL_OR_NONE).size() == 3;
+              boolean answeredAll =
+                  requestBatch(otherSession, laterRequests, ALL_OR_NONE).size() == 3;
               boolean granted = requestOne(otherSession, laterRequests.get(0)) instanceof Granted;
               release(otherSession, laterRequests);
               return answeredAll && granted;

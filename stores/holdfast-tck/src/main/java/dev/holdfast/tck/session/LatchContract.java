@@ -29,9 +29,10 @@ import org.junit.jupiter.api.extension.ExtendWith;
  * Countdown latches, tested through the store SPI. A latch is reusable: each countdown from an
  * initial count to zero is a numbered round.
  *
- * <p>A {@code LatchState} consists of the latest round, the first round since the latch was last
- * deleted or lost ({@code unbrokenFrom}), and the remaining count. Its {@code standingOf} method
- * reports whether a round is still counting, has ended or was lost.
+ * <p>A {@code LatchState} has three components: the latest round, {@code unbrokenFrom}, and the
+ * remaining count. {@code unbrokenFrom} is the first round since the latch was last deleted or
+ * lost. {@code standingOf} returns the status of a round: still counting, ended or lost. The answer
+ * {@code Gone} means that the session has ended.
  */
 @ExtendWith(ContractExtension.class)
 @Needs(Capability.LATCHES)
@@ -317,7 +318,9 @@ final class LatchContract {
     awaitEmptyStore();
   }
 
-  /** A store may remove a subscription only after it has delivered the notification. */
+  /**
+   * Polls, because a store may remove a waiter's registration after it delivers the notification.
+   */
   private void awaitEmptyStore() {
     await("an empty store").untilAsserted(() -> assertThat(fixture.store().leftovers()).isEmpty());
   }

@@ -121,6 +121,7 @@ final class LatchModelContract {
   }
 
   private LatchState readState(int sessionIndex, RequestId id) {
+    // A Look request reads the latch without changing it.
     return sendAndCompare(sessionIndex, new LatchRequest.Look(id, fixture.latch()));
   }
 
@@ -161,6 +162,7 @@ final class LatchModelContract {
     return Objects.requireNonNull(storeRoundByModelRound.get(round), "round");
   }
 
+  /** Returns the state in an answer. {@code Other} means that the request was rejected. */
   private static LatchState state(LatchAnswer answer) {
     return answer instanceof LatchAnswer.Applied applied
         ? applied.state()

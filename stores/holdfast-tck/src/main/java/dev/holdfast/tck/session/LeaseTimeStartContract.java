@@ -18,8 +18,9 @@ import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
  * Tests how the store enforces a lease time, after which a grant expires even if its session is
- * alive. The lease time of an immediate grant starts at once. For a request that had to queue, the
- * client starts it after the grant, by calling {@code settle}.
+ * alive. The lease time of an immediate grant starts at once. If the request had to queue, the
+ * client starts the lease time after the grant. The SPI calls that step "settle", so {@code
+ * SETTLED} means that the lease time is running.
  */
 @ExtendWith(ContractExtension.class)
 final class LeaseTimeStartContract {
@@ -55,8 +56,8 @@ final class LeaseTimeStartContract {
     TestSession session = fixture.session();
     TestRequest timedRequest = session.requestWithLeaseTime(LONG_LEASE_TIME);
     Duration before = remaining(session);
-    // In a store with several servers, the remaining time differs between servers, but by less than
-    // 50 ms.
+    // Wait until the remaining time has dropped by 50 ms. In a store with several servers, that
+    // exceeds the difference between their values.
     Duration lowerThreshold = before.minusMillis(50);
     await("time to pass")
         .untilAsserted(() -> assertThat(remaining(session)).isLessThan(lowerThreshold));

@@ -28,9 +28,10 @@ final class ModelContract {
 
   @ParameterizedTest
   @ArgumentsSource(ModelSeeds.class)
-  @Needs(Capability.PLACES)
+  @Needs(Capability.PLACES) // PLACES: each request has its own entry in the store's queue.
   void mutex_matchesTheModel(int seed) {
-    new ModelRun(fixture, fixture.resource(), false, random -> Request.ALL)
+    new ModelRun(
+            fixture, fixture.resource(), /* allowsSharedHolders= */ false, random -> Request.ALL)
         .run(new Random(seed), COMMANDS);
   }
 
@@ -38,8 +39,12 @@ final class ModelContract {
   @ArgumentsSource(ModelSeeds.class)
   @Needs(Capability.UNITS)
   void readWriteLock_matchesTheModel(int seed) {
+    // A third of the requests are writers, which need all units of the lock. Readers need one.
     new ModelRun(
-            fixture, fixture.resource(), true, random -> random.nextInt(3) == 0 ? Request.ALL : 1)
+            fixture,
+            fixture.resource(),
+            /* allowsSharedHolders= */ true,
+            random -> random.nextInt(3) == 0 ? Request.ALL : 1)
         .run(new Random(seed), COMMANDS);
   }
 
@@ -49,7 +54,11 @@ final class ModelContract {
   void semaphore_matchesTheModel(int seed) {
     // Each request is for 0 to 5 permits, where 0 means all available permits. The capacity starts
     // at 4, so some requests exceed it.
-    new ModelRun(fixture, fixture.semaphore(), true, random -> random.nextInt(6))
+    new ModelRun(
+            fixture,
+            fixture.semaphore(),
+            /* allowsSharedHolders= */ true,
+            random -> random.nextInt(6))
         .run(new Random(seed), COMMANDS);
   }
 }

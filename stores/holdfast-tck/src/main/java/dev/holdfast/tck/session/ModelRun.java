@@ -83,8 +83,8 @@ final class ModelRun {
     for (int sessionIndex = 0; sessionIndex < sessions.size(); sessionIndex++) {
       for (Request request : requests.get(sessionIndex)) {
         release(sessionIndex, request.id());
-        // Compare after each release, because a store may skip the notification for a grant that is
-        // already released.
+        // Compare after each release. If the next request were released first, the store could
+        // skip its grant notification.
         compareNotificationsAndState();
       }
     }
@@ -135,8 +135,8 @@ final class ModelRun {
         new RequestId(session.storeSession().id() + "." + number),
         resource,
         unitsChooser.applyAsInt(random),
-        random.nextInt(4) > 0,
-        random.nextInt(3) == 0,
+        /* mayWait= */ random.nextInt(4) > 0,
+        /* fair= */ random.nextInt(3) == 0,
         random.nextInt(3) == 0 ? Optional.of(LEASE_TIME) : Optional.empty(),
         "",
         "");
@@ -153,7 +153,7 @@ final class ModelRun {
     history.add("request " + request.id() + " for " + request.units() + " -> " + actual);
     assertThat(actual.getClass()).as(this::formatHistory).isEqualTo(expected.getClass());
     if (expected instanceof Granted expectedGrant && actual instanceof Granted actualGrant) {
-      // A store that does not know whether there are waiters must report that there are.
+      // A store may report waiters when there are none, but must not miss real ones.
       assertThat(actualGrant.grant().othersWait() || !expectedGrant.grant().othersWait())
           .as(this::formatHistory)
           .isTrue();
@@ -165,8 +165,8 @@ final class ModelRun {
   }
 
   /**
-   * Asserts that a grant's sequence number is unique, and higher than those granted by earlier
-   * commands.
+   * Asserts that a grant's sequence number is unique, and higher than that of every grant from an
+   * earlier command.
    */
   private void checkSequenceNumber(RequestId id, long sequence) {
     RequestId earlierOwner = requestBySequenceNumber.putIfAbsent(sequence, id);
@@ -183,11 +183,13 @@ final class ModelRun {
         TestSession.await(sessions.get(sessionIndex).storeSession().release(resource, id));
     history.add("release " + id + " -> " + actual);
     assertThat(actual.outcome()).as(this::formatHistory).isEqualTo(expected.outcome());
+    // After a successful release, only some stores know exactly whether another holder exists.
     if (actual.outcome() == ReleaseAnswer.Outcome.RELEASED
         && !fixture.store().capabilities().contains(Capability.EXACT_RELEASE)) {
       return;
     }
-    // For a shared resource, a store may still count a holder whose session has ended.
+    // For a shared resource, a store may still count a holder whose session has ended, so true is
+    // accepted even if the model says false.
     assertThat(actual.heldByOther())
         .as(this::formatHistory)
         .isIn(expected.heldByOther(), allowsSharedHolders);
@@ -260,8 +262,8 @@ final class ModelRun {
     fixture.store().endSession(sessionId(sessionIndex));
     openSession();
     if (fixture.store().capabilities().contains(Capability.SERVES_AT_END)) {
-      // The model grants waiters only during a call, so trigger the grants by releasing an unknown
-      // request.
+      // This store serves waiters as soon as a session ends, but the model does so only during a
+      // call. Release an unknown request to make the model catch up.
       model.release(sessionId(sessions.size() - 1), new RequestId("unknown-request"));
     }
   }

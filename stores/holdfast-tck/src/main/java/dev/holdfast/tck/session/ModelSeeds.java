@@ -12,8 +12,8 @@ import org.junit.jupiter.params.support.ParameterDeclarations;
  * number of seeds is 16, or the value of the suite's configuration parameter {@code
  * tck.modelSeeds}.
  *
- * <p>The project's simulation tests run {@code -Dseeds=N} seeds, 300 by default. To scale with
- * them, the number here is multiplied by N / 300.
+ * <p>The system property {@code seeds} sets the number of seeds for the simulation tests, 300 by
+ * default. It scales this number by the same factor, so {@code -Dseeds=600} doubles it.
  */
 final class ModelSeeds implements ArgumentsProvider {
 

@@ -40,6 +40,7 @@ final class QueueContract {
     }
     long sequence = holder.assertGranted().sequence();
     DistributedLock observer = fixture.client().lock(fixture.name());
+    // PLACES means that each request has its own entry in the store's queue.
     boolean oneQueueEntryPerSession = !fixture.store().capabilities().contains(Capability.PLACES);
     int waiting = queue.size();
     for (TestRequest next : queue) {
@@ -47,8 +48,8 @@ final class QueueContract {
       Grant grant = next.awaitGrant();
       waiting--;
       if (oneQueueEntryPerSession) {
-        // A session enqueues its second request in the background, once its first is released.
-        // Wait for that before the next release, or the next session's request could overtake it.
+        // When a session's first request is released, the session enqueues its second request in
+        // the background. Wait for that, or the next session's request could overtake it.
         int queued = Math.min(waiting, sessions.size() - 1);
         await(queued + " waiters").until(() -> observer.inspect().queue().size() >= queued);
       }

@@ -19,8 +19,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
- * {@code LockStore.inspectHead} lists at most {@code QueueHead.LISTED_MAX} holders and as many
- * waiters, but counts all of them.
+ * {@code LockStore.inspectHead} counts all holders and waiters, but lists at most {@code
+ * QueueHead.LISTED_MAX} of each.
  */
 @ExtendWith(ContractExtension.class)
 final class QueueHeadContract {

@@ -29,9 +29,9 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * The expected behaviour of a store, against which tests compare a real store. It runs the
- * in-memory store's {@link LockSpace} with a stopped clock, so that nothing expires, and records
- * the notifications for each session.
+ * The reference implementation that tests compare a real store with. It runs the in-memory store's
+ * {@link LockSpace} with a stopped clock, so that nothing expires, and records the notifications
+ * for each session.
  */
 final class ReferenceModel implements SessionNotifier {
 

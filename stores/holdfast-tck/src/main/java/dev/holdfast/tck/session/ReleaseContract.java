@@ -14,8 +14,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
- * Releasing a granted request, and cancelling a queued request. The boolean in a {@code
- * ReleaseAnswer} says whether another request holds the lock afterwards.
+ * Releasing a granted request, and cancelling a queued request. The outcome {@code GONE} means that
+ * the session has ended.
  */
 @ExtendWith(ContractExtension.class)
 final class ReleaseContract {
@@ -30,7 +30,8 @@ final class ReleaseContract {
   void holder_isReleased_andNothingIsLeft() {
     TestSession session = fixture.session();
     TestRequest request = session.request();
-    assertThat(request.release()).isEqualTo(new ReleaseAnswer(Outcome.RELEASED, false));
+    assertThat(request.release())
+        .isEqualTo(new ReleaseAnswer(Outcome.RELEASED, /* heldByOther= */ false));
     assertThat(session.inspect().holders()).isEmpty();
     fixture.awaitEmptyStore();
   }
@@ -42,7 +43,8 @@ final class ReleaseContract {
     TestSession other = fixture.session();
     TestRequest next = other.request();
     next.assertGranted();
-    assertThat(first.release()).isEqualTo(new ReleaseAnswer(Outcome.NOT_HOLDING, true));
+    assertThat(first.release())
+        .isEqualTo(new ReleaseAnswer(Outcome.NOT_HOLDING, /* heldByOther= */ true));
     assertThat(next.assertGrantedOnResend().sequence()).isEqualTo(next.assertGranted().sequence());
   }
 
@@ -51,7 +53,8 @@ final class ReleaseContract {
     TestSession session = fixture.session();
     TestRequest request = session.request();
     request.release();
-    assertThat(request.release()).isEqualTo(new ReleaseAnswer(Outcome.NOT_HOLDING, false));
+    assertThat(request.release())
+        .isEqualTo(new ReleaseAnswer(Outcome.NOT_HOLDING, /* heldByOther= */ false));
     fixture.awaitEmptyStore();
   }
 
@@ -61,7 +64,8 @@ final class ReleaseContract {
     TestSession holderSession = fixture.session();
     TestRequest holder = holderSession.request();
     TestRequest waiter = fixture.session().request();
-    assertThat(waiter.release()).isEqualTo(new ReleaseAnswer(Outcome.RELEASED, true));
+    assertThat(waiter.release())
+        .isEqualTo(new ReleaseAnswer(Outcome.RELEASED, /* heldByOther= */ true));
     assertThat(holderSession.inspect().queue()).isEmpty();
     holder.release();
     assertThat(fixture.store().leftovers()).isEmpty();
@@ -87,7 +91,8 @@ final class ReleaseContract {
     TestRequest waiter = fixture.session().request();
     TestRequest secondWaiter = fixture.session().request();
     holder.release();
-    assertThat(waiter.release()).isEqualTo(new ReleaseAnswer(Outcome.RELEASED, true));
+    assertThat(waiter.release())
+        .isEqualTo(new ReleaseAnswer(Outcome.RELEASED, /* heldByOther= */ true));
     secondWaiter.awaitGrant();
   }
 
@@ -99,6 +104,7 @@ final class ReleaseContract {
     fixture.store().endSession(session.storeSession().id());
     assertThat(request.release().outcome()).isEqualTo(Outcome.GONE);
     fixture.session().request().assertGranted();
-    assertThat(request.release()).isEqualTo(new ReleaseAnswer(Outcome.GONE, true));
+    assertThat(request.release())
+        .isEqualTo(new ReleaseAnswer(Outcome.GONE, /* heldByOther= */ true));
   }
 }

@@ -29,9 +29,10 @@ final class RequestContract {
   void freeLock_isGrantedImmediately() {
     TestRequest request = fixture.session().request();
     Grant grant = request.assertGranted();
+    // A sequence number must be exactly representable as a double.
     assertThat(grant.sequence()).isPositive().isLessThan(1L << 53);
-    // Only a store with PLACES (a queue position for each request) knows that there is no waiter.
-    // Any other store must report that others wait.
+    // A store with PLACES (a queue entry for each request) knows that nobody waits. Any other
+    // store cannot know that, so it must report that there are waiters.
     assertThat(grant.othersWait())
         .isNotEqualTo(fixture.store().capabilities().contains(Capability.PLACES));
   }
@@ -95,6 +96,7 @@ final class RequestContract {
     Queued answer = fixture.session().request().assertQueued();
     assertThat(answer.checkAgainIn()).isPositive().isLessThanOrEqualTo(Duration.ofSeconds(5));
     int queuePosition = answer.place();
+    // Positions start at 1, and 0 means that the store does not know the position.
     assertThat(queuePosition).isIn(0, 1);
   }
 }

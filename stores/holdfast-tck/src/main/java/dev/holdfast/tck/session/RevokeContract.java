@@ -20,10 +20,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
- * Tests revocations, which are an operator's requests that a holder release its lock. A revocation
+ * Tests revocations. With a revocation, an operator asks a holder to release its lock. A revocation
  * identifies a grant by its sequence number. It is redelivered until the holder acknowledges it,
- * and does not itself release the lock. The answer {@code Noted} means that the store has recorded
- * the revocation; its boolean is true for a duplicate.
+ * and does not itself release the lock.
  */
 @ExtendWith(ContractExtension.class)
 @Needs(Capability.OPERATOR)
@@ -33,6 +32,14 @@ final class RevokeContract {
 
   RevokeContract(ContractFixture fixture) {
     this.fixture = fixture;
+  }
+
+  private static RevokeAnswer newlyRecorded(TestRequest holder) {
+    return new Noted(holder.id(), false);
+  }
+
+  private static RevokeAnswer alreadyPending(TestRequest holder) {
+    return new Noted(holder.id(), true);
   }
 
   private static void awaitRevocations(TestSession session, int times) {
@@ -46,7 +53,7 @@ final class RevokeContract {
     TestRequest holder = holderSession.request();
     TestRequest nextWaiter = fixture.session().request();
     RevokeAnswer answer = fixture.session().revoke(holder.assertGranted().sequence());
-    assertThat(answer).isEqualTo(new Noted(holder.id(), false));
+    assertThat(answer).isEqualTo(newlyRecorded(holder));
     awaitRevocations(holderSession, 1);
     Revocation revocation = holderSession.log().revocations().get(0);
     assertThat(revocation.id()).isEqualTo(holder.id());
@@ -100,12 +107,12 @@ final class RevokeContract {
     TestRequest holder = holderSession.request();
     long sequence = holder.assertGranted().sequence();
     TestSession operator = fixture.session();
-    assertThat(operator.revoke(sequence)).isEqualTo(new Noted(holder.id(), false));
+    assertThat(operator.revoke(sequence)).isEqualTo(newlyRecorded(holder));
     awaitRevocations(holderSession, 1);
-    assertThat(operator.revoke(sequence)).isEqualTo(new Noted(holder.id(), true));
+    assertThat(operator.revoke(sequence)).isEqualTo(alreadyPending(holder));
     awaitRevocations(holderSession, 2);
     holder.acknowledge();
-    assertThat(operator.revoke(sequence)).isEqualTo(new Noted(holder.id(), false));
+    assertThat(operator.revoke(sequence)).isEqualTo(newlyRecorded(holder));
     awaitRevocations(holderSession, 3);
   }
 
@@ -162,7 +169,7 @@ final class RevokeContract {
     TestRequest nextWaiter = fixture.session().request();
     TestSession operator = fixture.session();
     operator.revoke(holder.assertGranted().sequence());
-    // A store may deliver only the later of two revocations that follow each other closely.
+    // Wait for delivery, because a store may coalesce two revocations that arrive close together.
     awaitRevocations(holderSession, 1);
     TestSession.await(
         operator

@@ -23,9 +23,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
- * Tests listing the holders of a read lock or semaphore, and revoking one of several. A request is
- * for a number of units: one for a reader, all for a writer, and one for each permit of a
- * semaphore.
+ * Tests listing the holders of a read lock or semaphore, and revoking one holder among several.
+ * Request sizes are in units: a reader requests one unit, a writer requests all units, and each
+ * semaphore permit is one unit.
  */
 @ExtendWith(ContractExtension.class)
 @Needs({Capability.UNITS, Capability.QUEUE, Capability.HANDOFF_MESSAGE})

@@ -26,7 +26,11 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** Setting, changing and deleting a semaphore's capacity in the store. */
+/**
+ * Tests setting, changing and deleting a semaphore's capacity through the store SPI. A {@code
+ * Permits} value holds the capacity and the available permits. The number in a {@code
+ * PermitsAnswer} is the capacity.
+ */
 @ExtendWith(ContractExtension.class)
 @Needs({Capability.UNITS, Capability.QUEUE, Capability.HANDOFF_MESSAGE})
 final class SemaphoreCapacityContract {

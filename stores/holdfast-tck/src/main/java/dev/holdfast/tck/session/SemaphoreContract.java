@@ -24,7 +24,8 @@ import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
  * Tests requests for permits, on a semaphore with a capacity of four. A drain ({@code
- * Request.WHAT_IS_FREE}) requests all permits that are available. The SPI calls permits units.
+ * Request.WHAT_IS_FREE}) requests all permits that are available. In the SPI, each permit is one
+ * "unit".
  */
 @ExtendWith(ContractExtension.class)
 @Needs({Capability.UNITS, Capability.QUEUE, Capability.HANDOFF_MESSAGE})

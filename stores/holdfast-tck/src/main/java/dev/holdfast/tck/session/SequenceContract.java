@@ -14,7 +14,8 @@ import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
  * Tests the sequence numbers that a store assigns to grants. A fencing token combines a grant's
- * sequence number with a count of the handoffs of that grant within one client.
+ * sequence number with a handoff count: the number of times that a client has passed the grant
+ * between its own threads.
  */
 @ExtendWith(ContractExtension.class)
 final class SequenceContract {
@@ -39,6 +40,7 @@ final class SequenceContract {
   }
 
   @Test
+  // FORGET: tests can simulate data loss. PLACES: each request has its own queue entry.
   @Needs({Capability.FORGET, Capability.PLACES})
   void sequences_increaseAfterTheStoreLosesTheLock() {
     TestSession session = fixture.session();

@@ -20,7 +20,8 @@ import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
  * Tests the life cycle of a session, which owns a client's requests in the store and expires unless
- * it is renewed within its TTL. The result {@code Gone} means that the session has ended.
+ * it is renewed within its TTL. The result {@code Gone} means that the session has ended. A {@code
+ * SettleAnswer} is the result of starting a lease time.
  */
 @ExtendWith(ContractExtension.class)
 final class SessionContract {

@@ -25,8 +25,9 @@ import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
  * Tests readers and writers of one lock. A lock's capacity is divided into units: a reader requests
- * one unit, and a writer all of them. A dead request is one whose session has ended. {@code settle}
- * starts the lease time of a request that was granted from the queue.
+ * one unit, and a writer all of them. A dead request is one whose session has ended. A {@code
+ * SettleAnswer} is the result of starting a lease time, which the client does for a request that
+ * was granted from the queue.
  */
 @ExtendWith(ContractExtension.class)
 @Needs({Capability.UNITS, Capability.QUEUE, Capability.HANDOFF_MESSAGE})
@@ -145,7 +146,7 @@ final class SharedLockContract {
   }
 
   @Test
-  @Needs(Capability.PLACES)
+  @Needs(Capability.PLACES) // PLACES: each request has its own entry in the store's queue.
   void everyReader_isNotifiedThatAWriterWaits() {
     TestSession one = fixture.session();
     TestSession other = fixture.session();
@@ -211,7 +212,7 @@ final class SharedLockContract {
     TestRequest timedReader = fixture.session().requestWithLeaseTime(READ_UNITS, SHORT_LEASE_TIME);
     timedReader.assertGranted();
     TestRequest writer = fixture.session().request();
-    await("the bounded lease to end").until(() -> session.inspect().holders().size() == 1);
+    await("the lease time to expire").until(() -> session.inspect().holders().size() == 1);
     assertThat(timedReader.startLeaseTime(SHORT_LEASE_TIME)).isEqualTo(SettleAnswer.NOT_HOLDING);
     assertThat(writer.resend()).isNotInstanceOf(Granted.class);
     untimedReader.assertGrantedOnResend();
@@ -229,7 +230,7 @@ final class SharedLockContract {
     reader.awaitGrant();
     other.awaitGrant();
     assertThat(reader.startLeaseTime(SHORT_LEASE_TIME)).isEqualTo(SettleAnswer.SETTLED);
-    await("the bounded lease to end").until(() -> unitsHeld(session) == 1);
+    await("the lease time to expire").until(() -> unitsHeld(session) == 1);
     assertThat(reader.release().outcome()).isEqualTo(Outcome.NOT_HOLDING);
     assertThat(other.release().outcome()).isEqualTo(Outcome.RELEASED);
   }

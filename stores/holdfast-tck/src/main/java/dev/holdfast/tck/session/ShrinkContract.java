@@ -20,8 +20,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
- * Tests shrinking a grant to fewer units. This downgrades a writer (all units of a lock) to a
- * reader (one unit), or releases some of a holder's permits (one unit each).
+ * Tests shrinking a grant to fewer units. A writer holds all units of a lock and a reader holds
+ * one, so shrinking downgrades a writer. For a semaphore, a unit is a permit, so shrinking releases
+ * some permits.
  */
 @ExtendWith(ContractExtension.class)
 @Needs({Capability.UNITS, Capability.QUEUE, Capability.HANDOFF_MESSAGE})

@@ -118,7 +118,10 @@ final class Simulation {
       if (notificationFaultsOnly) {
         faults.loseOrDuplicateNotifications(0.5, 0.2);
       } else if (!useEntryServer && withProbability(0.5)) {
-        faults.loseCalls(0.03, 0.03).loseOrDuplicateNotifications(0.1, 0.1).deliverAfterDisconnect(0.5);
+        faults
+            .loseCalls(0.03, 0.03)
+            .loseOrDuplicateNotifications(0.1, 0.1)
+            .deliverAfterDisconnect(0.5);
       }
       SkewedTime clock =
           new SkewedTime(time, randomInt(9) - 4, Duration.ofMinutes(randomInt(7) - 3));

@@ -3,9 +3,9 @@ package dev.holdfast.testing.history;
 import java.util.Optional;
 
 /**
- * A period in which the store may have expired leases early because its wall clock jumped. Holders
- * can wrongly consider their leases valid during it, so mutual exclusion is not checked. Fencing
- * tokens must still increase from grant to grant.
+ * A period in which the store may have expired leases early because its wall clock jumped. During
+ * this period, holders can wrongly consider their leases valid, so mutual exclusion is not checked.
+ * Fencing tokens must still increase from grant to grant.
  *
  * @param fromNanos a time just before the jump, on the clock of {@link HistoryLog}
  * @param untilNanos the deadline by which every client must have detected a loss
@@ -13,9 +13,9 @@ import java.util.Optional;
 public record ClockStepWindow(long fromNanos, long untilNanos) {
 
   /**
-   * The fencing token bits that count local handoffs, in which a client passes a lock between its
-   * own threads without the store. A lease that was handed off may belong to a grant from before
-   * the clock step.
+   * The low bits of a fencing token, which count local handoffs. In a local handoff, a client
+   * passes a lock between its own threads without calling the store. The new lease reuses the old
+   * grant, which may predate the clock step.
    */
   private static final long LOCAL_HANDOFF_MASK = 1_023;
 

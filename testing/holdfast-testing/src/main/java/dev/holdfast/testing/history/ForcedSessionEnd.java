@@ -4,7 +4,8 @@ import java.util.Optional;
 
 /**
  * A session that was terminated externally. Other clients can acquire its locks immediately, but
- * its own client detects the loss only later, so its leases are not checked in between.
+ * its own client detects the loss only later. Its leases are not checked between the termination
+ * and the detection deadline.
  *
  * @param client the name of the session's process
  * @param endNanos a time just before the termination, on the clock of {@link HistoryLog}
@@ -18,8 +19,8 @@ public record ForcedSessionEnd(String client, long endNanos, long detectionDeadl
   }
 
   /**
-   * Returns the part of one of the client's leases that can still be checked; empty if it may have
-   * been issued by the terminated session.
+   * Returns the part of a lease that can still be checked. Empty if the lease began between the
+   * termination and the detection deadline, because it may belong to the terminated session.
    */
   Optional<ObservedLease> checkablePartOf(ObservedLease lease) {
     if (lease.lastValidNanos() <= endNanos || lease.acquiredNanos() > detectionDeadlineNanos) {

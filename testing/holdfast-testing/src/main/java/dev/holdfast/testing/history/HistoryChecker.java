@@ -197,7 +197,7 @@ public final class HistoryChecker {
     }
   }
 
-  /** Removes the parts of a lease that forced session ends and clock steps exempt from checking. */
+  /** Returns the part of a lease that is unaffected by forced session ends and clock steps. */
   private Optional<ObservedLease> checkablePartOf(String client, ObservedLease lease) {
     Optional<ObservedLease> checkable = Optional.of(lease);
     for (ForcedSessionEnd end : forcedEnds) {

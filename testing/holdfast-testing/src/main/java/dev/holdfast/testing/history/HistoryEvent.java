@@ -38,8 +38,8 @@ public record HistoryEvent(
     HELD,
 
     /**
-     * A unit of work has finished; the detail is the lease's validity deadline, as read before the
-     * work began.
+     * The holder has finished a unit of work. The detail is the time at which the lease was due to
+     * expire, as read before the work began.
      */
     WORKED,
 

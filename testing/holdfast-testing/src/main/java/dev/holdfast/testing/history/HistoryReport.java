@@ -12,11 +12,12 @@ import java.util.stream.Collectors;
  * @param violations the violated rules; empty if the history is correct
  * @param requests the number of requests
  * @param outcomes the number of requests per outcome; outcomes of killed processes may be missing
- * @param checked the number of leases that were observed as held, or released successfully, after
- *     their acquisition
- * @param shared the number of read leases and permits that legally began while others were valid
- * @param exempt the number of leases that a {@link ClockStepWindow} or {@link ForcedSessionEnd}
- *     exempts, wholly or in part
+ * @param checked the number of confirmed leases, by primitive. A lease is confirmed if a validity
+ *     check or its release succeeded
+ * @param shared the number of legal overlaps: read leases and permits that began while others were
+ *     valid
+ * @param exempt the number of leases that were wholly or partly exempt from checking because of a
+ *     {@link ClockStepWindow} or {@link ForcedSessionEnd}
  * @param workIntervals the number of checked periods in which a holder worked under its lease
  * @param workOverlaps the number of work intervals that began during conflicting work. This
  *     includes work that continued after its lease had expired, which is safe only if the protected

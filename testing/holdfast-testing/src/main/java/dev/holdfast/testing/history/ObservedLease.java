@@ -6,9 +6,9 @@ import java.util.List;
 /**
  * A lease as its process observed it.
  *
- * <p>It was certainly valid from {@code acquiredNanos} to {@code lastValidNanos}, the time just before
- * its last successful validity check or release. Nothing is known about later times, because the
- * process may have been paused.
+ * <p>It was certainly valid from {@code acquiredNanos} to {@code lastValidNanos}, the time just
+ * before its last successful validity check or release. Nothing is known about later times, because
+ * the process may have been paused.
  *
  * @param lock the lock name
  * @param spec the kind of access

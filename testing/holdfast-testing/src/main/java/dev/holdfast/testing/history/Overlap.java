@@ -35,7 +35,8 @@ record Overlap(List<ObservedLease> stillValid, ObservedLease later) {
   Optional<Rule> conflict() {
     RequestSpec spec = later.spec();
     if (spec.primitive() == Primitive.SEMAPHORE) {
-      int held = spec.permits() + stillValid.stream().mapToInt(other -> other.spec().permits()).sum();
+      int held =
+          spec.permits() + stillValid.stream().mapToInt(other -> other.spec().permits()).sum();
       return held > spec.capacity() ? Optional.of(Rule.PERMITS) : Optional.empty();
     }
     boolean writer = stillValid.stream().anyMatch(ObservedLease::exclusive);

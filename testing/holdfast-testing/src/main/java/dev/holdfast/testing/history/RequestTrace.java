@@ -138,7 +138,7 @@ final class RequestTrace {
     return intervalTo(worked).filter(ObservedLease::confirmed);
   }
 
-  /** The part of the work interval that ended before the lease's reported validity deadline. */
+  /** The work interval, cut off at the time at which the lease was due to expire. */
   Optional<ObservedLease> workWithinValidity() {
     return work().map(work -> work.truncatedAt(validWorkEndNanos));
   }

@@ -54,8 +54,8 @@ final class TokenRules {
   }
 
   /**
-   * Applies to unconfirmed leases too: a lease that was requested after another had been acquired
-   * was granted later, whether or not the other was still valid.
+   * If lease B was requested after lease A was acquired, then B was granted later and must have the
+   * higher token. This holds even for unconfirmed leases, and whether or not A was still valid.
    */
   private void checkIncreasingAfterEarlierGrants() {
     List<ObservedLease> byAcquireTime =

@@ -37,8 +37,8 @@ public record Violation(Rule rule, String message) {
 
     /**
      * {@link #EXCLUSION}, {@link #READ_WRITE} and {@link #PERMITS} also apply to the intervals in
-     * which holders worked. Each interval ends no later than the validity deadline that the lease
-     * reported before the work, regardless of what the lease reported afterwards.
+     * which holders worked. The holder reads its lease's expiry time before it starts to work. The
+     * interval is cut off at that time, whatever the lease reports later.
      */
     WORK_OVERLAP,
 

@@ -12,10 +12,11 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
- * A PostgreSQL server for the tables of Holdfast and of the library that it replaces. Confined to
- * the test's thread.
+ * A PostgreSQL server for tests that migrate from another lock library to Holdfast. It holds the
+ * tables of both libraries. Confined to the test's thread.
  *
- * @param <C> the type of Holdfast's client, on which this module does not depend
+ * @param <C> Holdfast's client type; a type parameter because this module does not depend on
+ *     Holdfast
  */
 public class MigrationDatabase<C> implements AutoCloseable {
 

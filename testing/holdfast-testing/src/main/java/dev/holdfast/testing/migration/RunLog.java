@@ -36,9 +36,9 @@ public final class RunLog {
 
   /**
    * Runs each instance on its own thread, and returns the number of pairs of runs that overlapped.
-   * Each instance runs once per round, so an instance that polls for the lock cannot be starved.
-   * The next round begins as soon as the last run of a round starts, so that its first attempts
-   * find the lock held.
+   * Each instance runs once per round, so an instance that polls for the lock cannot be starved. A
+   * new round begins while the last run of the previous round is still in progress, so the first
+   * attempts of the new round find the lock held.
    */
   public static int countOverlaps(String jdbcUrl, Instance... instances) throws Exception {
     RunLog log = new RunLog(jdbcUrl);

@@ -32,7 +32,7 @@ public final class ClassArchive {
    */
   private static final String FOLDER_VARIABLE = "HOLDFAST_TEST_CLASS_ARCHIVES";
 
-  /** The numbers of exited children at which the archive is built or rebuilt. */
+  /** The archive is built or rebuilt when the number of exited children reaches each of these. */
   private static final List<Integer> BUILD_THRESHOLDS = List.of(1, 8, 30, 75);
 
   private static final String CLASS_LIST_PREFIX = "list-pid";
@@ -64,6 +64,8 @@ public final class ClassArchive {
       if (Files.exists(archive())) {
         options.add("-XX:SharedArchiveFile=" + archive());
       }
+      // Record the loaded classes until the final build has started. The JVM expands %p to
+      // "pid<n>".
       if (!Files.exists(mergedClassList(BUILD_THRESHOLDS.size() - 1))) {
         options.add("-XX:DumpLoadedClassList=" + folder.resolve("list-%p"));
         buildIfThresholdReached(jars);
@@ -92,6 +94,7 @@ public final class ClassArchive {
     List<Path> lists = classListsOfExitedJvms();
     int buildIndex =
         (int) BUILD_THRESHOLDS.stream().filter(needed -> needed <= lists.size()).count() - 1;
+    // Creating the file claims this build, so that only one JVM runs it.
     if (buildIndex < 0 || !mergedClassList(buildIndex).toFile().createNewFile()) {
       return;
     }
@@ -120,7 +123,8 @@ public final class ClassArchive {
     Set<String> lines = new LinkedHashSet<>();
     for (Path list : lists) {
       List<String> recorded = Files.readAllLines(list, StandardCharsets.ISO_8859_1);
-      // The last line of a killed JVM may be incomplete. Newer JVMs add ids that differ per list.
+      // Skip the last line, which is incomplete if the JVM was killed. Strip the class ids that
+      // newer JVMs add, because they differ between lists.
       recorded.stream()
           .limit(Math.max(0, recorded.size() - 1))
           .filter(line -> !line.contains(" source: "))

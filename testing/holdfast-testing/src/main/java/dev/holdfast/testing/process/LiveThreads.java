@@ -8,7 +8,7 @@ public final class LiveThreads {
   private LiveThreads() {}
 
   /**
-   * Returns the sorted names of the live threads that start with a prefix, such as {@code
+   * Returns the names of the live threads, sorted and filtered by a prefix such as {@code
    * holdfast-}.
    */
   public static List<String> named(String prefix) {

@@ -55,7 +55,7 @@ final class PackedClassPath {
     }
     try {
       // A JVM ignores a class-data archive whose jars have changed, so an existing jar must not be
-      // replaced. Unlike a move, a link guarantees that.
+      // replaced. Creating a hard link fails if the jar exists, whereas a move could overwrite it.
       Files.createLink(jar, partial);
     } catch (FileAlreadyExistsException packed) {
       // Another JVM has already created the jar.

@@ -13,10 +13,10 @@ import java.util.concurrent.Future;
 /**
  * Starts child processes that never outlive this JVM.
  *
- * <p>On a normal exit, a shutdown hook kills them. If this JVM is killed, the parent-death signal
- * set by {@code setpriv --pdeathsig} kills them, where that command is available. Linux sends that
- * signal when the <em>thread</em> that started the child exits, so all children are started by one
- * thread that never exits.
+ * <p>On a normal exit, a shutdown hook kills them. If this JVM is killed, they receive Linux's
+ * parent-death signal, which {@code setpriv --pdeathsig} sets up if it is installed. Linux sends
+ * that signal when the <em>thread</em> that started the child exits, so all children are started by
+ * one thread that never exits.
  */
 final class Spawner {
 

@@ -55,8 +55,8 @@ public final class FaultTrap {
     if (request != null && !matcher.filter().test(request)) {
       return false;
     }
-    // May become negative: if two traps reach zero on the same message, only the first is
-    // triggered, and the other keeps counting.
+    // The count may become negative. If two traps reach zero on the same message, only the first
+    // is triggered, and the other is triggered by a later match.
     matchesUntilTrigger--;
     return matchesUntilTrigger <= 0;
   }

@@ -4,9 +4,9 @@ import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
 
 /**
- * A request that the proxy holds back, with all later data on its connection, until the test
- * releases or discards it. The connection to the server stays open even if the client disconnects,
- * which simulates a late command from an old connection.
+ * A request that the proxy holds back until the test releases or discards it. All later data on its
+ * connection waits behind it. The connection to the server stays open even if the client
+ * disconnects, which simulates a late command from an old connection.
  */
 public final class HeldRequest {
 

@@ -5,7 +5,7 @@ import java.util.function.Predicate;
 
 /**
  * Selects the target of a fault: the n-th message from now that passes a filter, counted over all
- * connections of the proxy. A reply is matched by its request.
+ * connections of the proxy. For a reply, the filter is applied to the request that it answers.
  *
  * @param nth 1 for the next one
  * @param filter selects the requests that count

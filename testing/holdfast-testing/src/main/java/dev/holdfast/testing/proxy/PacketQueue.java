@@ -39,7 +39,8 @@ final class PacketQueue {
    *
    * @param mayDeliver whether packets may be delivered now; evaluated again after {@link #wake}
    */
-  PacketQueue(BooleanSupplier mayDeliver) { this.mayDeliver = mayDeliver;
+  PacketQueue(BooleanSupplier mayDeliver) {
+    this.mayDeliver = mayDeliver;
   }
 
   /** Adds a packet; waits while the queue is full. No effect once it is closed. */

@@ -38,8 +38,8 @@ final class PacketRelay {
   private final TrafficCounters traffic;
   private final PacketQueue queue;
 
-  // Confined to the reader thread. Packets never overtake earlier ones of their kind, even if the
-  // delay has been reduced in between.
+  // Confined to the reader thread. These times keep packets in order even if the test reduces the
+  // delay. Delayed pushes are ordered separately, so that replies can overtake them.
   private long lastDueNanos = System.nanoTime();
   private long lastPushDueNanos = lastDueNanos;
   private long transmissionEndNanos = lastDueNanos;

@@ -30,8 +30,8 @@ final class ProxyConnection {
   private final ProxyState state;
   private final ReplyCorrelator replies = new ReplyCorrelator();
 
-  // Obtained before any thread starts: a closed socket has no streams, and a connection may be cut
-  // before all its threads have started.
+  // These wrap the socket streams, and are created before any thread starts. The connection may be
+  // cut while its threads are starting, and a closed socket no longer provides streams.
   private final PacketRelay.Source fromClient;
   private final PacketRelay.Source fromServer;
   private final PacketRelay.Sink serverSink;
@@ -43,8 +43,8 @@ final class ProxyConnection {
   private final CountDownLatch activeWriters = new CountDownLatch(2);
 
   /**
-   * The connection is being torn down, so its packets are forwarded even in a direction that the
-   * test has blocked.
+   * Set when the connection is cut. Its remaining packets, such as the end of stream, are then
+   * forwarded even if the test has blocked their direction.
    */
   private volatile boolean cut;
 
@@ -117,8 +117,9 @@ final class ProxyConnection {
   }
 
   /**
-   * Returns null once the client socket is closed, because a read that was already blocked can
-   * still return bytes sent after the close.
+   * Reads the next packet from the client, or returns null if the client socket is closed. The
+   * check follows the read, because a blocked read can still return bytes that were sent after the
+   * close.
    */
   private @Nullable Packet nextRequest() throws IOException {
     Packet packet = fromClient.next();
@@ -235,7 +236,7 @@ final class ProxyConnection {
     return discarding;
   }
 
-  /** Whether the client has subscribed to a channel on this connection. */
+  /** Whether the client has subscribed to a pub/sub channel on this connection. */
   boolean hasSubscribed() {
     return replies.hasSubscribed();
   }

@@ -13,14 +13,17 @@ import org.jspecify.annotations.Nullable;
  * Correlates the replies on a connection with their requests, and distinguishes replies from
  * pushes.
  *
- * <p>A server sends one reply per request, in order, with one exception: a subscription is
- * confirmed once per channel, in RESP3 by push-type messages. In RESP2, published messages have the
- * same type as replies; on a subscribed connection they are recognized by their first element.
+ * <p>A server sends one reply per request, in order. The exception is a subscription, which gets
+ * one confirmation per pub/sub channel. RESP3 sends these confirmations with the push type, but
+ * they count as replies here. RESP2 has no push type: a published message is an array, and is
+ * recognized by its first element.
  *
  * <p>Shared by both directions of a connection.
  */
 final class ReplyCorrelator {
 
+  private static final char PUSH_TYPE = '>';
+  private static final char ARRAY_TYPE = '*';
   private static final Set<String> MESSAGE_TYPES = Set.of("message", "pmessage", "smessage");
 
   private static final Set<String> CONFIRMATION_TYPES =
@@ -75,12 +78,14 @@ final class ReplyCorrelator {
 
   /** Whether a server message is a push rather than a reply. */
   boolean isPush(RespFrame frame) {
-    if (frame.type() == '>') {
+    if (frame.type() == PUSH_TYPE) {
       return !CONFIRMATION_TYPES.contains(firstElement(frame));
     }
     lock.lock();
     try {
-      return subscribed && frame.type() == '*' && MESSAGE_TYPES.contains(firstElement(frame));
+      return subscribed
+          && frame.type() == ARRAY_TYPE
+          && MESSAGE_TYPES.contains(firstElement(frame));
     } finally {
       lock.unlock();
     }
@@ -89,7 +94,7 @@ final class ReplyCorrelator {
   /** Records a reply, and returns its request if there is one. */
   Optional<ProxiedRequest> correlate(RespFrame reply) {
     boolean confirmation =
-        (reply.type() == '>' || reply.type() == '*')
+        (reply.type() == PUSH_TYPE || reply.type() == ARRAY_TYPE)
             && CONFIRMATION_TYPES.contains(firstElement(reply));
     lock.lock();
     try {
@@ -102,9 +107,10 @@ final class ReplyCorrelator {
         }
         return Optional.of(head.request);
       }
-      if (reply.type() == '>') {
+      if (reply.type() == PUSH_TYPE) {
         return Optional.empty();
       }
+      // An unsubscribe from all channels is complete when the reply to the next request arrives.
       if (head != null && head.subscription && head.confirmed) {
         pending.remove();
       }

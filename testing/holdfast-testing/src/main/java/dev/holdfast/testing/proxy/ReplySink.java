@@ -47,7 +47,7 @@ final class ReplySink implements PacketRelay.Sink {
     }
     dropping = true;
     if (trap.get().afterDrop() == AfterDrop.CUT) {
-      connection.cut(false);
+      connection.cut(/* reset= */ false);
     }
     trap.get().markTriggered();
   }

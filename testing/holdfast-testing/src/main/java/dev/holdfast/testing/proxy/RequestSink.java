@@ -56,13 +56,13 @@ final class RequestSink implements PacketRelay.Sink {
         // last, so that the client notices only after the request was sent.
         connection.discardTraffic();
         send(request, packet);
-        connection.cut(false);
+        connection.cut(/* reset= */ false);
         trap.markTriggered();
       }
       default -> {
         dropping = true;
         if (trap.afterDrop() == AfterDrop.CUT) {
-          connection.cut(false);
+          connection.cut(/* reset= */ false);
         }
         trap.markTriggered();
       }

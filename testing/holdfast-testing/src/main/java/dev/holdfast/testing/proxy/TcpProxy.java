@@ -18,8 +18,8 @@ import java.util.function.UnaryOperator;
  * <p>It parses the Redis protocol, so that faults can target individual requests, replies and
  * pushes (unsolicited server messages). Such a fault is a {@link FaultTrap}, which triggers once.
  * {@link #ofBytes} creates a proxy for TLS or other protocols, which supports only network-level
- * faults. Settings apply to current and future connections. Both sides use plain TCP, and data that
- * is held back is later delivered in order.
+ * faults. Settings apply to current and future connections. The proxy does not terminate TLS. Data
+ * that it holds back is later delivered in order.
  *
  * <p>One limitation of a user-space proxy: during a {@link #blackHole()}, the kernel still
  * acknowledges the bytes that are held back.
@@ -201,14 +201,17 @@ public final class TcpProxy implements AutoCloseable {
     connections.forEach(ProxyConnection::wake);
   }
 
-  /** Closes all connections. Data in flight is lost, unless it follows a held request. */
+  /**
+   * Closes all connections. Data in flight is lost, except for a {@link HeldRequest} and the data
+   * behind it.
+   */
   public void cut() {
-    connections.forEach(connection -> connection.cut(false));
+    connections.forEach(connection -> connection.cut(/* reset= */ false));
   }
 
   /** Like {@link #cut}, but clients see a reset instead of a normal close. */
   public void reset() {
-    connections.forEach(connection -> connection.cut(true));
+    connections.forEach(connection -> connection.cut(/* reset= */ true));
   }
 
   /**

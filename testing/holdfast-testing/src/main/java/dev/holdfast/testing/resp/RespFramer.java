@@ -52,10 +52,15 @@ public final class RespFramer {
     char type = (char) first;
     frame.write(first);
     switch (type) {
+      // Single-line types: simple string, error, integer, null, boolean, double, big number.
       case '+', '-', ':', '_', '#', ',', '(' -> copyLine();
+      // Length-prefixed types: bulk string, verbatim string, bulk error.
       case '$', '=', '!' -> copyBulk(copyLength());
+      // Array, set, push.
       case '*', '~', '>' -> copyElements(copyLength());
+      // A map, whose length counts key-value pairs.
       case '%' -> copyElements(2 * copyLength());
+      // Attributes: a map that precedes the actual element.
       case '|' -> {
         copyElements(2 * copyLength());
         return copyElement(readByte(), outermost);
@@ -80,6 +85,7 @@ public final class RespFramer {
   private void copyBulk(long length) throws IOException {
     // A length of -1 is the RESP2 null, which has no payload.
     if (length >= 0) {
+      // The payload is followed by CRLF.
       int size = Math.toIntExact(length) + 2;
       byte[] bytes = in.readNBytes(size);
       if (bytes.length < size) {

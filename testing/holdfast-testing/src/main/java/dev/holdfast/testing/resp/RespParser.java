@@ -34,6 +34,7 @@ public final class RespParser {
   private @Nullable Object readElement() {
     char type = (char) bytes[position];
     if ("+-:_#,($=!*~>%|".indexOf(type) < 0) {
+      // Without a type byte, this is an inline command: words separated by spaces.
       return List.of((Object[]) readLine().split("\\s+", -1));
     }
     position++;
@@ -52,6 +53,7 @@ public final class RespParser {
       case '!' -> new RespError(String.valueOf(readBulkString()));
       case '%' -> readMap();
       case '|' -> {
+        // Skip the attributes that precede the element.
         readMap();
         yield readElement();
       }

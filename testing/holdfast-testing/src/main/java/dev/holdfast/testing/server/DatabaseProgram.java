@@ -52,8 +52,8 @@ public enum DatabaseProgram {
           "full_page_writes=off",
           "-c",
           "shared_buffers=16MB",
-          // Keeps the write-ahead log that a standby needs between its base backup and its first
-          // connection.
+          // Retains enough write-ahead log for a standby to catch up from its base backup when it
+          // first connects.
           "-c",
           "wal_keep_size=64MB");
     }
@@ -183,7 +183,7 @@ public enum DatabaseProgram {
     return true;
   }
 
-  /** The options that undo the fast settings, so that every commit is synced to disk. */
+  /** The options that turn fsync back on, so that every commit is synced to disk. */
   List<String> durableOptions() {
     return this == POSTGRESQL
         ? List.of("--fsync=on", "--synchronous_commit=on", "--full_page_writes=on")

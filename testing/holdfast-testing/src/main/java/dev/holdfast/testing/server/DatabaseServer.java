@@ -113,8 +113,9 @@ public final class DatabaseServer implements AutoCloseable {
   /**
    * Starts a hot standby of this PostgreSQL server, which streams its changes asynchronously.
    *
-   * <p>The standby begins with everything that was committed before this call. Await later commits:
-   * they can take a few hundred milliseconds to arrive. Close it before this server.
+   * <p>The standby begins with everything that was committed before this call. Later commits can
+   * take a few hundred milliseconds to arrive, so tests must wait for them. Close the standby
+   * before this server.
    *
    * @return the running, read-only standby
    */
@@ -143,7 +144,8 @@ public final class DatabaseServer implements AutoCloseable {
   }
 
   /**
-   * {@code files} maps file names to contents, which are written to the initialized data folder.
+   * Starts a server. {@code files} maps file names to their contents; these files are written to
+   * the data folder after it is initialized.
    */
   private static DatabaseServer start(
       DatabaseProgram program,

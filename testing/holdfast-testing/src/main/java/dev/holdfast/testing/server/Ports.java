@@ -14,12 +14,13 @@ import java.util.concurrent.ThreadLocalRandom;
 /**
  * Allocates free loopback ports.
  *
- * <p>Ports come from below the ephemeral range. An ephemeral port could be assigned to any client
- * while its server is restarting, and a client that keeps reconnecting to one can even connect to
- * itself.
+ * <p>Ports come from below the ephemeral range. If a server used an ephemeral port, the kernel
+ * could assign that port to a client while the server restarts. A client that keeps reconnecting
+ * could even connect to itself.
  *
- * <p>No port is allocated twice, even across JVMs, because its owner may not be listening: a server
- * may be down, and a ZooKeeper member binds its quorum port only when it becomes the leader.
+ * <p>No port is allocated twice, even across JVMs. A port can be in use although nothing listens on
+ * it: a server may be down, and a ZooKeeper member binds its quorum port only when it becomes the
+ * leader.
  */
 public final class Ports {
 

@@ -207,6 +207,7 @@ public final class RawEtcd {
 
   private static String range(String prefix) {
     if (prefix.isEmpty()) {
+      // In etcd, the range from a zero byte to a zero byte ("AA==" in Base64) selects all keys.
       return "{\"key\":\"AA==\",\"range_end\":\"AA==\"}";
     }
     int last = prefix.length() - 1;

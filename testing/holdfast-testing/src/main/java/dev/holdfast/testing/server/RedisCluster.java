@@ -165,6 +165,7 @@ public final class RedisCluster implements AutoCloseable {
                   .getOrDefault("connected_slaves", "")
                   .equals(Integer.toString(builder.replicas))
               : replication.getOrDefault("master_link_status", "").equals("up");
+      // Each range lists its first slot, its last slot, its primary, and then its replicas.
       List<?> ranges = (List<?>) Optional.ofNullable(raw.command("CLUSTER", "SLOTS")).get();
       return synced
           && ranges.stream().allMatch(range -> ((List<?>) range).size() == 3 + builder.replicas);

@@ -45,7 +45,7 @@ final class RedisFolder {
       lines.add("save \"\"");
       lines.add("appendonly no");
       if (options.password != null) {
-        // A primary needs this too, in case it becomes a replica.
+        // The password for replication. A primary needs it too, in case it becomes a replica.
         lines.add("masterauth " + options.password);
       }
     }

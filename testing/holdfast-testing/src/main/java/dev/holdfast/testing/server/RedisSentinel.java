@@ -108,8 +108,8 @@ public final class RedisSentinel implements AutoCloseable {
   }
 
   /**
-   * Makes a sentinel poll its servers more often than every ten seconds, if its version supports
-   * that.
+   * Reduces a sentinel's polling interval from the default of ten seconds, if its version allows
+   * it.
    */
   private static void shortenInfoPeriod(RedisServer sentinel) {
     try (RawRedis raw = sentinel.raw()) {
@@ -161,7 +161,10 @@ public final class RedisSentinel implements AutoCloseable {
     return builder.announceHostnames ? HOSTNAME : server.host();
   }
 
-  /** Waits until every sentinel sees all others and all replicas, in sync with one primary. */
+  /**
+   * Waits until the sentinels have discovered each other and all replicas, they agree on the
+   * primary, and the replicas are in sync.
+   */
   public void awaitHealthy() {
     Polling.until(READY_TIMEOUT, this::isHealthy, this::describeState);
   }

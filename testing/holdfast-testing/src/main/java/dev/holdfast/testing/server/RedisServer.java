@@ -135,7 +135,10 @@ public final class RedisServer implements AutoCloseable {
     return uri("", HOST + ":" + port);
   }
 
-  /** The address of a multi-server topology with this server's TLS setting and password. */
+  /**
+   * Builds an address with this server's TLS setting and password. {@code topology} is the scheme
+   * suffix, such as {@code -cluster}.
+   */
   String uri(String topology, String hosts) {
     String scheme = options.certificates == null ? "redis" : "rediss";
     String login = password().map(secret -> ":" + secret + "@").orElse("");
@@ -223,8 +226,8 @@ public final class RedisServer implements AutoCloseable {
   }
 
   /**
-   * Restarts the server on the same port with its data; after {@link #kill}, with the persisted
-   * data. A running server is shut down first.
+   * Restarts the server on the same port and keeps its data. A running server is shut down first.
+   * After {@link #kill}, only persisted data survives.
    */
   public void restartWithData() {
     if (process.child().isAlive()) {

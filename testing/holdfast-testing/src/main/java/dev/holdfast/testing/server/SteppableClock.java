@@ -17,9 +17,9 @@ import org.junit.jupiter.api.Assumptions;
  * A test server's wall clock that can be stepped (made to jump) while the server runs. Its
  * monotonic clock is unaffected.
  *
- * <p>Uses libfaketime, which rereads an offset file whenever the server reads the time. A server
- * whose memory allocator reads the time before libfaketime is initialized, such as Debian's
- * redis-server, cannot start with it. {@link RedisVersion#EMBEDDED_6_2} can.
+ * <p>Uses libfaketime, which rereads an offset file whenever the server reads the time. Debian's
+ * redis-server cannot start with libfaketime, because its memory allocator reads the time before
+ * the library is initialized. Use {@link RedisVersion#EMBEDDED_6_2} instead.
  */
 public final class SteppableClock {
 

@@ -93,7 +93,7 @@ public final class TestCertificates {
   /** Creates key managers for the client certificate and its key. */
   public KeyManagerFactory clientKeyManagers() throws IOException {
     try {
-      // PKCS12 would spend 20,000 hash rounds on the key, for every connection.
+      // Use JKS: a PKCS12 store would run 20,000 hash rounds on the key for every connection.
       KeyStore keyStore = KeyStore.getInstance("JKS");
       keyStore.load(null, NO_PASSWORD);
       Certificate[] chain = {certificate(clientCertificate())};

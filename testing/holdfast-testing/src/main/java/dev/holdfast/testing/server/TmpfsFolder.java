@@ -7,8 +7,8 @@ import java.nio.file.Path;
 /**
  * Creates folders for disposable server data.
  *
- * <p>Uses tmpfs if it has enough space. etcd syncs on every write and a sentinel on every state
- * change, which on a busy disk can exceed any timeout.
+ * <p>Uses tmpfs if it has enough space. etcd calls fsync on every write, and a Redis sentinel does
+ * so on every state change. On a busy disk, an fsync can outlast any timeout.
  */
 final class TmpfsFolder {
 

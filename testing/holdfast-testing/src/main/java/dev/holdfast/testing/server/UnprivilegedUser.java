@@ -35,8 +35,8 @@ final class UnprivilegedUser {
   /**
    * Wraps a command to run as the user; returns it unchanged unless this JVM runs as root.
    *
-   * <p>Changing the user clears Linux's parent-death signal, which kills the program when this JVM
-   * dies, so the wrapper sets it again.
+   * <p>Linux's parent-death signal kills the program when this JVM dies. Changing the user clears
+   * that setting, so the wrapper sets it again.
    */
   static List<String> command(List<String> command) throws IOException {
     if (!isRoot()) {

@@ -23,8 +23,8 @@ import org.apache.zookeeper.client.ZKClientConfig;
  * A real ZooKeeper server in a child JVM on loopback ports: standalone, or a member of a {@link
  * ZooKeeperEnsemble}. It runs from the jars on this JVM's class path and dies with this JVM.
  *
- * <p>Settings are lines of {@code zoo.cfg}, which override the defaults, or JVM options if they
- * start with a dash. Only one thread at a time may start or stop it.
+ * <p>A setting that starts with a dash is a JVM option; any other setting is a line of {@code
+ * zoo.cfg}. Settings override the defaults. Only one thread at a time may start or stop the server.
  */
 public final class ZooKeeperNode implements AutoCloseable {
 

@@ -2,7 +2,7 @@ package dev.holdfast.verification.bank;
 
 /**
  * The account ids of the bank chaos test, in three groups that never exchange money: shared
- * accounts, accounts for transfers that are stalled during a fault, and accounts private to one
+ * accounts, accounts for transfers that the test stalls during a fault, and accounts private to one
  * service instance.
  */
 final class Accounts {
@@ -15,17 +15,17 @@ final class Accounts {
   private Accounts() {}
 
   /**
-   * Returns the first of three accounts reserved for a transfer that is stalled at a breakpoint,
-   * and for the next transfer from the same payer. No other traffic uses them, so the result of the
-   * fault is deterministic.
+   * Returns the first of three consecutive accounts that are reserved for one stalled transfer: the
+   * payer, the stalled transfer's payee, and the payee of the payer's next transfer. No other
+   * traffic uses them, so the result of the fault is deterministic.
    */
   static int firstForStalledTransfer(int index) {
     return SHARED_COUNT + 3 * index;
   }
 
   /**
-   * The first of two accounts that only one instance uses, so no fault of another instance may
-   * block them.
+   * Returns the first of two consecutive accounts that are private to one instance. A fault in
+   * another instance must not block them.
    */
   static int firstPrivateTo(int instance) {
     return FIRST_PRIVATE + 2 * instance;

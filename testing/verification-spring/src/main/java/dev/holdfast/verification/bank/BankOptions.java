@@ -33,8 +33,8 @@ import picocli.CommandLine.Option;
 final class BankOptions {
 
   /**
-   * The maximum number of transfers that can wait at a breakpoint during a fault. Each occupies one
-   * connection, and Hikari's default pool has this many.
+   * The maximum number of transfers that the test can stall in mid-transaction during a fault. Each
+   * occupies one connection, so the limit is the default size of the Hikari pool.
    */
   static final int MAX_STALLED = 10;
 

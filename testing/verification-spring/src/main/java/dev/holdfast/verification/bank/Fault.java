@@ -4,8 +4,9 @@ import dev.holdfast.verification.bank.service.Breakpoint;
 import java.util.Locale;
 
 /**
- * A fault that the bank chaos test injects into one service instance. Its breakpoint is the point
- * in a transaction at which some of that instance's transfers wait when the fault begins.
+ * A fault that the bank chaos test injects into one service instance. Before the fault begins, the
+ * test stalls some of that instance's money transfers in mid-transaction. The fault's {@link
+ * Breakpoint} says where.
  */
 enum Fault {
   PAUSE(Breakpoint.NONE),

@@ -22,9 +22,11 @@ import java.util.stream.Stream;
  */
 final class FaultInjector {
 
-  /** The required outcome of the successors before the fault ends. */
+  /** What the successor transfers must achieve while the fault lasts. */
   private enum Expectation {
+    /** They must commit. */
     COMMIT,
+    /** They must get a response, which may be a failure. */
     RESPONSE,
     /**
      * No requirement: the victim may have locked the account rows, and Holdfast does not limit the
@@ -72,8 +74,8 @@ final class FaultInjector {
     Poll.sleep(expiryWait);
     List<Call> successors =
         runSuccessors(successorInstance, stalled.size(), expectation(fault), description);
-    // Check progress only now, when the successors hold all the locks and connections that they
-    // will use.
+    // Check progress after the successors have started, because the locks and connections that
+    // they hold could block the other accounts.
     for (ServiceInstance instance : healthy) {
       requireServing(
           () -> load.privateAcknowledged(instance),
@@ -130,6 +132,7 @@ final class FaultInjector {
               return calls.stream().allMatch(call -> victim.isAtBreakpoint(call.id()));
             });
     if (!reached) {
+      // The transfers never reached their breakpoint, so this fault tests nothing.
       violations.add("VACUOUS: the " + description + " missed its transactions");
     }
     return calls;
@@ -178,6 +181,7 @@ final class FaultInjector {
                 return calls.stream().allMatch(Call::isDone);
               }
               for (int i = 0; i < count; i++) {
+                // Resend a successor that failed, until one commits.
                 if (calls.get(i).isDone() && !calls.get(i).isAcknowledged()) {
                   calls.set(i, successor(successorInstance, i));
                 }
@@ -222,8 +226,8 @@ final class FaultInjector {
       }
       case DATABASE_CUT -> reconnect(victim.databaseProxy, random.nextBoolean());
       case LOST_COMMIT_REPLY -> {
-        reconnect(victim.databaseProxy, true);
-        reconnect(victim.storeProxy, false);
+        reconnect(victim.databaseProxy, /* reset= */ true);
+        reconnect(victim.storeProxy, /* reset= */ false);
       }
     }
   }

@@ -10,9 +10,9 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
 
 /**
- * The background traffic of the bank chaos test: client threads with one money transfer in flight
- * each. For each service instance, one thread uses two accounts private to that instance, and the
- * others use the accounts that all instances share.
+ * The background traffic of the bank chaos test: client threads that each send one money transfer
+ * at a time. For each service instance, one thread uses two accounts private to that instance, and
+ * the others use the accounts that all instances share.
  */
 final class LoadGenerator implements AutoCloseable {
 
@@ -25,7 +25,8 @@ final class LoadGenerator implements AutoCloseable {
   private volatile boolean suspended;
   private volatile boolean closed;
 
-  LoadGenerator(BankOptions options, BankClient client, List<ServiceInstance> instances, Random seeds) {
+  LoadGenerator(
+      BankOptions options, BankClient client, List<ServiceInstance> instances, Random seeds) {
     this.client = client;
     this.meanIdleTime = options.pace;
     this.privateAcknowledged = Stream.generate(AtomicLong::new).limit(instances.size()).toList();
@@ -39,7 +40,11 @@ final class LoadGenerator implements AutoCloseable {
   }
 
   private void start(
-      ServiceInstance instance, int firstAccount, int accountCount, AtomicLong acknowledged, long seed) {
+      ServiceInstance instance,
+      int firstAccount,
+      int accountCount,
+      AtomicLong acknowledged,
+      long seed) {
     Thread thread =
         new Thread(
             () -> run(instance, firstAccount, accountCount, acknowledged, new Random(seed)),

@@ -37,8 +37,12 @@ final class ServiceInstance implements AutoCloseable {
   /** Zero while the process is down. Read by the client threads. */
   private volatile int port;
 
-  /** Starts the process; see {@link #awaitReady}. Without Redis, the locks are in the database. */
-  ServiceInstance(int index, BankOptions options, @Nullable RedisServer redis, String jdbcUrl, Path logs) {
+  /**
+   * Starts the process; see {@link #awaitReady}. If {@code redis} is null, the database is the lock
+   * store.
+   */
+  ServiceInstance(
+      int index, BankOptions options, @Nullable RedisServer redis, String jdbcUrl, Path logs) {
     this.index = index;
     URI server = URI.create(jdbcUrl.substring("jdbc:".length()));
     storeProxy =

@@ -3,7 +3,7 @@ package dev.holdfast.verification.bank.service;
 import jakarta.persistence.Entity;
 import jakarta.persistence.Id;
 
-/** Has no version column, so only the lock protects the balance. */
+/** A bank account. It has no version column, so only the lock protects the balance. */
 @Entity
 class Account {
 

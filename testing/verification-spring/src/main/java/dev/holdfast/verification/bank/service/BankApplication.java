@@ -12,12 +12,12 @@ import org.springframework.context.ApplicationContext;
 @SpringBootApplication
 public class BankApplication {
 
-  /** Precedes the HTTP port on standard output. */
+  /** The prefix of the output line that announces the HTTP port. */
   public static final String READY = "ready ";
 
   /**
-   * Starts the service, then reads transfer ids from standard input. Each id resumes the transfers
-   * up to that id that wait at a {@link Breakpoint}.
+   * Starts the service, then reads transfer ids from standard input. Each id is an upper bound:
+   * transfers with that id or a lower one may continue from their {@link Breakpoint}.
    */
   public static void main(String[] arguments) throws IOException {
     ApplicationContext context = SpringApplication.run(BankApplication.class, arguments);

@@ -32,7 +32,8 @@ class BankController {
   @PostMapping("/transfers")
   ResponseEntity<String> transfer(TransferRequest request) {
     try {
-      // With open-in-view, this caches both accounts before their locks are acquired.
+      // With spring.jpa.open-in-view, these reads put both accounts in the persistence context
+      // before their locks are acquired.
       if (accounts.findById(request.payer()).isEmpty()
           || accounts.findById(request.payee()).isEmpty()) {
         return ResponseEntity.notFound().build();

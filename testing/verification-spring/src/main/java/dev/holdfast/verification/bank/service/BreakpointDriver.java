@@ -15,8 +15,9 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 
 /**
  * A JDBC driver that delegates to the real one, and can stall a transaction at {@link
- * Breakpoint#BEFORE_COMMIT}. This needs a driver because Holdfast wraps the pool's connections:
- * only code below the pool runs after Holdfast's last fencing token check.
+ * Breakpoint#BEFORE_COMMIT}. Holdfast makes its last fencing token check in a wrapper around the
+ * pool's connections. Only code below the pool, such as a driver, can stall the commit after that
+ * check.
  */
 public final class BreakpointDriver implements Driver {
 
