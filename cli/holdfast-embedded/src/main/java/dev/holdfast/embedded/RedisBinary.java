@@ -60,12 +60,12 @@ public final class RedisBinary {
   }
 
   /** As the XDG Base Directory Specification requires, a relative path is ignored. */
-  static Path cacheFolder(Map<String, String> environment, String home) {
+  static Path cacheFolder(Map<String, String> environment, String userHomeProperty) {
     @Nullable String xdg = environment.get("XDG_CACHE_HOME");
     if (xdg != null && Path.of(xdg).isAbsolute()) {
       return Path.of(xdg, "holdfast");
     }
-    String base = StateFolder.home(environment, home);
+    String base = StateFolder.homeDirectory(environment, userHomeProperty);
     if (base.isEmpty()) {
       throw new EmbeddedRedisException(
           "This user has no home directory to unpack the embedded Redis into. Set XDG_CACHE_HOME.",

@@ -58,19 +58,19 @@ final class ServerJoiner {
   private final ServerFolder folder;
 
   /** The folder of the last server, if it ended with data that was still needed. */
-  private final ServerFolder retained;
+  private final ServerFolder retainedFolder;
 
   ServerJoiner(Path stateFolder, Path redisServer) {
     this.stateFolder = stateFolder;
     this.redisServer = redisServer;
     this.folder = new ServerFolder(stateFolder.resolve("run"));
-    this.retained = new ServerFolder(stateFolder.resolve("retained"));
+    this.retainedFolder = new ServerFolder(stateFolder.resolve("retained"));
   }
 
   SharedRedis join() throws IOException, InterruptedException {
     try (StartLock lock = StartLock.acquire(stateFolder.resolve("lock"), START_LOCK_WAIT)) {
       while (true) {
-        Optional<SharedRedis> existing = joinOrResume();
+        Optional<SharedRedis> existing = joinOrRestoreRetainedData();
         @Nullable SharedRedis joined =
             existing.isPresent() ? existing.get() : start(Endpoint.allocate());
         if (joined != null) {
@@ -83,21 +83,21 @@ final class ServerJoiner {
   /** Joins a running server, and starts one only if there is retained data. */
   Optional<SharedRedis> joinIfUsed() throws IOException, InterruptedException {
     try (StartLock lock = StartLock.acquire(stateFolder.resolve("lock"), START_LOCK_WAIT)) {
-      return joinOrResume();
+      return joinOrRestoreRetainedData();
     }
   }
 
   /** Empty if there is neither a server nor retained data. */
-  private Optional<SharedRedis> joinOrResume() throws IOException, InterruptedException {
+  private Optional<SharedRedis> joinOrRestoreRetainedData() throws IOException, InterruptedException {
     @Nullable SharedRedis joined = null;
     while (joined == null) {
       if (folder.exists()) {
         joined = joinExisting();
-      } else if (retained.isRetainedAt(Instant.now())) {
-        retained.moveTo(folder);
+      } else if (retainedFolder.isRetainedAt(Instant.now())) {
+        retainedFolder.moveTo(folder);
         joined = start(Endpoint.allocate());
       } else {
-        retained.remove();
+        retainedFolder.remove();
         return Optional.empty();
       }
     }
@@ -106,8 +106,8 @@ final class ServerJoiner {
 
   /** Retains or removes the folder, as a supervisor does when it exits. */
   private void retainOrRemoveFolder() throws IOException {
-    if (folder.isRetainedAt(Instant.now()) && !retained.exists()) {
-      folder.moveTo(retained);
+    if (folder.isRetainedAt(Instant.now()) && !retainedFolder.exists()) {
+      folder.moveTo(retainedFolder);
     } else {
       folder.remove();
     }

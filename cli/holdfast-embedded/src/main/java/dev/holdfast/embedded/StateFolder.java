@@ -33,12 +33,12 @@ final class StateFolder {
 
   private StateFolder() {}
 
-  static Path find(Map<String, String> environment, String home) {
+  static Path find(Map<String, String> environment, String userHomeProperty) {
     @Nullable String override = environment.get(OVERRIDE_VARIABLE);
     if (override != null && !override.isEmpty()) {
       return Path.of(override).toAbsolutePath();
     }
-    String base = home(environment, home);
+    String base = homeDirectory(environment, userHomeProperty);
     if (base.isEmpty()) {
       throw new EmbeddedRedisException(
           "The embedded Redis needs a state directory, but this user has no home"
@@ -51,9 +51,9 @@ final class StateFolder {
   }
 
   /** The home directory; empty if the user has none. */
-  static String home(Map<String, String> environment, String home) {
+  static String homeDirectory(Map<String, String> environment, String userHomeProperty) {
     // Java reports "?" for a user who is not in the user database.
-    return home.isEmpty() || home.equals("?") ? environment.getOrDefault("HOME", "") : home;
+    return userHomeProperty.isEmpty() || userHomeProperty.equals("?") ? environment.getOrDefault("HOME", "") : userHomeProperty;
   }
 
   private static String machineName(Map<String, String> environment) {

@@ -107,7 +107,7 @@ public final class Bench implements Callable<Integer> {
       names = "--sweep-wait",
       paramLabel = "TIME",
       description = "How long many-locks waits for their keys to be deleted. Default: 5m.")
-  private @Nullable Duration sweepWait;
+  private @Nullable Duration keyDeletionWait;
 
   @Option(
       names = "--redis",
@@ -221,7 +221,7 @@ public final class Bench implements Callable<Integer> {
         rounds == null ? roundsDefault : rounds,
         Optional.ofNullable(warmUp == null ? warmUpDefault : warmUp),
         locks == null ? locksDefault : locks,
-        sweepWait == null ? Duration.ofSeconds(quick ? 1 : 300) : sweepWait,
+        keyDeletionWait == null ? Duration.ofSeconds(quick ? 1 : 300) : keyDeletionWait,
         RECOVERY_TTL,
         quick ? QUICK_JVMS_MAX : JVMS_MAX,
         server,

@@ -10,7 +10,7 @@ import static dev.holdfast.benchmarks.Comparison.noSlowerThanDefaults;
 import static dev.holdfast.benchmarks.Comparison.versus;
 import static dev.holdfast.benchmarks.Metric.HANDOFFS;
 import static dev.holdfast.benchmarks.Scenario.Cycles.LOW_LOAD;
-import static dev.holdfast.benchmarks.Scenario.Cycles.fewKeys;
+import static dev.holdfast.benchmarks.Scenario.Cycles.randomSharedKeys;
 import static dev.holdfast.benchmarks.Scenario.Cycles.keyPerCycle;
 import static dev.holdfast.benchmarks.Scenario.Cycles.keyPerThread;
 import static dev.holdfast.benchmarks.Scenario.Cycles.sharedKey;
@@ -64,7 +64,7 @@ public enum BenchCase {
       sharedKey(4, 2),
       versus(SPRING),
       versus(REDISSON, 15),
-      versus(REDISSON_FAIR, 4).using(HOLDFAST_FAIR)),
+      versus(REDISSON_FAIR, 4).withVariant(HOLDFAST_FAIR)),
   HANDOFF_CALM(REDIS, LOW_LOAD, versus(SPRING), versus(REDISSON)),
   DELAYED_MULTI_1(REDIS, keyPerThread(1).withPrimitive(MULTI_LOCK).delayed(), versus(REDISSON)),
   DELAYED_NEW_KEY_64(
@@ -72,32 +72,32 @@ public enum BenchCase {
       keyPerCycle(64).delayed(),
       versus(RAW),
       versus(REDISSON),
-      versus(REDISSON, 8).using(HOLDFAST_ASYNC)),
+      versus(REDISSON, 8).withVariant(HOLDFAST_ASYNC)),
   DELAYED_NEW_KEY_1(
       REDIS,
       keyPerCycle(1).delayed(),
       versus(RAW),
       versus(REDISSON),
-      versus(REDISSON, 1.8).using(HOLDFAST_ASYNC)),
+      versus(REDISSON, 1.8).withVariant(HOLDFAST_ASYNC)),
   DELAYED_OWN_KEY_1(
       REDIS,
       keyPerThread(1).delayed(),
       versus(REDISSON),
-      versus(REDISSON, 100).using(HOLDFAST_CACHED)),
+      versus(REDISSON, 100).withVariant(HOLDFAST_CACHED)),
   DELAYED_READ_1(
       REDIS,
       keyPerThread(1).withPrimitive(READ_LOCK).delayed(),
       versus(REDISSON),
-      versus(REDISSON, 100).using(HOLDFAST_CACHED)),
+      versus(REDISSON, 100).withVariant(HOLDFAST_CACHED)),
   DELAYED_FEW_KEYS_8(
-      REDIS, fewKeys(8).delayed(), versus(REDISSON), versus(REDISSON).using(HOLDFAST_CACHED)),
+      REDIS, randomSharedKeys(8).delayed(), versus(REDISSON), versus(REDISSON).withVariant(HOLDFAST_CACHED)),
   DELAYED_HELD_1(
       REDIS,
-      sharedKey(4, 8).held(1, 0).delayed(),
+      sharedKey(4, 8).withHoldAndPause(1, 0).delayed(),
       versus(REDISSON),
-      versus(REDISSON).using(HOLDFAST_ASYNC),
+      versus(REDISSON).withVariant(HOLDFAST_ASYNC),
       noSlowerThanDefaults(HOLDFAST_ASYNC),
-      versus(REDISSON).using(HOLDFAST_CACHED),
+      versus(REDISSON).withVariant(HOLDFAST_CACHED),
       noSlowerThanDefaults(HOLDFAST_CACHED)),
   RECOVERY(REDIS, new Scenario.Recovery()),
 
@@ -111,11 +111,11 @@ public enum BenchCase {
   ETCD_ONE_KEY_8(ETCD, sharedKey(1, 8), versus(JETCD)),
   ETCD_HANDOFF(ETCD, sharedKey(8, 1), versus(JETCD, 1.5)),
   ETCD_HANDOFF_CALM(ETCD, LOW_LOAD),
-  ETCD_HELD_5(ETCD, sharedKey(4, 1).held(5, 0), versus(JETCD)),
-  ETCD_HELD_50(ETCD, sharedKey(4, 1).held(50, 0), versus(JETCD)),
-  ETCD_HELD_150(ETCD, sharedKey(4, 1).held(150, 0), versus(JETCD)),
+  ETCD_HELD_5(ETCD, sharedKey(4, 1).withHoldAndPause(5, 0), versus(JETCD)),
+  ETCD_HELD_50(ETCD, sharedKey(4, 1).withHoldAndPause(50, 0), versus(JETCD)),
+  ETCD_HELD_150(ETCD, sharedKey(4, 1).withHoldAndPause(150, 0), versus(JETCD)),
   ETCD_DELAYED_OWN_KEY_1(
-      ETCD, keyPerThread(1).delayed(), versus(JETCD), versus(JETCD).using(HOLDFAST_CACHED)),
+      ETCD, keyPerThread(1).delayed(), versus(JETCD), versus(JETCD).withVariant(HOLDFAST_CACHED)),
   ETCD_RECOVERY(ETCD, new Scenario.Recovery()),
 
   ZOOKEEPER_OWN_KEY_64(ZOOKEEPER, keyPerThread(64), versus(CURATOR)),
@@ -127,7 +127,7 @@ public enum BenchCase {
       ZOOKEEPER,
       keyPerThread(1).delayed(),
       versus(CURATOR),
-      versus(CURATOR).using(HOLDFAST_CACHED)),
+      versus(CURATOR).withVariant(HOLDFAST_CACHED)),
   ZOOKEEPER_RECOVERY(ZOOKEEPER, new Scenario.Recovery()),
 
   POSTGRESQL_OWN_KEY_64(POSTGRESQL, keyPerThread(64)),
@@ -136,8 +136,8 @@ public enum BenchCase {
   POSTGRESQL_HANDOFF(
       POSTGRESQL,
       sharedKey(2, 1),
-      versus(SHEDLOCK, 2).counting(HANDOFFS),
-      versus(SPRING_JDBC).counting(HANDOFFS),
+      versus(SHEDLOCK, 2).withMetric(HANDOFFS),
+      versus(SPRING_JDBC).withMetric(HANDOFFS),
       versus(SHEDLOCK),
       versus(SPRING_JDBC)),
   POSTGRESQL_HANDOFF_CALM(POSTGRESQL, LOW_LOAD),
@@ -145,7 +145,7 @@ public enum BenchCase {
       POSTGRESQL,
       keyPerThread(1).delayed(),
       versus(SHEDLOCK),
-      versus(SHEDLOCK).using(HOLDFAST_CACHED)),
+      versus(SHEDLOCK).withVariant(HOLDFAST_CACHED)),
   POSTGRESQL_RECOVERY(POSTGRESQL, new Scenario.Recovery()),
 
   MARIADB_OWN_KEY_64(MARIADB, keyPerThread(64)),
@@ -154,8 +154,8 @@ public enum BenchCase {
   MARIADB_HANDOFF(
       MARIADB,
       sharedKey(2, 1),
-      versus(SHEDLOCK, 2).counting(HANDOFFS),
-      versus(SPRING_JDBC).counting(HANDOFFS),
+      versus(SHEDLOCK, 2).withMetric(HANDOFFS),
+      versus(SPRING_JDBC).withMetric(HANDOFFS),
       versus(SHEDLOCK),
       versus(SPRING_JDBC)),
   MARIADB_HANDOFF_CALM(MARIADB, LOW_LOAD),

@@ -21,14 +21,14 @@ public record Comparison(
 
   /** Compares an option with Holdfast's defaults. The target is at least the same rate. */
   static Comparison noSlowerThanDefaults(ContestantKind option) {
-    return versus(ContestantKind.HOLDFAST, 1).using(option);
+    return versus(ContestantKind.HOLDFAST, 1).withVariant(option);
   }
 
-  Comparison using(ContestantKind variant) {
+  Comparison withVariant(ContestantKind variant) {
     return new Comparison(variant, peer, metric, target);
   }
 
-  Comparison counting(Metric other) {
+  Comparison withMetric(Metric other) {
     return new Comparison(holdfast, peer, other, target);
   }
 

@@ -27,7 +27,7 @@ public sealed interface Scenario {
       implements Scenario {
 
     /** Leaves the CPUs mostly idle, so that handoff latency does not include waiting for a CPU. */
-    public static final Cycles LOW_LOAD = sharedKey(4, 2).held(1, 2);
+    public static final Cycles LOW_LOAD = sharedKey(4, 2).withHoldAndPause(1, 2);
 
     /** Each thread of one JVM has its own lock. */
     public static Cycles keyPerThread(int threads) {
@@ -38,7 +38,7 @@ public sealed interface Scenario {
       return of(1, threads, NameStrategy.PER_CYCLE);
     }
 
-    static Cycles fewKeys(int threads) {
+    static Cycles randomSharedKeys(int threads) {
       return of(1, threads, NameStrategy.RANDOM_SHARED);
     }
 
@@ -54,7 +54,7 @@ public sealed interface Scenario {
       return new Cycles(other, jvms, threads, nameStrategy, holdMillis, pauseMillis, delay);
     }
 
-    Cycles held(int holdMillis, int pauseMillis) {
+    Cycles withHoldAndPause(int holdMillis, int pauseMillis) {
       return new Cycles(primitive, jvms, threads, nameStrategy, holdMillis, pauseMillis, delay);
     }
 

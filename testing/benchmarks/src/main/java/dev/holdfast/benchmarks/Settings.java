@@ -18,7 +18,7 @@ import java.util.Optional;
  * @param rounds the number of rounds
  * @param warmUp the warm-up time per contestant; empty to run until its JIT compiler is idle
  * @param locks how many locks are held in the many-locks case
- * @param sweepWait how long the many-locks case waits for the keys of released locks to be deleted
+ * @param keyDeletionWait how long the many-locks case waits for the keys of released locks to be deleted
  * @param recoveryTtl the session TTL of a holder that is killed
  * @param jvmsMax the maximum number of processes per contestant in a case
  * @param redis the redis-server executable
@@ -34,7 +34,7 @@ public record Settings(
     int rounds,
     Optional<Duration> warmUp,
     int locks,
-    Duration sweepWait,
+    Duration keyDeletionWait,
     Duration recoveryTtl,
     int jvmsMax,
     Path redis,
@@ -77,7 +77,7 @@ public record Settings(
    * The server executables that the cases need. ZooKeeper runs from the class path instead, and the
    * test fixtures find the databases.
    */
-  public List<String> programs() {
+  public List<String> serverExecutables() {
     return cases.stream()
         .map(BenchCase::store)
         .filter(store -> store != BenchStore.ZOOKEEPER && !store.isSql())

@@ -24,15 +24,15 @@ import org.jspecify.annotations.Nullable;
 final class Suite {
 
   private final Settings settings;
-  private final @Nullable Path out;
+  private final @Nullable Path reportFile;
   private final Summary summary;
   private final List<String> report = new ArrayList<>();
   private boolean caseFailed;
   private boolean contestantFailed;
 
-  Suite(Settings settings, @Nullable Path out) {
+  Suite(Settings settings, @Nullable Path reportFile) {
     this.settings = settings;
-    this.out = out;
+    this.reportFile = reportFile;
     this.summary = new Summary(settings.recoveryTtl());
   }
 
@@ -53,8 +53,8 @@ final class Suite {
       }
     }
     print(List.of("", "finished at " + secondsSince(start) + " s"));
-    if (out != null) {
-      System.err.println("Written to " + out + ", with tables and chart beside it");
+    if (reportFile != null) {
+      System.err.println("Written to " + reportFile + ", with tables and chart beside it");
     }
     if (contestantFailed) {
       System.err.println("A contestant failed; the logs of its processes are in " + folder);
@@ -99,15 +99,15 @@ final class Suite {
   private void print(List<String> lines) throws IOException {
     lines.forEach(System.out::println);
     report.addAll(lines);
-    if (out != null) {
-      Path parent = out.toAbsolutePath().getParent();
+    if (reportFile != null) {
+      Path parent = reportFile.toAbsolutePath().getParent();
       if (parent != null) {
         Files.createDirectories(parent);
       }
-      Files.write(out, report);
+      Files.write(reportFile, report);
       // Do not create files next to a device such as /dev/null.
-      if (Files.isRegularFile(out)) {
-        String stem = out.toString().replaceFirst("\\.txt$", "");
+      if (Files.isRegularFile(reportFile)) {
+        String stem = reportFile.toString().replaceFirst("\\.txt$", "");
         Files.write(Path.of(stem + ".md"), summary.markdown());
         Files.writeString(Path.of(stem + ".svg"), summary.chart());
       }

@@ -53,12 +53,12 @@ final class Columns {
   }
 
   /** Truncates the text to the given width. Truncated text ends in {@code ~}. */
-  static String truncate(String text, int cells) {
-    if (width(text) <= cells) {
+  static String truncate(String text, int maxWidth) {
+    if (width(text) <= maxWidth) {
       return text;
     }
     int end = 0;
-    for (int used = 0; (used += width(text.codePointAt(end))) < cells; ) {
+    for (int used = 0; (used += width(text.codePointAt(end))) < maxWidth; ) {
       end = text.offsetByCodePoints(end, 1);
     }
     return text.substring(0, end) + "~";

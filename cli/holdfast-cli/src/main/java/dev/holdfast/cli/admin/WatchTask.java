@@ -50,7 +50,7 @@ public final class WatchTask implements AdminCommand.Task {
       Duration previous = Duration.ZERO;
       for (boolean first = true; ; first = false) {
         long start = System.nanoTime();
-        Snapshot snapshot = list(client, first);
+        WatchSnapshot snapshot = list(client, first);
         Duration elapsed = Duration.ofNanos(System.nanoTime() - start);
         boolean failed = !snapshot.error().isEmpty();
         Duration pause = failed ? atLeastInterval(elapsed) : pause(elapsed, previous);
@@ -78,19 +78,19 @@ public final class WatchTask implements AdminCommand.Task {
     return Collections.max(List.of(interval, pause));
   }
 
-  private Snapshot list(LockClient client, boolean first) {
+  private WatchSnapshot list(LockClient client, boolean first) {
     try {
-      return Snapshot.of(client.list(pattern), limit);
+      return WatchSnapshot.of(client.list(pattern), limit);
     } catch (StoreUnavailableException | StoreRefusedException e) {
       if (first && e instanceof StoreRefusedException) {
         throw e;
       }
-      return Snapshot.failed(e);
+      return WatchSnapshot.failed(e);
     }
   }
 
   private static void show(
-      Snapshot snapshot, String caption, Optional<Screen> screen, AdminCommand command) {
+      WatchSnapshot snapshot, String caption, Optional<Screen> screen, AdminCommand command) {
     if (screen.isPresent()) {
       screen.get().show(size -> snapshot.lines(caption, size));
     } else if (command.isJson()) {

@@ -121,8 +121,8 @@ final class Caller {
     }
   }
 
-  private static List<String> split(byte[] terminated) {
-    List<String> parts = List.of(new String(terminated, ISO_8859_1).split("\0", -1));
+  private static List<String> split(byte[] nulTerminatedStrings) {
+    List<String> parts = List.of(new String(nulTerminatedStrings, ISO_8859_1).split("\0", -1));
     return parts.subList(0, parts.size() - 1);
   }
 

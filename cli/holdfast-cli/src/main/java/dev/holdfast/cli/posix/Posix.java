@@ -88,14 +88,14 @@ public final class Posix implements AutoCloseable {
    *
    * @return its pid; empty if it cannot be started
    */
-  public OptionalLong startIdleShell(String name, boolean ownGroup) {
+  public OptionalLong startIdleShell(String name, boolean ownProcessGroup) {
     if (libc == null) {
       return OptionalLong.empty();
     }
     List<String> argv = List.of("/bin/sh", "-c", "read _", name);
     try {
       return OptionalLong.of(
-          new Spawn(argv, List.of(), Map.of(0, parentDeathPipe), -1, 0, ownGroup).start(libc));
+          new Spawn(argv, List.of(), Map.of(0, parentDeathPipe), -1, 0, ownProcessGroup).start(libc));
     } catch (IOException e) {
       return OptionalLong.empty();
     }

@@ -39,7 +39,7 @@ public final class QuitKey {
 
   // Guarded by this.
   private byte[] originalModes = new byte[TERMIOS_SIZE];
-  private byte[] keyModes = {};
+  private byte[] singleKeyModes = {};
   private boolean exiting;
 
   private QuitKey(Libc libc) {
@@ -109,7 +109,7 @@ public final class QuitKey {
     if (libc.call("tcgetattr", STDIN, modes) != 0) {
       return false;
     }
-    if (Arrays.equals(modes, keyModes)) {
+    if (Arrays.equals(modes, singleKeyModes)) {
       return true;
     }
     originalModes = modes.clone();
@@ -117,7 +117,7 @@ public final class QuitKey {
     modes[VMIN] = 1;
     modes[VTIME] = 0;
     modes[VSUSP] = 0;
-    keyModes = modes;
+    singleKeyModes = modes;
     return libc.call("tcsetattr", STDIN, TCSANOW, modes) == 0;
   }
 
@@ -128,7 +128,7 @@ public final class QuitKey {
   /** Keeps any modes that the shell has set since it took the terminal back. */
   private synchronized void restoreModes() {
     byte[] modes = new byte[TERMIOS_SIZE];
-    if (libc.call("tcgetattr", STDIN, modes) == 0 && Arrays.equals(modes, keyModes)) {
+    if (libc.call("tcgetattr", STDIN, modes) == 0 && Arrays.equals(modes, singleKeyModes)) {
       libc.call("tcsetattr", STDIN, TCSANOW, originalModes);
     }
   }

@@ -27,8 +27,8 @@ public enum Signal {
   }
 
   /** Whether this signal is in the given bit mask, in the format of {@code /proc}. */
-  public boolean isIn(long set) {
-    return (set & (1L << (number - 1))) != 0;
+  public boolean isIn(long mask) {
+    return (mask & (1L << (number - 1))) != 0;
   }
 
   /** Whether this signal makes {@code holdfast run} exit while it is still waiting for the lock. */

@@ -8,10 +8,10 @@ import org.jspecify.annotations.Nullable;
 /** Formats a JSON object on one line. Supports strings, numbers, booleans, null, lists and maps. */
 public final class JsonLine {
 
-  private static final char FIRST_PRINTABLE = 0x20;
+  private static final char FIRST_UNESCAPED = 0x20;
 
   /** JSON is UTF-8, so only ASCII can be written to streams in another encoding. */
-  private static final char LAST_PRINTABLE =
+  private static final char LAST_UNESCAPED =
       "UTF-8".equals(System.getProperty("native.encoding")) ? Character.MAX_VALUE : '~';
 
   private final StringBuilder text = new StringBuilder();
@@ -69,7 +69,7 @@ public final class JsonLine {
       char c = string.charAt(i);
       if (c == '"' || c == '\\') {
         text.append('\\').append(c);
-      } else if (c < FIRST_PRINTABLE || c > LAST_PRINTABLE || isLoneSurrogate(string, i)) {
+      } else if (c < FIRST_UNESCAPED || c > LAST_UNESCAPED || isLoneSurrogate(string, i)) {
         text.append(String.format(Locale.ROOT, "\\u%04x", (int) c));
       } else {
         text.append(c);

@@ -58,10 +58,10 @@ final class CommandSupervisor {
   private final Notices notices;
   private final Duration killAfter;
   private boolean termForwarded;
-  private boolean stopping;
-  private long stoppingNanos;
-  private boolean killed;
-  private long killedNanos;
+  private boolean termSent;
+  private long termSentNanos;
+  private boolean killSent;
+  private long killSentNanos;
   private boolean survivorsReported;
   private RunEvent.@Nullable CommandEnded commandEnded;
   private long endedNanos;
@@ -84,8 +84,8 @@ final class CommandSupervisor {
 
   /** Supervises the command until it ends, releases the lock, and returns the exit code. */
   int superviseAndRelease() throws InterruptedException {
-    CountDownLatch commandEnd = new CountDownLatch(1);
-    lease.onLost(() -> reportLossAndAwaitExit(commandEnd));
+    CountDownLatch supervisionEnded = new CountDownLatch(1);
+    lease.onLost(() -> reportLossAndAwaitExit(supervisionEnded));
     command.onEnd(code -> events.add(new RunEvent.CommandEnded(code)));
     int exitCode;
     try {
@@ -94,7 +94,7 @@ final class CommandSupervisor {
       command.abort(); // The caller closes the client, which releases the lock.
       throw failure;
     } finally {
-      commandEnd.countDown();
+      supervisionEnded.countDown();
     }
     notices.commandEnded(lease.name(), exitCode);
     return release(exitCode);
@@ -116,11 +116,11 @@ final class CommandSupervisor {
           && hasElapsed(TERM_HANDLER_WAIT, endedNanos)) {
         terminate(relay.scopeOf(Signal.TERM, endedNanos));
       }
-      if (killed
-          || (stopping
+      if (killSent
+          || (termSent
               && commandEnded != null
               && hasElapsed(killAfter, endedNanos)
-              && hasElapsed(killAfter, stoppingNanos))) {
+              && hasElapsed(killAfter, termSentNanos))) {
         kill();
       }
       command.scanDescendants();
@@ -146,7 +146,7 @@ final class CommandSupervisor {
   }
 
   private boolean mayRelease(int exitCode) {
-    if (stopping || endedBySignal(exitCode) || relay.isPending(Signal.TERM)) {
+    if (termSent || endedBySignal(exitCode) || relay.isPending(Signal.TERM)) {
       return command.treeHasEnded();
     }
     return command.pids().isEmpty()
@@ -157,10 +157,10 @@ final class CommandSupervisor {
    * The loss callback. Blocks until the command has ended, because a revoked lease is released as
    * soon as the callback returns.
    */
-  private void reportLossAndAwaitExit(CountDownLatch commandEnd) {
+  private void reportLossAndAwaitExit(CountDownLatch supervisionEnded) {
     events.add(new RunEvent.LeaseLost());
     try {
-      commandEnd.await();
+      supervisionEnded.await();
     } catch (InterruptedException e) {
       throw new IllegalStateException("Unexpected interrupt", e);
     }
@@ -168,19 +168,19 @@ final class CommandSupervisor {
 
   private @Nullable RunEvent nextEvent() throws InterruptedException {
     long nanos =
-        ((commandEnded != null || killed) && !survivorsReported
+        ((commandEnded != null || killSent) && !survivorsReported
                 ? FAST_SCAN_INTERVAL
                 : SLOW_SCAN_INTERVAL)
             .toNanos();
     nanos = Math.min(nanos, relay.nanosUntilNext(System.nanoTime()));
-    if (!killed) {
+    if (!killSent) {
       nanos = Math.min(nanos, monitor.nanosUntilNextCheck(System.nanoTime()));
     }
     return events.poll(nanos, TimeUnit.NANOSECONDS);
   }
 
   private void enforceLease() {
-    if (killed) {
+    if (killSent) {
       return;
     }
     long nowNanos = System.nanoTime();
@@ -191,7 +191,7 @@ final class CommandSupervisor {
         enforceLease(); // KILL may be due at once.
       }
       case KILL -> kill();
-      case SAFE, ENDING -> {}
+      case NONE, WAIT -> {}
     }
   }
 
@@ -209,19 +209,19 @@ final class CommandSupervisor {
   }
 
   private void terminate(SignalScope scope) {
-    if (!stopping) {
-      stopping = true;
-      stoppingNanos = System.nanoTime();
+    if (!termSent) {
+      termSent = true;
+      termSentNanos = System.nanoTime();
       command.terminate(scope);
     }
   }
 
   private void kill() {
     command.kill();
-    if (!killed) {
-      killed = true;
-      killedNanos = System.nanoTime();
-    } else if (!survivorsReported && hasElapsed(SURVIVOR_WARNING_DELAY, killedNanos)) {
+    if (!killSent) {
+      killSent = true;
+      killSentNanos = System.nanoTime();
+    } else if (!survivorsReported && hasElapsed(SURVIVOR_WARNING_DELAY, killSentNanos)) {
       survivorsReported = true;
       notices.log(
           System.Logger.Level.WARNING,

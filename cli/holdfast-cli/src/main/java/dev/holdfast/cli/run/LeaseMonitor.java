@@ -10,9 +10,9 @@ import java.util.concurrent.TimeUnit;
  * ends before another client can acquire the lock.
  *
  * <pre>
- *   SAFE --lost, or only the grace period remains--> ENDING --deadline--> KILL is due
+ *   SAFE --lost, or only the grace period remains--> TERMINATING --deadline--> KILL is due
  *   SAFE --the clocks indicate a system suspend--> SUSPEND_SUSPECTED --store confirms--> SAFE
- *   SUSPEND_SUSPECTED --lost, or no confirmation within a second--> ENDING
+ *   SUSPEND_SUSPECTED --lost, or no confirmation within a second--> TERMINATING
  * </pre>
  *
  * <p>The grace period is {@code --kill-after}, capped at a third of the session TTL or of a shorter
@@ -31,11 +31,11 @@ final class LeaseMonitor {
   /** The action to apply to the command. */
   enum Action {
     /** No action. */
-    SAFE,
+    NONE,
     /** Send TERM now. Returned only once. */
     TERMINATE,
     /** TERM was sent; wait. */
-    ENDING,
+    WAIT,
     /** Send KILL now. */
     KILL
   }
@@ -55,7 +55,7 @@ final class LeaseMonitor {
   private enum State {
     SAFE,
     SUSPEND_SUSPECTED,
-    ENDING
+    TERMINATING
   }
 
   private final Lease lease;
@@ -63,24 +63,24 @@ final class LeaseMonitor {
   private State state = State.SAFE;
   private long suspectSinceNanos;
   private long termSentNanos;
-  private long killNanos;
+  private long killDueNanos;
   private boolean observedHeld;
   private long observedExpiryNanos;
 
-  LeaseMonitor(Lease lease, Duration killAfter, Duration leaseDuration) {
+  LeaseMonitor(Lease lease, Duration killAfter, Duration fullValidity) {
     this.lease = lease;
-    this.graceNanos = Math.min(killAfter.toNanos(), leaseDuration.toNanos() / 3);
+    this.graceNanos = Math.min(killAfter.toNanos(), fullValidity.toNanos() / 3);
   }
 
   /** Checks the lease and advances the state. */
   Action check(long nowNanos) {
     long remainingNanos = remainingNanos(nowNanos);
-    if (state == State.ENDING) {
-      return checkEnding(remainingNanos, nowNanos);
+    if (state == State.TERMINATING) {
+      return checkTerminating(remainingNanos, nowNanos);
     }
     if (remainingNanos > graceNanos) {
       state = State.SAFE;
-      return Action.SAFE;
+      return Action.NONE;
     }
     if (remainingNanos == 0 && lease.lossReason().isEmpty()) {
       if (state == State.SAFE) {
@@ -88,14 +88,14 @@ final class LeaseMonitor {
         suspectSinceNanos = nowNanos;
       }
       if (nowNanos - suspectSinceNanos < SUSPEND_CONFIRMATION_TIMEOUT_NANOS) {
-        return Action.SAFE;
+        return Action.NONE;
       }
     }
-    state = State.ENDING;
+    state = State.TERMINATING;
     termSentNanos = nowNanos;
     long validityNanos =
         isRevoked() && observedHeld ? observedExpiryNanos - nowNanos : remainingNanos;
-    killNanos = nowNanos + Math.min(graceNanos, killDelayNanos(validityNanos));
+    killDueNanos = nowNanos + Math.min(graceNanos, killDelayNanos(validityNanos));
     return Action.TERMINATE;
   }
 
@@ -112,14 +112,14 @@ final class LeaseMonitor {
     return lease.lossReason().filter(reason -> reason == LossReason.REVOKED).isPresent();
   }
 
-  private Action checkEnding(long remainingNanos, long nowNanos) {
+  private Action checkTerminating(long remainingNanos, long nowNanos) {
     if (remainingNanos == 0 && !(isRevoked() && observedHeld)) {
       long earliestKillNanos = termSentNanos + MIN_GRACE.toNanos();
-      if (killNanos - earliestKillNanos > 0) {
-        killNanos = earliestKillNanos;
+      if (killDueNanos - earliestKillNanos > 0) {
+        killDueNanos = earliestKillNanos;
       }
     }
-    return nowNanos - killNanos >= 0 ? Action.KILL : Action.ENDING;
+    return nowNanos - killDueNanos >= 0 ? Action.KILL : Action.WAIT;
   }
 
   private static long killDelayNanos(long remainingNanos) {
@@ -128,12 +128,12 @@ final class LeaseMonitor {
 
   /** Whether {@link #check} has requested TERM because the lease is expiring or lost. */
   boolean isTerminating() {
-    return state == State.ENDING;
+    return state == State.TERMINATING;
   }
 
   /** The time until KILL is due. */
   Duration untilKill(long nowNanos) {
-    return Duration.ofNanos(Math.max(0, killNanos - nowNanos));
+    return Duration.ofNanos(Math.max(0, killDueNanos - nowNanos));
   }
 
   /** The longest time until {@link #check} must be called again. */
@@ -141,8 +141,8 @@ final class LeaseMonitor {
     return switch (state) {
       case SAFE -> Math.max(1, remainingNanos(nowNanos) - graceNanos);
       case SUSPEND_SUSPECTED -> POLL_NANOS;
-      case ENDING -> {
-        long untilKillNanos = Math.max(1, killNanos - nowNanos);
+      case TERMINATING -> {
+        long untilKillNanos = Math.max(1, killDueNanos - nowNanos);
         yield isRevoked() ? Math.min(untilKillNanos, POLL_NANOS) : untilKillNanos;
       }
     };

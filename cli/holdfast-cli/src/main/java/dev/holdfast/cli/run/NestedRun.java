@@ -53,7 +53,7 @@ final class NestedRun {
     long holderPid = holder.party().pid();
     // The redis-plain format reports the pid as 0, so the holder is then identified through the
     // environment.
-    return Ancestors.inForegroundOf(
+    return Ancestors.runsInForegroundOf(
         pid -> holderPid == 0 ? ProcessMarker.isEnclosingRun(pid, environment) : pid == holderPid);
   }
 }

@@ -82,7 +82,7 @@ public final class Run {
         LockClient.builder(store.uri()).clientName(CLIENT_NAME).shutdownHook(false);
     options.credentials().ifPresent(builder::credentials);
     options.ttl().ifPresent(builder::sessionTtl);
-    options.waitMax().ifPresent(wait -> builder.connectWait(connectWait(wait)));
+    options.acquireTimeout().ifPresent(wait -> builder.connectWait(connectWait(wait)));
     return builder.connect();
   }
 
@@ -93,7 +93,7 @@ public final class Run {
   private int acquireAndSupervise(RunStore store, LockClient client, Launcher launcher)
       throws InterruptedException {
     DistributedLock lock = lock(client);
-    boolean mayWait = options.waitMax().filter(Duration::isZero).isEmpty();
+    boolean mayWait = options.acquireTimeout().filter(Duration::isZero).isEmpty();
     Optional<String> nested = NestedRun.rejectionReason(lock, mayWait, environment);
     if (nested.isPresent()) {
       int code = options.busyExitCode().orElse(ExitCode.BUSY.code());
@@ -137,9 +137,9 @@ public final class Run {
       return fail(new Failure(problem.code(), problem.message()));
     }
     Duration ttl = client.sessionTtl();
-    Duration leaseDuration =
+    Duration fullValidity =
         options.leaseTime().filter(time -> time.compareTo(ttl) < 0).orElse(ttl);
-    LeaseMonitor monitor = new LeaseMonitor(lease, options.killAfter(), leaseDuration);
+    LeaseMonitor monitor = new LeaseMonitor(lease, options.killAfter(), fullValidity);
     return new CommandSupervisor(lease, command, monitor, events, notices, options.killAfter())
         .superviseAndRelease();
   }

@@ -11,7 +11,7 @@ import java.util.OptionalInt;
  *
  * @param name the lock's name
  * @param command the program and its arguments; not empty
- * @param waitMax the acquire timeout; empty for no limit
+ * @param acquireTimeout the acquire timeout; empty for no limit
  * @param leaseTime the maximum duration of the lease; empty to renew it until the command ends
  * @param atLeast the minimum hold time; zero for none
  * @param ttl the session TTL; empty for the store's default
@@ -26,7 +26,7 @@ import java.util.OptionalInt;
 public record RunOptions(
     String name,
     List<String> command,
-    Optional<Duration> waitMax,
+    Optional<Duration> acquireTimeout,
     Optional<Duration> leaseTime,
     Duration atLeast,
     Optional<Duration> ttl,

@@ -18,16 +18,16 @@ public final class Ancestors {
    * Whether this process descends from a process that matches the predicate, and is not one of its
    * background jobs. A shell without job control starts background jobs with INT ignored.
    */
-  public static boolean inForegroundOf(LongPredicate pids) {
+  public static boolean runsInForegroundOf(LongPredicate isAncestorPid) {
     ProcessHandle self = ProcessHandle.current();
     Optional<ProcessHandle> ancestor = self.parent();
-    while (ancestor.isPresent() && !pids.test(ancestor.get().pid())) {
+    while (ancestor.isPresent() && !isAncestorPid.test(ancestor.get().pid())) {
       ancestor = ancestor.get().parent();
     }
-    return ancestor.isPresent() && (!ignoresInt(self) || ignoresInt(ancestor.get()));
+    return ancestor.isPresent() && (!ignoresSigint(self) || ignoresSigint(ancestor.get()));
   }
 
-  private static boolean ignoresInt(ProcessHandle process) {
+  private static boolean ignoresSigint(ProcessHandle process) {
     Matcher mask =
         IGNORED_SIGNALS_LINE.matcher(
             ProcessInfo.of(process.pid()).map(it -> it.read("status")).orElse(""));

@@ -101,9 +101,9 @@ public final class ProcessTree {
 
   private List<ProcessInfo> awaitedProcesses() {
     List<ProcessInfo> processes = new ArrayList<>();
-    for (TrackedProcess member : trackedProcesses.values()) {
-      if (member.role() != Role.SERVER) {
-        processes.add(member.process());
+    for (TrackedProcess tracked : trackedProcesses.values()) {
+      if (tracked.role() != Role.SERVER) {
+        processes.add(tracked.process());
       }
     }
     return processes;
@@ -116,17 +116,17 @@ public final class ProcessTree {
    */
   public void terminateExcept(long alreadySignalled, SignalScope scope) {
     Set<Long> nestedRunPids = new HashSet<>();
-    for (TrackedProcess member : trackedProcesses.values()) {
-      if (member.role() == Role.WATCHDOG
-          && trackedProcesses.containsKey(member.process().parent())) {
-        nestedRunPids.add(member.process().parent());
+    for (TrackedProcess tracked : trackedProcesses.values()) {
+      if (tracked.role() == Role.WATCHDOG
+          && trackedProcesses.containsKey(tracked.process().parent())) {
+        nestedRunPids.add(tracked.process().parent());
       }
     }
-    for (TrackedProcess member : trackedProcesses.values()) {
-      ProcessInfo process = member.process();
+    for (TrackedProcess tracked : trackedProcesses.values()) {
+      ProcessInfo process = tracked.process();
       if (nestedRunPids.contains(process.parent())) {
         nestedRunPids.add(process.pid());
-      } else if (member.role() == Role.COMMAND
+      } else if (tracked.role() == Role.COMMAND
           && process.pid() != alreadySignalled
           && !scope.includes(process.pid())) {
         process.handle().ifPresent(ProcessHandle::destroy);
@@ -136,9 +136,9 @@ public final class ProcessTree {
 
   /** Sends KILL to the processes of the last scan. */
   public void kill() {
-    for (TrackedProcess member : trackedProcesses.values()) {
-      if (member.role() == Role.COMMAND) {
-        member.process().handle().ifPresent(ProcessHandle::destroyForcibly);
+    for (TrackedProcess tracked : trackedProcesses.values()) {
+      if (tracked.role() == Role.COMMAND) {
+        tracked.process().handle().ifPresent(ProcessHandle::destroyForcibly);
       }
     }
   }
@@ -184,7 +184,7 @@ public final class ProcessTree {
   /** One listing of {@code /proc}. */
   private final class ScanPass {
 
-    private final Map<Long, ProcessInfo> pending = new HashMap<>();
+    private final Map<Long, ProcessInfo> unclassified = new HashMap<>();
     private final Map<Long, TrackedProcess> found = new LinkedHashMap<>();
     private boolean complete = true;
 
@@ -202,7 +202,7 @@ public final class ProcessTree {
         if (process.isEmpty()) {
           complete = false;
         } else if (process.get().startTime() >= marker.cliStartTime()) {
-          pending.put(pid, process.get());
+          unclassified.put(pid, process.get());
         }
       }
       for (long pid : candidates) {
@@ -214,7 +214,7 @@ public final class ProcessTree {
     }
 
     private void classify(long pid) {
-      ProcessInfo process = pending.remove(pid);
+      ProcessInfo process = unclassified.remove(pid);
       if (process == null) {
         return;
       }

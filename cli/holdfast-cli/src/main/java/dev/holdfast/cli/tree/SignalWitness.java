@@ -18,18 +18,18 @@ public final class SignalWitness implements AutoCloseable {
   private static final Pattern PENDING = Pattern.compile("ShdPnd:\\s*(\\p{XDigit}{16})");
 
   private final Posix posix;
-  private final boolean ownGroup;
+  private final boolean ownProcessGroup;
   private Optional<ProcessInfo> process;
 
   /** Starts a witness, in our process group or in its own. */
-  public SignalWitness(Posix posix, boolean ownGroup) {
+  public SignalWitness(Posix posix, boolean ownProcessGroup) {
     this.posix = posix;
-    this.ownGroup = ownGroup;
+    this.ownProcessGroup = ownProcessGroup;
     process = start();
   }
 
   private Optional<ProcessInfo> start() {
-    OptionalLong pid = posix.startIdleShell("signal-witness", ownGroup);
+    OptionalLong pid = posix.startIdleShell("signal-witness", ownProcessGroup);
     return pid.isPresent() ? ProcessInfo.of(pid.getAsLong()) : Optional.empty();
   }
 

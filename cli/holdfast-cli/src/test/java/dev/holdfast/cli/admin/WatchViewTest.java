@@ -40,8 +40,8 @@ class WatchViewTest {
 
   @Test
   void limit_keepsTheMostContendedLocks_regardlessOfListingOrder() {
-    Snapshot top =
-        Snapshot.of(Stream.of(lock("a", 1), lock("b", 5), lock("c", 2), lock("d", 9)), 2);
+    WatchSnapshot top =
+        WatchSnapshot.of(Stream.of(lock("a", 1), lock("b", 5), lock("c", 2), lock("d", 9)), 2);
 
     assertThat(top.locks()).extracting(LockSummary::name).containsExactly("d", "b");
     assertThat(top.lines("", Screen.Size.UNLIMITED).get(0)).contains("4 in use, top 2 shown");
@@ -49,12 +49,12 @@ class WatchViewTest {
 
   @Test
   void everyWindowSizeIsRespected() {
-    Snapshot locks = Snapshot.of(Stream.of(lock("한글".repeat(60), 7), lock("a\n\033[2J", 1)), 9);
-    Snapshot outage = new Snapshot(Instant.EPOCH, List.of(), 0, "no answer\n".repeat(20));
+    WatchSnapshot locks = WatchSnapshot.of(Stream.of(lock("한글".repeat(60), 7), lock("a\n\033[2J", 1)), 9);
+    WatchSnapshot outage = new WatchSnapshot(Instant.EPOCH, List.of(), 0, "no answer\n".repeat(20));
 
     for (int columns = 1; columns < 130; columns++) {
       Screen.Size size = new Screen.Size(1 + columns % 5, columns);
-      for (Snapshot snapshot : List.of(locks, outage)) {
+      for (WatchSnapshot snapshot : List.of(locks, outage)) {
         assertThat(snapshot.lines("caption", size))
             .hasSizeBetween(1, size.rows())
             .allMatch(line -> Columns.width(line) <= size.columns())

@@ -1,8 +1,8 @@
 package dev.holdfast.cli.run;
 
-import static dev.holdfast.cli.run.LeaseMonitor.Action.ENDING;
+import static dev.holdfast.cli.run.LeaseMonitor.Action.WAIT;
 import static dev.holdfast.cli.run.LeaseMonitor.Action.KILL;
-import static dev.holdfast.cli.run.LeaseMonitor.Action.SAFE;
+import static dev.holdfast.cli.run.LeaseMonitor.Action.NONE;
 import static dev.holdfast.cli.run.LeaseMonitor.Action.TERMINATE;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -33,20 +33,20 @@ class LeaseMonitorTest {
   void renewedLease_isSafe_evenWithALongKillAfter() {
     LeaseMonitor monitor = newMonitor(Duration.ofMinutes(10));
     lease.remaining = Duration.ofSeconds(20).plusNanos(1); // Just before a renewal at TTL/3.
-    assertThat(monitor.check(nowNanos)).isEqualTo(SAFE);
+    assertThat(monitor.check(nowNanos)).isEqualTo(NONE);
     assertThat(monitor.isTerminating()).isFalse();
   }
 
   @Test
   void noRenewal_termAtTheGracePeriod_killBeforeExpiry() {
     LeaseMonitor monitor = newMonitor(Duration.ofSeconds(5));
-    assertThat(monitor.check(nowNanos)).isEqualTo(SAFE);
+    assertThat(monitor.check(nowNanos)).isEqualTo(NONE);
     assertThat(monitor.nanosUntilNextCheck(nowNanos)).isEqualTo(Duration.ofSeconds(25).toNanos());
 
     advance(Duration.ofSeconds(25));
     assertThat(monitor.check(nowNanos)).isEqualTo(TERMINATE);
     assertThat(monitor.isTerminating()).isTrue();
-    assertThat(monitor.check(nowNanos)).isEqualTo(ENDING);
+    assertThat(monitor.check(nowNanos)).isEqualTo(WAIT);
 
     advance(Duration.ofNanos(monitor.nanosUntilNextCheck(nowNanos)));
     assertThat(monitor.check(nowNanos)).isEqualTo(KILL);
@@ -59,7 +59,7 @@ class LeaseMonitorTest {
     advance(Duration.ofSeconds(26));
     assertThat(monitor.check(nowNanos)).isEqualTo(TERMINATE);
     lease.remaining = TTL;
-    assertThat(monitor.check(nowNanos)).isEqualTo(ENDING);
+    assertThat(monitor.check(nowNanos)).isEqualTo(WAIT);
     nowNanos += Duration.ofSeconds(5).toNanos();
     assertThat(monitor.check(nowNanos)).isEqualTo(KILL);
   }
@@ -83,11 +83,11 @@ class LeaseMonitorTest {
   @Test
   void revoked_thenForced_getsOnlyTheMinimumGrace() {
     LeaseMonitor monitor = newMonitor(Duration.ofSeconds(5));
-    assertThat(monitor.check(nowNanos)).isEqualTo(SAFE);
+    assertThat(monitor.check(nowNanos)).isEqualTo(NONE);
     revoke();
     assertThat(monitor.check(nowNanos)).isEqualTo(TERMINATE);
     nowNanos += LeaseMonitor.MIN_GRACE.toNanos();
-    assertThat(monitor.check(nowNanos)).isEqualTo(ENDING);
+    assertThat(monitor.check(nowNanos)).isEqualTo(WAIT);
     assertThat(monitor.nanosUntilNextCheck(nowNanos))
         .isLessThanOrEqualTo(LeaseMonitor.MIN_GRACE.toNanos());
     lease.lossReason = Optional.of(LossReason.REVOKED_BY_FORCE);
@@ -97,12 +97,12 @@ class LeaseMonitorTest {
   @Test
   void revoked_getsTheFullGracePeriod() {
     LeaseMonitor monitor = newMonitor(Duration.ofSeconds(5));
-    assertThat(monitor.check(nowNanos)).isEqualTo(SAFE);
+    assertThat(monitor.check(nowNanos)).isEqualTo(NONE);
     revoke();
     assertThat(monitor.check(nowNanos)).isEqualTo(TERMINATE);
     assertThat(monitor.untilKill(nowNanos)).isEqualTo(Duration.ofSeconds(5));
     nowNanos += Duration.ofSeconds(5).toNanos() - 1;
-    assertThat(monitor.check(nowNanos)).isEqualTo(ENDING);
+    assertThat(monitor.check(nowNanos)).isEqualTo(WAIT);
     nowNanos += 1;
     assertThat(monitor.check(nowNanos)).isEqualTo(KILL);
   }
@@ -134,7 +134,7 @@ class LeaseMonitorTest {
     assertThat(monitor.check(nowNanos)).isEqualTo(TERMINATE);
     Duration left = monitor.untilKill(nowNanos);
     revoke();
-    assertThat(monitor.check(nowNanos)).isEqualTo(ENDING);
+    assertThat(monitor.check(nowNanos)).isEqualTo(WAIT);
     assertThat(monitor.untilKill(nowNanos)).isEqualTo(left);
   }
 
@@ -144,7 +144,7 @@ class LeaseMonitorTest {
     advance(Duration.ofSeconds(26));
     assertThat(monitor.check(nowNanos)).isEqualTo(TERMINATE);
     advance(Duration.ofSeconds(1));
-    assertThat(monitor.check(nowNanos)).isEqualTo(ENDING);
+    assertThat(monitor.check(nowNanos)).isEqualTo(WAIT);
     lease.remaining = Duration.ZERO;
     assertThat(monitor.check(nowNanos)).isEqualTo(KILL);
   }
@@ -163,9 +163,9 @@ class LeaseMonitorTest {
     LeaseMonitor monitor = newMonitor(Duration.ofSeconds(5));
     // With no loss reason, this indicates a possible system suspend.
     lease.remaining = Duration.ZERO;
-    assertThat(monitor.check(nowNanos)).isEqualTo(SAFE);
+    assertThat(monitor.check(nowNanos)).isEqualTo(NONE);
     nowNanos += Duration.ofMillis(999).toNanos();
-    assertThat(monitor.check(nowNanos)).isEqualTo(SAFE);
+    assertThat(monitor.check(nowNanos)).isEqualTo(NONE);
     nowNanos += Duration.ofMillis(1).toNanos();
     assertThat(monitor.check(nowNanos)).isEqualTo(TERMINATE);
   }
@@ -174,20 +174,20 @@ class LeaseMonitorTest {
   void systemSuspend_confirmed_resetsTheConfirmationTimeout() {
     LeaseMonitor monitor = newMonitor(Duration.ofSeconds(5));
     lease.remaining = Duration.ZERO;
-    assertThat(monitor.check(nowNanos)).isEqualTo(SAFE);
+    assertThat(monitor.check(nowNanos)).isEqualTo(NONE);
     lease.remaining = TTL;
     nowNanos += Duration.ofMillis(500).toNanos();
-    assertThat(monitor.check(nowNanos)).isEqualTo(SAFE);
+    assertThat(monitor.check(nowNanos)).isEqualTo(NONE);
     lease.remaining = Duration.ZERO;
     nowNanos += Duration.ofMillis(900).toNanos();
-    assertThat(monitor.check(nowNanos)).isEqualTo(SAFE);
+    assertThat(monitor.check(nowNanos)).isEqualTo(NONE);
   }
 
   @Test
   void systemSuspend_thenLost_terminates() {
     LeaseMonitor monitor = newMonitor(Duration.ofSeconds(5));
     lease.remaining = Duration.ZERO;
-    assertThat(monitor.check(nowNanos)).isEqualTo(SAFE);
+    assertThat(monitor.check(nowNanos)).isEqualTo(NONE);
     lease.lossReason = Optional.of(LossReason.EXPIRED);
     assertThat(monitor.check(nowNanos)).isEqualTo(TERMINATE);
   }

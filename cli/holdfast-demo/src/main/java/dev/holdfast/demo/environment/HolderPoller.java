@@ -62,7 +62,7 @@ final class HolderPoller implements AutoCloseable {
       while (!closed) {
         String holder = query.get();
         if (!holder.equals(previous)) {
-          log.add(Event.now(lane, EventType.HOLDER, holder));
+          log.add(Event.now(lane, EventType.HOLDER_CHANGED, holder));
           previous = holder;
         }
         Thread.sleep(POLL_MILLIS);
@@ -70,7 +70,7 @@ final class HolderPoller implements AutoCloseable {
     } catch (RedisException | HoldfastException e) {
       // The server was killed, so it no longer records a holder.
       if (!previous.isEmpty()) {
-        log.add(Event.now(lane, EventType.HOLDER, ""));
+        log.add(Event.now(lane, EventType.HOLDER_CHANGED, ""));
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

@@ -7,7 +7,7 @@ public enum Variant {
   /** Holdfast with its defaults. */
   HOLDFAST("with Holdfast", "renewal, loss notification, fencing tokens", ""),
   /** Holdfast, with each grant confirmed by a replica. */
-  REPLICAS(
+  HOLDFAST_MIN_REPLICAS(
       "with Holdfast and minReplicas",
       "a grant counts only when a replica has it",
       "?minReplicas=1&minReplicasTimeout=300ms");

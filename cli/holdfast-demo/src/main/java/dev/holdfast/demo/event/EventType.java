@@ -11,7 +11,7 @@ public enum EventType {
   /** A worker has read the counter (value). */
   READ,
   /** A worker has checked that it still holds the lock, and is about to write. */
-  CHECKED,
+  ABOUT_TO_WRITE,
   /** A worker has written the counter (sequence number of the write, old value, new value). */
   WROTE,
   /** The database has rejected a worker's write (highest accepted token). */
@@ -21,7 +21,7 @@ public enum EventType {
   /** A worker is about to release the lock. */
   RELEASING,
   /** A restarted worker has deleted a lock that it assumes to be its own. */
-  CLEARED,
+  DELETED_AFTER_RESTART,
   /** A worker has completed its command. */
   DONE,
   /** A worker is ready for commands. */
@@ -37,7 +37,7 @@ public enum EventType {
   /** A replica was promoted to primary. */
   PROMOTED,
   /** The holder recorded in the store has changed (name; empty for none). */
-  HOLDER,
+  HOLDER_CHANGED,
   /** Any other event (description). */
   NOTE
 }

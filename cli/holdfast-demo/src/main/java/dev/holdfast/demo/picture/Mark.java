@@ -16,7 +16,7 @@ record Mark(Kind kind, double time, String label) {
     WRITE_REJECTED('R'),
     LOST('L'),
     NOT_GRANTED('N'),
-    CLEARED('C'),
+    DELETED_AFTER_RESTART('C'),
     KILLED('X'),
     PROMOTED('P');
 

@@ -21,12 +21,12 @@ public final class SvgPicture {
 
   private final Svg svg = new Svg();
   private final List<Timeline> timelines;
-  private final double scale;
+  private final double pixelsPerSecond;
 
   private SvgPicture(List<Timeline> timelines) {
     this.timelines = timelines;
     double longest = timelines.stream().mapToDouble(Timeline::seconds).max().orElse(1);
-    this.scale = (WIDTH - LEFT_MARGIN - RIGHT_MARGIN) / longest;
+    this.pixelsPerSecond = (WIDTH - LEFT_MARGIN - RIGHT_MARGIN) / longest;
   }
 
   /** Returns an SVG document with all timelines. */
@@ -55,7 +55,7 @@ public final class SvgPicture {
   }
 
   private double x(double seconds) {
-    return LEFT_MARGIN + seconds * scale;
+    return LEFT_MARGIN + seconds * pixelsPerSecond;
   }
 
   private void drawPanel(Timeline timeline, double top) {
@@ -72,7 +72,7 @@ public final class SvgPicture {
       svg.rect(
           x(overlap.from()),
           lanesTop - 4,
-          (overlap.to() - overlap.from()) * scale,
+          (overlap.to() - overlap.from()) * pixelsPerSecond,
           lanesEnd - lanesTop + 4,
           "overlap");
     }
@@ -120,17 +120,17 @@ public final class SvgPicture {
   }
 
   private void drawBar(Bar bar, double middle) {
-    double width = (bar.to() - bar.from()) * scale;
+    double width = (bar.to() - bar.from()) * pixelsPerSecond;
     double left = x(bar.from());
     if (bar.kind() == Bar.Kind.WAITING) {
       svg.line(left, middle, left + width, middle, "waits");
       return;
     }
     svg.rect(left, middle - BAR_HEIGHT / 2, Math.max(width, 1), BAR_HEIGHT, style(bar));
-    double text = bar.label().length() * CHAR_WIDTH;
-    if (text < width) {
+    double labelWidth = bar.label().length() * CHAR_WIDTH;
+    if (labelWidth < width) {
       // The label is placed at the start of the bar, because another bar may cover the rest.
-      svg.text(left + Math.min(width, text + 14) / 2, middle + 4, "bar-label", bar.label());
+      svg.text(left + Math.min(width, labelWidth + 14) / 2, middle + 4, "bar-label", bar.label());
     }
   }
 
@@ -160,7 +160,7 @@ public final class SvgPicture {
       case WRITE_REJECTED -> "refused";
       case LOST -> "lost";
       case NOT_GRANTED -> "not-granted";
-      case CLEARED -> "cleared";
+      case DELETED_AFTER_RESTART -> "cleared";
       case KILLED -> "killed";
       case PROMOTED -> "promoted";
     };

@@ -73,7 +73,7 @@ public final class TimelineBuilder {
         case RELEASING -> assumedHeld = closeBar(bars, assumedHeld, now);
         case PAUSED -> paused = openBar(Bar.Kind.PAUSED, now, "stopped");
         case RESUMED -> paused = closeBar(bars, paused, now);
-        case HOLDER -> {
+        case HOLDER_CHANGED -> {
           storeHolder = closeBar(bars, storeHolder, now);
           if (!event.detail().isEmpty()) {
             storeHolder = openBar(Bar.Kind.HOLDER, now, event.detail());
@@ -89,7 +89,7 @@ public final class TimelineBuilder {
           storeHolder = closeBar(bars, storeHolder, now);
           marks.add(mark(event, now));
         }
-        case WROTE, NOT_GRANTED, CLEARED, PROMOTED -> marks.add(mark(event, now));
+        case WROTE, NOT_GRANTED, DELETED_AFTER_RESTART, PROMOTED -> marks.add(mark(event, now));
         default -> {
           // Printed in the event log, but not drawn.
         }
@@ -127,7 +127,7 @@ public final class TimelineBuilder {
       case WRITE_REJECTED -> new Mark(Mark.Kind.WRITE_REJECTED, now, "refused");
       case LOST -> new Mark(Mark.Kind.LOST, now, "lease lost");
       case NOT_GRANTED -> new Mark(Mark.Kind.NOT_GRANTED, now, "not granted");
-      case CLEARED -> new Mark(Mark.Kind.CLEARED, now, "DEL");
+      case DELETED_AFTER_RESTART -> new Mark(Mark.Kind.DELETED_AFTER_RESTART, now, "DEL");
       case PROMOTED -> new Mark(Mark.Kind.PROMOTED, now, "takes over");
       default -> new Mark(Mark.Kind.KILLED, now, "killed");
     };

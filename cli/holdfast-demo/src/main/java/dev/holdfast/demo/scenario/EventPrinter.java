@@ -49,19 +49,19 @@ final class EventPrinter {
       case NOT_GRANTED -> "is not granted the lock: " + event.detail();
       case ACQUIRED -> naive ? "has the lock" : "has the lock, token " + event.detail();
       case READ -> "reads " + event.detail();
-      case CHECKED -> naive ? "is about to write" : "is about to write, isHeld() is true";
+      case ABOUT_TO_WRITE -> naive ? "is about to write" : "is about to write, isHeld() is true";
       case WROTE -> describeWrite(event);
       case WRITE_REJECTED ->
           "is refused by the database, which has accepted token " + event.detail();
       case LOST -> "is notified that its lease is lost";
       case RELEASING -> naive ? "releases the lock: DEL" : "releases the lock";
-      case CLEARED -> "cleans up after the crash: DEL";
+      case DELETED_AFTER_RESTART -> "cleans up after the crash: DEL";
       case STARTED -> "is restarted";
       case PAUSED -> "is stopped (SIGSTOP)";
       case RESUMED -> "resumes (SIGCONT)";
       case KILLED -> "is killed (SIGKILL)";
       case PROMOTED -> "is promoted to primary";
-      case HOLDER -> event.detail().isEmpty() ? "nobody holds it" : event.detail() + " holds it";
+      case HOLDER_CHANGED -> event.detail().isEmpty() ? "nobody holds it" : event.detail() + " holds it";
       case NOTE -> event.detail();
       case READY, DONE -> "";
     };

@@ -47,7 +47,7 @@ final class FailoverScenario implements FailureScenario {
 
   @Override
   public List<Variant> variants() {
-    return List.of(Variant.NAIVE, Variant.HOLDFAST, Variant.REPLICAS);
+    return List.of(Variant.NAIVE, Variant.HOLDFAST, Variant.HOLDFAST_MIN_REPLICAS);
   }
 
   /** False, because this scenario kills its servers. */
@@ -91,7 +91,7 @@ final class FailoverScenario implements FailureScenario {
     replica.promote();
     env.recordPromotion(REPLICA);
     env.pollHolder(REPLICA, replica.uri());
-    if (env.variant() == Variant.REPLICAS) {
+    if (env.variant() == Variant.HOLDFAST_MIN_REPLICAS) {
       primary.restartAsReplicaOf(replica);
       env.recordNote(PRIMARY, "is back, as a replica");
     }

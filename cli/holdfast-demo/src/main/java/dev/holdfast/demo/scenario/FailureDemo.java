@@ -49,12 +49,12 @@ final class FailureDemo implements Demo {
     boolean passed = true;
     for (Variant variant : scenario.variants()) {
       out.printf("%n%s (%s)%n", capitalize(variant.title()), variant.description());
-      Optional<String> usable =
+      Optional<String> variantStore =
           store.filter(url -> !variant.isNaive() || ExternalStore.of(url) == ExternalStore.REDIS);
-      if (!usable.equals(store)) {
+      if (!variantStore.equals(store)) {
         out.println("(on a temporary Redis; only Holdfast's lock is in your database)");
       }
-      Timeline timeline = runVariant(variant, usable, guarded, out);
+      Timeline timeline = runVariant(variant, variantStore, guarded, out);
       timelines.add(timeline);
       passed &= variant.isNaive() || timeline.passed();
     }

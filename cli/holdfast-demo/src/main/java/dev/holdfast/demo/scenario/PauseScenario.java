@@ -1,6 +1,6 @@
 package dev.holdfast.demo.scenario;
 
-import static dev.holdfast.demo.event.EventType.CHECKED;
+import static dev.holdfast.demo.event.EventType.ABOUT_TO_WRITE;
 import static dev.holdfast.demo.event.EventType.DONE;
 import static dev.holdfast.demo.event.EventType.READY;
 
@@ -49,7 +49,7 @@ final class PauseScenario implements FailureScenario {
     onStart.run();
 
     a.send("round 400 wait");
-    a.await(CHECKED);
+    a.await(ABOUT_TO_WRITE);
     a.pause();
     b.send("round 600");
     b.await(DONE);

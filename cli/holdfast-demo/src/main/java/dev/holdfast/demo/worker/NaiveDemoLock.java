@@ -84,7 +84,7 @@ final class NaiveDemoLock implements DemoLock {
   @Override
   public void cleanUpAfterRestart() {
     redis().del(options.lock());
-    reporter.report(EventType.CLEARED);
+    reporter.report(EventType.DELETED_AFTER_RESTART);
   }
 
   @Override

@@ -85,7 +85,7 @@ public final class WorkerMain {
       if (!lock.isHeld()) {
         return false;
       }
-      reporter.report(EventType.CHECKED);
+      reporter.report(EventType.ABOUT_TO_WRITE);
       if (waitForGo) {
         waitForGo = false;
         commands.readLine();

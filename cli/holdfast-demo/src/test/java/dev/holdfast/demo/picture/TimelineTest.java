@@ -28,14 +28,14 @@ class TimelineTest {
   private Timeline pausedHolder() {
     addEvent(0, "A", EventType.REQUESTED, "")
         .addEvent(0, "A", EventType.ACQUIRED, "1001")
-        .addEvent(0, "store", EventType.HOLDER, "A");
+        .addEvent(0, "store", EventType.HOLDER_CHANGED, "A");
     addEvent(1, "A", EventType.PAUSED, "")
         .addEvent(1, "B", EventType.REQUESTED, "")
-        .addEvent(2, "store", EventType.HOLDER, "B");
+        .addEvent(2, "store", EventType.HOLDER_CHANGED, "B");
     addEvent(2, "B", EventType.ACQUIRED, "1007")
         .addEvent(3, "B", EventType.WROTE, "1 0 1")
         .addEvent(3, "B", EventType.RELEASING, "");
-    addEvent(3, "store", EventType.HOLDER, "")
+    addEvent(3, "store", EventType.HOLDER_CHANGED, "")
         .addEvent(4, "A", EventType.RESUMED, "")
         .addEvent(4, "A", EventType.WROTE, "2 0 1");
     return addEvent(5, "A", EventType.RELEASING, "").timeline();
@@ -120,8 +120,8 @@ class TimelineTest {
 
   @Test
   void killedServer_showsNoHolder() {
-    addEvent(0, "store", EventType.HOLDER, "A").addEvent(1, "store", EventType.KILLED, "");
-    addEvent(2, "store", EventType.PROMOTED, "").addEvent(3, "store", EventType.HOLDER, "");
+    addEvent(0, "store", EventType.HOLDER_CHANGED, "A").addEvent(1, "store", EventType.KILLED, "");
+    addEvent(2, "store", EventType.PROMOTED, "").addEvent(3, "store", EventType.HOLDER_CHANGED, "");
 
     assertThat(TextPicture.draw(timeline()).get(4)).matches("  store +A+X +P");
   }

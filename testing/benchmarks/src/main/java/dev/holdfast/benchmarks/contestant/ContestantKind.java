@@ -130,7 +130,7 @@ public enum ContestantKind {
    * The contestant whose JVMs are used to run this contestant. A fair lock or an option reuses the
    * JVMs of the default, which have already compiled most of its code.
    */
-  public ContestantKind jvmGroup() {
+  public ContestantKind jvmOwner() {
     return switch (this) {
       case HOLDFAST_FAIR, HOLDFAST_ASYNC, HOLDFAST_CACHED -> HOLDFAST;
       case REDISSON_FAIR -> REDISSON;

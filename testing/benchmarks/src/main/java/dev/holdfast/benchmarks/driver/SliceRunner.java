@@ -41,7 +41,7 @@ final class SliceRunner {
   }
 
   Outcome run(boolean warmUp, long start, long end, boolean logHolds) {
-    Workload effective = warmUp ? workload.withoutPauses() : workload;
+    Workload effective = warmUp ? workload.withoutHoldOrPause() : workload;
     List<Worker> workers = new ArrayList<>();
     List<Thread> threads = new ArrayList<>();
     for (BenchLock lock : locks) {

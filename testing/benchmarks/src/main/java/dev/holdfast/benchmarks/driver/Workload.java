@@ -33,7 +33,7 @@ record Workload(
   }
 
   /** The same workload without holding or pausing, for the highest cycle rate. */
-  Workload withoutPauses() {
+  Workload withoutHoldOrPause() {
     return new Workload(primitive, threads, nameStrategy, key, 0, 0);
   }
 
@@ -46,10 +46,10 @@ record Workload(
       case PER_THREAD -> primitive.open(contestant, perThreadName);
       case SINGLE_SHARED -> primitive.open(contestant, key);
       case PER_CYCLE ->
-          new PerCycleLock(
+          new LookupPerCycleLock(
               () -> primitive.open(contestant, perThreadName + ":" + cycle.incrementAndGet()));
       case RANDOM_SHARED ->
-          new PerCycleLock(
+          new LookupPerCycleLock(
               () ->
                   primitive.open(
                       contestant, key + ":" + random.nextInt(NameStrategy.SHARED_NAME_COUNT)));

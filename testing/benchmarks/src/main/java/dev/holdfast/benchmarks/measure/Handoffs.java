@@ -13,8 +13,8 @@ import org.HdrHistogram.Histogram;
  */
 public final class Handoffs {
 
-  private final Histogram fromBegin = Histograms.create();
-  private final Histogram fromEnd = Histograms.create();
+  private final Histogram fromReleaseBegin = Histograms.create();
+  private final Histogram fromReleaseEnd = Histograms.create();
   private long overlaps;
 
   /**
@@ -48,20 +48,20 @@ public final class Handoffs {
 
   /** Adds the measurements of another instance. */
   public void add(Handoffs other) {
-    fromBegin.add(other.fromBegin);
-    fromEnd.add(other.fromEnd);
+    fromReleaseBegin.add(other.fromReleaseBegin);
+    fromReleaseEnd.add(other.fromReleaseEnd);
     overlaps += other.overlaps;
   }
 
   private void recordTransition(Cursor previous, int previousIndex, Cursor next) {
-    long begin = previous.holds.releaseBegin(previousIndex);
+    long releaseBegin = previous.holds.releaseBegin(previousIndex);
     long acquired = next.acquired();
-    if (acquired - begin < 0) {
+    if (acquired - releaseBegin < 0) {
       overlaps++;
     }
     if (previous.process != next.process) {
-      fromBegin.recordValue(Math.max(0, acquired - begin));
-      fromEnd.recordValue(Math.max(0, acquired - previous.holds.releaseEnd(previousIndex)));
+      fromReleaseBegin.recordValue(Math.max(0, acquired - releaseBegin));
+      fromReleaseEnd.recordValue(Math.max(0, acquired - previous.holds.releaseEnd(previousIndex)));
     }
   }
 
@@ -77,7 +77,7 @@ public final class Handoffs {
 
   /** The times from the start of a release in one process to the acquisition in another. */
   public Histogram fromReleaseBegin() {
-    return fromBegin;
+    return fromReleaseBegin;
   }
 
   /**
@@ -85,7 +85,7 @@ public final class Handoffs {
    * holder may acquire before the release call returns, which counts as 0.
    */
   public Histogram fromReleaseEnd() {
-    return fromEnd;
+    return fromReleaseEnd;
   }
 
   /** How often a lock was acquired before the previous holder began to release it. Must be 0. */

@@ -53,7 +53,7 @@ final class DelayLine {
   }
 
   /** Delivers until the thread is interrupted. */
-  void writeAll() {
+  void deliverLoop() {
     try {
       while (true) {
         Chunk chunk = chunks.take();

@@ -52,7 +52,7 @@ public final class DelayProxy implements AutoCloseable {
     selector = Selector.open();
     threads =
         List.of(
-            new Thread(this::readAll, "proxy-reader"), new Thread(line::writeAll, "proxy-writer"));
+            new Thread(this::readLoop, "proxy-reader"), new Thread(line::deliverLoop, "proxy-writer"));
     for (Thread thread : threads) {
       thread.setDaemon(true);
       thread.start();
@@ -98,7 +98,7 @@ public final class DelayProxy implements AutoCloseable {
     }
   }
 
-  private void readAll() {
+  private void readLoop() {
     try (selector) {
       try {
         while (!Thread.currentThread().isInterrupted()) {

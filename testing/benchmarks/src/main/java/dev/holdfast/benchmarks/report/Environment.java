@@ -60,7 +60,7 @@ public final class Environment {
             + System.getProperty("java.vm.name")
             + " "
             + System.getProperty("java.runtime.version"));
-    for (String server : settings.programs()) {
+    for (String server : settings.serverExecutables()) {
       lines.add("server    " + version(server));
     }
     lines.add(

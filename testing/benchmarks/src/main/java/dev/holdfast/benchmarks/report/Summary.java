@@ -48,7 +48,7 @@ public final class Summary {
   private final Duration recoveryTtl;
   private final SortedMap<Section, List<Ratio>> ratios = new TreeMap<>();
   private final SortedMap<Section, List<String>> peerRows = new TreeMap<>();
-  private final Map<BenchStore, Map<Column, String>> stores = new EnumMap<>(BenchStore.class);
+  private final Map<BenchStore, Map<Column, String>> storeCells = new EnumMap<>(BenchStore.class);
 
   public Summary(Duration recoveryTtl) {
     this.recoveryTtl = recoveryTtl;
@@ -118,7 +118,7 @@ public final class Summary {
   /** Adds the many-locks case, and returns it as lines for the text report. */
   public List<String> addManyLocks(ManyLocksRun.Result result) {
     String close = "`close()` with " + Numbers.formatInteger(result.locks()) + " locks, ";
-    double releaseSeconds = Numbers.seconds(result.timeToRelease());
+    double releaseSeconds = Numbers.seconds(result.timeUntilFree());
     List<Figure> figures =
         List.of(
             new Figure(
@@ -128,7 +128,7 @@ public final class Summary {
                     BYTES_PER_LOCK_TARGET, result.bytesPerLock() <= BYTES_PER_LOCK_TARGET)),
             new Figure(
                 close + "free for others",
-                seconds(result.timeToRelease()),
+                seconds(result.timeUntilFree()),
                 Numbers.verdict(RELEASE_SECONDS_TARGET, releaseSeconds <= RELEASE_SECONDS_TARGET)),
             new Figure(close + "returns", seconds(result.timeToClose()), ""),
             new Figure(
@@ -160,7 +160,7 @@ public final class Summary {
     lines.addAll(List.of("### Stores, with defaults and no network delay", ""));
     lines.addAll(
         header("store", "acquire, µs", "handoff, µs", "cycles/s, 64 threads", recoveryTitle()));
-    stores.forEach(
+    storeCells.forEach(
         (store, cells) -> {
           Stream<String> figures =
               Stream.of(Column.values()).map(column -> cells.getOrDefault(column, MISSING));
@@ -177,7 +177,7 @@ public final class Summary {
   private String putStoreCell(BenchCase benchCase, Column column, DoubleStream rounds) {
     double[] figures = rounds.toArray();
     String cell = figures.length == 0 ? MISSING : Spread.of(Arrays.stream(figures)).text();
-    stores
+    storeCells
         .computeIfAbsent(benchCase.store(), store -> new EnumMap<>(Column.class))
         .put(column, cell);
     return cell;

@@ -44,8 +44,8 @@ final class ContestantRun {
   private static final Duration WARM_UP_STEP = Duration.ofSeconds(1);
   private static final int NEW_JVM_STEPS_MAX = 40;
   private static final int REUSED_JVM_STEPS_MAX = 15;
-  private static final int IDLE_STEPS = 2;
-  private static final double IDLE_JIT_SHARE = 0.1;
+  private static final int IDLE_STEPS_REQUIRED = 2;
+  private static final double IDLE_JIT_SHARE_MAX = 0.1;
 
   private final ContestantKind kind;
   private final BenchCase benchCase;
@@ -113,11 +113,11 @@ final class ContestantRun {
     setDelay(Duration.ZERO);
     List<SliceResult> steps = new ArrayList<>();
     int idleSteps = 0;
-    while (remaining.toNanos() > 0 && (fixedDuration.isPresent() || idleSteps < IDLE_STEPS)) {
+    while (remaining.toNanos() > 0 && (fixedDuration.isPresent() || idleSteps < IDLE_STEPS_REQUIRED)) {
       SliceResult step =
           runSlice("warm", Collections.min(List.of(remaining, WARM_UP_STEP))).clients();
       steps.add(step);
-      idleSteps = step.jitShare() < IDLE_JIT_SHARE ? idleSteps + 1 : 0;
+      idleSteps = step.jitShare() < IDLE_JIT_SHARE_MAX ? idleSteps + 1 : 0;
       remaining = remaining.minusNanos(step.elapsedNanos());
     }
     awaitCacheExpiry();

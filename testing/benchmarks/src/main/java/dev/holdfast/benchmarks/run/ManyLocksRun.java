@@ -23,7 +23,7 @@ public final class ManyLocksRun {
   /**
    * The measurements. Times are counted from the call of {@code close()}.
    *
-   * @param timeToRelease the time until another client had acquired an evenly spread sample of the
+   * @param timeUntilFree the time until another client had acquired an evenly spread sample of the
    *     locks
    * @param timeToClose the time until {@code close()} returned
    * @param keysLeft how many more keys Redis had than before the locks were acquired
@@ -33,7 +33,7 @@ public final class ManyLocksRun {
   public record Result(
       int locks,
       double bytesPerLock,
-      Duration timeToRelease,
+      Duration timeUntilFree,
       Duration timeToClose,
       long keysLeft,
       Duration timeToKeyCount) {}
@@ -43,7 +43,7 @@ public final class ManyLocksRun {
   /** Measures once, on a new server so that its keys can be counted. */
   public static Result run(Testbed testbed) throws IOException, InterruptedException {
     int locks = testbed.settings().locks();
-    Duration sweepWait = testbed.settings().sweepWait();
+    Duration keyDeletionWait = testbed.settings().keyDeletionWait();
     testbed.close();
     try (RedisBenchServer server = new RedisBenchServer(testbed.settings().redis());
         LockClient other = LockClient.connect(HoldfastContestant.address(server.uri()));
@@ -66,14 +66,14 @@ public final class ManyLocksRun {
       long start = System.nanoTime();
       holder.send("close");
       List<Lease> acquired = acquireAll(sample);
-      Duration timeToRelease = since(start);
+      Duration timeUntilFree = since(start);
       acquired.forEach(Lease::close);
       Duration timeToClose = Duration.ofNanos(Long.parseLong(holder.await()));
-      while (server.keys() > keysBefore && since(start).compareTo(sweepWait) < 0) {
+      while (server.keys() > keysBefore && since(start).compareTo(keyDeletionWait) < 0) {
         Thread.sleep(POLL_INTERVAL.toMillis());
       }
       long keysLeft = Math.max(0, server.keys() - keysBefore);
-      return new Result(locks, bytes / locks, timeToRelease, timeToClose, keysLeft, since(start));
+      return new Result(locks, bytes / locks, timeUntilFree, timeToClose, keysLeft, since(start));
     }
   }
 

@@ -48,11 +48,11 @@ abstract class SqlBenchServer implements BenchServer {
     }
   }
 
-  private void createTables(Connection open, String vendor) throws SQLException {
-    JdbcLocks.createTables(open);
+  private void createTables(Connection jdbc, String vendor) throws SQLException {
+    JdbcLocks.createTables(jdbc);
     sql.execute(SHEDLOCK_TABLE);
     ScriptUtils.executeSqlScript(
-        open,
+        jdbc,
         new ClassPathResource("org/springframework/integration/jdbc/schema-" + vendor + ".sql"));
   }
 
@@ -64,10 +64,10 @@ abstract class SqlBenchServer implements BenchServer {
   @Override
   public final Optional<String> version() {
     ConnectionCallback<String> version =
-        open ->
-            open.getMetaData().getDatabaseProductName()
+        jdbc ->
+            jdbc.getMetaData().getDatabaseProductName()
                 + " "
-                + open.getMetaData().getDatabaseProductVersion();
+                + jdbc.getMetaData().getDatabaseProductVersion();
     return Optional.ofNullable(sql.execute(version));
   }
 

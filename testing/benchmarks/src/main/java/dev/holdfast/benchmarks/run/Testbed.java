@@ -32,15 +32,15 @@ public final class Testbed implements AutoCloseable {
   public static final List<String> C1_ONLY_OPTIONS =
       List.of("-XX:TieredStopAtLevel=1", "-XX:CompileThresholdScaling=0.2");
 
-  private record Pool(ContestantKind jvmGroup, boolean severalJvms) {
-    static Pool of(ContestantKind kind, Scenario.Cycles cycles) {
-      return new Pool(kind.jvmGroup(), cycles.hasHandoffs());
+  private record PoolKey(ContestantKind jvmOwner, boolean severalJvms) {
+    static PoolKey of(ContestantKind kind, Scenario.Cycles cycles) {
+      return new PoolKey(kind.jvmOwner(), cycles.hasHandoffs());
     }
   }
 
   private final Settings settings;
   private final Path folder;
-  private final Map<Pool, List<DriverProcess>> pools = new HashMap<>();
+  private final Map<PoolKey, List<DriverProcess>> pools = new HashMap<>();
   private @Nullable BenchStore store;
   private @Nullable BenchServer server;
   private @Nullable DelayProxy proxy;
@@ -87,7 +87,7 @@ public final class Testbed implements AutoCloseable {
   }
 
   boolean hasDrivers(ContestantKind kind, Scenario.Cycles cycles) {
-    return pools.containsKey(Pool.of(kind, cycles));
+    return pools.containsKey(PoolKey.of(kind, cycles));
   }
 
   /** Returns a contestant's JVMs, starting those that are missing. */
@@ -97,10 +97,10 @@ public final class Testbed implements AutoCloseable {
       options.addAll(C1_ONLY_OPTIONS);
     }
     List<DriverProcess> pool =
-        pools.computeIfAbsent(Pool.of(kind, cycles), key -> new ArrayList<>());
+        pools.computeIfAbsent(PoolKey.of(kind, cycles), key -> new ArrayList<>());
     int jvms = Math.min(cycles.jvms(), settings.jvmsMax());
     while (pool.size() < jvms) {
-      pool.add(start(kind.jvmGroup(), options));
+      pool.add(start(kind.jvmOwner(), options));
     }
     return List.copyOf(pool.subList(0, jvms));
   }
@@ -115,7 +115,7 @@ public final class Testbed implements AutoCloseable {
 
   /** Kills the JVMs of a failed contestant, so that they do not disturb the others. */
   void discard(ContestantKind kind, Scenario.Cycles cycles) {
-    List<DriverProcess> pool = pools.remove(Pool.of(kind, cycles));
+    List<DriverProcess> pool = pools.remove(PoolKey.of(kind, cycles));
     if (pool != null) {
       pool.forEach(DriverProcess::kill);
     }

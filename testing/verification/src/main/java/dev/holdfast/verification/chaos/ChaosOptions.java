@@ -19,7 +19,7 @@ import java.util.stream.Stream;
  * @param threads the number of threads per process
  * @param lockCount the number of locks
  * @param plantedBug the deliberate bug, if any
- * @param pace a thread's mean idle time between two requests
+ * @param meanIdleTime a thread's mean idle time between two requests
  * @param asyncRelease whether workers release asynchronously
  * @param lockCache how long workers cache locks; zero if they do not
  */
@@ -32,7 +32,7 @@ public record ChaosOptions(
     int threads,
     int lockCount,
     PlantedBug plantedBug,
-    Duration pace,
+    Duration meanIdleTime,
     boolean asyncRelease,
     Duration lockCache) {
 

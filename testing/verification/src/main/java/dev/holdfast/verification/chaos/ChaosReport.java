@@ -94,7 +94,7 @@ record ChaosReport(
   List<String> lines() {
     Map<FaultKind, Long> leasesHeldThroughFault = new EnumMap<>(FaultKind.class);
     injected.keySet().stream()
-        .filter(kind -> kind == FaultKind.TERM || kind.movesState())
+        .filter(kind -> kind == FaultKind.TERM || kind.movesLockState())
         .forEach(kind -> leasesHeldThroughFault.put(kind, workerStats.get(kind.name())));
     return List.of(
         "duration        %d s".formatted(elapsed.toSeconds()),

@@ -46,13 +46,13 @@ final class ChaosRun {
   private static final Duration OVERTIME_MAX = Duration.ofMinutes(4);
 
   /** The critical sections that each worker must complete per primitive before the run may end. */
-  private static final int LEASES_MIN = 3;
+  private static final int LEASES_PER_PRIMITIVE_MIN = 3;
 
   /**
-   * Replaces {@link #LEASES_MIN} in a run with a planted (deliberate) bug, because exposing the bug
+   * Replaces {@link #LEASES_PER_PRIMITIVE_MIN} in a run with a planted (deliberate) bug, because exposing the bug
    * takes more leases.
    */
-  private static final int PLANTED_LEASES_MIN = 30;
+  private static final int PLANTED_BUG_LEASES_MIN = 30;
 
   private final List<WorkerSlot> slots = new ArrayList<>();
   private final List<String> problems = new ArrayList<>();
@@ -165,7 +165,7 @@ final class ChaosRun {
   }
 
   private boolean allWorkersCompletedEnoughLeases() {
-    int min = options.plantedBug() == PlantedBug.NONE ? LEASES_MIN : PLANTED_LEASES_MIN;
+    int min = options.plantedBug() == PlantedBug.NONE ? LEASES_PER_PRIMITIVE_MIN : PLANTED_BUG_LEASES_MIN;
     return slots.stream()
         .map(WorkerSlot::stats)
         .allMatch(
@@ -196,7 +196,7 @@ final class ChaosRun {
    */
   private long faultIntervalNanos(Random random) {
     long ttlNanos = options.ttl().toNanos();
-    return options.pace().toNanos() + ttlNanos / 20 + random.nextLong(ttlNanos / 2);
+    return options.meanIdleTime().toNanos() + ttlNanos / 20 + random.nextLong(ttlNanos / 2);
   }
 
   private Snapshot totalStats() {

@@ -50,7 +50,7 @@ final class ClusterServers implements StoreServers {
 
   @Override
   public Set<FaultKind> faults() {
-    return FaultKind.messageFaultsAnd(
+    return FaultKind.redisMessageFaultsPlus(
         FaultKind.ONE_SERVER_UNREACHABLE,
         FaultKind.CRASH_FAILOVER,
         FaultKind.PAUSE_FAILOVER,
@@ -80,7 +80,7 @@ final class ClusterServers implements StoreServers {
         ShardKeys.inCluster("hf", ShardKeys.shardOf(params.lock(), ShardKeys.shardCount(true)));
     RedisServer primary = cluster.primaryOf(shard.sessions()).orElseThrow();
     RedisServer replica = cluster.replicasOf(primary).get(0);
-    BooleanSupplier promoted = () -> RedisServers.replication(replica, "role").equals("master");
+    BooleanSupplier promoted = () -> RedisServers.replicationInfo(replica, "role").equals("master");
     switch (params.kind()) {
       case CRASH_FAILOVER, PAUSE_FAILOVER ->
           RedisServers.failOver(params, fault, primary, promoted);

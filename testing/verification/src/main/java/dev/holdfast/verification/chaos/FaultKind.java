@@ -93,7 +93,7 @@ enum FaultKind {
   }
 
   /** The faults of individual Redis messages, plus the given ones. */
-  static Set<FaultKind> messageFaultsAnd(FaultKind... additional) {
+  static Set<FaultKind> redisMessageFaultsPlus(FaultKind... additional) {
     Set<FaultKind> all = EnumSet.range(LATE_PUSHES, DROP_PUSH);
     Collections.addAll(all, additional);
     return all;
@@ -109,18 +109,18 @@ enum FaultKind {
   }
 
   /** Whether the locks' state has to survive a move to another server process. */
-  boolean movesState() {
+  boolean movesLockState() {
     return isFailover() || this == SLOT_MOVE || this == SERVER_CRASH;
   }
 
   /** Whether this fault makes a lock unavailable to all workers for about a TTL. */
-  boolean isBlocking() {
-    return this == TERM || this == PAUSE_BEFORE_WRITE || movesState();
+  boolean blocksAllWorkers() {
+    return this == TERM || this == PAUSE_BEFORE_WRITE || movesLockState();
   }
 
   /** Whether a run must complete this fault at least once, if the fault applies to the run. */
   boolean isRequired() {
-    return this == KILL || isBlocking();
+    return this == KILL || blocksAllWorkers();
   }
 
   private final int weight;

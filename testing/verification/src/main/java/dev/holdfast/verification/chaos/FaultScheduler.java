@@ -32,7 +32,7 @@ final class FaultScheduler {
   private static final int COOLDOWN_LEASES = 20;
 
   /** A fault in progress. */
-  private record ActiveFault(FaultParameters params, boolean usesBreakpoint, FaultSequence fault) {}
+  private record ActiveFault(FaultParameters params, boolean usesBreakpoint, FaultSequence steps) {}
 
   private final List<WorkerSlot> slots;
   private final StoreServers servers;
@@ -41,7 +41,7 @@ final class FaultScheduler {
   private final List<String> locks;
   private final Random random;
   private final Set<FaultKind> applicable = FaultKind.common();
-  private final List<FaultKind> pending = new ArrayList<>();
+  private final List<FaultKind> upcoming = new ArrayList<>();
   private final List<ActiveFault> active = new ArrayList<>();
   private final Set<String> killed = new HashSet<>();
   private final Map<FaultKind, Long> completed = new EnumMap<>(FaultKind.class);
@@ -65,7 +65,7 @@ final class FaultScheduler {
     // completed.
     List<FaultKind> required = new ArrayList<>(missingRequired());
     Collections.shuffle(required, random);
-    pending.addAll(0, required);
+    upcoming.addAll(0, required);
   }
 
   /** Names of the processes that were killed. */
@@ -97,11 +97,11 @@ final class FaultScheduler {
   /** Advances the faults in progress. */
   void tick() {
     for (ActiveFault running : List.copyOf(active)) {
-      if (running.fault().advance()) {
+      if (running.steps().advance()) {
         active.remove(running);
-        recordEvent(running.fault().skipped() ? "skipped" : "end", running.params());
-        completed.merge(running.params().kind(), running.fault().skipped() ? 0L : 1L, Long::sum);
-        if (running.params().kind().isBlocking()) {
+        recordEvent(running.steps().skipped() ? "skipped" : "end", running.params());
+        completed.merge(running.params().kind(), running.steps().skipped() ? 0L : 1L, Long::sum);
+        if (running.params().kind().blocksAllWorkers()) {
           cooldownUntilNanos =
               System.nanoTime() + (missingRequired().isEmpty() ? ttl.toNanos() : 0);
           cooldownUntilLeases = leases() + COOLDOWN_LEASES;
@@ -112,7 +112,7 @@ final class FaultScheduler {
 
   /** Starts the first fault in the shuffled pending list that is currently possible. */
   void startNext() {
-    startFirstPossible(pending).ifPresentOrElse(pending::remove, this::refillIfOnlyPostponedRemain);
+    startFirstPossible(upcoming).ifPresentOrElse(upcoming::remove, this::refillIfOnlyPostponedRemain);
   }
 
   /** Starts a required fault that is neither completed nor in progress. */
@@ -123,7 +123,7 @@ final class FaultScheduler {
   }
 
   private void refillIfOnlyPostponedRemain() {
-    if (pending.stream().allMatch(kind -> kind.isRequired() || kind.isServerFault())) {
+    if (upcoming.stream().allMatch(kind -> kind.isRequired() || kind.isServerFault())) {
       refill();
     }
   }
@@ -134,9 +134,9 @@ final class FaultScheduler {
    */
   private void refill() {
     List<FaultKind> additional = new ArrayList<>(FaultKind.weighted(applicable));
-    additional.removeAll(pending);
+    additional.removeAll(upcoming);
     Collections.shuffle(additional, random);
-    pending.addAll(additional);
+    upcoming.addAll(additional);
   }
 
   private Optional<FaultKind> startFirstPossible(List<FaultKind> candidates) {
@@ -162,7 +162,7 @@ final class FaultScheduler {
   }
 
   private boolean isPossibleNow(FaultKind kind, WorkerSlot slot) {
-    if (kind.isBlocking() && !mayStartBlockingFault()) {
+    if (kind.blocksAllWorkers() && !mayStartBlockingFault()) {
       return false;
     }
     if (kind.isServerFault()) {
@@ -194,7 +194,7 @@ final class FaultScheduler {
   }
 
   private boolean mayStartBlockingFault() {
-    return active.stream().noneMatch(running -> running.params().kind().isBlocking())
+    return active.stream().noneMatch(running -> running.params().kind().blocksAllWorkers())
         && System.nanoTime() - cooldownUntilNanos >= 0
         && leases() >= cooldownUntilLeases;
   }
@@ -211,7 +211,7 @@ final class FaultScheduler {
     boolean usesBreakpoint =
         kind == FaultKind.TERM
             || kind == FaultKind.PAUSE_BEFORE_WRITE
-            || (kind.movesState() && duringHeldLease);
+            || (kind.movesLockState() && duringHeldLease);
     if (usesBreakpoint) {
       Location location =
           kind == FaultKind.PAUSE_BEFORE_WRITE ? Location.BEFORE_WRITE : Location.WORKING;

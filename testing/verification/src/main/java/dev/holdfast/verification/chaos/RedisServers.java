@@ -35,7 +35,7 @@ final class RedisServers implements StoreServers {
 
   @Override
   public Set<FaultKind> faults() {
-    return FaultKind.messageFaultsAnd(FaultKind.SERVER_PAUSE, FaultKind.SERVER_RESTART);
+    return FaultKind.redisMessageFaultsPlus(FaultKind.SERVER_PAUSE, FaultKind.SERVER_RESTART);
   }
 
   @Override
@@ -71,7 +71,7 @@ final class RedisServers implements StoreServers {
   }
 
   /** A field of {@code INFO replication}; empty if it is absent. */
-  static String replication(RedisServer server, String field) {
+  static String replicationInfo(RedisServer server, String field) {
     try (RawRedis raw = server.raw()) {
       return raw.info("replication").getOrDefault(field, "");
     }

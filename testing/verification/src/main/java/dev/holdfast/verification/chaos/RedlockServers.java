@@ -59,7 +59,7 @@ final class RedlockServers implements StoreServers {
   @Override
   public Set<FaultKind> faults() {
     Set<FaultKind> possible =
-        FaultKind.messageFaultsAnd(
+        FaultKind.redisMessageFaultsPlus(
             FaultKind.ONE_SERVER_UNREACHABLE,
             FaultKind.SERVER_PAUSE,
             FaultKind.SERVER_RESTART,

@@ -32,7 +32,7 @@ final class SentinelServers implements StoreServers {
 
   @Override
   public Set<FaultKind> faults() {
-    return FaultKind.messageFaultsAnd(
+    return FaultKind.redisMessageFaultsPlus(
         FaultKind.SERVER_PAUSE, FaultKind.CRASH_FAILOVER, FaultKind.PAUSE_FAILOVER);
   }
 
@@ -56,7 +56,7 @@ final class SentinelServers implements StoreServers {
     // could still confirm its grants, and minReplicas=1 would not prevent a second holder.
     String port = Integer.toString(primary.port());
     Predicate<RedisServer> replicatesFormerPrimary =
-        replica -> RedisServers.replication(replica, "master_port").equals(port);
+        replica -> RedisServers.replicationInfo(replica, "master_port").equals(port);
     RedisServers.failOver(
         params,
         fault,

@@ -36,7 +36,7 @@ final class WorkerSlot implements AutoCloseable {
   private final StoreServers servers;
   private final ProxyNetwork network;
   private final List<String> problems = new ArrayList<>();
-  private Snapshot exitedStats = Snapshot.ZERO;
+  private Snapshot exitedProcessStats = Snapshot.ZERO;
   private int generation;
   private int lastBreakpointId;
   private LineProcess worker;
@@ -75,7 +75,7 @@ final class WorkerSlot implements AutoCloseable {
             options.lockCount(),
             options.seed() * 1_000 + number * 100L + generation,
             options.plantedBug(),
-            options.pace(),
+            options.meanIdleTime(),
             options.primitives(),
             options.store().hasQueues(),
             options.usesAsyncReleaseOrLockCache());
@@ -194,7 +194,7 @@ final class WorkerSlot implements AutoCloseable {
   }
 
   private void collectResults() {
-    exitedStats = exitedStats.plus(currentProcessStats());
+    exitedProcessStats = exitedProcessStats.plus(currentProcessStats());
     for (String line : worker.lines()) {
       if (line.startsWith(PROBLEM_PREFIX)) {
         problems.add(name() + ": " + line.substring(PROBLEM_PREFIX.length()));
@@ -220,12 +220,12 @@ final class WorkerSlot implements AutoCloseable {
 
   /** The sum of the counters of this slot's processes, while one is running. */
   Snapshot stats() {
-    return exitedStats.plus(currentProcessStats());
+    return exitedProcessStats.plus(currentProcessStats());
   }
 
   /** The sum of the counters after the last process has exited. */
   Snapshot finalStats() {
-    return exitedStats;
+    return exitedProcessStats;
   }
 
   List<String> problems() {

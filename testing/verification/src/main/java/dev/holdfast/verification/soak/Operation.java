@@ -27,7 +27,7 @@ enum Operation {
     @Override
     boolean run(OperationContext context) throws InterruptedException {
       DistributedLock lock = context.client().lock(context.name());
-      if (!lock.tryLock(WAIT)) {
+      if (!lock.tryLock(WAIT_MAX)) {
         return false;
       }
       try {
@@ -42,8 +42,8 @@ enum Operation {
   SHARED_NAME(Features.LOCKS) {
     @Override
     boolean run(OperationContext context) throws InterruptedException {
-      try (Lease lease = context.client().lock("shared").acquire(WAIT)) {
-        TimeUnit.MILLISECONDS.sleep(PAUSE.toMillis());
+      try (Lease lease = context.client().lock("shared").acquire(WAIT_MAX)) {
+        TimeUnit.MILLISECONDS.sleep(SHORT_WAIT.toMillis());
         return lease.isHeld();
       }
     }
@@ -52,7 +52,7 @@ enum Operation {
   ASYNC(Features.LOCKS) {
     @Override
     boolean run(OperationContext context) throws InterruptedException, ExecutionException {
-      context.client().lock(context.name()).acquireAsync(LONG).thenCompose(Lease::closeAsync).get();
+      context.client().lock(context.name()).acquireAsync(LONGER_THAN_ANY_RUN).thenCompose(Lease::closeAsync).get();
       return true;
     }
   },
@@ -61,7 +61,7 @@ enum Operation {
   LEASE_TIME(Features.LOCKS) {
     @Override
     boolean run(OperationContext context) throws InterruptedException {
-      try (Lease lease = context.client().lock(context.name()).leaseTime(LONG).acquire(WAIT)) {
+      try (Lease lease = context.client().lock(context.name()).leaseTime(LONGER_THAN_ANY_RUN).acquire(WAIT_MAX)) {
         lease.onLost(() -> {});
         return lease.isHeld();
       }
@@ -76,7 +76,7 @@ enum Operation {
           .client()
           .lock(context.name())
           .leaseTime(SHORT_HOLD_TIME)
-          .acquire(WAIT)
+          .acquire(WAIT_MAX)
           .isHeld();
     }
   },
@@ -84,7 +84,7 @@ enum Operation {
   MINIMUM_HOLD(Features.LOCKS) {
     @Override
     boolean run(OperationContext context) throws InterruptedException {
-      context.client().lock(context.name()).atLeast(SHORT_HOLD_TIME).acquire(WAIT).close();
+      context.client().lock(context.name()).atLeast(SHORT_HOLD_TIME).acquire(WAIT_MAX).close();
       return true;
     }
   },
@@ -92,8 +92,8 @@ enum Operation {
   TIMEOUT(Features.LOCKS) {
     @Override
     boolean run(OperationContext context) throws InterruptedException {
-      try (Lease held = context.otherClient().lock(context.name()).acquire(WAIT)) {
-        context.client().lock(held.name()).acquire(PAUSE).close();
+      try (Lease held = context.otherClient().lock(context.name()).acquire(WAIT_MAX)) {
+        context.client().lock(held.name()).acquire(SHORT_WAIT).close();
         return false;
       } catch (LockNotAcquiredException expected) {
         return true;
@@ -104,9 +104,9 @@ enum Operation {
   CANCELLATION(Features.LOCKS) {
     @Override
     boolean run(OperationContext context) throws InterruptedException, ExecutionException {
-      try (Lease held = context.otherClient().lock(context.name()).acquire(WAIT)) {
-        CompletableFuture<Lease> waiter = context.client().lock(held.name()).acquireAsync(LONG);
-        TimeUnit.MILLISECONDS.sleep(PAUSE.toMillis());
+      try (Lease held = context.otherClient().lock(context.name()).acquire(WAIT_MAX)) {
+        CompletableFuture<Lease> waiter = context.client().lock(held.name()).acquireAsync(LONGER_THAN_ANY_RUN);
+        TimeUnit.MILLISECONDS.sleep(SHORT_WAIT.toMillis());
         if (waiter.cancel(false)) {
           return true;
         }
@@ -130,7 +130,7 @@ enum Operation {
       LockClient client = context.client();
       client
           .multiLock(client.lock(context.name()), client.lock(context.name() + "b"))
-          .acquire(WAIT)
+          .acquire(WAIT_MAX)
           .close();
       return true;
     }
@@ -140,7 +140,7 @@ enum Operation {
     @Override
     boolean run(OperationContext context) throws InterruptedException {
       try (LeaderElection election = context.client().election(context.name())) {
-        return election.tryCampaign(WAIT).isPresent() && election.leader().isPresent();
+        return election.tryCampaign(WAIT_MAX).isPresent() && election.leader().isPresent();
       }
     }
   },
@@ -170,8 +170,8 @@ enum Operation {
       context.cleanup().add(semaphore::delete);
       semaphore.trySetPermits(3);
       CompletableFuture<Void> waiter;
-      try (Permits held = context.otherClient().semaphore(context.name()).acquire(2, WAIT)) {
-        waiter = semaphore.acquireAsync(held.count(), WAIT).thenCompose(Permits::closeAsync);
+      try (Permits held = context.otherClient().semaphore(context.name()).acquire(2, WAIT_MAX)) {
+        waiter = semaphore.acquireAsync(held.count(), WAIT_MAX).thenCompose(Permits::closeAsync);
       }
       waiter.get();
       return true;
@@ -185,22 +185,22 @@ enum Operation {
       context.cleanup().add(latch::delete);
       latch.trySetCount(2);
       CompletableFuture<Boolean> waiter =
-          context.otherClient().countDownLatch(context.name()).awaitAsync(WAIT);
+          context.otherClient().countDownLatch(context.name()).awaitAsync(WAIT_MAX);
       latch.countDown();
       latch.countDownAsync().get();
       return waiter.get();
     }
   };
 
-  private static final Duration PAUSE = Duration.ofMillis(50);
+  private static final Duration SHORT_WAIT = Duration.ofMillis(50);
   private static final Duration SHORT_HOLD_TIME = Duration.ofMillis(500);
-  private static final Duration WAIT = Duration.ofSeconds(3);
+  private static final Duration WAIT_MAX = Duration.ofSeconds(3);
 
   /**
    * Longer than any run, so that objects that the client wrongly keeps until this timeout show up
    * as a leak.
    */
-  private static final Duration LONG = Duration.ofDays(7);
+  private static final Duration LONGER_THAN_ANY_RUN = Duration.ofDays(7);
 
   private final Features requiredFeatures;
 
@@ -229,10 +229,10 @@ enum Operation {
   private static boolean handOff(DistributedLock from, DistributedLock to)
       throws InterruptedException, ExecutionException {
     CompletableFuture<Void> waiter;
-    Lease held = from.acquire(WAIT);
+    Lease held = from.acquire(WAIT_MAX);
     try (held) {
-      waiter = to.acquireAsync(WAIT).thenAccept(Lease::close);
-      TimeUnit.MILLISECONDS.sleep(PAUSE.toMillis());
+      waiter = to.acquireAsync(WAIT_MAX).thenAccept(Lease::close);
+      TimeUnit.MILLISECONDS.sleep(SHORT_WAIT.toMillis());
     }
     waiter.get();
     return true;

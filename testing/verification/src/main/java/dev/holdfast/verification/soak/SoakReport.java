@@ -49,17 +49,17 @@ record SoakReport(LoadStore store, Duration elapsed, int outages, List<Sample> s
    */
   List<String> problems() {
     List<String> problems = new ArrayList<>();
-    long cached = cachedNamesAdded();
+    long cachedNames = cachedNamesAdded();
     checkGrowth(
         "heap bytes",
         sample -> sample.heap().bytes(),
-        HEAP_BYTES_TOLERANCE + cached * CACHED_NAME_BYTES,
+        HEAP_BYTES_TOLERANCE + cachedNames * CACHED_NAME_BYTES,
         problems);
     checkGrowth("threads", Sample::threads, THREADS_TOLERANCE, problems);
     // Holdfast's Redis store removes expired lock keys by random sampling, so the number of old
     // keys varies with the total number of keys.
     long keys = quarter(2).mapToLong(sample -> sample.keys().size()).max().orElseThrow();
-    checkGrowth("old keys", this::oldKeys, KEYS_TOLERANCE + keys / 4, problems);
+    checkGrowth("old keys", this::countOldKeys, KEYS_TOLERANCE + keys / 4, problems);
     Set<String> types = new TreeSet<>(last().heap().instances().values().keySet());
     // The JVM keeps resolving string constants for minutes. Leaked strings and byte arrays are
     // still detected by the heap size.
@@ -67,18 +67,18 @@ record SoakReport(LoadStore store, Duration elapsed, int outages, List<Sample> s
     for (String type : types) {
       long tolerance =
           (type.startsWith("dev.holdfast.") ? HOLDFAST_INSTANCES_TOLERANCE : INSTANCES_TOLERANCE)
-              + (CACHE_TYPES.matcher(type).matches() ? cached : 0);
+              + (CACHE_TYPES.matcher(type).matches() ? cachedNames : 0);
       checkGrowth(
           "instances of " + type,
           sample -> sample.heap().instances().get(type),
           tolerance,
           problems);
     }
-    Counts work = last().work();
-    if (work.get(Workload.UNEXPECTED) > 0) {
-      problems.add("UNEXPECTED: " + work.get(Workload.UNEXPECTED) + " undocumented exceptions");
+    Counts operationCounts = last().operationCounts();
+    if (operationCounts.get(Workload.UNEXPECTED) > 0) {
+      problems.add("UNEXPECTED: " + operationCounts.get(Workload.UNEXPECTED) + " undocumented exceptions");
     }
-    Counts secondHalf = work.increaseOver(samples.get(SAMPLES / 2 - 1).work(), 0);
+    Counts secondHalf = operationCounts.increaseOver(samples.get(SAMPLES / 2 - 1).operationCounts(), 0);
     for (Operation operation : Operation.supportedBy(store)) {
       if (secondHalf.get(operation.name()) == 0) {
         problems.add("VACUOUS: no " + operation + " operation completed in the second half");
@@ -87,7 +87,7 @@ record SoakReport(LoadStore store, Duration elapsed, int outages, List<Sample> s
     if (secondHalf.get(Workload.FAILED) >= secondHalf.get(Workload.COMPLETED)) {
       problems.add("VACUOUS: most operations failed in the second half");
     }
-    if (work.get(Workload.FAILED) == 0) {
+    if (operationCounts.get(Workload.FAILED) == 0) {
       problems.add("VACUOUS: no outage made an operation fail");
     }
     return problems;
@@ -100,18 +100,18 @@ record SoakReport(LoadStore store, Duration elapsed, int outages, List<Sample> s
   private long cachedNamesAdded() {
     ToLongFunction<Sample> names =
         sample -> sample.heap().instances().get(ResourceId.class.getName());
-    if (store != LoadStore.ZOOKEEPER || minimum(4, names) > CACHED_NAMES_MAX) {
+    if (store != LoadStore.ZOOKEEPER || minimumInQuarter(4, names) > CACHED_NAMES_MAX) {
       return 0;
     }
-    long third = minimum(3, names);
-    return Math.max(0, Math.max(third - minimum(2, names), minimum(4, names) - third));
+    long third = minimumInQuarter(3, names);
+    return Math.max(0, Math.max(third - minimumInQuarter(2, names), minimumInQuarter(4, names) - third));
   }
 
   private void checkGrowth(
       String description, ToLongFunction<Sample> metric, long tolerance, List<String> problems) {
-    long second = minimum(2, metric);
-    long third = minimum(3, metric);
-    long fourth = minimum(4, metric);
+    long second = minimumInQuarter(2, metric);
+    long third = minimumInQuarter(3, metric);
+    long fourth = minimumInQuarter(4, metric);
     if (third - second > tolerance && fourth - third > tolerance) {
       problems.add("GROWTH: " + description + " " + second + ", " + third + ", " + fourth);
     }
@@ -121,12 +121,12 @@ record SoakReport(LoadStore store, Duration elapsed, int outages, List<Sample> s
    * Counts the keys that also existed a quarter of the run earlier. Newer keys are ignored, because
    * the Redis store removes expired lock keys with a delay.
    */
-  private long oldKeys(Sample sample) {
+  private long countOldKeys(Sample sample) {
     Sample earlier = samples.get(sample.index() - SAMPLES / 4);
     return sample.keys().stream().filter(earlier.keys()::contains).count();
   }
 
-  private long minimum(int quarter, ToLongFunction<Sample> metric) {
+  private long minimumInQuarter(int quarter, ToLongFunction<Sample> metric) {
     return quarter(quarter).mapToLong(metric).min().orElseThrow();
   }
 
@@ -149,17 +149,17 @@ record SoakReport(LoadStore store, Duration elapsed, int outages, List<Sample> s
             "| %s | %s | %d | %d | %d | %s | %s | %s | %d | %s |",
             store,
             DurationText.of(Duration.ofSeconds(elapsed.toSeconds())),
-            last().work().get(Workload.COMPLETED),
-            last().work().get(Workload.FAILED),
+            last().operationCounts().get(Workload.COMPLETED),
+            last().operationCounts().get(Workload.FAILED),
             outages,
-            minima(sample -> sample.heap().bytes() / 1000),
-            minima(Sample::threads),
-            minima(this::oldKeys),
+            formatQuarterMinima(sample -> sample.heap().bytes() / 1000),
+            formatQuarterMinima(Sample::threads),
+            formatQuarterMinima(this::countOldKeys),
             last().expiringKeys(),
             problems().isEmpty() ? "no growth" : "failed"));
   }
 
-  private String minima(ToLongFunction<Sample> metric) {
-    return minimum(2, metric) + ", " + minimum(3, metric) + ", " + minimum(4, metric);
+  private String formatQuarterMinima(ToLongFunction<Sample> metric) {
+    return minimumInQuarter(2, metric) + ", " + minimumInQuarter(3, metric) + ", " + minimumInQuarter(4, metric);
   }
 }

@@ -34,15 +34,15 @@ final class SoakRun {
 
   private final LoadStore store;
   private final Duration duration;
-  private final Duration pace;
+  private final Duration meanIdleTime;
   private final boolean plantLeak;
   private final Consumer<String> out;
 
   SoakRun(
-      LoadStore store, Duration duration, Duration pace, boolean plantLeak, Consumer<String> out) {
+      LoadStore store, Duration duration, Duration meanIdleTime, boolean plantLeak, Consumer<String> out) {
     this.store = store;
     this.duration = duration;
-    this.pace = pace;
+    this.meanIdleTime = meanIdleTime;
     this.plantLeak = plantLeak;
     this.out = out;
   }
@@ -98,12 +98,12 @@ final class SoakRun {
         Workload.class,
         store.address(uri, "ttl=" + SESSION_TTL.toSeconds() + "s"),
         store.name(),
-        pace.toString(),
+        meanIdleTime.toString(),
         Boolean.toString(plantLeak));
   }
 
   private Sample sample(int index, Deployment servers, MeasuredJvm workload, long startNanos) {
-    Counts work = workload.call(Workload.PAUSE);
+    Counts operationCounts = workload.call(Workload.PAUSE);
     MeasuredJvm.Heap heap = workload.heap();
     long threads = workload.threads().live();
     Deployment.Keys keys = servers.keys();
@@ -115,13 +115,13 @@ final class SoakRun {
             Locale.ROOT,
             "%5d s: %6d completed, %4d failed, heap %5d KB, %3d threads, %3d keys, %d expiring keys",
             TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - startNanos),
-            work.get(Workload.COMPLETED),
-            work.get(Workload.FAILED),
+            operationCounts.get(Workload.COMPLETED),
+            operationCounts.get(Workload.FAILED),
             heap.bytes() / 1000,
             threads,
             all.size(),
             keys.expiring()));
-    return new Sample(index, work, heap, threads, all, keys.expiring());
+    return new Sample(index, operationCounts, heap, threads, all, keys.expiring());
   }
 
   private void printDiagnostics(Deployment servers, MeasuredJvm workload) {

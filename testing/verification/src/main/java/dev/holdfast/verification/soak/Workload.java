@@ -35,7 +35,7 @@ final class Workload {
 
   private final List<LockClient> clients;
   private final List<Operation> operations;
-  private final Duration pace;
+  private final Duration meanIdleTime;
   private final boolean plantLeak;
   private final EventCounters counters = new EventCounters();
   private final AtomicLong nameCounter = new AtomicLong();
@@ -44,10 +44,10 @@ final class Workload {
   /** A worker holds one permit during an operation; the main thread holds all during a pause. */
   private final Semaphore running = new Semaphore(WORKERS, true);
 
-  private Workload(String uri, LoadStore store, Duration pace, boolean plantLeak) {
+  private Workload(String uri, LoadStore store, Duration meanIdleTime, boolean plantLeak) {
     this.clients = List.of(RetryingConnector.connect(uri), RetryingConnector.connect(uri));
     this.operations = Operation.supportedBy(store);
-    this.pace = pace;
+    this.meanIdleTime = meanIdleTime;
     this.plantLeak = plantLeak;
   }
 
@@ -89,7 +89,7 @@ final class Workload {
     ThreadLocalRandom random = ThreadLocalRandom.current();
     Queue<Runnable> cleanup = new ArrayDeque<>();
     while (true) {
-      LockSupport.parkNanos(random.nextLong(2 * pace.toNanos()));
+      LockSupport.parkNanos(random.nextLong(2 * meanIdleTime.toNanos()));
       running.acquireUninterruptibly();
       try {
         int first = random.nextInt(2);

@@ -17,7 +17,7 @@ import java.util.concurrent.locks.LockSupport;
  */
 final class CriticalSection {
 
-  private static final long TOKEN_HANDOFF_BITS = 1_023;
+  private static final long TOKEN_HANDOFF_MASK = 1_023;
   private static final long WORK_PAST_EXPIRY_NANOS = TimeUnit.MILLISECONDS.toNanos(60);
   private static final long LONG_WORK_NANOS = TimeUnit.MILLISECONDS.toNanos(300);
   private static final long SHORT_WORK_NANOS = TimeUnit.MICROSECONDS.toNanos(500);
@@ -27,7 +27,7 @@ final class CriticalSection {
    * A work step lasts up to the pace (a thread's mean idle time between requests) divided by this
    * value, so that a run with longer idle times still has contention.
    */
-  private static final int STEPS_PER_PACE = 20;
+  private static final int IDLE_TO_WORK_RATIO = 20;
 
   private final Worker worker;
   private final GuardedCounter counter;
@@ -48,16 +48,16 @@ final class CriticalSection {
 
   void run() {
     request.logGrant(held);
-    if (held.tokens().values().stream().anyMatch(token -> (token & TOKEN_HANDOFF_BITS) != 0)) {
+    if (held.tokens().values().stream().anyMatch(token -> (token & TOKEN_HANDOFF_MASK) != 0)) {
       worker.stats().count(WorkerStats.HANDED_OFF);
     }
     // A lease with a short lease time would expire before the fault is injected, so it skips the
     // breakpoint.
     long shortLeaseMillis =
         Math.min(AcquireStyle.LEASE_MILLIS_MAX, worker.options().ttl().toMillis() / 2);
-    boolean longLived = held.remaining().get().toMillis() > shortLeaseMillis;
+    boolean outlastsFault = held.remaining().get().toMillis() > shortLeaseMillis;
     Optional<Breakpoint> claimed =
-        longLived ? worker.tryClaimBreakpoint(Location.WORKING, request.names()) : Optional.empty();
+        outlastsFault ? worker.tryClaimBreakpoint(Location.WORKING, request.names()) : Optional.empty();
     boolean valid = true;
     while (valid && claimed.isPresent() && !claimed.get().isCleared()) {
       // Each step lasts half a TTL. If a bug releases the lease early, the step then overlaps the
@@ -114,7 +114,7 @@ final class CriticalSection {
    * during the release.
    */
   private void simulateWork() {
-    long usualNanos = SHORT_WORK_NANOS + worker.options().pace().toNanos() / STEPS_PER_PACE;
+    long usualNanos = SHORT_WORK_NANOS + worker.options().meanIdleTime().toNanos() / IDLE_TO_WORK_RATIO;
     long bound = random.nextInt(400) == 0 ? LONG_WORK_NANOS : usualNanos;
     LockSupport.parkNanos(
         plantedBug.ignoresLoss() ? WORK_PAST_EXPIRY_NANOS : random.nextLong(bound));

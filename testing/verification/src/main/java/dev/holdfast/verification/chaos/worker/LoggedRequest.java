@@ -43,36 +43,36 @@ final class LoggedRequest {
   }
 
   void logFailure(Outcome outcome) {
-    perLockRequests.forEach(member -> log.outcome(member.name(), member.requestNumber(), outcome));
+    perLockRequests.forEach(perLock -> log.outcome(perLock.name(), perLock.requestNumber(), outcome));
   }
 
   void logGrant(HeldLease held) {
     perLockRequests.forEach(
-        member -> log.granted(member.name(), member.requestNumber(), held.token(member.name())));
+        perLock -> log.granted(perLock.name(), perLock.requestNumber(), held.token(perLock.name())));
   }
 
   boolean checkAndLogHeld(HeldLease held, BooleanSupplier isHeld) {
     return perLockRequests.stream()
         .allMatch(
-            member ->
+            perLock ->
                 log.isHeld(
-                    member.name(), member.requestNumber(), held.token(member.name()), isHeld));
+                    perLock.name(), perLock.requestNumber(), held.token(perLock.name()), isHeld));
   }
 
   void logWork(HeldLease held, long deadlineNanos) {
     perLockRequests.forEach(
-        member ->
+        perLock ->
             log.worked(
-                member.name(), member.requestNumber(), held.token(member.name()), deadlineNanos));
+                perLock.name(), perLock.requestNumber(), held.token(perLock.name()), deadlineNanos));
   }
 
   void logRelease(HeldLease held, long releaseNanos, ReleaseStatus outcome) {
     perLockRequests.forEach(
-        member ->
+        perLock ->
             log.released(
-                member.name(),
-                member.requestNumber(),
-                held.token(member.name()),
+                perLock.name(),
+                perLock.requestNumber(),
+                held.token(perLock.name()),
                 releaseNanos,
                 outcome));
   }

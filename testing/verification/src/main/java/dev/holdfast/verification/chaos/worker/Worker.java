@@ -49,7 +49,7 @@ public final class Worker {
   private final LockClient client;
   private final ScheduledExecutorService timer = Executors.newScheduledThreadPool(1);
   private final Interrupter interrupter = new Interrupter(timer);
-  private final CountDownLatch terminating = new CountDownLatch(1);
+  private final CountDownLatch sigtermReceived = new CountDownLatch(1);
   // Set by the main thread, read by all.
   private volatile boolean stopping;
   private volatile @Nullable Breakpoint breakpoint;
@@ -57,11 +57,11 @@ public final class Worker {
   private Worker(WorkerOptions options, PrintStream out) {
     this.options = options;
     this.out = out;
-    this.log = HistoryLog.create(options.folder(), options.client());
+    this.log = HistoryLog.create(options.folder(), options.clientName());
     this.client =
         LockClient.builder(options.uri())
             .sessionTtl(options.ttl())
-            .clientName(options.client())
+            .clientName(options.clientName())
             .shutdownHook(options.plantedBug() != PlantedBug.CLOSE_ON_TERM)
             .listener(
                 new LockListener() {
@@ -96,7 +96,7 @@ public final class Worker {
 
   private void run() throws IOException {
     List<Thread> threads = startThreads();
-    Thread hook = new Thread(() -> drain(threads), "drain");
+    Thread hook = new Thread(() -> finishWorkOnSigterm(threads), "drain");
     Runtime.getRuntime().addShutdownHook(hook);
     var unused =
         timer.scheduleAtFixedRate(this::printStats, 0, STATS_MILLIS, TimeUnit.MILLISECONDS);
@@ -124,8 +124,8 @@ public final class Worker {
    * stop the threads, in order to test that the lock client's own shutdown hook rejects their next
    * requests.
    */
-  private void drain(List<Thread> threads) {
-    terminating.countDown();
+  private void finishWorkOnSigterm(List<Thread> threads) {
+    sigtermReceived.countDown();
     if (options.plantedBug() == PlantedBug.CLOSE_ON_TERM) {
       client.close();
     }
@@ -140,10 +140,10 @@ public final class Worker {
    * Waits for SIGTERM and returns whether it arrived. The lock client's shutdown hook may reject a
    * request before this worker's hook has recorded the signal, so the caller has to wait.
    */
-  boolean awaitTerminating() {
+  boolean awaitSigterm() {
     while (true) {
       try {
-        return terminating.await(STOP_TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+        return sigtermReceived.await(STOP_TIMEOUT.toSeconds(), TimeUnit.SECONDS);
       } catch (InterruptedException e) {
         // The randomly injected interrupt was meant for the lock request, which has already
         // completed.
@@ -171,7 +171,7 @@ public final class Worker {
     for (int i = 1; i <= options.threads(); i++) {
       GuardedCounter counter = new GuardedCounter("127.0.0.1", options.counterServerPort());
       WorkerThread task = new WorkerThread(this, counter, seeds.nextLong());
-      Thread thread = new Thread(task, options.client() + "-" + i);
+      Thread thread = new Thread(task, options.clientName() + "-" + i);
       thread.setUncaughtExceptionHandler(
           (failedThread, failure) -> reportProblem("A worker died", failure));
       thread.start();

@@ -12,7 +12,7 @@ import java.util.stream.Stream;
  * The command-line arguments of a worker process.
  *
  * @param folder the run's log folder
- * @param client the process name, unique within the run
+ * @param clientName the process name, unique within the run
  * @param uri the store address, through this process's proxies
  * @param counterServerPort the port of the Redis server with the counters that the locks protect
  * @param ttl the session TTL
@@ -20,14 +20,14 @@ import java.util.stream.Stream;
  * @param lockCount the number of locks
  * @param seed seeds the threads' operations
  * @param plantedBug the deliberate bug, if any
- * @param pace a thread's mean idle time between two requests
+ * @param meanIdleTime a thread's mean idle time between two requests
  * @param primitives the primitives that the threads acquire
- * @param fair whether the store supports fair requests
- * @param reacquires whether a thread often repeats a request right after its release
+ * @param supportsFairLocks whether the store supports fair requests
+ * @param reacquiresImmediately whether a thread often repeats a request right after its release
  */
 public record WorkerOptions(
     Path folder,
-    String client,
+    String clientName,
     String uri,
     int counterServerPort,
     Duration ttl,
@@ -35,10 +35,10 @@ public record WorkerOptions(
     int lockCount,
     long seed,
     PlantedBug plantedBug,
-    Duration pace,
+    Duration meanIdleTime,
     List<Primitive> primitives,
-    boolean fair,
-    boolean reacquires) {
+    boolean supportsFairLocks,
+    boolean reacquiresImmediately) {
 
   /**
    * The semaphore's name. It equals the first lock's name, so that Redis Cluster keeps both in one
@@ -75,7 +75,7 @@ public record WorkerOptions(
   public String[] arguments() {
     return new String[] {
       folder.toString(),
-      client,
+      clientName,
       uri,
       Integer.toString(counterServerPort),
       Long.toString(ttl.toMillis()),
@@ -83,10 +83,10 @@ public record WorkerOptions(
       Integer.toString(lockCount),
       Long.toString(seed),
       plantedBug.name(),
-      pace.toString(),
+      meanIdleTime.toString(),
       primitives.stream().map(Primitive::name).collect(Collectors.joining(",")),
-      Boolean.toString(fair),
-      Boolean.toString(reacquires)
+      Boolean.toString(supportsFairLocks),
+      Boolean.toString(reacquiresImmediately)
     };
   }
 

@@ -64,7 +64,7 @@ final class WorkerThread implements Runnable {
           Interrupter.cancel(interrupt);
         }
       }
-      LockSupport.parkNanos(random.nextLong(2 * options.pace().toNanos()));
+      LockSupport.parkNanos(random.nextLong(2 * options.meanIdleTime().toNanos()));
     }
   }
 
@@ -73,7 +73,7 @@ final class WorkerThread implements Runnable {
    * is still in flight, or the grant is still cached.
    */
   private boolean shouldReacquire() {
-    return options.reacquires() && !worker.isStopping() && random.nextBoolean();
+    return options.reacquiresImmediately() && !worker.isStopping() && random.nextBoolean();
   }
 
   /** Acquires, works and releases. Returns false if nothing was acquired. */
@@ -145,7 +145,7 @@ final class WorkerThread implements Runnable {
         && String.valueOf(failure.getMessage()).contains("of its replicas")) {
       return Outcome.TOO_FEW_REPLICAS;
     }
-    if (failure instanceof ClientClosedException && worker.awaitTerminating()) {
+    if (failure instanceof ClientClosedException && worker.awaitSigterm()) {
       return Outcome.SHUT_DOWN;
     }
     worker.reportProblem("A request failed", failure);
@@ -180,7 +180,7 @@ final class WorkerThread implements Runnable {
           .tryAcquire(Duration.ofSeconds(1))
           .map(HeldLease::ofHandle);
     }
-    boolean fair = options.fair() && random.nextInt(4) == 0;
+    boolean fair = options.supportsFairLocks() && random.nextInt(4) == 0;
     return AcquireStyle.pick(random).acquire(fair ? lock.fair() : lock, random);
   }
 }

@@ -9,12 +9,12 @@ import org.jspecify.annotations.Nullable;
  * Looks up a lock by name for each acquisition, like an application that locks individual records.
  * The lookup counts towards the acquire time. Used by one thread at a time.
  */
-final class PerCycleLock implements BenchLock {
+final class LookupPerCycleLock implements BenchLock {
 
   private final Supplier<BenchLock> next;
   private @Nullable BenchLock current;
 
-  PerCycleLock(Supplier<BenchLock> next) {
+  LookupPerCycleLock(Supplier<BenchLock> next) {
     this.next = next;
   }
 

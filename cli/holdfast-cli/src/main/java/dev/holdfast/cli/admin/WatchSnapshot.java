@@ -25,7 +25,7 @@ import java.util.stream.Stream;
  * @param total how many locks matched
  * @param error why the store could not be listed; empty if it was
  */
-record Snapshot(Instant time, List<LockSummary> locks, long total, String error) {
+record WatchSnapshot(Instant time, List<LockSummary> locks, long total, String error) {
 
   private static final int CELL_WIDTH_MIN = 10;
 
@@ -51,7 +51,7 @@ record Snapshot(Instant time, List<LockSummary> locks, long total, String error)
           LockColumn.TOKEN);
 
   /** Ranks all locks, keeping at most {@code limit} in memory. */
-  static Snapshot of(Stream<LockSummary> locks, int limit) {
+  static WatchSnapshot of(Stream<LockSummary> locks, int limit) {
     PriorityQueue<LockSummary> top = new PriorityQueue<>(MOST_CONTENDED_FIRST.reversed());
     long total = 0;
     for (Iterator<LockSummary> all = locks.iterator(); all.hasNext(); total++) {
@@ -60,12 +60,12 @@ record Snapshot(Instant time, List<LockSummary> locks, long total, String error)
         top.remove();
       }
     }
-    return new Snapshot(
+    return new WatchSnapshot(
         Instant.now(), top.stream().sorted(MOST_CONTENDED_FIRST).toList(), total, "");
   }
 
-  static Snapshot failed(HoldfastException failure) {
-    return new Snapshot(Instant.now(), List.of(), 0, String.valueOf(failure.getMessage()));
+  static WatchSnapshot failed(HoldfastException failure) {
+    return new WatchSnapshot(Instant.now(), List.of(), 0, String.valueOf(failure.getMessage()));
   }
 
   Map<String, Object> json() {
